@@ -19,7 +19,8 @@ struct arena_cleanup {
 };
 
 struct arena {
-    struct arena_block *blocks; /* the newest first; only it has space left */
+    /* The list of blocks, newest first. New allocations come only from the first block. */
+    struct arena_block *blocks;
     struct arena_cleanup *cleanups;
 };
 

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* Hashes one block; `count` is the number of bytes up to its end. */
+/* Hashes one block into the state. `count` is the length of the message up to the end of this block. */
 static void compress(uint64_t *state, const unsigned char *block, uint64_t count, bool last)
 {
     uint64_t m[16], v[16];
@@ -26,7 +26,7 @@ void blake2b_init(struct blake2b *b)
     b->used = 0;
 }
 
-/* A full block waits until more bytes come: the last one is hashed differently. */
+/* A full block stays buffered until more bytes arrive, because the last block of a message is hashed differently. */
 void blake2b_add(struct blake2b *b, const void *bytes, size_t n)
 {
     const unsigned char *p = bytes;

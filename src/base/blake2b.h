@@ -1,6 +1,6 @@
-/* BLAKE2b (RFC 7693) without a key, for digests of 32 bytes: those of libsodium's crypto_generichash. On
- * common processors this plain code takes little more than half the time of the vector code that
- * libsodium selects, and each event costs several digests. */
+/* Unkeyed BLAKE2b (RFC 7693) with 32-byte digests, which are identical to those of libsodium's crypto_generichash. On
+ * common CPUs this portable code takes little more than half the time of the vector code that libsodium selects. That
+ * matters because each event needs several digests. */
 #ifndef LOGSHIP_BASE_BLAKE2B_H
 #define LOGSHIP_BASE_BLAKE2B_H
 
@@ -11,7 +11,8 @@ enum { BLAKE2B_BLOCK = 128, BLAKE2B_BYTES = 32 };
 
 struct blake2b {
     uint64_t state[8];
-    uint64_t hashed; /* bytes of the blocks before this one */
+    /* The number of bytes hashed so far, not counting those that are still in `block`. */
+    uint64_t hashed;
     size_t used;
     unsigned char block[BLAKE2B_BLOCK];
 };

@@ -6,7 +6,8 @@
 
 #ifdef __x86_64__
 
-/* UNROLL: so that the vectors stay in registers. UNCHECKED: a check of each element would take minutes to compile. */
+/* UNROLL unrolls a loop so that the vectors stay in registers. UNCHECKED turns off the undefined behavior sanitizer,
+ * whose checks of each vector element would take minutes to compile. */
 #ifdef __clang__
 #define UNROLL    _Pragma("unroll 8")
 #define UNCHECKED __attribute__((no_sanitize("undefined")))
@@ -17,7 +18,8 @@
 #define INLINED         inline UNCHECKED __attribute__((always_inline))
 #define TARGET(vectors) UNCHECKED __attribute__((target(vectors)))
 
-/* The body of blake2b_vectors.hash. `transpose` reads as many words of each lane as there are lanes. */
+/* Expands to the body of a blake2b_vectors.hash function. Each call of `transpose` reads as many words from each lane
+ * as there are lanes. */
 #define HASH_LANES(vector, transpose, turn)                                                        \
     enum { WIDTH = sizeof(vector) / sizeof(uint64_t) };                                            \
     vector m[16], v[16], hash[8], count, end;                                                      \
@@ -39,7 +41,7 @@
 
 typedef uint64_t eight __attribute__((vector_size(64)));
 
-/* Reads eight words from the block of each lane, and transposes them: out[i] has word i of all lanes. */
+/* Reads eight words from the block of each lane and transposes them, so that out[i] holds word i of all lanes. */
 static INLINED void transpose_eight(const unsigned char *const block[8], size_t from, eight out[8])
 {
     eight r[8], t[8];
@@ -87,7 +89,8 @@ static INLINED void transpose_four(const unsigned char *const block[4], size_t f
     }
 }
 
-/* AVX2 cannot rotate. For whole bytes a shuffle does it in one instruction instead of three. */
+/* AVX2 has no rotate instruction. A rotation by whole bytes can be done as a shuffle, which takes one instruction
+ * instead of three. */
 #define WORD_TURNED(w, n)                                                                          \
     w + (n) % 8, w + (n + 1) % 8, w + (n + 2) % 8, w + (n + 3) % 8, w + (n + 4) % 8,               \
         w + (n + 5) % 8, w + (n + 6) % 8, w + (n + 7) % 8

@@ -1,4 +1,4 @@
-/* BLAKE2b of several messages at once: each lane of the processor's vectors works on another one. */
+/* Computes BLAKE2b of several messages in parallel. Each lane of the CPU's SIMD vectors hashes a different message. */
 #ifndef LOGSHIP_BASE_BLAKE2B_LANES_H
 #define LOGSHIP_BASE_BLAKE2B_LANES_H
 
@@ -7,21 +7,25 @@
 
 enum { BLAKE2B_LANES_MAX = 8 };
 
-/* The last index is the lane. */
+/* The hash state and the input of all lanes. The last index of each array selects the lane. */
 struct blake2b_lanes {
     uint64_t hash[8][BLAKE2B_LANES_MAX];
     const unsigned char *block[BLAKE2B_LANES_MAX];
-    uint64_t hashed[BLAKE2B_LANES_MAX]; /* bytes, with this block */
-    uint64_t last[BLAKE2B_LANES_MAX];   /* all bits are set if it ends its message */
+    /* The number of message bytes hashed in each lane, including the block that `block` points to. */
+    uint64_t hashed[BLAKE2B_LANES_MAX];
+    /* All bits are set if the lane's block is the last one of its message. Otherwise the value is 0. */
+    uint64_t last[BLAKE2B_LANES_MAX];
 };
 
 struct blake2b_vectors {
     unsigned lanes;
-    unsigned fewest; /* messages; fewer are hashed sooner one by one */
-    void (*hash)(struct blake2b_lanes *l,
-                 size_t blocks); /* so many consecutive ones in each lane */
+    /* The smallest number of messages for which this implementation is faster than hashing them one by one. */
+    unsigned fewest;
+    /* Hashes `blocks` consecutive blocks in each lane. */
+    void (*hash)(struct blake2b_lanes *l, size_t blocks);
 };
-/* The widest of this processor that have at most so many lanes, or NULL. */
+/* Returns the widest implementation that this CPU supports and that has at most `lanes` lanes, or NULL if there is
+ * none. */
 const struct blake2b_vectors *blake2b_vectors_find(unsigned lanes);
 
 #endif

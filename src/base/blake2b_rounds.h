@@ -1,4 +1,5 @@
-/* The rounds of BLAKE2b (RFC 7693), for one block or, with vectors in place of words, for several at once. */
+/* The rounds of BLAKE2b (RFC 7693), as macros. They hash one block when applied to 64-bit words, and several blocks in
+ * parallel when applied to vectors. */
 #ifndef LOGSHIP_BASE_BLAKE2B_ROUNDS_H
 #define LOGSHIP_BASE_BLAKE2B_ROUNDS_H
 
@@ -8,7 +9,7 @@ static const uint64_t blake2b_initial[8] = {
     0x6a09e667f3bcc908, 0xbb67ae8584caa73b, 0x3c6ef372fe94f82b, 0xa54ff53a5f1d36f1,
     0x510e527fade682d1, 0x9b05688c2b3e6c1f, 0x1f83d9abfb41bd6b, 0x5be0cd19137e2179,
 };
-/* The parameter block, which is XORed into the first word of the state: no key, sequential mode. */
+/* The BLAKE2b parameter block for an unkeyed, sequential hash. It is XORed into the first word of the state. */
 enum { BLAKE2B_PARAMETERS = 0x01010000 | BLAKE2B_BYTES };
 
 #define BLAKE2B_TURN(x, bits) ((x) >> (bits) | (x) << (64 - (bits)))
@@ -25,7 +26,7 @@ enum { BLAKE2B_PARAMETERS = 0x01010000 | BLAKE2B_BYTES };
         v[b] = turn(v[b] ^ v[c], 63);                                                              \
     } while (0)
 
-/* The columns, then the diagonals. */
+/* One round mixes the four columns of the working state, and then its four diagonals. */
 #define BLAKE2B_ROUND(turn, s0, s1, s2, s3, s4, s5, s6, s7, s8, s9, s10, s11, s12, s13, s14, s15)  \
     do {                                                                                           \
         BLAKE2B_MIX(turn, 0, 4, 8, 12, s0, s1);                                                    \
@@ -38,7 +39,7 @@ enum { BLAKE2B_PARAMETERS = 0x01010000 | BLAKE2B_BYTES };
         BLAKE2B_MIX(turn, 3, 4, 9, 14, s14, s15);                                                  \
     } while (0)
 
-/* Changes v[16] by the message m[16]. `turn` rotates to the right, as BLAKE2B_TURN does. */
+/* Mixes the message block m[16] into the working state v[16]. `turn` must rotate to the right, as BLAKE2B_TURN does. */
 #define BLAKE2B_ROUNDS(turn)                                                                       \
     do {                                                                                           \
         BLAKE2B_ROUND(turn, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);                 \

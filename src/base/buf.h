@@ -1,5 +1,5 @@
-/* A growing byte buffer. Owned by one thread at a time; `data` is always NUL-terminated beyond
- * `len` once anything was appended, so that text can be printed. */
+/* A growable byte buffer, owned by one thread at a time. Every append leaves a NUL at data[len], so that text can be
+ * printed. Emptying the buffer does not write a NUL. */
 #ifndef LOGSHIP_BASE_BUF_H
 #define LOGSHIP_BASE_BUF_H
 
@@ -14,28 +14,32 @@ struct buf {
 };
 
 #define BUF_INIT ((struct buf){0})
-/* What it holds, until the next change. */
+/* Returns the contents as a slice, which is valid until the buffer is next modified. */
 static inline struct str buf_str(const struct buf *b)
 {
     return (struct str){b->data, b->len};
 }
 
-char *buf_reserve(struct buf *b, size_t extra); /* makes space for extra bytes; returns the end */
+/* Ensures that there is space for `extra` more bytes, and returns a pointer to the end of the contents. */
+char *buf_reserve(struct buf *b, size_t extra);
 void buf_append(struct buf *b, const void *bytes, size_t n);
 static inline void buf_puts(struct buf *b, const char *text)
 {
-    buf_append(b, text, strlen(text)); /* inline: the length of a literal is known */
+    /* This function is inline so that the compiler can compute the length of a string literal. */
+    buf_append(b, text, strlen(text));
 }
-/* In decimal, and faster than buf_printf: long lists are full of numbers. */
+/* Appends the number in decimal. This is faster than buf_printf, which matters for long lists full of numbers. */
 void buf_put_int(struct buf *b, int64_t n);
 void buf_put_uint(struct buf *b, uint64_t n);
 void buf_putc(struct buf *b, char c);
 void buf_printf(struct buf *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void buf_vprintf(struct buf *b, const char *format, va_list args);
-void buf_consume(struct buf *b, size_t n); /* drops n bytes from the front */
-void buf_clear(struct buf *b);             /* len = 0, keeps the memory */
+void buf_consume(struct buf *b, size_t n); /* Removes n bytes from the front of the buffer. */
+void buf_clear(struct buf *b);             /* Empties the buffer but keeps its memory. */
 void buf_free(struct buf *b);
-char *buf_detach(struct buf *b); /* the caller frees the text (mem_free); b is empty then */
+/* Returns the contents as a NUL-terminated string and leaves the buffer empty. The caller frees the result with
+ * mem_free. */
+char *buf_detach(struct buf *b);
 #define buf_auto __attribute__((cleanup(buf_free)))
 
 #endif

@@ -1,4 +1,5 @@
-/* This machine's clocks. Nothing else reads them; ARCHITECTURE.md says which code goes by which. Any thread. */
+/* Reads this machine's clocks. No other file reads them directly, and ARCHITECTURE.md explains which code uses which
+ * clock. Any thread may call these functions. */
 #ifndef LOGSHIP_BASE_CLOCK_H
 #define LOGSHIP_BASE_CLOCK_H
 
@@ -12,7 +13,7 @@ static inline int64_t clock_read_us(clockid_t clock)
     return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
 }
 
-/* Monotonic, for durations and timeouts. */
+/* Returns the monotonic time, which is used for durations and timeouts. */
 static inline uint64_t clock_now_us(void)
 {
     return (uint64_t)clock_read_us(CLOCK_MONOTONIC);
@@ -21,14 +22,14 @@ static inline uint64_t clock_now_ms(void)
 {
     return clock_now_us() / 1000;
 }
-/* For calls such as pthread_cond_clockwait, with CLOCK_MONOTONIC. */
+/* Returns the CLOCK_MONOTONIC time `in_ms` milliseconds from now, for calls such as pthread_cond_clockwait. */
 static inline struct timespec clock_deadline(uint64_t in_ms)
 {
     uint64_t us = clock_now_us() + in_ms * 1000;
     return (struct timespec){(time_t)(us / 1000000), (long)(us % 1000000 * 1000)};
 }
 
-/* Unix time. It may be wrong, and may jump. */
+/* Returns the Unix time. The wall clock may be wrong, and it may jump. */
 static inline int64_t clock_wall_us(void)
 {
     return clock_read_us(CLOCK_REALTIME);

@@ -58,8 +58,9 @@ static uint32_t crc32c_plain(uint32_t c, const unsigned char *p, size_t n)
 }
 
 #ifdef __x86_64__
-/* The instruction takes three cycles, but one can begin in each. So three parts are summed side by side, and joined:
- * a CRC is linear, and the table advances one over CRC_PART zero bytes. */
+/* The CRC32 instruction has a latency of three cycles, but the CPU can start one in every cycle. Three parts of
+ * CRC_PART bytes are therefore checksummed in parallel and then combined. This works because a CRC is linear; the table
+ * advances a CRC over CRC_PART zero bytes. */
 enum { CRC_PART = 256 };
 static uint32_t crc32c_behind_part[4][256];
 

@@ -1,4 +1,5 @@
-/* Several digests at once: gives each lane of base/blake2b_lanes.h the blocks of one job after the other. */
+/* Computes several digests in parallel. Each vector lane (base/blake2b_lanes.h) is fed the blocks of one job, and takes
+ * the next job when it has finished. */
 #include "base/digest.h"
 
 #include "base/blake2b_lanes.h"
@@ -6,11 +7,12 @@
 
 #include <string.h>
 
-/* What one lane works on. */
+/* The job that one vector lane is hashing, and its progress. */
 struct lane {
-    const struct digest_job *job; /* NULL: none */
-    size_t part, at;              /* the next byte */
-    uint64_t left, hashed;        /* bytes */
+    const struct digest_job *job; /* The current job, or NULL if the lane is idle. */
+    /* The index of the part that holds the next byte, and the offset of that byte in the part. */
+    size_t part, at;
+    uint64_t left, hashed; /* The number of bytes that remain, and the number already hashed. */
     unsigned char block[BLAKE2B_BLOCK];
 };
 
@@ -37,7 +39,8 @@ static void lane_end(struct lanes_state *s, unsigned i)
     s->lane[i].job = NULL;
 }
 
-/* How many blocks lie in place, one behind the other. The last block of all is not counted. */
+/* Returns how many consecutive whole blocks can be hashed directly from the current part, without copying. The last
+ * block of the message is never counted. */
 static size_t lane_whole(const struct lane *l)
 {
     if (l->left <= BLAKE2B_BLOCK) return 0;
@@ -57,7 +60,7 @@ static void lane_skip(struct lane *l, size_t n)
     }
 }
 
-/* Copies the next block, which may lie in several parts. The last one is padded with zeros. */
+/* Copies the next block, which may span several parts, into l->block. The last block is padded with zeros. */
 static void lane_gather(struct lane *l)
 {
     size_t have = 0, want = l->left < BLAKE2B_BLOCK ? l->left : BLAKE2B_BLOCK;
@@ -96,7 +99,8 @@ static void lanes_step(struct lanes_state *s)
             w->last[i] = l->left ? 0 : UINT64_MAX;
         }
     }
-    for (unsigned i = 0; whole && i < lanes; i++) /* idle lanes hash something too */
+    /* Idle lanes are hashed too, so they need readable input. */
+    for (unsigned i = 0; whole && i < lanes; i++)
         if (!s->lane[i].job) w->block[i] = readable;
     s->vectors->hash(w, whole ? whole : 1);
 }

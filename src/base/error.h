@@ -1,9 +1,9 @@
-/* Errors: one idiom for the whole tree.
+/* The error handling convention of the whole codebase.
  *
- * A function that can fail returns int: 0 is success, negative is one of these codes; it fills
- * `struct error *err` (may be NULL) when the caller will want a sentence. Context is added while
- * the error rises (error_wrap), so that the user reads "segment 00000012: record 88123: checksum
- * mismatch" and not an errno. Out-parameters are not touched on failure. */
+ * A function that can fail returns an int, which is 0 on success and one of the negative codes below on failure. If the
+ * caller will need a message, the function also fills in `struct error *err`, which may be NULL. Callers add context
+ * with error_wrap as the error propagates, so that the user reads "segment 00000012: record 88123: checksum mismatch"
+ * instead of an errno. Output parameters are not modified on failure. */
 #ifndef LOGSHIP_BASE_ERROR_H
 #define LOGSHIP_BASE_ERROR_H
 
@@ -37,16 +37,18 @@ struct error {
     char text[400];
 };
 
-/* Both return the code, so that `return error_set(err, E_INVALID, "...")` reads in one line. */
+/* Stores the code and the formatted message in err. It returns the code, so that a function can fail in one line with
+ * `return error_set(err, E_INVALID, "...")`. */
 int error_set(struct error *err, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Puts "context: " in front of the text in err. */
+/* Prepends the formatted context and ": " to the message in err, and returns the code. */
 int error_wrap(struct error *err, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-const char *error_string(int code); /* "data is damaged" */
+/* Returns the generic description of a code, such as "data is damaged". */
+const char *error_string(int code);
 
-/* Shows compilers and analysers, which cannot see into the functions, that the result is the
- * code. */
+/* Returns `code`. The error_set and error_wrap macros call it to show compilers and static analyzers, which cannot see
+ * the function bodies, that the result equals the code. */
 static inline int error_same(int code, int filled)
 {
     (void)filled;

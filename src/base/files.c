@@ -77,7 +77,8 @@ int files_write_at(int fd, const void *bytes, size_t n, uint64_t offset)
     return 0;
 }
 
-/* Waits until nobody else writes the open file. False: it has lost this name meanwhile. */
+/* Locks the open file, waiting until no other writer holds the lock. Returns false if `path` no longer refers to this
+ * file by then. */
 static bool lock_named(int fd, const char *path)
 {
     while (flock(fd, LOCK_EX) && errno == EINTR) {
@@ -98,7 +99,8 @@ int files_create_locked(const char *path, unsigned mode)
         if (fd < 0) continue;
         bool named = lock_named(fd, path);
         if (named && created) return fd;
-        int failure = named && unlink(path) ? errno : 0; /* a writer that was killed has left it */
+        /* If the file still exists, a writer that was killed has left it behind. */
+        int failure = named && unlink(path) ? errno : 0;
         close(fd);
         errno = failure;
         if (failure) return -1;

@@ -1,5 +1,5 @@
-/* Whole files and directories: reading them, and replacing a file so that a crash leaves either the
- * old or the new content. Calls block; any thread. */
+/* Helpers for whole files and directories: reading them, and replacing a file so that a crash leaves either the old or
+ * the new content. The calls block. Any thread may make them. */
 #ifndef LOGSHIP_BASE_FILES_H
 #define LOGSHIP_BASE_FILES_H
 
@@ -10,32 +10,39 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Fills err from errno, as "cannot WHAT PATH: reason": E_FULL for a full disk, E_DENIED, E_NOTFOUND,
- * else E_IO. */
+/* Fills err from errno with the message "cannot WHAT PATH: reason". Returns E_FULL for a full disk, E_DENIED for
+ * missing permissions, E_NOTFOUND for a missing file, and E_IO otherwise. */
 int files_errno(struct error *err, const char *what, const char *path);
-bool files_is_full(int number); /* does this errno mean that there is no space? */
+/* Returns whether this errno value means that there is no space left. */
+bool files_is_full(int number);
 
 bool files_exists(const char *path);
-/* Reads at most n bytes; E_NOTFOUND when there is no such file. */
+/* Reads at most n bytes of the file and stores their count in *out_n. Returns E_NOTFOUND if the file does not exist. */
 int files_read(const char *path, void *bytes, size_t n, size_t *out_n, struct error *err);
-/* Appends all of it to out and a NUL that is not counted. Also for files of /proc, which have no
- * size. */
+/* Appends the whole file to `out`, followed by a NUL that is not counted in the length. This also works for files in
+ * /proc, which report no size. */
 int files_read_all(const char *path, struct buf *out, struct error *err);
-/* A new file to write and then rename; -1 with errno. Others who ask for the same path wait until it is closed. */
+/* Creates and locks a new file, which the caller writes and then renames. Other callers with the same path wait until
+ * the descriptor is closed. Returns the descriptor, or -1 with errno set. */
 int files_create_locked(const char *path, unsigned mode);
-/* Writes PATH.tmp and renames it; several processes may do so at once. With sync, both the content and the name are
- * durable on return. */
+/* Replaces the file atomically by writing PATH.tmp and renaming it. Several processes may do so concurrently. If `sync`
+ * is true, both the content and the name are durable on return. */
 int files_replace(const char *path, const void *bytes, size_t n, unsigned mode, bool sync,
                   struct error *err);
-/* The same, durably, unless the file holds this already. */
+/* Replaces the file atomically and durably, unless it already has this content. */
 int files_update(const char *path, struct str content, unsigned mode, struct error *err);
-int files_write_at(int fd, const void *bytes, size_t n, uint64_t offset); /* 0 or -errno */
-int files_remove(const char *path, struct error *err); /* 0 also when there is no such file */
+/* Writes all n bytes at the offset. Returns 0 on success, or a negated errno value. */
+int files_write_at(int fd, const void *bytes, size_t n, uint64_t offset);
+/* Removes the file. A file that does not exist is not an error. */
+int files_remove(const char *path, struct error *err);
 
-int files_make_dir(const char *path, struct error *err);  /* 0 also when it exists */
-int files_make_dirs(const char *path, struct error *err); /* with its parents, readable by all */
+/* Creates a directory that only its owner can access. An existing directory is not an error. */
+int files_make_dir(const char *path, struct error *err);
+/* Creates a directory and its missing parents, readable by everyone. */
+int files_make_dirs(const char *path, struct error *err);
 int files_sync_dir(const char *path, struct error *err);
-/* The numbers N of the files "N<suffix>" in a directory, ascending; the caller frees them. */
+/* Returns the numbers N of all files named "N<suffix>" in the directory, in ascending order. The caller frees *out with
+ * mem_free. */
 int files_numbers(const char *dir, const char *suffix, uint64_t **out, size_t *out_count,
                   struct error *err);
 

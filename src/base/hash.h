@@ -1,5 +1,5 @@
-/* A hash for tables in memory: seeded by chance at the start of the process, so that names chosen by clients
- * cannot collide on purpose. */
+/* The hash function for in-memory tables. It is seeded randomly when the process starts, so that clients cannot
+ * deliberately choose names that collide. */
 #ifndef LOGSHIP_BASE_HASH_H
 #define LOGSHIP_BASE_HASH_H
 

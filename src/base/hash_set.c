@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-/* Pointers of processes have 48 bits on x86-64 and arm64, unless a process asks for more. */
+/* User-space pointers have 48 bits on x86-64 and arm64, unless the process explicitly requests higher addresses. */
 enum { ITEM_BITS = 48, REMOVED = 1, AHEAD = 8 };
 
 static void *slot_item(uint64_t slot)
@@ -50,7 +50,7 @@ static void set_insert(struct hash_set *s, uint64_t hash, const void *item)
     s->count++;
 }
 
-/* An item's key may lie behind its first bytes. */
+/* Prefetches three cache lines, because an item's key is not necessarily at its start. */
 static void fetch_item(const char *item)
 {
     enum { LINE = 64 };
@@ -93,7 +93,8 @@ void hash_set_remove(struct hash_set *s, uint64_t hash, const void *item)
     }
     s->slots[i] = REMOVED;
     s->count--;
-    /* No search goes on behind the last slot before a free one. So a table with much coming and going fills slowly. */
+    /* No search needs to probe past a removed slot that is followed by a free one, so such slots are freed. This keeps
+     * a table with many additions and removals from filling up quickly. */
     if (s->slots[(i + 1) & (s->cap - 1)]) return;
     for (; s->slots[i] == REMOVED; i = (i - 1) & (s->cap - 1), s->used--) s->slots[i] = 0;
 }

@@ -1,5 +1,6 @@
-/* Counts values by their size: durations, for metrics. Adding takes no lock and no memory, so any thread may add on a
- * hot path while another reads. Zeroed but for `scale`, it is empty. */
+/* A histogram that counts values, such as durations, in buckets for metrics. Adding a value takes no lock and allocates
+ * nothing, so any thread may add on a hot path while another thread reads. An empty histogram has `scale` set and all
+ * other fields zero. */
 #ifndef LOGSHIP_BASE_HISTOGRAM_H
 #define LOGSHIP_BASE_HISTOGRAM_H
 
@@ -9,19 +10,24 @@
 
 enum { HISTOGRAM_BOUNDS_MAX = 24 };
 
-/* Values are whole numbers of parts: microseconds, say, of which a second has a million. */
+/* The unit and the buckets of a histogram. Values are integers that count fractions of the reported unit, for example
+ * microseconds for a metric in seconds. */
 struct histogram_scale {
-    uint64_t parts; /* of the unit that is shown */
-    /* Upper bounds, each the last value of its range. A zero ends them. */
+    /* How many of the counted fractions make up one reported unit, such as 1000000 for microseconds. */
+    uint64_t parts;
+    /* The inclusive upper bound of each bucket. A zero ends the list. */
     uint64_t upper[HISTOGRAM_BOUNDS_MAX + 1];
 };
-/* In microseconds. Their bounds are those of Kubernetes and etcd, which rules name. */
+/* Scales for values in microseconds. They use the bucket bounds of Kubernetes and etcd, because Prometheus rules refer
+ * to those bounds. */
 extern const struct histogram_scale histogram_requests, histogram_disk;
-extern const struct histogram_scale histogram_waits; /* in milliseconds, up to 20 minutes */
+/* A scale for values in milliseconds, with buckets up to about 20 minutes. */
+extern const struct histogram_scale histogram_waits;
 
 struct histogram {
     const struct histogram_scale *scale;
-    atomic_uint_least64_t counts[HISTOGRAM_BOUNDS_MAX + 1]; /* by range; the last has no end */
+    /* The number of values in each bucket. The last bucket has no upper bound. */
+    atomic_uint_least64_t counts[HISTOGRAM_BOUNDS_MAX + 1];
     atomic_uint_least64_t sum;
 };
 

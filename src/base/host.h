@@ -1,9 +1,9 @@
-/* The host: the clock and the random source of the deterministic core.
+/* The interface through which the deterministic core of a master gets the time and random numbers.
  *
- * The core (quorum, actors, scheduler, controllers) never reads a clock or a random source itself;
- * it calls the host that it was given. src/master implements the real host, the simulation another
- * one. Disk and network have interfaces of the same kind: `struct disk` (store) and `struct
- * quorum_net` (raft). */
+ * The core (quorum, actors, scheduler and controllers) never reads a clock or a random source itself, but calls the
+ * host that it was given. base/real_host.h provides the real host, and the simulation provides another one. The disk
+ * and the network have similar interfaces: `struct disk` in the store module and `struct quorum_net` in the raft
+ * module. */
 #ifndef LOGSHIP_BASE_HOST_H
 #define LOGSHIP_BASE_HOST_H
 
@@ -11,9 +11,10 @@
 #include <stdint.h>
 
 struct host {
-    uint64_t (*monotonic_ms)(struct host *); /* for timeouts; never goes back */
-    int64_t (*wall_ms)(
-        struct host *); /* Unix time; may jump: it is only recorded, never compared */
+    /* Returns a time that never goes backward, for timeouts. */
+    uint64_t (*monotonic_ms)(struct host *);
+    /* Returns the Unix time, which may jump. Use monotonic_ms for timeouts. */
+    int64_t (*wall_ms)(struct host *);
     void (*random)(struct host *, void *bytes, size_t n);
 };
 

@@ -12,7 +12,7 @@ void inbox_close(struct inbox *in)
     pthread_mutex_destroy(&in->lock);
 }
 
-/* task may be NULL. */
+/* Queues the task, unless it is NULL, and wakes the owner if `wake` is set. */
 static void inbox_add(struct inbox *in, struct inbox_task *task, bool wake)
 {
     pthread_mutex_lock(&in->lock);
@@ -54,7 +54,8 @@ size_t inbox_drain(struct inbox *in)
     pthread_mutex_unlock(&in->lock);
     size_t n = 0;
     while (task) {
-        struct inbox_task *next = task->next; /* run may free the task */
+        /* `next` is read first because `run` may free the task. */
+        struct inbox_task *next = task->next;
         task->run(task);
         task = next;
         n++;

@@ -1,5 +1,5 @@
-/* An intrusive doubly linked list: embed a `struct list` and link it; nothing is allocated. An
- * empty list points to itself. */
+/* An intrusive doubly linked list. The caller embeds a `struct list` in each item, so the list allocates nothing. The
+ * head of an empty list points to itself. */
 #ifndef LOGSHIP_BASE_LIST_H
 #define LOGSHIP_BASE_LIST_H
 
@@ -19,30 +19,33 @@ static inline bool list_empty(const struct list *l)
 {
     return l->next == l;
 }
-static inline void list_push(struct list *head, struct list *node) /* at the tail */
+/* Appends the node at the tail. */
+static inline void list_push(struct list *head, struct list *node)
 {
     node->prev = head->prev;
     node->next = head;
     head->prev->next = node;
     head->prev = node;
 }
-/* Safe on a node that is not linked (after list_init or list_remove). */
+/* Unlinks the node. This is also safe for a node that is not linked, as after list_init or list_remove. */
 static inline void list_remove(struct list *node)
 {
     node->prev->next = node->next;
     node->next->prev = node->prev;
     list_init(node);
 }
-static inline struct list *list_shift(struct list *head) /* from the front, or NULL */
+/* Removes and returns the first node, or NULL if empty. */
+static inline struct list *list_shift(struct list *head)
 {
     if (list_empty(head)) return NULL;
     struct list *first = head->next;
-    /* A false positive: callers free nodes only after list_remove has unlinked them. */
+    /* The analyzer's warning here is a false positive, because callers free nodes only after list_remove has unlinked
+     * them. */
     list_remove(first); // NOLINT(clang-analyzer-unix.Malloc)
     return first;
 }
 #define list_each(it, head) for (struct list *it = (head)->next; it != (head); it = it->next)
-/* The body may remove `it`. */
+/* Iterates like list_each, but allows the loop body to remove `it`. */
 #define list_each_safe(it, head)                                                                   \
     for (struct list *it = (head)->next, *it##_next = it->next; it != (head);                      \
          it = it##_next, it##_next = it->next)

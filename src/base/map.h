@@ -1,7 +1,9 @@
-/* A hash map from bytes to pointers (open addressing, seeded XXH3 so that names chosen by clients
- * cannot collide on purpose). Keys are borrowed: they must live as long as their entry, usually
- * inside the value. The order of iteration is arbitrary and differs between processes, so nothing
- * that leaves the process may depend on it. Not thread-safe. */
+/* A hash map from byte strings to pointers. It uses open addressing and XXH3 with a random seed, so that clients cannot
+ * deliberately choose names that collide.
+ *
+ * The map does not copy keys. A key must live as long as its entry, and is usually stored inside the value. The
+ * iteration order is arbitrary and differs between processes, so no output of the process may depend on it. The map is
+ * not thread-safe. */
 #ifndef LOGSHIP_BASE_MAP_H
 #define LOGSHIP_BASE_MAP_H
 
@@ -10,24 +12,27 @@
 
 struct map_slot {
     const void *key;
-    void *value; /* NULL: free or deleted */
+    void *value; /* The value, or NULL if the slot is free or its entry was deleted. */
     uint32_t key_len;
-    uint32_t hash; /* 0: never used */
+    uint32_t hash; /* The hash of the key, or 0 if the slot has never been used. */
 };
 
 struct map {
     struct map_slot *slots;
-    size_t cap;   /* a power of two, or 0 */
-    size_t count; /* live entries */
-    size_t used;  /* live and deleted */
+    size_t cap;   /* The number of slots, which is a power of two or 0. */
+    size_t count; /* The number of entries. */
+    size_t used;  /* The number of slots that hold an entry or a deleted entry. */
 };
 
 void *map_get(const struct map *m, const void *key, size_t n);
-/* Returns the value that was there before, or NULL. value must not be NULL. */
+/* Adds or replaces an entry. Returns the previous value, or NULL if the key is new. `value` must not be NULL. */
 void *map_put(struct map *m, const void *key, size_t n, void *value);
-void *map_del(struct map *m, const void *key, size_t n); /* the removed value, or NULL */
-/* for (size_t i = 0; (v = map_next(m, &i));) ... ; deleting the current entry is allowed. */
+/* Deletes an entry and returns its value, or returns NULL if the key is not in the map. */
+void *map_del(struct map *m, const void *key, size_t n);
+/* Returns the next value, or NULL at the end. The current entry may be deleted during the iteration. Usage:
+ *
+ *     for (size_t i = 0; (v = map_next(m, &i));) ... */
 void *map_next(const struct map *m, size_t *i);
-void map_free(struct map *m); /* the table, not the values */
+void map_free(struct map *m); /* Frees the table, but not the values. */
 
 #endif

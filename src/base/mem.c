@@ -66,10 +66,11 @@ char *mem_printf(const char *format, ...)
 
 enum { LARGE_PAGE = 2 << 20 };
 
-/* The part of the heap that comes in large pages. */
+/* The address range of the part of the heap that uses huge pages. */
 static uintptr_t much, much_end;
 
-/* malloc's heap grows by this much at once, and what was freed stays a part of it. */
+/* Grows malloc's heap in one step, by allocating a large block and freeing it again. The mallopt settings keep the
+ * freed block in the heap. */
 void mem_expect_much(void)
 {
     enum { LARGEST = 1 << 30 };
@@ -88,7 +89,8 @@ void mem_expect_much(void)
 
 uintptr_t mem_next(void)
 {
-    enum { SEVERAL = 2000 }; /* bytes: fewer may come from a list of free pieces */
+    /* A smaller request might be served from a free list instead of the top of the heap. */
+    enum { SEVERAL = 2000 };
     void *volatile piece = malloc(SEVERAL);
     uintptr_t at = (uintptr_t)piece;
     free(piece);

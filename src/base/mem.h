@@ -1,7 +1,7 @@
-/* Allocation that never returns NULL.
+/* Memory allocation that never returns NULL.
  *
- * Running out of memory ends the process. The other masters carry on, and no code has to be written
- * and tested for a failed allocation; libraft gets the same allocator for this reason. */
+ * Running out of memory aborts the process. The other masters keep the cluster running, and no code has to be written
+ * and tested for failed allocations. libraft is given the same allocator for this reason. */
 #ifndef LOGSHIP_BASE_MEM_H
 #define LOGSHIP_BASE_MEM_H
 
@@ -19,12 +19,12 @@ char *mem_printf(const char *format, ...) __attribute__((format(printf, 1, 2), r
 #define mem_new(type) ((type *)mem_zalloc(sizeof(type)))
 #define mem_free      free
 
-/* For a command that is about to fill much memory, on its main thread: malloc then takes it in large pages,
- * whose first use costs a fraction. Nothing is taken before it is used. */
+/* Makes malloc use huge pages, which are much cheaper to fault in. A command that is about to fill a lot of memory
+ * calls this on its main thread. No memory becomes resident before it is used. */
 void mem_expect_much(void);
 
-/* Makes space for one more item in an array of `count` items, whose capacity `cap` begins with
- * `first` and doubles. */
+/* Makes space for one more item in an array of `count` items. The capacity `cap` starts at `first` and doubles whenever
+ * the array is full. */
 #define mem_grow(items, count, cap, first)                                                         \
     do {                                                                                           \
         if ((count) == (cap)) {                                                                    \
@@ -35,10 +35,11 @@ void mem_expect_much(void);
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
-/* The structure that holds this member. */
+/* Returns the structure of this type that contains the member that `pointer` points to. */
 #define container_of(pointer, type, member) ((type *)((char *)(pointer)-offsetof(type, member)))
 
-/* Frees a variable at the end of its scope: `mem_auto char *path = mem_printf(...)`. */
+/* Implements mem_auto, which frees a variable at the end of its scope, as in `mem_auto char *path =
+ * mem_printf(...)`. */
 static inline void mem_auto_free(void *slot)
 {
     free(*(void **)slot);

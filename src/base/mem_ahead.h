@@ -1,14 +1,15 @@
-/* After mem_expect_much: another thread takes memory from the system before malloc gives it out. On a virtual machine
- * that can take longer than all work on it. */
+/* Lets another thread fault in heap pages before malloc hands them out, after mem_expect_much has been called. On a
+ * virtual machine, faulting in memory can take longer than all the work that is done on it. */
 #ifndef LOGSHIP_BASE_MEM_AHEAD_H
 #define LOGSHIP_BASE_MEM_AHEAD_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-uintptr_t mem_next(void); /* about where malloc goes on; for the thread that allocates */
-/* Takes one large page behind `next`, unless enough are ready: then false. *taken: the end of the last one, at
- * first 0. */
+/* Returns approximately the address at which malloc will allocate next. The allocating thread must call it. */
+uintptr_t mem_next(void);
+/* Faults in one huge page after the address `next`. Returns false if enough pages are ready or none can be faulted in.
+ * *taken tracks the end of the last such page, and must initially be 0. */
 bool mem_take_ahead(uintptr_t next, uintptr_t *taken);
 
 #endif

@@ -1,4 +1,5 @@
-/* Figures in the text format of Prometheus. All lines of one metric follow its head. */
+/* Writes metrics in the Prometheus text format. All samples of a metric must follow its header, the HELP and TYPE lines
+ * that metric_begin writes. */
 #ifndef LOGSHIP_BASE_METRIC_TEXT_H
 #define LOGSHIP_BASE_METRIC_TEXT_H
 
@@ -6,10 +7,10 @@
 #include "base/histogram.h"
 
 void metric_begin(struct buf *out, const char *name, const char *type, const char *help);
-/* A metric with a single figure, head included. */
+/* Appends a metric that has a single sample, including its header. */
 void metric_put(struct buf *out, const char *name, const char *type, const char *help,
                 double value);
-/* The lines of a histogram, without its head. labels: as 'verb="GET",code="200"', or "". */
+/* Appends the samples of a histogram, without a header. `labels` looks like 'verb="GET",code="200"', or is empty. */
 void metric_put_histogram(struct buf *out, const char *name, const char *labels,
                           const struct histogram *h);
 

@@ -9,7 +9,7 @@ enum { WORD_BITS = 64 };
 
 struct repeat {
     uint32_t number;
-    uint32_t count; /* how often it is taken beyond the first time */
+    uint32_t count; /* How many times the number has been taken beyond the first time. */
 };
 
 static uint32_t words_for(uint32_t bits)
@@ -17,7 +17,7 @@ static uint32_t words_for(uint32_t bits)
     return bits / WORD_BITS + (bits % WORD_BITS != 0);
 }
 
-/* Bits behind the end count as taken, so that no search has to check for the end. */
+/* Marks the unused bits of the last word as taken, so that searches need no check for the end. */
 static void seal_end(uint64_t *words, uint32_t bits)
 {
     if (bits % WORD_BITS) words[bits / WORD_BITS] |= UINT64_MAX << bits % WORD_BITS;
@@ -104,7 +104,7 @@ void number_pool_release(struct number_pool *s, uint32_t n)
     }
 }
 
-/* Goes up while the rest of the word is full, then down to the first free number. */
+/* Climbs the levels while the rest of the current word is full, and then descends to the first free number. */
 static uint32_t next_at_or_after(const struct number_pool *s, uint32_t from)
 {
     unsigned level = 0;

@@ -3,9 +3,9 @@
 #include <limits.h>
 #include <sys/resource.h>
 
-enum {
-    OWN_FILES = 512
-}; /* segments of the log, keyframes, other masters; of a low limit a quarter */
+/* The descriptors reserved for log segments, keyframes and connections to other masters. If the limit is low, only a
+ * quarter of it is reserved. */
+enum { OWN_FILES = 512 };
 
 static unsigned limited(rlim_t n)
 {

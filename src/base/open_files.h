@@ -1,16 +1,16 @@
-/* How many files this process may have open. Each connection takes one, and clients must not take those
- * that the process needs for its own files. */
+/* Manages the limit on this process's open files. Each connection uses a file descriptor, and clients must not use up
+ * the descriptors that the process needs for its own files. */
 #ifndef LOGSHIP_BASE_OPEN_FILES_H
 #define LOGSHIP_BASE_OPEN_FILES_H
 
 #include <stdbool.h>
 
-/* Takes all that the system allows (the hard limit). Returns it. */
+/* Raises the soft limit on open files to the hard limit, and returns that limit. */
 unsigned open_files_raise(void);
-/* How many of the files that may be open can be connections. */
+/* Returns how many file descriptors may be used for connections. */
 unsigned open_files_for_connections(void);
-/* Whether a connection that got this descriptor may stay. A new file gets the lowest number that is
- * free, so the number tells how many are open. */
+/* Returns whether a connection that received this descriptor may stay open. The kernel assigns the lowest free number
+ * to a new file, so the descriptor shows how many files are open. */
 bool open_files_allow_connection(int fd);
 
 #endif

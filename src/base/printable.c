@@ -8,7 +8,8 @@ struct code_range {
     uint32_t first, last;
 };
 
-/* The joiners U+200C and U+200D are missing on purpose: several scripts need them. */
+/* The code points that are escaped. The joiners U+200C and U+200D are deliberately left out, because several writing
+ * systems need them. */
 static const struct code_range escaped_codes[] = {
     {.first = 0x00, .last = 0x1f},     {.first = 0x7f, .last = 0x9f},
     {.first = 0x61c, .last = 0x61c},   {.first = 0x200b, .last = 0x200b},
@@ -17,7 +18,7 @@ static const struct code_range escaped_codes[] = {
     {.first = 0xfff9, .last = 0xfffb}, {.first = NOT_UTF8, .last = NOT_UTF8},
 };
 
-/* These are displayed as a gap. */
+/* The code points that are displayed as blank space. */
 static const struct code_range blank_codes[] = {
     {.first = ' ', .last = ' '},       {.first = 0xa0, .last = 0xa0},
     {.first = 0x115f, .last = 0x1160}, {.first = 0x1680, .last = 0x1680},
@@ -34,7 +35,8 @@ static bool code_is_in(uint32_t code, const struct code_range *ranges, size_t co
     return false;
 }
 
-/* The character at this offset, and how many bytes it has. NOT_UTF8 stands for one byte. */
+/* Returns the code point at this offset and stores its length in bytes. For invalid UTF-8, returns NOT_UTF8 with a
+ * length of 1. */
 static uint32_t code_at(struct str text, size_t at, size_t *length)
 {
     const unsigned char *p = (const unsigned char *)text.p + at;
@@ -107,7 +109,8 @@ void printable_escape(struct buf *b, size_t from, enum printable_form form)
 
 void printable_put(struct str text, struct buf *out)
 {
-    buf_puts(out, ""); /* so that an empty text can be printed, too */
+    /* This allocates the buffer, so that it can be printed even if the text is empty. */
+    buf_puts(out, "");
     put_escaped(text, PRINTABLE_LINE, out);
 }
 

@@ -1,28 +1,33 @@
-/* Escapes for text that users choose, before people read it: it must not begin a line of its own, control the terminal,
- * or change the order in which a line is displayed. These are escaped: control characters (C0, DEL, C1), the line and
- * paragraph separators, bidirectional controls, some invisible characters, and bytes that are not UTF-8. Pure. */
+/* Escapes user-supplied text before it is shown to people. The text must not be able to start a new line, control the
+ * terminal, or change the order in which a line is displayed.
+ *
+ * The escaped characters are the control characters (C0, DEL and C1), the line and paragraph separators, the
+ * bidirectional controls, some invisible characters, and bytes that are not valid UTF-8. These functions do no I/O. */
 #ifndef LOGSHIP_BASE_PRINTABLE_H
 #define LOGSHIP_BASE_PRINTABLE_H
 
 #include "base/buf.h"
 
 enum printable_form {
-    PRINTABLE_LINE,   /* as \n, \t, \x1b and \u202e */
-    PRINTABLE_LINES,  /* likewise, but line breaks and tabs stay */
-    PRINTABLE_QUOTED, /* as PRINTABLE_LINE, and with a backslash before each quote and backslash */
-    /* For finished JSON, which keeps its meaning: as \u009b. Line breaks and tabs stay, and bytes that are not UTF-8
-     * become U+FFFD, as in Go. */
+    PRINTABLE_LINE,  /* Produces a single line, with escapes such as \n, \t, \x1b and \u202e. */
+    PRINTABLE_LINES, /* Escapes like PRINTABLE_LINE, but keeps line breaks and tabs. */
+    /* Escapes like PRINTABLE_LINE, and also puts a backslash before each double quote and backslash. */
+    PRINTABLE_QUOTED,
+    /* Escapes already encoded JSON without changing its meaning, with escapes such as \u009b. Line breaks and tabs are
+     * kept. Bytes that are not valid UTF-8 become U+FFFD, as in Go. */
     PRINTABLE_JSON,
 };
 
-/* How many bytes at the beginning of the text need no escape. */
+/* Returns the number of bytes at the start of the text that need no escaping. */
 size_t printable_span(struct str text, enum printable_form form);
-/* Escapes what the buffer holds from this offset on. */
+/* Escapes the contents of the buffer in place, starting at offset `from`. */
 void printable_escape(struct buf *b, size_t from, enum printable_form form);
 
-void printable_put(struct str text, struct buf *out);        /* appends it as PRINTABLE_LINE */
-void printable_put_quoted(struct str text, struct buf *out); /* appends it in quotes */
-/* Appends a field of a line whose fields are separated by spaces: in quotes if it could be taken for several. */
+/* Appends the text, escaped as PRINTABLE_LINE. */
+void printable_put(struct str text, struct buf *out);
+/* Appends the text in double quotes, escaped as PRINTABLE_QUOTED. */
+void printable_put_quoted(struct str text, struct buf *out);
+/* Appends one field of a space-separated line. The field is quoted if it could be mistaken for several fields. */
 void printable_put_word(struct str text, struct buf *out);
 
 #endif

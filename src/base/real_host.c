@@ -17,7 +17,7 @@ static int64_t real_wall_ms(struct host *h)
     return clock_wall_ms();
 }
 
-/* Names of pods take a few random bytes each: the system is asked for many at a time. */
+/* Each generated pod name needs only a few random bytes, so the bytes are fetched from the system in batches. */
 static void real_random(struct host *h, void *bytes, size_t n)
 {
     static _Thread_local unsigned char pool[1024];
@@ -33,7 +33,8 @@ static void real_random(struct host *h, void *bytes, size_t n)
     }
     left -= n;
     memcpy(bytes, pool + left, n);
-    memset(pool + left, 0, n); /* some become keys */
+    /* Used bytes are wiped because some of them become secret keys. */
+    memset(pool + left, 0, n);
 }
 
 struct host real_host(void)

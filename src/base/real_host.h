@@ -1,4 +1,4 @@
-/* The machine's clock and random numbers (base/host.h). Any thread. */
+/* Implements `struct host` (base/host.h) with the machine's clocks and random numbers. Any thread may use it. */
 #ifndef LOGSHIP_BASE_REAL_HOST_H
 #define LOGSHIP_BASE_REAL_HOST_H
 

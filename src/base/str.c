@@ -62,7 +62,8 @@ bool str_to_i64(struct str text, int64_t *out)
     return true;
 }
 
-/* Reads that may overlap cover a text of any length, without a loop over single bytes. */
+/* Checks a whole word at a time. The reads may overlap, so that any length is covered without a loop over single
+ * bytes. */
 static inline bool bytes_are_ascii(const unsigned char *p, size_t n)
 {
     uint64_t first = 0, last = 0;
@@ -81,7 +82,7 @@ static inline bool bytes_are_ascii(const unsigned char *p, size_t n)
 
 bool str_is_utf8(struct str s)
 {
-    if (s.n == 0) return true; /* there may be no bytes at all */
+    if (s.n == 0) return true; /* An empty slice may have a NULL pointer. */
     const unsigned char *p = (const unsigned char *)s.p, *end = p + s.n;
     if (bytes_are_ascii(p, s.n)) return true;
     uint64_t eight;

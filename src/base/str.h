@@ -1,10 +1,11 @@
-/* Strings: slices that own nothing, and interned strings that are shared.
+/* String slices, which own no memory, and interned strings, which are shared.
  *
- * A slice (`struct str`) points into memory with another owner, such as a document or a request. An
- * interned string (`istr`) exists once per process and text, so equality is pointer equality;
- * namespaces, node names and label texts are interned. Interning takes a lock and may be done on
- * any thread. An interned string is never freed: a cluster has few distinct names compared to its
- * objects, whose own names are not interned. */
+ * A slice (`struct str`) points into memory that something else owns, such as a document or a request.
+ *
+ * An interned string (`istr`) exists only once per process for each text, so two of them are equal if their pointers
+ * are equal. Namespaces, node names and label strings are interned. Interning takes a lock and may be done on any
+ * thread. Interned strings are never freed, because a cluster has few such names compared to its number of objects. The
+ * names of the objects themselves are not interned. */
 #ifndef LOGSHIP_BASE_STR_H
 #define LOGSHIP_BASE_STR_H
 
@@ -19,7 +20,8 @@ struct str {
 };
 
 #define STR(literal) ((struct str){(literal), sizeof(literal) - 1})
-#define STR_ARGS(s)  (int)(s).n, str_not_null((s).p) /* for "%.*s" */
+/* Expands to the two printf arguments for "%.*s". */
+#define STR_ARGS(s) (int)(s).n, str_not_null((s).p)
 static inline const char *str_not_null(const char *p)
 {
     return p ? p : "";
@@ -36,20 +38,22 @@ static inline bool str_is(struct str a, const char *z)
 {
     return a.n == strlen(z) && (a.n == 0 || memcmp(a.p, z, a.n) == 0);
 }
-int str_cmp(struct str a, struct str b); /* bytewise, as etcd orders keys */
+int str_cmp(struct str a, struct str b); /* Compares bytewise, which is how etcd orders keys. */
 bool str_starts(struct str a, const char *prefix);
 bool str_ends(struct str a, const char *suffix);
-/* Cuts the head up to `separator` off *rest; false when *rest is exhausted (p == NULL). */
+/* Stores the text before the next `separator` in *head, and advances *rest past that separator. The last piece sets
+ * rest->p to NULL, and the next call then returns false. */
 bool str_split(struct str *rest, char separator, struct str *head);
-bool str_to_u64(struct str text, uint64_t *out); /* decimal digits only, no overflow */
+/* Parses a number that consists only of decimal digits. Returns false for any other text, and on overflow. */
+bool str_to_u64(struct str text, uint64_t *out);
 bool str_to_i64(struct str text, int64_t *out);
 bool str_is_utf8(struct str s);
 
-typedef const char *istr; /* NUL-terminated; compare with == */
+typedef const char *istr; /* An interned, NUL-terminated string. Compare two of them with ==. */
 istr istr_get(struct str text);
 istr istr_of(const char *z);
-/* NULL if the text was never interned. For names in reads, so that a client cannot fill the memory
- * with names that do not exist. */
+/* Returns the interned string, or NULL if the text was never interned. Use it for names in read requests, so that a
+ * client cannot fill the memory with names that do not exist. */
 istr istr_find(struct str text);
 static inline struct str istr_str(istr s)
 {

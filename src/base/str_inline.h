@@ -1,10 +1,11 @@
-/* For loops over millions of names, where the call of memcmp costs more than the comparison. */
+/* An inline string comparison for loops over millions of names, where calling memcmp costs more than the comparison
+ * itself. */
 #ifndef LOGSHIP_BASE_STR_INLINE_H
 #define LOGSHIP_BASE_STR_INLINE_H
 
 #include "base/str.h"
 
-/* As str_eq. Compares whole words; the last one may overlap the one before it. */
+/* Returns the same result as str_eq. It compares whole words, and the last word may overlap the previous one. */
 static inline bool str_eq_inline(struct str a, struct str b)
 {
     if (a.n != b.n) return false;

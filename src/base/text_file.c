@@ -19,7 +19,7 @@ static void put_utf8(struct buf *out, uint32_t code)
     while (more--) buf_putc(out, (char)(0x80 | (code >> (6 * more) & 0x3f)));
 }
 
-/* Half of a pair becomes what UTF-8 does not allow, so that a reader refuses it. */
+/* An unpaired surrogate is converted to invalid UTF-8, so that the code that reads the text rejects it. */
 static void decode_utf16(const unsigned char *p, size_t n, bool big_endian, struct buf *out)
 {
     uint32_t high = 0;
@@ -35,7 +35,7 @@ static void decode_utf16(const unsigned char *p, size_t n, bool big_endian, stru
         if (!high) put_utf8(out, unit);
     }
     if (high) put_utf8(out, high);
-    if (n % 2) buf_putc(out, (char)0xff); /* half a unit */
+    if (n % 2) buf_putc(out, (char)0xff); /* A leftover odd byte also becomes invalid UTF-8. */
 }
 
 void text_decode(struct buf *text)
@@ -96,7 +96,8 @@ int text_file_read(const char *path, struct buf *out, struct error *err)
 
 /* --- lines --- */
 
-/* The length of the blank that the text begins or ends with, or 0. */
+/* Returns the length in bytes of the whitespace character at the start of the text, or at its end if `end` is set.
+ * Returns 0 if there is none. */
 static size_t blank_at(struct str text, bool end)
 {
     static const char *const blanks[] = {" ",        "\t",           "\r",          "\n",

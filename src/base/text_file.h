@@ -1,5 +1,5 @@
-/* Small text files as people save them: with a byte-order mark, in UTF-16 as Windows' PowerShell writes them, with any
- * line ends, and with blanks around what counts. */
+/* Reads small text files in the forms in which people save them. A file may have a byte order mark, may be in UTF-16 as
+ * Windows PowerShell writes it, may use any line endings, and may have whitespace around its content. */
 #ifndef LOGSHIP_BASE_TEXT_FILE_H
 #define LOGSHIP_BASE_TEXT_FILE_H
 
@@ -9,19 +9,23 @@
 
 enum { TEXT_FILE_MAX = 64 << 20 };
 
-/* Appends the bytes of a file, a pipe or a device, and a NUL that is not counted. E_TOOBIG: more than `max`. */
+/* Appends the bytes of a file, pipe or device to `out`, followed by a NUL that is not counted in the length. Returns
+ * E_TOOBIG if there are more than `max` bytes. */
 int text_file_read_bytes(const char *path, size_t max, struct buf *out, struct error *err);
-/* Appends the file's text without its mark, in UTF-8 if there was one, and a NUL that is not counted. E_TOOBIG: it has
- * more than TEXT_FILE_MAX bytes. */
+/* Appends the file's text to `out`, followed by a NUL that is not counted in the length. If the file starts with a byte
+ * order mark, the mark is removed and the text is converted to UTF-8. Returns E_TOOBIG if the file has more than
+ * TEXT_FILE_MAX bytes. */
 int text_file_read(const char *path, struct buf *out, struct error *err);
-/* The same for a text that was read already. */
+/* If the buffer starts with a byte order mark, removes the mark and converts the text to UTF-8 in place. */
 void text_decode(struct buf *text);
 
-/* Without blanks around it, also those that only look like spaces. */
+/* Returns the text without surrounding whitespace, which includes no-break spaces and zero-width spaces. */
 struct str text_trim(struct str text);
-/* Cuts the next line off *rest, which ends with \n, \r\n or \r, and trims it. False: there is none. */
+/* Removes the next line from *rest and stores it, trimmed, in *line. A line ends with \n, \r\n or \r. Returns false if
+ * no line is left. */
 bool text_line(struct str *rest, struct str *line);
-/* E_INVALID: the line is no text in UTF-8; the error names it and the cure. */
+/* Returns E_INVALID if the line is not valid UTF-8 or contains a NUL. The error message gives the line number and says
+ * how to fix the file. */
 int text_line_check(struct str line, unsigned number, struct error *err);
 
 #endif

@@ -10,7 +10,7 @@
 
 enum trace_level trace_level = TRACE_INFO;
 
-/* Messages quote users' texts, which must neither look like further lines nor move the cursor. */
+/* Messages can quote user-supplied text, which must not be able to forge further log lines or move the cursor. */
 static void trace_put_clean(char *text, size_t n, struct buf *out)
 {
     for (size_t i = 0; i < n; i++)
@@ -34,7 +34,8 @@ static void trace_write(enum trace_level level, const char *module, const char *
     buf_auto struct buf clean = BUF_INIT;
     trace_put_clean(line, n, &clean);
     buf_putc(&clean, '\n');
-    fwrite(clean.data, 1, clean.len, stderr); /* one write: lines of several threads do not mix */
+    /* A single write keeps the lines of different threads from interleaving. */
+    fwrite(clean.data, 1, clean.len, stderr);
 }
 
 void trace_line(enum trace_level level, const char *module, const char *format, ...)

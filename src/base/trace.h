@@ -1,5 +1,6 @@
-/* Diagnostics of a process, one line each on stderr: "2026-11-23T16:31:02.123Z INFO quorum: ...".
- * Not the event log. Any thread. The level comes from trace_level (default INFO). */
+/* The diagnostic logging of a process, which is unrelated to the event log. Each message is one line on stderr, such as
+ * "2026-11-23T16:31:02.123Z INFO quorum: ...". Any thread may log. The variable trace_level sets the minimum level,
+ * which is INFO by default. */
 #ifndef LOGSHIP_BASE_TRACE_H
 #define LOGSHIP_BASE_TRACE_H
 
@@ -16,7 +17,7 @@ void trace_line(enum trace_level level, const char *module, const char *format, 
 #define trace_info(module, ...)  trace_line(TRACE_INFO, module, __VA_ARGS__)
 #define trace_warn(module, ...)  trace_line(TRACE_WARN, module, __VA_ARGS__)
 #define trace_error(module, ...) trace_line(TRACE_ERROR, module, __VA_ARGS__)
-/* For broken invariants: writes the line and aborts. */
+/* Logs the message and aborts the process. Use it when an invariant is broken. */
 void trace_fatal(const char *module, const char *format, ...)
     __attribute__((format(printf, 2, 3), noreturn));
 

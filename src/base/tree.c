@@ -58,7 +58,7 @@ static void tree_replace(struct tree *t, struct tree_node *old, struct tree_node
     if (new) new->up = old->up;
 }
 
-/* Lifts `node` above its parent, keeping the order. */
+/* Rotates `node` above its parent, preserving the order of the keys. */
 static void tree_rotate_up(struct tree *t, struct tree_node *node)
 {
     struct tree_node *parent = node->up;

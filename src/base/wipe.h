@@ -1,9 +1,9 @@
-/* Overwriting memory that has held objects, so that values which are erased from the log (history/erasure) leave the
- * memory of a master too.
+/* Overwrites memory that has held objects, so that values that are erased from the log (history/erasure) also disappear
+ * from a master's memory.
  *
- *   what is freed                 is overwritten by free() itself, also that of libraries (wiping_free.c)
- *   buffers that are used again   are emptied with buf_wipe
- *   caches and stacks             are dropped after an erasure, and overwritten by their threads */
+ *   - Freed memory, including that of libraries, is overwritten by free() itself (wiping_free.c).
+ *   - Buffers that are reused are emptied with buf_wipe.
+ *   - After an erasure, each thread drops its caches and overwrites its stack. */
 #ifndef LOGSHIP_BASE_WIPE_H
 #define LOGSHIP_BASE_WIPE_H
 
@@ -11,14 +11,18 @@
 
 #include <stdbool.h>
 
-/* Set by a master before it starts threads. Other programs do not pay for it. */
+/* Makes free() overwrite memory. A master sets it before starting any threads. Other programs leave it unset and avoid
+ * the cost. */
 extern bool wipe_when_freed;
-/* While true, free() on this thread overwrites nothing. For calls that free no values, or only encrypted ones. */
+/* While this is true, free() overwrites nothing on this thread. Set it around calls that free no object values, or only
+ * encrypted ones. */
 extern _Thread_local bool wipe_paused;
 
-void buf_wipe(struct buf *b); /* buf_clear, which overwrites the content */
-/* What the calls of the caller have left behind on this thread's stack. In an event loop it belongs in a timer: the
- * frame of libuv's poll is large, and mostly keeps what was there before. */
+/* Empties the buffer like buf_clear, but overwrites its contents first. */
+void buf_wipe(struct buf *b);
+/* Overwrites the data that earlier calls have left on this thread's stack, below the caller's frame. In an event loop,
+ * call it from a timer rather than an I/O callback, because the stack frame of libuv's poll function is large and
+ * mostly retains old data. */
 void wipe_stack(void);
 
 #endif

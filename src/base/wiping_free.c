@@ -1,8 +1,9 @@
-/* free() and realloc() of the program logship: in a master they overwrite what is given back (base/wipe.h).
+/* The free() and realloc() of the logship binary. In a master, they overwrite the memory that is released
+ * (base/wipe.h).
  *
- * They take the place of the C library's, since OpenSSL, nghttp2, LMDB, simdjson and libraft all copy objects, and
- * not all of them can be given an allocator. glibc's own M_PERTURB leaves small blocks as they are. Sanitizers have
- * their own free(), so such builds go without. */
+ * They replace the C library's functions because OpenSSL, nghttp2, LMDB, simdjson and libraft all copy objects, and not
+ * all of them accept a custom allocator. glibc's M_PERTURB option is not enough, because it leaves small blocks
+ * unchanged. Sanitizers provide their own free(), so sanitizer builds do without these functions. */
 #include "base/wipe.h"
 
 #include <dlfcn.h>
@@ -13,13 +14,16 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* Most pages of such a block may never have been used, and writing them would make them resident. */
+/* The pages of a block of at least this size are discarded instead of overwritten. Most of them may never have been
+ * used, and writing to them would make them resident. */
 enum { LARGE_BLOCK = 4 << 20 };
 
 static void (*next_free)(void *);
 static void *(*next_realloc)(void *, size_t);
 
-/* Before main(), so before any thread; libraries may free something even earlier. dlsym may free, too. */
+/* Looks up the underlying free() and realloc(). It runs before main(), and thus before any thread starts. It is also
+ * called on demand, because libraries may free memory even earlier. `looking` prevents recursion, since dlsym itself
+ * may call free(). */
 __attribute__((constructor)) static void find_allocator(void)
 {
     static bool looking;

@@ -9,7 +9,7 @@ void base64_encode(struct str bytes, struct buf *out)
     char *place = buf_reserve(out, capacity);
     sodium_bin2base64(place, capacity, (const unsigned char *)bytes.p, bytes.n,
                       sodium_base64_VARIANT_ORIGINAL);
-    out->len += capacity - 1; /* without the final NUL */
+    out->len += capacity - 1; /* The capacity includes the terminating NUL. */
 }
 
 bool base64_decode(struct str text, struct buf *out)

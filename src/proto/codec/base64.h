@@ -1,4 +1,5 @@
-/* Base64 as Go's standard encoding: RFC 4648 with padding; the decoder skips line breaks. */
+/* Base64 that is compatible with Go's standard encoding, which is RFC 4648 with padding. The decoder skips line
+ * breaks. */
 #ifndef LOGSHIP_PROTO_CODEC_BASE64_H
 #define LOGSHIP_PROTO_CODEC_BASE64_H
 
@@ -6,10 +7,10 @@
 #include "base/str.h"
 
 void base64_encode(struct str bytes, struct buf *out);
-/* Appends the bytes. False: the text is not Base64, and out is unchanged. */
+/* Appends the decoded bytes to `out`. Returns false, and appends nothing, if the text is not valid Base64. */
 bool base64_decode(struct str text, struct buf *out);
-/* The same, but as Go does, it ignores the unused bits of the last digit: "YR==" is read as "YQ==".
- * It is for the data of clients, and not for signatures, which must have only one spelling. */
+/* Decodes like base64_decode, but ignores the unused bits of the last digit as Go does, so "YR==" is read as "YQ==".
+ * Use it for client data, but not for signatures, which must have only one valid encoding. */
 bool base64_decode_lenient(struct str text, struct buf *out);
 
 #endif

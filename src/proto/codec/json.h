@@ -1,12 +1,12 @@
-/* JSON to msgpack and back.
+/* Converts JSON to msgpack and back.
  *
- * Reading: simdjson (json_parse.cpp) checks syntax and UTF-8; depth and size are bounded, and the
- * result is canonical msgpack (mp.h). Of duplicate keys the last one wins, as in Kubernetes.
- * Integers outside 64 bits become doubles.
+ * When parsing, simdjson (json_parse.cpp) checks the syntax and the UTF-8. Depth and size are limited, and the result
+ * is canonical msgpack (mp.h). If a key is duplicated, the last value wins, as in Kubernetes. Integers that do not fit
+ * in 64 bits become doubles.
  *
- * Writing: compact, with strings escaped as Go's encoder does it (<, >, & and U+2028/9 as \u
- * escapes), so that answers are byte for byte those of Kubernetes. Values of type bin are written
- * as base64. json_indent.h adds line breaks. */
+ * The JSON that is written is compact. Strings are escaped as Go's encoder escapes them (<, >, &, U+2028 and U+2029
+ * become \u escapes), so that responses match those of Kubernetes byte for byte. Values of type bin are written as
+ * Base64. json_indent.h adds line breaks and indentation. */
 #ifndef LOGSHIP_PROTO_CODEC_JSON_H
 #define LOGSHIP_PROTO_CODEC_JSON_H
 
@@ -14,20 +14,24 @@
 #include "base/error.h"
 #include "proto/codec/mp.h"
 
-enum { JSON_BODY_MAX = 3 * 1024 * 1024 }; /* the limit of Kubernetes for a request's body */
+/* The Kubernetes limit on the size of a request body. */
+enum { JSON_BODY_MAX = 3 * 1024 * 1024 };
 
-/* Appends one msgpack value to out; on failure out is unchanged. E_INVALID, with a text like
- * "invalid character at byte 17: ...", or E_TOOBIG. Any thread: each has a parser of its own. */
+/* Parses the JSON text and appends it to `out` as one msgpack value. On failure, it appends nothing and returns
+ * E_TOOBIG, or E_INVALID with a message such as "invalid character at byte 17: ...". Any thread may call it, because
+ * each thread has its own parser. */
 int json_parse(const char *text, size_t n, struct buf *out, struct error *err);
-/* The same, and appends to `repeated` the paths of fields that the text gives again, of the first
- * JSON_REPEATED_MAX: msgpack strings like "spec.containers[0].name". Long paths are cut. */
+/* json_parse_noting parses like json_parse, and also appends the paths of duplicate fields to `repeated`, up to this
+ * number of them. Each path is a msgpack string such as "spec.containers[0].name". Long paths are truncated. */
 enum { JSON_REPEATED_MAX = 16 };
 int json_parse_noting(const char *text, size_t n, struct buf *out, struct buf *repeated,
                       struct error *err);
-/* Appends the value as compact JSON. A hole becomes a character that JSON does not contain: JSON_HOLE
- * plus its number. */
+/* json_write writes a placeholder (MP_HOLE) as the byte JSON_HOLE plus the placeholder's number. These bytes are
+ * control characters that never occur in compact JSON. */
 enum { JSON_HOLE = 1, JSON_HOLE_LAST = 31 };
+/* Appends the value as compact JSON. */
 void json_write(struct mp value, struct buf *out);
-void json_write_str(struct str s, struct buf *out); /* with quotes */
+/* Appends an escaped JSON string, including its quotes. */
+void json_write_str(struct str s, struct buf *out);
 
 #endif

@@ -1,18 +1,18 @@
-/* Adds line breaks and indentation to compact JSON: two spaces a level, as Kubernetes answers
- * ?pretty. The text may come in pieces that are cut anywhere. */
+/* Adds line breaks and indentation to compact JSON, with two spaces per level, as Kubernetes does for ?pretty. The text
+ * may arrive in chunks that are split at any byte. */
 #ifndef LOGSHIP_PROTO_CODEC_JSON_INDENT_H
 #define LOGSHIP_PROTO_CODEC_JSON_INDENT_H
 
 #include "base/buf.h"
 #include "base/str.h"
 
-/* The state between two pieces; zeroed at first. */
+/* The state that is carried from one chunk to the next. It must initially be zeroed. */
 struct json_indent {
     unsigned depth;
     bool in_string, escaped;
-    bool opened; /* the last character was an opening bracket */
+    bool opened; /* The previous character was an opening bracket or brace. */
 };
-/* Appends the next piece, indented. */
+/* Indents the next chunk of JSON and appends it to `out`. */
 void json_indent(struct json_indent *s, struct str json, struct buf *out);
 
 #endif

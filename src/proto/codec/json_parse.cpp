@@ -1,5 +1,5 @@
-/* simdjson's DOM behind a C function. No exception can leave it: simdjson is compiled without
- * exceptions, and this file uses no containers of the C++ library. */
+/* Wraps simdjson's DOM parser in a C function. No exception can escape, because simdjson is compiled without exceptions
+ * and this file uses no containers from the C++ library. */
 #define SIMDJSON_EXCEPTIONS 0
 #include <simdjson.h>
 
@@ -13,14 +13,15 @@ extern "C" {
 
 using namespace simdjson;
 
-/* simdjson counts the elements of an array or object in 24 bits; a text of this size cannot hold
- * more elements than that. */
+/* simdjson counts the elements of an array or object in 24 bits. A text of at most this size cannot overflow that
+ * count. */
 static constexpr size_t JSON_TEXT_MAX = 32 * 1024 * 1024;
-/* Up to this number of keys, comparing each with every other is cheaper than hashing. */
+/* Up to this number of keys, comparing every pair of keys is cheaper than hashing them. */
 static constexpr size_t JSON_FEW_KEYS = 12;
 
 static thread_local dom::parser json_parser;
-static thread_local bool json_has_repeated; /* in the text that was converted last */
+/* Whether the most recently converted text had duplicate keys. */
+static thread_local bool json_has_repeated;
 
 static bool json_put_value(dom::element value, int depth, struct buf *out);
 
@@ -59,7 +60,8 @@ struct json_pair {
     dom::element value;
 };
 
-/* Each key at the place of its first appearance, with its last value. */
+/* Writes an object that has duplicate keys. Each key keeps the position of its first occurrence and gets the value of
+ * its last one. */
 static bool json_put_unique_keys(dom::object object, size_t count, int depth, struct buf *out)
 {
     json_has_repeated = true;
@@ -106,7 +108,7 @@ static bool json_put_array(dom::array array, int depth, struct buf *out)
     return true;
 }
 
-/* False: the value nests deeper than MP_DEPTH_MAX. */
+/* Returns false if the value is nested deeper than MP_DEPTH_MAX. */
 static bool json_put_value(dom::element value, int depth, struct buf *out)
 {
     if (depth > MP_DEPTH_MAX) return false;
@@ -136,7 +138,7 @@ static bool json_put_value(dom::element value, int depth, struct buf *out)
     }
 }
 
-/* The paths of repeated keys. Few texts have any, so they are searched for in a second pass. */
+/* Collects the paths of duplicate keys. Few texts have any, so the search is a separate second pass. */
 struct json_repeated {
     struct buf path;
     struct buf *out;
@@ -178,8 +180,8 @@ static void json_find_repeated(dom::element value, struct json_repeated *r)
     map_free(&seen);
 }
 
-/* Walks over a value until parsing fails, and returns -1 then. The DOM parser does not report the
- * position of an error; the on-demand parser does, and runs only over texts with an error. */
+/* Walks over a value and returns -1 as soon as parsing fails. This locates a syntax error, whose position the on-demand
+ * parser reports and the DOM parser does not. It runs only on texts that are known to have an error. */
 static int json_find_error(ondemand::value value, int depth)
 {
     if (depth > MP_DEPTH_MAX) return 0;
@@ -270,7 +272,8 @@ static bool json_is_wide(struct str number)
     return negative && magnitude > (uint64_t)INT64_MAX + 1;
 }
 
-/* simdjson refuses integers beyond 64 bits, but reads them as doubles if they have an exponent. */
+/* Copies the text and appends "e0" to each integer that does not fit in 64 bits. simdjson rejects such integers, but
+ * reads them as doubles if they have an exponent. */
 static void json_widen_integers(const char *text, size_t n, struct buf *out)
 {
     for (size_t i = 0; i < n;) {
@@ -330,7 +333,7 @@ extern "C" int json_parse_noting(const char *text, size_t n, struct buf *out, st
         if (widened.len != n) code = json_convert(widened.data, widened.len, out, repeated);
         buf_free(&widened);
     }
-    /* After a large text the parser would keep its memory, in every thread. */
+    /* The parser is reset after a large text, because each thread would otherwise keep that much memory. */
     if (json_parser.capacity() > 2 * (size_t)JSON_BODY_MAX) json_parser = dom::parser();
     return code ? json_fail(code, text, n, err) : 0;
 }

@@ -1,4 +1,4 @@
-/* Documents as compact JSON, byte for byte as Go's encoder writes them. */
+/* Writes msgpack documents as compact JSON that matches the output of Go's encoder byte for byte. */
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 
@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Valid documents never nest this deep; a damaged one must not overflow the stack. */
+/* Valid documents are never nested this deeply. The limit keeps a damaged one from overflowing the stack. */
 enum { JSON_WRITE_DEPTH_MAX = 4 * MP_DEPTH_MAX };
 
-/* How a byte is written: as it is (0), as \uXXXX ('u'), depending on the next two bytes ('l', the
- * first byte of U+2028), or as a backslash and this letter. */
+/* Says how each byte of a string is escaped. 0 means that it is not escaped, and 'u' means \uXXXX. 'l' marks the first
+ * byte of U+2028 and U+2029, where the next two bytes decide. Any other character is written after a backslash. */
 static const char json_escape[256] = {
     [0] = 'u',   [1] = 'u',   [2] = 'u',    [3] = 'u',    [4] = 'u',   [5] = 'u',     [6] = 'u',
     [7] = 'u',   [8] = 'u',   ['\t'] = 't', ['\n'] = 'n', [11] = 'u',  [12] = 'u',    ['\r'] = 'r',
@@ -20,7 +20,8 @@ static const char json_escape[256] = {
     ['>'] = 'u', ['&'] = 'u', [0xe2] = 'l',
 };
 
-/* Writes the escape for the byte at p (which has one); returns how many bytes it stands for. */
+/* Writes the escape for the byte at p, which must have an entry in json_escape. Returns the number of input bytes
+ * consumed. */
 static size_t json_put_escape(const unsigned char *p, size_t left, struct buf *out)
 {
     static const char hex[] = "0123456789abcdef";
@@ -64,7 +65,7 @@ void json_write_str(struct str s, struct buf *out)
     char *to = buf_reserve(out, s.n + 2);
     size_t i = 0;
     *to++ = '"';
-    /* Most strings need no escapes: they are copied while they are checked. */
+    /* Most strings need no escapes, so the bytes are copied while they are being checked. */
     for (; i < s.n && !json_escape[p[i]]; i++) to[i] = s.p[i];
     out->len += 1 + i;
     if (i < s.n) json_write_escaped(p + i, s.n - i, out);
@@ -78,12 +79,13 @@ static void json_write_bin(struct str s, struct buf *out)
     buf_putc(out, '"');
 }
 
-/* Shortest digits that read back the same; exponents only beyond 1e21 and below 1e-6, as in Go. */
+/* Writes the fewest digits that parse back to the same double. As in Go, an exponent is used only for magnitudes of at
+ * least 1e21 or below 1e-6. */
 static void json_write_double(double d, struct buf *out)
 {
     char text[400];
     if (!isfinite(d)) {
-        buf_puts(out, "null"); /* JSON has no such number */
+        buf_puts(out, "null"); /* JSON cannot represent NaN or infinity. */
         return;
     }
     int precision = 0;
@@ -95,7 +97,8 @@ static void json_write_double(double d, struct buf *out)
         size_t mantissa = (size_t)(strchr(text, 'e') - text);
         buf_append(out, text, mantissa);
         buf_printf(out, "e%c%02d", exponent < 0 ? '-' : '+', abs(exponent));
-        /* Go drops the zero of e-09 but keeps that of e+09, which cannot occur here. */
+        /* Go writes e-09 as e-9. It would keep the zero in e+09, but such a small positive exponent cannot occur
+         * here. */
         if (exponent < 0 && exponent > -10) {
             out->data[out->len - 2] = out->data[out->len - 1];
             out->data[--out->len] = '\0';
@@ -136,7 +139,8 @@ static void json_write_map(struct mp_cursor *c, uint32_t count, int depth, struc
     buf_putc(out, '}');
 }
 
-/* One pass over the bytes: containers are entered, never skipped first. */
+/* Writes the next value in a single pass over the bytes. It steps into containers without first searching for their
+ * ends. */
 static void json_write_next(struct mp_cursor *c, int depth, struct buf *out)
 {
     struct mp v = {0};
@@ -179,7 +183,8 @@ static void json_write_next(struct mp_cursor *c, int depth, struct buf *out)
 
 void json_write(struct mp value, struct buf *out)
 {
-    struct str raw = value.raw.n ? value.raw : STR("\xc0"); /* no value: null */
+    /* A missing value is written as null. */
+    struct str raw = value.raw.n ? value.raw : STR("\xc0");
     struct mp_cursor c = {raw.p, raw.p + raw.n};
     json_write_next(&c, 0, out);
 }

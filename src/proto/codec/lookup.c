@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 
-/* Below this number of members, comparing is cheaper than hashing. */
+/* With fewer members than this, a linear search is cheaper than hashing. */
 enum { LOOKUP_FEW = 16 };
 
 static void lookup_index(struct lookup *l, struct lookup_member *m)
@@ -22,7 +22,8 @@ void lookup_add(struct lookup *l, struct str key, struct mp value)
     mem_grow(l->items, l->count, l->cap, LOOKUP_FEW / 2);
     l->items[l->count++] = (struct lookup_member){key, value};
     if (l->count < LOOKUP_FEW) return;
-    /* The index holds pointers to the members, which have just moved; or it does not exist yet. */
+    /* The whole index is built if it does not exist yet, or if growing the array has moved the members that it points
+     * to. */
     if (full || l->count == LOOKUP_FEW)
         lookup_index_all(l);
     else

@@ -1,5 +1,5 @@
-/* A list of key and value pairs with a fast search by key: patches meet maps with thousands of keys
- * and lists with thousands of elements. Keys and values are borrowed. */
+/* A list of key-value pairs with a fast search by key. Patches need it because they are applied to maps with thousands
+ * of keys and lists with thousands of elements. The list does not copy its keys and values. */
 #ifndef LOGSHIP_PROTO_CODEC_LOOKUP_H
 #define LOGSHIP_PROTO_CODEC_LOOKUP_H
 
@@ -7,25 +7,28 @@
 #include "proto/codec/mp.h"
 
 struct lookup_member {
-    struct str key; /* in a map: the key; in a list: the bytes that identify the element */
+    struct str key; /* The key of a map entry, or the bytes that identify a list element. */
     struct mp value;
 };
 
 struct lookup {
     struct lookup_member *items;
     uint32_t count, cap;
-    struct map index; /* only used for many items */
+    struct map index; /* An index by key, which is built only when there are many items. */
 };
 
 enum { LOOKUP_NONE = UINT32_MAX };
 
-struct lookup lookup_map(struct mp map); /* empty if the value is no map */
-/* The items of an array, each with its text as the key. Items that are no texts have the empty key. */
+/* Returns the pairs of a msgpack map. The result is empty if the value is not a map. */
+struct lookup lookup_map(struct mp map);
+/* Returns the items of an array, each keyed by its own string value. Items that are not strings get the empty key. */
 struct lookup lookup_texts(struct mp list);
-/* Appends. Of several members with the same key, lookups find the first. */
+/* Appends a member. If several members have the same key, searches find the first one. */
 void lookup_add(struct lookup *l, struct str key, struct mp value);
-uint32_t lookup_find(const struct lookup *l, struct str key);  /* index or LOOKUP_NONE */
-struct mp lookup_get(const struct lookup *l, const char *key); /* MP_END if missing */
+/* Returns the index of the member with this key, or LOOKUP_NONE if there is none. */
+uint32_t lookup_find(const struct lookup *l, struct str key);
+/* Returns the value for this key. Its type is MP_END if the key is missing. */
+struct mp lookup_get(const struct lookup *l, const char *key);
 struct mp lookup_value(const struct lookup *l, struct str key);
 void lookup_free(struct lookup *l);
 #define lookup_auto __attribute__((cleanup(lookup_free)))

@@ -1,19 +1,22 @@
-/* Validation and comparison of whole values. */
+/* Validates and compares whole msgpack values. */
 #include "proto/codec/lookup.h"
 
-/* The values that a container still has to have. */
+/* A container that is being validated, with the number of values that it must still contain. */
 struct open_values {
-    uint64_t left; /* of a map, keys count too: one is next when this is even */
+    /* The number of values left. In a map, keys count too, and the next value is a key if this number is even. */
+    uint64_t left;
     bool map;
 };
 
-/* Reads a text or another value without values below it, or opens a container in `below`. */
+/* Checks the next value, which must be a string if `key` is set. For a container, it reads only the header and stores
+ * the number of nested values in *below. */
 static inline bool mp_check_value(struct mp_cursor *c, bool key, struct open_values *below)
 {
     struct mp v;
-    unsigned char tag = c->p < c->end ? (unsigned char)*c->p : 0xc1; /* which nothing begins with */
+    /* No msgpack value starts with 0xc1. */
+    unsigned char tag = c->p < c->end ? (unsigned char)*c->p : 0xc1;
     below->left = 0;
-    if ((tag & 0xe0) == 0xa0) { /* most values are short texts */
+    if ((tag & 0xe0) == 0xa0) { /* Most values are short strings, so they have a fast path. */
         size_t n = tag & 0x1f;
         struct str s = {c->p + 1, n};
         if ((size_t)(c->end - c->p) <= n || !str_is_utf8(s)) return false;
@@ -27,7 +30,7 @@ static inline bool mp_check_value(struct mp_cursor *c, bool key, struct open_val
     return !key;
 }
 
-/* Checks every value once, without recursion: `open` is a stack of the containers around it. */
+/* Checks every value once, without recursion. `open` is the stack of the containers that enclose the current value. */
 bool mp_valid(const void *bytes, size_t n)
 {
     struct open_values open[MP_DEPTH_MAX + 2], *at = open;

@@ -1,9 +1,9 @@
-/* Access to fields, elements and scalars of values. */
+/* Accessors for the map fields, array elements and scalars of msgpack values. */
 #include "proto/codec/mp_pairs.h"
 
 #include <assert.h>
 
-/* Moves the cursor from the first of `pairs` pairs to the value of this key. The values of other
+/* Advances the cursor, which must be at the first of `pairs` map pairs, to the value of this key. The values of other
  * keys are skipped without being decoded. */
 static bool mp_seek(struct mp_cursor *c, uint32_t pairs, struct str key)
 {
@@ -24,7 +24,7 @@ struct mp mp_get_str(struct mp map, struct str key)
     return found;
 }
 
-/* Enters the maps on the way without searching for their ends first. */
+/* Steps into each map on the path without first searching for its end. */
 struct mp mp_path(struct mp root, const char *dotted)
 {
     struct str rest = str_of(dotted), step;

@@ -1,12 +1,12 @@
-/* The pairs of a map, read front to back, for hot paths: less to hold and to copy than an mp_iter,
- * and nearly always no function call for a key. */
+/* Reads the pairs of a msgpack map in order, for hot paths. It has less state to hold and copy than an mp_iter, and it
+ * reads almost every key without a function call. */
 #ifndef LOGSHIP_PROTO_CODEC_MP_PAIRS_H
 #define LOGSHIP_PROTO_CODEC_MP_PAIRS_H
 
 #include "proto/codec/mp.h"
 
-/* Reads a string of up to 31 bytes, whose length is in its first byte; nearly every key is one.
- * False: the next value is something else, or damaged, and the cursor stays. */
+/* Reads a string of up to 31 bytes, whose length is encoded in its first byte. Nearly every key is such a string.
+ * Returns false, without moving the cursor, if the next value is anything else or is damaged. */
 static inline bool mp_take_short_str(struct mp_cursor *c, struct str *out)
 {
     enum { SHORT = 0xa0, SHORT_MAX = 31 };
@@ -23,7 +23,7 @@ struct mp_pairs {
     uint32_t left;
 };
 
-/* The pairs of the encoded map; of anything else there are none. */
+/* Returns an iterator over the pairs of the encoded map. A value that is not a map has no pairs. */
 static inline struct mp_pairs mp_pairs_of(const char *bytes, size_t n)
 {
     struct mp_pairs pairs = {{bytes, bytes + n}, 0};
@@ -32,8 +32,8 @@ static inline struct mp_pairs mp_pairs_of(const char *bytes, size_t n)
     return pairs;
 }
 
-/* Reads the next key. Its value must then be read with mp_pairs_value or passed over with
- * mp_pairs_skip. False at the end or on damage. */
+/* Reads the next key. The caller must then read its value with mp_pairs_value or skip it with mp_pairs_skip. Returns
+ * false at the end of the map or if the map is damaged. */
 static inline bool mp_pairs_key(struct mp_pairs *pairs, struct str *key)
 {
     struct mp v;

@@ -70,8 +70,9 @@ static bool mp_sized(struct mp_cursor *c, unsigned width, enum mp_type type, str
     return true;
 }
 
-/* An extension of 8 bytes: its type is the number, and its content was drawn by chance when the process
- * started. So no bytes from outside can be taken for a hole. */
+/* A hole (a placeholder value) is encoded as an 8-byte msgpack extension. The extension type is the hole's number, and
+ * the content is a random mark chosen when the process starts. External input therefore cannot be mistaken for a
+ * hole. */
 enum { HOLE_TAG = 0xd7 };
 static uint64_t hole_mark;
 
@@ -167,8 +168,9 @@ bool mp_step(struct mp_cursor *c, struct mp *out)
     return mp_extended(c, tag, out);
 }
 
-/* What the first byte of a value says about its extent: the number of bytes before the next value
- * (0: the first byte does not say), and how many of the following values belong to this one. */
+/* Describes what the first byte of a value reveals about its extent. `size` is the number of bytes up to the next
+ * value, or 0 if the first byte does not determine it. `below` is the number of following values that are this value's
+ * direct children. */
 struct mp_extent {
     unsigned char size, below;
 };
@@ -197,7 +199,7 @@ static const struct mp_extent mp_extents[256] = {
     [0xc2 ... 0xc3] = {.size = 1, .below = 0},
 };
 
-/* A loop and no recursion, so that depth costs no stack. */
+/* This is a loop rather than a recursion, so that deep nesting uses no stack. */
 bool mp_skip(struct mp_cursor *c, uint64_t left)
 {
     const char *p = c->p, *end = c->end;
@@ -216,7 +218,8 @@ bool mp_skip(struct mp_cursor *c, uint64_t left)
         p = at.p;
         if (v.type == MP_ARRAY) left += v.count;
         if (v.type == MP_MAP) left += 2 * (uint64_t)v.count;
-        if (left - 1 > (uint64_t)(end - p)) return false; /* every value takes a byte or more */
+        /* Each value needs at least one byte. */
+        if (left - 1 > (uint64_t)(end - p)) return false;
     }
     c->p = p;
     return true;
@@ -249,7 +252,8 @@ struct mp_iter mp_items(struct mp v)
     struct mp_iter it = {0};
     if ((v.type != MP_ARRAY && v.type != MP_MAP) || !v.raw.n) return it;
     unsigned char tag = (unsigned char)*v.raw.p;
-    size_t head = tag < 0xa0 ? 1 : tag & 1 ? 5 : 3; /* 0xdc and 0xde count in two bytes */
+    /* The tags 0xdc and 0xde are followed by a 2-byte count, and 0xdd and 0xdf by a 4-byte count. */
+    size_t head = tag < 0xa0 ? 1 : tag & 1 ? 5 : 3;
     if (head > v.raw.n) return it;
     it.c = (struct mp_cursor){v.raw.p + head, v.raw.p + v.raw.n};
     it.left = v.count;

@@ -1,17 +1,21 @@
-/* Reads the next value if it has the expected type, for hot paths: its shortest form needs no function call. False:
- * it is something else, or damaged. Only mp_take_nil leaves the cursor in its place then. */
+/* Functions for hot paths that read the next msgpack value if it has the expected type. The shortest encoding of a
+ * value is read inline, without a function call.
+ *
+ * Each function returns false if the value has another type or is damaged. The cursor may have moved in that case,
+ * except with mp_take_nil and mp_take_short, which leave it in place. */
 #ifndef LOGSHIP_PROTO_CODEC_MP_TAKE_H
 #define LOGSHIP_PROTO_CODEC_MP_TAKE_H
 
 #include "proto/codec/mp_pairs.h"
 
-/* Reads the next value, or only the count of an array or map. False if it has another type. */
+/* Reads the next scalar, or only the count of an array or map. Returns false if the value has another type. */
 static inline bool mp_take_header(struct mp_cursor *c, enum mp_type type, struct mp *out)
 {
     return mp_step(c, out) && out->type == type;
 }
 
-/* Nearly all headers are one byte: `first` plus a number up to `most`. Reads such a one, if it is next. */
+/* Reads a one-byte header, which is the most common form. If the next byte is `first` plus a number of at most `most`,
+ * this consumes the byte and stores that number in *out. */
 static inline bool mp_take_short(struct mp_cursor *c, unsigned first, unsigned most, uint32_t *out)
 {
     if (c->p == c->end || (unsigned char)*c->p - first > most) return false;

@@ -57,8 +57,8 @@ void mp_put_str(struct buf *b, struct str s)
         buf_append(b, s.p, s.n);
         return;
     }
-    char *to = buf_reserve(
-        b, s.n + 1); /* short, as nearly all strings are: one byte holds type and length */
+    /* Nearly all strings are short enough for a single byte to hold their type and length. */
+    char *to = buf_reserve(b, s.n + 1);
     *to = (char)(0xa0 | s.n);
     if (s.n) memcpy(to + 1, s.p, s.n);
     b->len += s.n + 1;
@@ -102,7 +102,7 @@ size_t mp_begin(struct buf *b)
 
 static void mp_end(struct buf *b, size_t mark, uint32_t count, bool map)
 {
-    if (count < 16) { /* as nearly always: the byte that was reserved is enough */
+    if (count < 16) { /* In this common case, the one reserved byte is enough. */
         b->data[mark] = (char)((map ? 0x80 : 0x90) | count);
         return;
     }

@@ -67,7 +67,8 @@ static size_t skip_indentation(struct str line)
     return i;
 }
 
-/* A special space where YAML needs a plain one: in the indentation, or behind the first colon. */
+/* Looks for a special space where YAML needs a plain one, which is in the indentation or after the first colon. Returns
+ * its index in `spaces`, or SPACES if there is none. */
 static size_t find_misplaced_space(struct str line)
 {
     size_t begin = skip_indentation(line);
@@ -76,8 +77,8 @@ static size_t find_misplaced_space(struct str line)
     return colon ? find_space(rest_of(line, (size_t)(colon - line.p) + 1)) : SPACES;
 }
 
-/* The line with the error, or one shortly before it: "name:" with a special space behind it is a text,
- * to which YAML adds the next line. */
+/* Looks for a special space in the line of the error or shortly before it. Earlier lines matter because "name:"
+ * followed by a special space is parsed as a string, which YAML continues on the next line. */
 static bool fault_of_space(struct str text, struct text_place at, struct error *err)
 {
     enum { BEFORE_MAX = 3 };

@@ -14,17 +14,18 @@ enum { ANCHORS_MAX = 1000, REPEATED_BYTES_MAX = 4096 };
 struct anchor {
     char *name;
     struct buf value;
-    int height; /* how many levels it nests */
+    int height; /* The number of nesting levels in the anchored value. */
 };
 
 struct yaml_reader {
     const struct yaml_source *source;
     yaml_parser_t parser;
-    yaml_event_t event; /* the current one, if has_event */
+    yaml_event_t event; /* The current parser event. It is valid only if has_event is set. */
     bool has_event;
     struct anchor anchors[ANCHORS_MAX];
     unsigned anchor_count;
-    size_t spent; /* bytes written, copies for aliases included */
+    /* The number of bytes written so far, including the copies made for aliases. */
+    size_t spent;
     struct error *err;
 };
 
@@ -37,11 +38,11 @@ static int reader_fail(struct yaml_reader *r, const char *what)
                      at.line + 1 + r->source->skipped, at.column + 1, what);
 }
 
-/* For errors whose cause may be one that the author cannot see. */
+/* Reports a parse error, but first checks whether its cause is something that the author cannot see, such as a tab. */
 static int reader_fail_at(struct yaml_reader *r, yaml_mark_t mark, const char *what)
 {
     struct text_place at = {mark.line, mark.column, r->source->skipped};
-    /* The parser reads UTF-16, too, which has no lines that could be looked at. */
+    /* libyaml also accepts UTF-16, but text_fault_yaml cannot inspect the lines of such a text. */
     bool utf8 =
         r->parser.encoding != YAML_UTF16LE_ENCODING && r->parser.encoding != YAML_UTF16BE_ENCODING;
     return utf8 && text_fault_yaml(r->source->text, at, r->err) ? E_INVALID : reader_fail(r, what);
@@ -121,7 +122,7 @@ static int reader_pair(struct yaml_reader *r, struct pairs *p, int depth, int *h
     struct str key = reader_text(r);
     bool plain = r->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
     bool merge = plain && str_is(key, "<<");
-    /* Indented by spaces of another kind, a field would belong to another object. */
+    /* A field that is indented with special spaces would silently end up in the wrong object. */
     if (plain && text_special_space(key))
         return reader_fail_at(r, r->event.start_mark, "use plain spaces before this key");
     struct pair *pair = merge ? NULL : pairs_find(p, key);
@@ -189,7 +190,7 @@ static int reader_add_anchor(struct yaml_reader *r, char *name, int height, cons
     return reader_count_bytes(r, a->value.len);
 }
 
-/* The anchor of the current event, or NULL. */
+/* Returns the anchor of the current event, or NULL if it has none. */
 static const yaml_char_t *reader_anchor(const struct yaml_reader *r)
 {
     if (r->event.type == YAML_SCALAR_EVENT) return r->event.data.scalar.anchor;
@@ -230,16 +231,16 @@ static int reader_value(struct yaml_reader *r, int depth, struct buf *out, int *
 
 static int reader_document(struct yaml_reader *r, struct buf *out)
 {
-    int height = 0, rc = reader_next(r); /* the stream begins */
+    int height = 0, rc = reader_next(r); /* This reads the start of the stream. */
     if (!rc) rc = reader_next(r);
     if (rc) return rc;
     if (r->event.type == YAML_STREAM_END_EVENT) {
         mp_put_nil(out);
         return 0;
     }
-    rc = reader_next(r); /* the value of the document */
+    rc = reader_next(r); /* This advances to the document's value. */
     if (!rc) rc = reader_value(r, 0, out, &height);
-    if (!rc) rc = reader_next(r); /* the end of the document */
+    if (!rc) rc = reader_next(r); /* This reads the end of the document. */
     if (!rc) rc = reader_next(r);
     if (!rc && r->event.type != YAML_STREAM_END_EVENT)
         rc = reader_fail(r, "only one document is allowed");
@@ -251,7 +252,8 @@ static int reader_all(const struct yaml_source *source, struct buf *out, struct 
     struct yaml_reader *r = mem_new(struct yaml_reader);
     r->source = source;
     r->err = err;
-    if (!yaml_parser_initialize(&r->parser)) abort(); /* fails only for lack of memory */
+    /* Initialization fails only when memory runs out. */
+    if (!yaml_parser_initialize(&r->parser)) abort();
     yaml_parser_set_input_string(&r->parser, (const unsigned char *)source->text.p, source->text.n);
     int rc = reader_document(r, out);
     if (r->has_event) yaml_event_delete(&r->event);

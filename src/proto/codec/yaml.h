@@ -1,13 +1,13 @@
-/* YAML to msgpack, as Kubernetes reads it: the part of YAML that JSON can express.
+/* Converts YAML to msgpack the way Kubernetes reads it. Only the subset of YAML that JSON can express is supported.
  *
- * libyaml parses the text, and yaml.c turns its events into a document. A text that is JSON, the
- * usual case, goes to the JSON parser, which is much faster. Plain scalars have the types that YAML
- * 1.1 and the parsers of Kubernetes give them: null, booleans (true, yes, on ...), integers (also
- * 0x, 0o and 0), floats, and strings for all else; quoted scalars are strings. Merge keys (<<)
- * work. A text holds one document; keys must be scalars, and each occurs once.
+ * libyaml parses the text, and yaml.c turns its events into a document. A text that is JSON, which is the usual case,
+ * goes to the much faster JSON parser. Plain scalars get the types that YAML 1.1 and the Kubernetes parsers give them:
+ * null, booleans (true, yes, on and so on), integers (also with the prefixes 0x, 0o and 0), floats, and strings for
+ * everything else. Quoted scalars are always strings. Merge keys (<<) are supported. A text must hold one document, and
+ * keys must be unique scalars.
  *
- * Size and depth are bounded as for JSON, and an alias counts as much as the value that it repeats,
- * so that a small text cannot become a huge document. */
+ * Size and depth have the same limits as for JSON. An alias counts as much as the value that it repeats, so that a
+ * small text cannot expand into a huge document. */
 #ifndef LOGSHIP_PROTO_CODEC_YAML_H
 #define LOGSHIP_PROTO_CODEC_YAML_H
 
@@ -15,17 +15,20 @@
 #include "base/error.h"
 #include "base/str.h"
 
-/* Appends one msgpack value to out; on failure out is unchanged. E_INVALID, with the line in the
- * text, or E_TOOBIG. */
+/* Parses the YAML text and appends it to `out` as one msgpack value. On failure, it appends nothing and returns
+ * E_TOOBIG, or E_INVALID with a message that names the line. */
 int yaml_parse(const char *text, size_t n, struct buf *out, struct error *err);
 
 struct yaml_source {
     struct str text;
-    size_t skipped; /* lines of the file before the text: errors count them, too */
-    /* NULL: a key may occur once. Else its last value counts, and the first such keys are appended here: as by
-     * json_parse_noting if the text is JSON, else each as a list of its line and its name. */
+    /* The number of lines of the file that precede the text. They are included in the line numbers of errors. */
+    size_t skipped;
+    /* If this is NULL, a duplicate key is an error. Otherwise the key's last value wins, and the first duplicates are
+     * appended to this buffer. For JSON input they have the format of json_parse_noting; for YAML, each is an array of
+     * the line number and the key. */
     struct buf *repeated;
-    size_t size_max; /* of the text and of the document; 0: that of a request's body */
+    /* The size limit for both the text and the resulting document. 0 means the limit for a request body. */
+    size_t size_max;
 };
 int yaml_parse_source(const struct yaml_source *source, struct buf *out, struct error *err);
 

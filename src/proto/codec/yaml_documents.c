@@ -1,6 +1,6 @@
 #include "proto/codec/yaml_documents.h"
 
-/* "---", alone or with a comment behind it. */
+/* A separator line is "---", either alone or followed by a comment. */
 static bool is_separator(struct str line)
 {
     if (!str_starts(line, "---")) return false;

@@ -1,11 +1,11 @@
-/* The documents of a YAML text, one after the other: yaml_parse reads one. */
+/* Splits a multi-document YAML text into its documents, because yaml_parse reads only one at a time. */
 #ifndef LOGSHIP_PROTO_CODEC_YAML_DOCUMENTS_H
 #define LOGSHIP_PROTO_CODEC_YAML_DOCUMENTS_H
 
 #include "base/str.h"
 
-/* Cuts the next document off the front of *rest, without the lines "---" around it. Documents
- * without content (only comments and spaces) are passed over. False: there is no further one. */
+/* Removes the next document from the front of *rest and stores it in *document, without the surrounding "---" lines.
+ * Documents that contain only comments and whitespace are skipped. Returns false if no document is left. */
 bool yaml_documents_next(struct str *rest, struct str *document);
 
 #endif

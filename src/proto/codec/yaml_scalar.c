@@ -5,7 +5,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { NUMBER_MAX = 64 }; /* longer texts are never taken for numbers */
+enum { NUMBER_MAX = 64 }; /* A scalar that is longer than this is never treated as a number. */
 
 static bool scalar_in(struct str text, const char *const *words)
 {
@@ -31,7 +31,7 @@ static bool scalar_word(struct str text, struct buf *out)
     return true;
 }
 
-/* Skips the prefix and returns the base that it stands for: 0x1f, 0o17, 017, 0b11. */
+/* Skips the prefix of an integer such as 0x1f, 0o17, 017 or 0b11, and returns the base that it denotes. */
 static int scalar_base(const char **digits)
 {
     const char *p = *digits;

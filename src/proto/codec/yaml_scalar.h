@@ -1,12 +1,12 @@
-/* The type and value of a plain YAML scalar. Private to yaml*.c. */
+/* Determines the type and value of a plain (unquoted) YAML scalar. Only yaml*.c may use this header. */
 #ifndef LOGSHIP_PROTO_CODEC_YAML_SCALAR_H
 #define LOGSHIP_PROTO_CODEC_YAML_SCALAR_H
 
 #include "base/buf.h"
 #include "base/str.h"
 
-/* Appends null, a boolean or a number, else the text itself. False: documents cannot hold this
- * number (.inf, .nan). */
+/* Appends the scalar as a msgpack null, boolean or number if it is one, and as a string otherwise. Returns false for
+ * .inf and .nan, which documents cannot hold. */
 bool yaml_put_plain(struct str text, struct buf *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* Documents as YAML that parsers of YAML 1.1 and 1.2 read alike. */
+/* Writes documents as YAML that YAML 1.1 and YAML 1.2 parsers read identically. */
 #include "proto/codec/yaml_write.h"
 
 #include "base/printable.h"
@@ -10,11 +10,13 @@
 
 enum { INDENT = 2, NEVER_WRAP = -1 };
 
-/* After the first failure (libyaml refuses text that is not UTF-8) nothing more is written. */
+/* The state of a conversion. Nothing more is written after the first failure, which occurs when libyaml rejects text
+ * that is not UTF-8. */
 struct yaml_writer {
     yaml_emitter_t emitter;
     bool failed;
-    bool has_unprintable; /* libyaml escapes only some of these characters */
+    /* A string has unprintable characters. They need a second pass, because libyaml escapes only some of them. */
+    bool has_unprintable;
 };
 
 static void writer_put(struct yaml_writer *w, yaml_event_t *event, int made)
@@ -24,7 +26,8 @@ static void writer_put(struct yaml_writer *w, yaml_event_t *event, int made)
     if (!w->failed) w->failed = !yaml_emitter_emit(&w->emitter, event);
 }
 
-/* Text that some parser would take for a number, a time or a keyword needs quotes. */
+/* Returns whether the text can be written without quotes. It needs them if any parser could mistake it for a number, a
+ * timestamp or a keyword. */
 static bool text_is_plain(struct str text)
 {
     buf_auto struct buf value = BUF_INIT;
@@ -85,7 +88,8 @@ static void write_value(struct yaml_writer *w, struct mp v)
         write_list(w, v);
     } else if (v.type == MP_STR) {
         write_text(w, v.s, false);
-    } else { /* null, booleans and numbers are written as in JSON */
+    } else {
+        /* Null, booleans and numbers are written as in JSON. */
         json_write(v, &json);
         write_scalar(w, buf_str(&json), YAML_PLAIN_SCALAR_STYLE);
     }
@@ -103,7 +107,7 @@ int yaml_write(struct mp v, struct buf *out)
     yaml_event_t event;
     size_t begin = out->len;
     int made = yaml_emitter_initialize(&w.emitter);
-    assert(made); /* it fails only for lack of memory */
+    assert(made); /* Initialization fails only when memory runs out. */
     (void)made;
     yaml_emitter_set_output(&w.emitter, writer_append, out);
     yaml_emitter_set_unicode(&w.emitter, 1);
@@ -115,8 +119,8 @@ int yaml_write(struct mp v, struct buf *out)
     writer_put(&w, &event, yaml_document_end_event_initialize(&event, 1));
     writer_put(&w, &event, yaml_stream_end_event_initialize(&event));
     yaml_emitter_delete(&w.emitter);
-    if (w.has_unprintable)
-        printable_escape(out, begin, PRINTABLE_JSON); /* YAML has these escapes, too */
+    /* JSON's \u escapes are also valid in YAML. */
+    if (w.has_unprintable) printable_escape(out, begin, PRINTABLE_JSON);
     if (!w.failed) return 0;
     out->len = begin;
     return E_INVALID;

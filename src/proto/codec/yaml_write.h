@@ -1,12 +1,12 @@
-/* Msgpack to YAML, for clients that ask for it. yaml_parse reads the text back as the same
- * document. */
+/* Converts msgpack to YAML, for clients that request it. yaml_parse reads the result back as the same document. */
 #ifndef LOGSHIP_PROTO_CODEC_YAML_WRITE_H
 #define LOGSHIP_PROTO_CODEC_YAML_WRITE_H
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
 
-/* Appends the document and a newline. E_INVALID: a string in it is not UTF-8; out is unchanged. */
+/* Appends the document as YAML, followed by a newline. Returns E_INVALID, and appends nothing, if one of its strings is
+ * not UTF-8. */
 int yaml_write(struct mp v, struct buf *out);
 
 #endif

@@ -58,7 +58,8 @@ void access_put_words(const struct access_record *a, struct buf *out)
     if (a->names_only) buf_puts(out, ", without values");
 }
 
-/* Clients choose these texts, and the log holds only UTF-8. */
+/* Truncates the text to `most` bytes, and replaces control characters and invalid UTF-8 with '?'. Clients choose these
+ * strings, and the log may hold only UTF-8. */
 static struct str fitted(struct str text, size_t most, struct buf *space)
 {
     size_t n = text.n < most ? text.n : most;

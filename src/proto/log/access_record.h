@@ -1,42 +1,49 @@
-/* What the log keeps of requests that change nothing and yet give access: shells, port-forwards, reads of Secrets, and
- * tokens. Each is an ordinary Event in kube-system by AUDIT_USER, with the caller of the request (callers.h), so
- * masters of any build store it. Beside its sentence it has:
+/* Audit records for requests that change nothing but still grant access: shells, port-forwards, reads of Secrets, and
+ * issued tokens.
  *
- *   reason           which of the four it is
- *   involvedObject   the user whose rights counted
+ * Each record is an ordinary Kubernetes Event in kube-system, so masters of any version can store it. It is written by
+ * AUDIT_USER and logged with the caller of the request (callers.h). Besides its message, the Event has these fields:
+ *
+ *   reason           which of the four kinds of access it was
+ *   involvedObject   the user whose permissions applied
  *   action           exec, attach, portforward, get, list, watch, create ...
- *   related          the pod with its container, the Secret, or the service account; of a list without a name
- *   annotations      what has no field in an Event
+ *   related          the pod and its container, the Secret, or the service account; for a list it has no name
+ *   annotations      the details for which an Event has no field
  *
- * Pure. */
+ * These functions do no I/O. */
 #ifndef LOGSHIP_PROTO_LOG_ACCESS_RECORD_H
 #define LOGSHIP_PROTO_LOG_ACCESS_RECORD_H
 
 #include "proto/object/doc.h"
 
-#define AUDIT_USER  "system:audit"
-#define ACCESS_PAST "past" /* the verb of a read of old Secrets, where questions tell of one */
+#define AUDIT_USER "system:audit"
+/* The verb that history queries report for a read of old versions of Secrets. */
+#define ACCESS_PAST "past"
 
 enum access_type { ACCESS_SHELL, ACCESS_PORT_FORWARD, ACCESS_SECRET_READ, ACCESS_TOKEN };
 
 struct access_record {
     enum access_type type;
     struct str user, verb;
-    struct str ns, name; /* empty: all */
+    /* The namespace and name of the accessed object. An empty one means all namespaces or all objects. */
+    struct str ns, name;
     struct str container;
-    struct str workload; /* of the pod: "StatefulSet/db" */
-    struct str detail;   /* the command, the ports, the selectors of a list, "JTI=..." */
-    bool names_only;     /* the answer had no values of Secrets */
+    struct str workload; /* The workload that the pod belongs to, such as "StatefulSet/db". */
+    /* The command, the forwarded ports, the selectors of a list, or a token's ID as "JTI=...". */
+    struct str detail;
+    bool names_only; /* The response contained no Secret values. */
 };
 
 const char *access_reason(enum access_type type);
-const struct kind *access_kind(enum access_type type); /* of its object */
-/* "opened a shell in the pod shop/db-0", without user and detail. */
+/* Returns the kind of object that this type of access is about. */
+const struct kind *access_kind(enum access_type type);
+/* Appends a description such as "ran a command in the pod shop/db-0". It includes neither the user nor the detail. */
 void access_put_words(const struct access_record *a, struct buf *out);
 
-/* The Event's body, but for its times and its count. Long texts are cut. */
+/* Returns a new reference to the body of the Event, without its timestamps and count. Long strings are truncated. */
 struct doc *access_record_write(const struct access_record *a);
-/* Slices of the body. False: it is another Event, or one of a build that wrote only the sentence. */
+/* Parses the body of an Event into *out, whose strings then point into the body. Returns false if the Event is not an
+ * access record, or if it comes from an older version that wrote only the message. */
 bool access_record_read(struct mp body, struct access_record *out);
 
 #endif

@@ -1,14 +1,14 @@
-/* What admission webhooks and policies leave in the log, beside the objects that came out.
+/* Describes how the log records the actions of admission webhooks and policies, in addition to the resulting objects.
  *
- * Those that changed an object stand in the caller of the change (callers.h), as `changedBy`: ["webhook NAME",
- * "policy NAME" ...]. A controller's change then has a caller with only this field.
+ * The webhooks and policies that mutated an object are listed in the caller document of the change (callers.h), as
+ * `changedBy`: ["webhook NAME", "policy NAME" ...]. If a controller made the change, its caller has only this field.
  *
- * A refusal changes nothing, so an Event about the object tells of it. */
+ * A rejected request changes no object, so it is recorded as a Kubernetes Event about the object. */
 #ifndef LOGSHIP_PROTO_LOG_ADMISSION_TRACES_H
 #define LOGSHIP_PROTO_LOG_ADMISSION_TRACES_H
 
 #define REFUSAL_REASON "AdmissionRefused"
 #define REFUSAL_RESOURCE                                                                           \
-    "logship.io/resource" /* its annotation with the key of the object's kind */
+    "logship.io/resource" /* The annotation of a rejection Event that holds the key of the object's kind. */
 
 #endif

@@ -1,25 +1,29 @@
-/* The words of --audit: what a master records beside changes. Pure. */
+/* Parses and formats the values of --audit, which select what a master records in addition to changes. These functions
+ * do no I/O. */
 #ifndef LOGSHIP_PROTO_LOG_AUDIT_WORDS_H
 #define LOGSHIP_PROTO_LOG_AUDIT_WORDS_H
 
 #include "proto/log/access_record.h"
 
-/* Masters tell each other these numbers. */
+/* One bit for each value of --audit. The numbers are part of the protocol between masters. */
 enum audit_words {
-    AUDIT_TOKENS = 1, /* issued to everybody but nodes */
+    AUDIT_TOKENS = 1, /* Records the tokens that are issued to anyone other than nodes. */
     AUDIT_NODE_TOKENS = 2,
-    AUDIT_REFUSED_WRITES = 4, /* everything but get, list and watch */
+    /* Records rejected requests with any verb other than get, list and watch. */
+    AUDIT_REFUSED_WRITES = 4,
     AUDIT_REFUSED_READS = 8,
-    AUDIT_PAST = 16, /* who reads earlier states, the log, or a backup */
+    AUDIT_PAST = 16, /* Records who reads earlier states, the log, or a backup. */
     AUDIT_SHELLS = 32,
     AUDIT_PORT_FORWARDS = 64,
     AUDIT_SECRET_READS = 128,
     AUDIT_ALL = 255,
     AUDIT_DEFAULT = AUDIT_TOKENS | AUDIT_REFUSED_WRITES | AUDIT_PAST,
 };
-/* "tokens,refused-writes", "none", "all"; NULL: the default. False: a word is unknown. */
+/* Parses a value such as "tokens,refused-writes", "none" or "all" into a bit mask. NULL selects AUDIT_DEFAULT. Returns
+ * false if a word is unknown. */
 bool audit_words_parse(const char *text, unsigned *out);
-void audit_words_put(unsigned words, struct buf *out); /* the other way, without "all" and "none" */
+/* Appends the bit mask as a comma-separated list of words. It never writes "all" or "none". */
+void audit_words_put(unsigned words, struct buf *out);
 unsigned audit_word_of(enum access_type type);
 
 #endif

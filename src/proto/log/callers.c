@@ -2,7 +2,8 @@
 
 #include "base/mem.h"
 
-enum { KNOWN_MAX = 16384 }; /* then all are written again */
+/* When this many callers are known, all are forgotten and their documents are written again. */
+enum { KNOWN_MAX = 16384 };
 
 struct known_caller {
     struct digest digest;
@@ -17,7 +18,8 @@ void callers_forget(struct callers_known *known)
     known->by_digest = (struct map){0};
 }
 
-/* Returns where the document is, or 0 if it has to be written: it is at `revision` then. */
+/* Returns the revision at which the log already holds the caller's document. Returns 0 if the document has to be
+ * written, and remembers `revision` as its new location. */
 static uint64_t callers_find(struct callers_known *known, const struct digest *digest,
                              uint64_t first_revision, uint64_t revision)
 {
@@ -36,7 +38,7 @@ static uint64_t callers_find(struct callers_known *known, const struct digest *d
 
 /* --- writing --- */
 
-/* The map holds numbers + 1, since a value cannot be NULL. */
+/* The map stores each index plus 1, because a map value cannot be NULL. */
 uint32_t caller_list_add(struct caller_list *list, struct doc *caller)
 {
     void *number = map_get(&list->numbers, doc_digest(caller), sizeof(struct digest));

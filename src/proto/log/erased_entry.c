@@ -8,7 +8,8 @@ enum { FIELDS = 5 };
 
 enum { FORMAT = 4 }; /* An erased entry is always written at the level of FEATURE_ERASURES. */
 
-/* An array of five, the format, and a digest where other entries have their time. */
+/* The first bytes of an erased entry. They are the header of a five-element array, the format, and the header of a
+ * digest, which is where other entries have their timestamp. */
 static const char beginning[] = {(char)(0x90 | FIELDS), FORMAT, (char)0xc4, sizeof(struct digest)};
 
 const struct digest *erased_entry_chain(struct str bytes, struct digest *out)
@@ -33,7 +34,7 @@ bool erased_entry_open(struct str bytes, struct erased_entry *out)
            !erased_entry_chain(inner.s, &chain);
 }
 
-/* {"metadata": {"annotations": {ERASED_ANNOTATION: "not kept"}}} */
+/* This is the msgpack encoding of {"metadata": {"annotations": {ERASED_ANNOTATION: "not kept"}}}. */
 #define EXPIRED_BODY                                                                               \
     STR("\x81\xa8metadata\x81\xab"                                                                 \
         "annotations\x81\xb3" ERASED_ANNOTATION "\xa8not kept")
@@ -61,10 +62,11 @@ struct doc *erased_version_doc(struct mp v)
 /* --- writing --- */
 
 struct rewriting {
-    struct doc_index needed; /* documents that the fold still uses */
+    struct doc_index needed; /* The documents that the fold still uses. */
     const struct erased_version *versions;
     size_t count, next;
-    bool shared; /* events count with what earlier erasures have left them */
+    /* A document that an event has lost in an earlier erasure does not count as needed. */
+    bool shared;
 };
 
 static const struct erased_version *version_of(struct rewriting *w, uint64_t revision)
@@ -96,7 +98,8 @@ struct rewritten_doc {
     bool stays;
 };
 
-/* A form stays with the last status that has it. The entry was read before, so its statuses can be joined. */
+/* Decides whether a document is kept. The shared part (form) of split statuses is kept as long as any kept status uses
+ * it. The entry has already been read successfully, so joining a status cannot fail. */
 static void choose_doc(struct rewriting *w, struct rewritten_doc *all, struct rewritten_doc *d)
 {
     buf_auto struct buf joined = BUF_INIT;
@@ -130,7 +133,8 @@ static bool put_docs(struct rewriting *w, struct mp docs, struct buf *out)
     return true;
 }
 
-/* Copies the entry. Its elements stay where they are, since events name documents by number. */
+/* Copies the entry without the erased documents. Every document keeps its position, because events refer to documents
+ * by index. */
 static bool put_entry(struct rewriting *w, struct str entry, struct buf *out)
 {
     struct mp all = mp_read(entry.p, entry.n);
@@ -172,7 +176,7 @@ static void put_version(uint64_t revision, const struct erased_version *v, struc
     put_version_doc(v ? v->status : NULL, mp_at(before, 2), out);
 }
 
-/* Merges them with those of earlier erasures. */
+/* Writes the new versions, merged in revision order with those that earlier erasures have left. */
 static void put_versions(const struct erased_version *v, size_t count, struct mp before,
                          struct buf *out)
 {

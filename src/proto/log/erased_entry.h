@@ -1,17 +1,22 @@
-/* An entry of the log after documents in it were erased (erasure.h):
+/* The encoding of a log entry after some of its documents have been erased (erasure.h):
  *
  *   [format, chain, entry, versions, head]
- *   versions = [[revision, body or nil, status or nil] ...]        documents as doc_store writes them; of a body
- *                                                                  that has expired, [digest]
+ *   versions = [[revision, body or nil, status or nil] ...]
  *
- * `entry` is the entry as it was, with {} in place of the documents that no event needs any more. An event
- * makes the version that its revision has in `versions`: an erased document cannot be folded, nor can what
- * was made from one. `chain` is what the hash chain of the log had after the original entry, so the next
- * record still continues it (store/log/record.h). `head` is the last revision before the erasure was asked for: in a
- * log that was cut later on, it says where the record of the erasure is missing.
+ * `entry` is the original entry, with {} in place of the documents that no event needs anymore.
  *
- * Readers of entries (event.h) take both forms. Builds that know only older formats of the log refuse it by its
- * format. */
+ * `versions` holds the object versions that can no longer be computed by folding, because they come from an erased
+ * document or are derived from one. An event whose revision is listed there produces the listed version. The documents
+ * are encoded by doc_store, except that an expired body is written as [digest].
+ *
+ * `chain` is the value of the log's hash chain after the original entry, so that the next record still continues the
+ * chain (store/log/record.h).
+ *
+ * `head` is the last revision before the erasure was requested. If the log is truncated later, it shows where the
+ * record of the erasure is missing.
+ *
+ * The entry readers in event.h accept both the original and this encoding. Versions of Logship that know only older log
+ * formats reject such an entry because of its format number. */
 #ifndef LOGSHIP_PROTO_LOG_ERASED_ENTRY_H
 #define LOGSHIP_PROTO_LOG_ERASED_ENTRY_H
 
@@ -20,13 +25,16 @@
 
 #define ERASED_ANNOTATION "past.logship/erased"
 
-/* What stands for a body that --keep-past has let expire: a new reference. */
+/* Returns a new reference to the placeholder for a body that has expired under --keep-past. `was` is the digest of the
+ * original body. */
 struct doc *expired_body(const struct digest *was);
 bool body_has_expired(const struct doc *body);
-/* A document of `versions`: a new reference. NULL: it is nil, or damaged. */
+/* Decodes a body or status from an erased entry's `versions` and returns a new reference to it. Returns NULL if the
+ * value is nil or damaged. */
 struct doc *erased_version_doc(struct mp v);
 
-/* NULL: no such entry. Looks at its first bytes only. */
+/* Copies the hash chain value of an erased entry to *out and returns `out`. Returns NULL if the bytes are not an erased
+ * entry. Only the first bytes are examined. */
 const struct digest *erased_entry_chain(struct str bytes, struct digest *out);
 
 struct erased_entry {
@@ -34,21 +42,24 @@ struct erased_entry {
     struct mp versions;
     uint64_t head;
 };
-/* False: no such entry, or a damaged one. */
+/* Splits an erased entry into its parts. Returns false if the bytes are not an erased entry or are damaged. */
 bool erased_entry_open(struct str bytes, struct erased_entry *out);
 
-/* What an event makes of its object, where that cannot be folded. NULL: as the fold has it. */
+/* The body and status that the event at `revision` gives its object, where an erasure prevents folding them. A NULL
+ * document is still computed by the fold. */
 struct erased_version {
     uint64_t revision;
     struct doc *body, *status;
 };
 
-/* Appends the entry with these versions, by ascending revisions; it may have been rewritten before. `chain`: that
- * of the log after it. */
+/* Appends the entry in its erased encoding with these versions, which must be sorted by ascending revision. The entry
+ * may already have been rewritten by an earlier erasure. `chain` is the value of the log's hash chain after the
+ * entry. */
 int erased_entry_write(struct str bytes, const struct digest *chain, uint64_t head,
                        const struct erased_version *versions, size_t count, struct buf *out,
                        struct error *err);
-/* The same, and a document that several events share also goes when the others have lost it in earlier erasures. */
+/* Works like erased_entry_write, but also removes a document that several events share if the other events have already
+ * lost it in earlier erasures. */
 int erased_entry_write_shared(struct str bytes, const struct digest *chain, uint64_t head,
                               const struct erased_version *versions, size_t count, struct buf *out,
                               struct error *err);

@@ -37,7 +37,7 @@ bool erasure_entry_read(struct mp v, struct erasure_entry *out)
 
 /* --- fields --- */
 
-/* What is left of the path behind this key; false: it leads elsewhere. */
+/* Returns whether the dotted path starts with this key, and stores the remainder of the path in *rest. */
 static bool path_enters(struct str path, struct str key, struct str *rest)
 {
     if (!key.n || path.n < key.n || memcmp(path.p, key.p, key.n) != 0) return false;
@@ -72,8 +72,8 @@ static void put_without(struct mp v, struct str path, struct buf *out)
     size_t mark = mp_begin(out);
     for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
         bool enters = v.type == MP_MAP && path_enters(path, it.key, &rest);
-        if (enters && !rest.n && it.value.type != MP_STR)
-            continue; /* a text would be no value here */
+        /* Other types are dropped, because the ERASED_VALUE string would be invalid in their place. */
+        if (enters && !rest.n && it.value.type != MP_STR) continue;
         count++;
         if (v.type == MP_MAP) mp_put_str(out, it.key);
         if (enters && !rest.n)
@@ -89,7 +89,7 @@ static void put_without(struct mp v, struct str path, struct buf *out)
         mp_end_array(out, mark, count);
 }
 
-/* --- what stays --- */
+/* --- what remains of a document --- */
 
 static void put_note(const struct erasure *e, struct buf *out)
 {
@@ -98,7 +98,8 @@ static void put_note(const struct erasure *e, struct buf *out)
     mp_put_str(out, buf_str(&text));
 }
 
-/* The copy that kubectl apply keeps has the fields, too. */
+/* Adds the annotation that marks the body as erased. It also removes the last-applied-configuration annotation of
+ * kubectl apply, which contains a copy of the erased fields. */
 static void put_marked(const struct erasure *e, struct mp body, struct buf *out)
 {
     buf_auto struct buf note = BUF_INIT, notes = BUF_INIT;
@@ -110,7 +111,8 @@ static void put_marked(const struct erasure *e, struct mp body, struct buf *out)
 
 static void put_type(struct mp body, struct buf *out)
 {
-    static const char *const names[] = {"apiVersion", "kind"}; /* custom objects have them */
+    /* The bodies of custom resources can contain these fields. */
+    static const char *const names[] = {"apiVersion", "kind"};
     uint32_t count = 0;
     size_t mark = mp_begin(out);
     for (size_t i = 0; i < COUNT_OF(names); i++) {
@@ -170,7 +172,8 @@ static struct doc *replacement_of(const struct applying *a, struct mp named, str
     memcpy(&was, named.s.p, sizeof was);
     if (now && digest_equal(doc_digest(now), &was))
         return is_status ? erasure_keep_status(now) : erasure_keep_body(a->erasure, now);
-    /* The fold makes it of the event's document: nothing of it stays. */
+    /* The named document is not in the entry, because the fold derives it from the event's document. None of its
+     * content is kept. */
     struct doc *made = doc_new_sign(&was);
     struct doc *kept = is_status ? erasure_keep_status(made) : erasure_keep_body(a->erasure, made);
     doc_unref(made);

@@ -1,22 +1,24 @@
-/* An erasure: which old values of an object were erased for good, by whose request. It is the body of the event
- * Erased, and every master carries it out on its own files (history/erasure).
+/* An erasure records which old values of an object were permanently erased, and who requested it. It is the body of an
+ * Erased event, and every master applies it to its own files (history/erasure).
  *
  *   {by, time, after, head, documents, [fields], [others], [shared], entries: [[index, digest, versions] ...]}
  *   versions = [[revision, body, status] ...]
  *
- * It names each entry of the log that changes, with the digest of its new bytes. So the chain, which holds the
- * erasure, proves them too. `body` and `status` are the digest of a document that is erased, or nil. `others`:
- * digests of erased documents that only keyframes hold, since the log begins later.
+ * The erasure lists each log entry that it rewrites, with the digest of the entry's new bytes. Because the log's hash
+ * chain covers the erasure, it also authenticates the rewritten entries. `body` and `status` are each the digest of an
+ * erased document, or nil. `others` lists the digests of erased documents that exist only in keyframes, because the log
+ * starts after they were written.
  *
- * Of an erased body stay what names its type and an annotation that says who erased it; with `fields`, all but
- * these fields. A digest proves what the document was, but does not tell it. Who knows all the rest of a
- * document can try short values, though.
+ * An erased body keeps only its apiVersion and kind, and gets an annotation that says who erased it. If `fields` is
+ * given, the body keeps everything except those fields. A digest can prove what a document contained, but does not
+ * reveal it. However, someone who knows the rest of a document can guess short values by brute force.
  *
- * Events of one entry share equal documents, as the pods of a ReplicaSet do. With `shared: true` such a document goes
- * with the last of its objects. Earlier builds keep it, so this is written only when all masters know it.
+ * The events of one entry share equal documents, as the pods of a ReplicaSet do. With `shared: true`, such a document
+ * is removed when it is erased for the last of its objects. Older versions would keep the document, so this flag is
+ * written only when all masters support it.
  *
- * --keep-past erases the bodies of Events and Leases that have expired, of many objects at once. Such an erasure has
- * `expired: true`, and its `versions` are bare revisions: each of these events loses its body. */
+ * --keep-past erases the bodies of expired Events and Leases, for many objects at once. Such an erasure has `expired:
+ * true`, and its `versions` are plain revisions. The event at each of these revisions loses its body. */
 #ifndef LOGSHIP_PROTO_LOG_ERASURE_H
 #define LOGSHIP_PROTO_LOG_ERASURE_H
 
@@ -25,35 +27,40 @@
 #define ERASED_VALUE "(erased)"
 
 struct erasure {
-    struct str by, time; /* the user, and when it was asked for, as text */
-    uint64_t after;      /* the revision of the erasure before; 0: none */
-    uint64_t head;       /* the last revision when it was asked for */
-    uint64_t documents;  /* how many were erased */
-    struct mp fields;    /* MP_END: the whole documents */
+    /* The user who requested the erasure, and the time of the request as a string. */
+    struct str by, time;
+    uint64_t after;     /* The revision of the previous erasure, or 0 if there was none. */
+    uint64_t head;      /* The latest revision at the time of the request. */
+    uint64_t documents; /* The number of documents that were erased. */
+    /* The paths of the erased fields, or MP_END if whole documents were erased. */
+    struct mp fields;
     bool expired, shared;
     struct mp others;
-    struct mp entries; /* see erasure_entry_read */
+    struct mp entries; /* The rewritten log entries. Parse each one with erasure_entry_read. */
 };
 bool erasure_read(const struct doc *body, struct erasure *out);
 
 struct erasure_entry {
     uint64_t index;
-    struct digest digest; /* of its new bytes */
+    struct digest digest; /* The digest of the log entry's bytes after the erasure. */
     struct mp versions;
 };
 bool erasure_entry_read(struct mp v, struct erasure_entry *out);
 
-/* What stays of a document: a new reference. */
+/* These two functions return a new reference to what remains of a body or a status after it is erased. */
 struct doc *erasure_keep_body(const struct erasure *e, const struct doc *body);
 struct doc *erasure_keep_status(const struct doc *status);
 
-bool erased_wholly(const struct doc *d); /* nothing is left that could be erased */
+/* Returns whether the document has been erased and has no content left that could still be erased. */
+bool erased_wholly(const struct doc *d);
 
-/* Appends the entry without the documents that the versions name. `chain`: that of the log after it. */
+/* Appends the log entry, rewritten without the documents that `versions` names. `chain` is the value of the log's hash
+ * chain after the entry. */
 int erasure_apply(const struct erasure *e, struct mp versions, struct str entry,
                   const struct digest *chain, struct buf *out, struct error *err);
 
-/* Appends the values of a field, in lists of every element. A dot may also be part of a key. */
+/* Appends the encoded values of the field at the dotted path. If the path passes through a list, it is followed in
+ * every element. A dot in the path may also be part of a key. */
 void field_values(struct mp document, struct str path, struct buf *out);
 
 #endif

@@ -10,7 +10,7 @@ enum {
     OPTIONAL = PAYLOAD_OPTIONAL,
 };
 
-/* The order is that of the encoding: new items go to the end, as optional ones. */
+/* The items are listed in the order in which they are encoded. New items must be optional and go at the end. */
 static const struct event_form event_forms[] = {
     [EVENT_CREATED] = {.version = 4,
                        .items = {BODY, OPTIONAL | STATUS, OPTIONAL | NODE,

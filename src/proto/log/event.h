@@ -1,30 +1,29 @@
-/* Events and entries: the content of the log.
+/* Events and entries, which are the content of the log.
  *
- * An event is a fact about one object. An entry is one entry of the Raft log: a batch of
- * transactions that commit together. A transaction names its user, the request, and the revision
- * that caused it, and holds one event or more. Every event takes the next revision.
+ * An event records one change to one object. An entry is one entry of the Raft log, and holds a batch of transactions
+ * that commit together. A transaction names its user, its request and the revision that caused it, and holds one or
+ * more events. Every event is assigned the next revision.
  *
- * Encoding: msgpack arrays. Readers skip unknown elements at the end, so that fields can be added.
+ * Everything is encoded as msgpack arrays. Readers skip unknown trailing elements, so that fields can be added.
  *
  *   entry = [format, time_ms, first_revision, [doc ...], [txn ...], callers, [number ...]]
- *   doc   = bin, each document once; statuses of pods may be split (split_status.h)
- *   txn   = [user, request, cause, [event ...]]                  request: bin(16) or nil
+ *   doc   = bin, with each document stored once; pod statuses may be split (split_status.h)
+ *   txn   = [user, request, cause, [event ...]]                  request is bin(16) or nil
  *   event = [type, version, kind key, namespace or nil, name, payload ...]
  *
- * An entry that lost documents to an erasure has another form (erased_entry.h), which is read in the same
- * way.
+ * The payloads are listed at EVENT_TYPES. Events refer to documents by their index in the entry's list. The last two
+ * elements of an entry are the list of callers (callers.h) and, for each transaction, the index of its caller or nil.
+ * Both are omitted if no transaction has a caller.
  *
- * An entry without events is written when a cluster is restored from a copy: the revisions between
- * the last event and first_revision may have been given out after the copy was made, and mean
- * nothing any more.
+ * An entry from which documents have been erased has a different encoding (erased_entry.h), but the same functions read
+ * it.
  *
- * The payloads are listed at EVENT_TYPES. Events refer to documents by their index in the entry's
- * list. The last two elements are missing when no client asked for any of this: the callers
- * (callers.h), and for each transaction the index of its caller, or nil.
+ * An entry without events is written when a cluster is restored from a copy. It skips the revisions between the last
+ * event and its first_revision, because they may have been assigned after the copy was made and no longer mean
+ * anything.
  *
- * New types and fields: never change the meaning of an old one. Add a field as an optional element
- * at the end of the payload and raise the version in event.c; a log of any age must stay
- * readable. */
+ * A log of any age must stay readable, so never change the meaning of an existing type or field. To add a field, append
+ * it to the payload as an optional element and raise the event's version in event.c. */
 #ifndef LOGSHIP_PROTO_LOG_EVENT_H
 #define LOGSHIP_PROTO_LOG_EVENT_H
 
@@ -34,24 +33,23 @@
 #include "proto/object/condition.h"
 #include "proto/object/object.h"
 
-/* The types, with their numbers in the log. Their payloads, with optional elements in brackets:
+/* The event types and the numbers that represent them in the log. Optional payload elements are in brackets.
  *
- *   Created            the object exists       body, [status], [node], [created_s], [embeds_uid],
- *                                            [embeds_prefixed], [placed_by]
- *   Updated            it has a new body       body, bumps_generation
- *   StatusChanged      it has a new status     status, [body]
- *   Bound              a pod got a node        node
- *   DeletionRequested  the object will go      deleted_s, grace_s, [body]
- *   Removed            the object is gone
- *   Unschedulable      no node fits the pod    message, [node]: where room is made
- *   ConditionChanged   a condition changed     type, status, [reason], [message]
- *   ReplicasObserved   replicas were counted   status
- *   Erased             old versions were       body: an erasure (erasure.h)
- *                      erased; the object
- *                      stays as it is
- *   PastDropped        the oldest entries      body: past_drop.h
- *                      go; no object changes
- */
+ *   Type               Meaning                              Payload
+ *   Created            The object was created.              body, [status], [node], [created_s], [embeds_uid],
+ *                                                           [embeds_prefixed], [placed_by]
+ *   Updated            The object has a new body.           body, bumps_generation
+ *   StatusChanged      The object has a new status.         status, [body]
+ *   Bound              The pod was bound to a node.         node
+ *   DeletionRequested  The object is being deleted.         deleted_s, grace_s, [body]
+ *   Removed            The object no longer exists.
+ *   Unschedulable      No node fits the pod.                message, [node], which is the nominated node
+ *   ConditionChanged   A condition changed.                 type, status, [reason], [message]
+ *   ReplicasObserved   The replicas were counted.           status
+ *   Erased             Old versions were erased. The        body, which is an erasure (erasure.h)
+ *                      current object does not change.
+ *   PastDropped        The oldest entries are dropped.      body (past_drop.h)
+ *                      No object changes. */
 #define EVENT_TYPES(X)                                                                             \
     X(EVENT_CREATED, 1, "Created")                                                                 \
     X(EVENT_UPDATED, 2, "Updated")                                                                 \
@@ -71,7 +69,7 @@ enum event_type {
 #undef X
 };
 const char *event_type_name(enum event_type type);
-/* Else it changes only what is known of the past. */
+/* Returns whether events of this type change an object. The other types change only the recorded history. */
 static inline bool event_changes_object(enum event_type type)
 {
     return type != EVENT_ERASED && type != EVENT_PAST_DROPPED;
@@ -80,29 +78,37 @@ static inline bool event_changes_object(enum event_type type)
 struct event {
     enum event_type type;
     const struct kind *kind;
-    struct str ns; /* p == NULL: cluster-scoped */
+    struct str ns; /* The namespace. Its pointer is NULL for a cluster-scoped object. */
     struct str name;
-    struct doc *body, *status; /* references of the event's creator */
-    struct str node;           /* or p == NULL; unschedulable: status.nominatedNodeName */
-    struct str placed_by;      /* created: who chose `node`, if not the creator; else p == NULL */
-    union condition_texts condition; /* unschedulable: only the message */
-    int64_t created_s;               /* created: creationTimestamp, or 0: the entry's time */
-    int64_t deleted_s;               /* deleting: deletionTimestamp */
+    /* The documents of the payload. Whoever built the event owns these references. */
+    struct doc *body, *status;
+    /* The pod's node, or a NULL pointer if there is none. For Unschedulable, this is status.nominatedNodeName. */
+    struct str node;
+    /* For Created, the user who chose `node` if that was not the pod's creator. Otherwise its pointer is NULL. */
+    struct str placed_by;
+    /* The condition of a ConditionChanged event. Unschedulable uses only the message. */
+    union condition_texts condition;
+    int64_t created_s; /* For Created, the creationTimestamp. 0 means the time of the entry. */
+    int64_t deleted_s; /* For DeletionRequested, the deletionTimestamp. */
     int32_t grace_s;
     bool bumps_generation;
-    bool embeds_uid;      /* created: the fold, which gives the uid, also writes it into the body */
-    bool embeds_prefixed; /* created: also below the labels' names with the prefix of their group */
-    struct uid uid;       /* created: not in the log; the fold sets it */
-    /* What the version that the event makes has instead, after an erasure; or NULL. `body` and `status` are
-     * then the same, if the event has them. */
+    /* For the creation of a Job, makes the fold also write the UID that it assigns into the selector and the pod
+     * template's labels. */
+    bool embeds_uid;
+    /* With embeds_uid, also writes those labels with the prefix "batch.kubernetes.io/". */
+    bool embeds_prefixed;
+    /* For Created, the object's UID. It is not stored in the log; the fold sets it. */
+    struct uid uid;
+    /* After an erasure, these replace the body and status of the object version that this event produces. Otherwise
+     * they are NULL. If the event has a `body` or `status`, it points to the same replacement. */
     struct doc *made_body, *made_status;
 };
 
-/* A client's request may change several objects, each under an id of its own. They differ in the last
- * bytes only: a counter in big-endian order. */
+/* One client request may change several objects, and each change has its own request ID. These IDs differ only in this
+ * number of trailing bytes, which hold a big-endian counter. */
 enum { REQUEST_ID_COUNTER = 3 };
 struct request_id {
-    unsigned char bytes[16]; /* all zero: none */
+    unsigned char bytes[16]; /* All bytes are zero if there is no request ID. */
 };
 
 static inline bool request_id_is_given(const struct request_id *id)
@@ -112,71 +118,81 @@ static inline bool request_id_is_given(const struct request_id *id)
 }
 
 struct txn {
-    struct str user; /* "kubernetes-admin", "system:controller:replicaset", "system:node:n1" */
+    /* The user, such as "kubernetes-admin", "system:controller:replicaset" or "system:node:n1". */
+    struct str user;
     struct request_id request;
-    uint64_t cause;       /* the revision that an actor reacted to; 0: a client's request */
-    struct doc *client;   /* when writing: the caller, or NULL */
-    struct caller caller; /* when reading */
+    uint64_t cause; /* The revision that an actor reacted to, or 0 for a client's request. */
+    /* When writing, the caller document (callers.h), or NULL if there is none. */
+    struct doc *client;
+    struct caller caller; /* When reading, the caller of the transaction. */
 };
 
-/* Of a pod that was placed while it was created: the binding that this stands for, which has the same revision. */
+/* For a Created event that also placed its pod on a node, fills in the equivalent Bound event and its transaction. The
+ * binding has the same revision as the creation. */
 void event_binding_of(const struct event *created, struct event *binding, struct txn *txn);
 
-/* Writing an entry: entry_begin, then for each transaction entry_txn and its events, then
- * entry_finish. Equal documents are written once; the writer holds a reference to each until the
- * entry is finished or freed. */
+/* Builds a log entry. Call entry_begin, then entry_txn and entry_event for each transaction and its events, and finally
+ * entry_finish. Equal documents are written only once. The writer holds a reference to each document until the entry is
+ * finished or freed. */
 struct entry_writer {
-    uint64_t format;     /* features.h; 0: the first */
-    struct buf events;   /* the encoded transactions so far */
-    struct buf docs;     /* struct doc *, in the order of their index */
-    struct buf statuses; /* uint32_t: the numbers of those that nodes report of pods */
+    uint64_t format;   /* The entry's format (features.h). 0 means LEVEL_FIRST. */
+    struct buf events; /* The transactions that have been encoded so far. */
+    struct buf docs;   /* An array of struct doc *, ordered by document index. */
+    /* An array of uint32_t with the indexes of the documents that are pod statuses reported by nodes. */
+    struct buf statuses;
     struct map doc_index;
     size_t doc_bytes;
     uint32_t doc_count, txn_count, event_count;
     size_t txn_mark, txn_events;
     struct caller_list callers;
-    struct buf caller_numbers;   /* encoded, one for each transaction */
-    struct callers_known *known; /* set it before entry_finish, or leave it NULL */
+    struct buf caller_numbers; /* The encoded caller index, or nil, of each transaction. */
+    /* The callers that earlier entries already hold. Set it before entry_finish, or leave it NULL. */
+    struct callers_known *known;
 };
 void entry_begin(struct entry_writer *w);
-void entry_txn(struct entry_writer *w, const struct txn *txn); /* the next events belong to it */
+/* Starts a transaction. The events that are added next belong to it. */
+void entry_txn(struct entry_writer *w, const struct txn *txn);
 void entry_event(struct entry_writer *w, const struct event *e);
-/* Appends the encoded entry to out; the writer is empty then. */
+/* Appends the encoded entry to `out`, and leaves the writer empty. */
 void entry_finish(struct entry_writer *w, int64_t time_ms, uint64_t first_revision,
                   struct buf *out);
 void entry_free(struct entry_writer *w);
-size_t entry_size(const struct entry_writer *w); /* bytes so far */
+/* Returns the approximate size of the entry so far, in bytes. */
+size_t entry_size(const struct entry_writer *w);
 
-/* Reading. The callback gets each event with its revision; slices point into `bytes`, documents are
- * borrowed for the call. If it returns nonzero, reading stops with that result. E_CORRUPT: the
- * bytes are no entry; events before the damage were delivered, so a fold that fails must not go on.
- * E_UNSUPPORTED: a newer build wrote the entry or an event. */
+/* The header of a log entry, as the functions that read entries return it. */
 struct entry_head {
     uint64_t format;
     int64_t time_ms;
     uint64_t first_revision;
     uint32_t event_count;
 };
-/* Reads the head only; the events are counted, not decoded. */
+/* Reads only the header of an entry. The events are counted but not decoded. */
 int entry_peek(struct str bytes, struct entry_head *out, struct error *err);
 typedef int entry_event_fn(void *ctx, const struct entry_head *head, const struct txn *txn,
                            uint64_t revision, const struct event *e);
+/* Calls `fn` for each event of the entry, with its revision. Slices point into `bytes`, and documents are borrowed for
+ * the duration of the call. If `fn` returns nonzero, reading stops with that result. Returns E_UNSUPPORTED if a newer
+ * version wrote the entry or one of its events. Returns E_CORRUPT if the bytes are not a valid entry; the events before
+ * the damage have then been delivered already, so a fold that fails must not continue. */
 int entry_read(struct str bytes, entry_event_fn *fn, void *ctx, struct error *err);
-/* The same in two steps. The first one checks the entry and its documents, and may be done on another thread
- * than the rest; `bytes` must stay until the entry is closed. */
+/* An entry that is read in two steps, with the same result as entry_read. entry_open validates the entry and its
+ * documents, and may run on a different thread than the other calls. `bytes` must stay valid until entry_close. */
 struct opened_entry;
 int entry_open(struct opened_entry **out, struct str bytes, struct error *err);
 const struct entry_head *entry_head(const struct opened_entry *e);
-int entry_events(struct opened_entry *e, entry_event_fn *fn, void *ctx,
-                 struct error *err); /* once */
+/* Calls `fn` for each event, as entry_read does. It may be called only once for an opened entry. */
+int entry_events(struct opened_entry *e, entry_event_fn *fn, void *ctx, struct error *err);
 void entry_close(struct opened_entry *e);
-/* Reads only the events that `wants` accepts, and only their documents. It gets type, kind, namespace and
- * name of each. This takes a tenth of the time when few are wanted. */
+/* The filter for entry_find, which decodes only the accepted events and their documents. The filter sees the type,
+ * kind, namespace and name of each event. If it accepts few events, entry_find takes a tenth of the time of
+ * entry_read. */
 typedef bool entry_wants_fn(void *ctx, const struct txn *txn, uint64_t revision,
                             const struct event *head);
 int entry_find(struct str bytes, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
                struct error *err);
-/* The caller that is known by this revision, if this entry holds it; else MP_END. */
+/* Returns the caller document that this revision identifies (callers.h). The type is MP_END if this entry does not hold
+ * the document. */
 struct mp entry_caller(struct str bytes, uint64_t revision);
 
 #endif

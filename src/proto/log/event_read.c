@@ -1,4 +1,4 @@
-/* Decoding of entries: one pass over the bytes, with every value checked. */
+/* Decodes log entries in one pass over the bytes, validating every value. */
 #include "base/mem.h"
 #include "base/str_inline.h"
 #include "proto/codec/mp_take.h"
@@ -9,8 +9,8 @@
 
 #include <assert.h>
 
-/* A document of the entry. It is made when an event needs it, on the thread that folds: its digest takes as
- * long as all checks together. */
+/* One document of the entry. The struct doc is created only when an event needs it, on the thread that folds, because
+ * computing its digest takes as long as all the validation together. */
 struct reader_doc {
     struct listed_doc listed;
     struct doc *made;
@@ -19,24 +19,25 @@ struct reader_doc {
 struct reader {
     struct mp_cursor at;
     struct entry_head head;
-    uint32_t extra; /* unknown elements at the end */
+    uint32_t extra; /* The number of trailing elements after the entry's required fields. */
     struct reader_doc *docs;
     uint32_t doc_count, txn_count;
-    struct buf joined;     /* the last split status */
-    size_t joined_bytes;   /* of all so far */
-    struct doc *stand_in;  /* for all documents (outline.h), or NULL */
-    entry_wants_fn *wants; /* NULL: every event */
+    struct buf joined;     /* The most recently joined split status. */
+    size_t joined_bytes;   /* The total size of all statuses joined so far. */
+    struct doc *stand_in;  /* If not NULL, this replaces every document (outline.h). */
+    entry_wants_fn *wants; /* The event filter, or NULL to read every event. */
     void *ctx;
     struct caller_table callers;
-    struct mp_cursor numbers; /* of the callers of the next transactions */
+    struct mp_cursor numbers; /* Points to the caller index of the next transaction. */
     uint64_t revision;
-    const struct kind *kind; /* of the previous event; the next one mostly has the same */
+    /* The kind of the previous event, which the next event usually shares. */
+    const struct kind *kind;
     struct str kind_key;
-    bool uncounted; /* outline.h */
+    bool uncounted; /* Skips counting the events and reading the callers (outline.h). */
     bool erased;
-    struct mp_iter versions; /* the next ones that an erasure has left */
+    struct mp_iter versions; /* The remaining object versions that an erasure has stored. */
     struct erased_version version;
-    struct buf made; /* struct doc *, references: the documents of such versions */
+    struct buf made; /* The documents of those versions, as struct doc * references. */
     struct error *err;
 };
 
@@ -55,7 +56,7 @@ static int reader_damaged(struct reader *r, const char *what)
                      (unsigned long long)r->revision);
 }
 
-/* Reads up to the documents. */
+/* Reads the entry's header, and leaves the cursor at the list of documents. */
 static int reader_head(struct reader *r, struct str bytes)
 {
     struct mp all, time;
@@ -91,8 +92,8 @@ static int reader_skip_docs(struct reader *r)
     return whole ? 0 : reader_damaged(r, "entry");
 }
 
-/* Behind the documents. Counts the events by skipping over them, reads the callers behind them if the entry has
- * any, then puts the cursor back. */
+/* Counts the events by skipping over them, reads the callers that follow them if `callers` is set, and then restores
+ * the cursor. The cursor must be just after the documents. */
 static int reader_count(struct reader *r, bool callers)
 {
     struct mp_cursor start = r->at;
@@ -118,7 +119,7 @@ static bool is_document(struct str bytes)
     return mp_valid(bytes.p, bytes.n) && mp_whole(bytes.p, bytes.n).type == MP_MAP;
 }
 
-/* A split status can only be checked as a whole, so it is made at once. */
+/* A split status can be validated only as a whole, so its document is joined and created immediately. */
 static bool reader_join(struct reader *r, struct reader_doc *d)
 {
     uint32_t form = d->listed.form;
@@ -211,7 +212,7 @@ static int reader_kind(struct reader *r, struct str key)
                      (unsigned long long)r->revision, STR_ARGS(key));
 }
 
-/* The elements that all events begin with. */
+/* Reads the elements that every event starts with. */
 static int reader_event_head(struct reader *r, uint32_t *count, const struct event_form **form,
                              struct event *e)
 {
@@ -240,7 +241,7 @@ static bool reader_version_doc(struct reader *r, struct mp v, struct doc **out)
     return v.type == MP_NIL || *out;
 }
 
-/* What an erasure has left of the version that this event makes. */
+/* If an erasure has stored the object version that this event produces, attaches its documents to the event. */
 static bool reader_made(struct reader *r, struct event *e)
 {
     if (!r->erased) return true;
@@ -260,7 +261,7 @@ static bool reader_made(struct reader *r, struct event *e)
     return true;
 }
 
-/* `wanted`: else only the head was read. */
+/* Reads one event. If the filter rejects it, *wanted is set to false and only the event's head is decoded. */
 static int reader_event(struct reader *r, const struct txn *txn, struct event *e, bool *wanted)
 {
     const struct event_form *form = NULL;
@@ -336,7 +337,7 @@ int entry_peek(struct str bytes, struct entry_head *out, struct error *err)
     return rc;
 }
 
-/* Reads the parts of an entry that stand before its transactions. */
+/* Reads the parts of an entry that precede its transactions. */
 static int reader_open(struct reader *r, struct str bytes)
 {
     enum { GUESS_MAX = 4096 };

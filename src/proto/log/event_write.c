@@ -1,5 +1,5 @@
-/* Encoding of entries. Events are encoded at once; their documents, which come first in the entry,
- * are collected and written when it is finished. */
+/* Encodes log entries. Events are encoded as soon as they are added. Their documents come first in the entry, so they
+ * are collected and written when the entry is finished. */
 #include "base/mem.h"
 #include "proto/log/event_internal.h"
 #include "proto/log/split_status.h"
@@ -58,15 +58,17 @@ void entry_txn(struct entry_writer *w, const struct txn *txn)
     w->txn_count++;
 }
 
-/* The index maps the bytes to the document's number + 1, since a map cannot hold NULL. What is left of an erased
- * document may equal another one, so that goes by its key. */
+/* Returns the document's index in the entry, and adds the document if it is new. doc_index stores each index plus 1,
+ * because a map cannot hold NULL. Documents are looked up by their bytes, but erased ones by their key, because the
+ * remains of different documents may be equal. */
 static uint32_t entry_doc_number(struct entry_writer *w, struct doc *d)
 {
     const void *key = d->stored ? (const void *)d->stored : d->bytes;
     size_t key_size = d->stored ? sizeof *d->stored : d->len;
     void *known = map_get(&w->doc_index, key, key_size);
     if (known) return (uint32_t)((uintptr_t)known - 1);
-    assert(!mp_has_hole(d->bytes, d->len)); /* no master could read the entry (object_status.h) */
+    /* No master could read an entry that contains an in-memory placeholder (object_status.h). */
+    assert(!mp_has_hole(d->bytes, d->len));
     doc_ref(d);
     buf_append(&w->docs, &d, sizeof(struct doc *));
     w->doc_bytes += d->len + sizeof(uint32_t) + 1;
@@ -145,8 +147,8 @@ static void entry_put_payload(struct entry_writer *w, const struct event *e, uin
     }
 }
 
-/* The last elements of these events are rare. Without them the event is written in an older version,
- * which older builds can read. Returns how many elements, and versions, can be left out. */
+/* Returns how many trailing payload elements can be omitted, which is also how far the event's version is lowered.
+ * These elements are rarely set, and without them older versions of Logship can read the event. */
 static uint32_t event_spare(const struct event *e)
 {
     if (e->type == EVENT_CREATED)

@@ -1,12 +1,14 @@
-/* The records that a base keyframe has before its state (past_drop.h), in this order. Pure.
+/* When old log entries are dropped, a base keyframe replaces them (past_drop.h). This file encodes the records that
+ * precede the state in such a keyframe, and does no I/O. The records come in this order:
  *
- *   ["n", drop]                      which past is not kept
- *   ["c", revision, caller]          callers that entries behind the keyframe may refer to (callers.h)
- *   ["k", revision, time, entry, before, after]    changes that are kept longer, by ascending revisions
+ *   ["n", drop]                                  which part of the history was dropped
+ *   ["c", revision, caller]                      callers that later log entries may refer to (callers.h)
+ *   ["k", revision, time, entry, before, after]  changes that are kept longer, by ascending revision
  *
- * A kept change cannot be folded, since the events around it are gone. So it has its object as it found and as it
- * left it: nil, or [object, body, status or nil] as object_encode and doc_store write them. `entry` has the event
- * alone, with its caller, and with {} for the documents that `after` has. */
+ * A kept change cannot be folded, because the events around it have been dropped. It therefore stores its object both
+ * before and after the change. Each of the two is nil or [object, body, status or nil], encoded by object_encode and
+ * doc_store. `entry` is a log entry that holds only this event and its caller, with {} in place of the documents that
+ * `after` contains. */
 #ifndef LOGSHIP_PROTO_LOG_KEPT_CHANGE_H
 #define LOGSHIP_PROTO_LOG_KEPT_CHANGE_H
 
@@ -16,7 +18,7 @@
 #define BASE_RECORD_CALLER "c"
 #define BASE_RECORD_CHANGE "k"
 
-/* Is it one of the three, and no part of the state? */
+/* Returns whether the tag is one of the three BASE_RECORD tags, in which case the record is not part of the state. */
 bool base_record_is(struct mp tag);
 
 struct kept_change {
@@ -25,18 +27,19 @@ struct kept_change {
     struct str entry;
     struct mp before, after;
 };
-/* Looks at the outside only. False: it is another record, or damaged. */
+/* Parses the outer structure of a kept change, without decoding its entry or objects. Returns false if the record has
+ * another type or is damaged. */
 bool kept_change_open(struct str record, struct kept_change *out);
-/* Its event, as entry_find gives it, with the documents of `after`. */
+/* Delivers the change's event to `fn` as entry_find does, with its documents taken from `after`. */
 int kept_change_find(const struct kept_change *c, entry_wants_fn *wants, entry_event_fn *fn,
                      void *ctx, struct error *err);
-/* `before` or `after` as a new reference, or NULL. */
+/* Decodes the `before` or `after` of a kept change. Stores a new reference in *out, or NULL if the version is nil. */
 int kept_version_read(struct mp version, struct object **out, struct error *err);
 
-/* txn->client is its caller. */
+/* Appends the single-event log entry of a kept change. txn->client is recorded as its caller. */
 void kept_entry_write(uint64_t revision, int64_t time_ms, const struct txn *txn,
                       const struct event *e, struct buf *out);
-/* Takes revision, time and entry from `c`. */
+/* Appends the record of a kept change. Only the revision, the time and the entry are taken from `c`. */
 void kept_change_write(const struct kept_change *c, struct object *before, struct object *after,
                        struct buf *out);
 

@@ -1,14 +1,14 @@
-/* Quicker readings of an entry, for a start with a long log. Both leave out the callers. In the head that `fn` gets,
- * event_count is only an estimate, for sizing arrays; in *out it is right. */
+/* Faster ways to read a log entry, for starting up with a long log. Both functions skip the callers. In the header that
+ * `fn` receives, event_count is only an estimate for sizing arrays; the count in *out is exact. */
 #ifndef LOGSHIP_PROTO_LOG_OUTLINE_H
 #define LOGSHIP_PROTO_LOG_OUTLINE_H
 
 #include "proto/log/event.h"
 
-/* As entry_read, but checks no document: an empty one stands for each body and status. */
+/* Reads the events like entry_read, but validates no documents. An empty document replaces every body and status. */
 int entry_outlines(struct str bytes, entry_event_fn *fn, void *ctx, struct entry_head *out,
                    struct error *err);
-/* As entry_find. */
+/* Reads only the events that `wants` accepts, like entry_find. */
 int entry_pick(struct str bytes, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
                struct entry_head *out, struct error *err);
 

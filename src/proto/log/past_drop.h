@@ -1,8 +1,8 @@
-/* The leader's decision to drop the oldest part of the log (--keep-past): the body of the event PastDropped. Every
- * master carries it out on its own files (history/retention). Pure.
+/* Encodes the leader's decision to drop the oldest part of the log (--keep-past), which is the body of a PastDropped
+ * event. Every master applies the decision to its own files (history/retention). This file does no I/O.
  *
- * A base keyframe takes the place of the dropped entries. Besides the state at their end it holds the changes that
- * are kept longer than the rest (kept_change.h). */
+ * A base keyframe replaces the dropped entries. It holds the state after the last of them, and the changes that are
+ * kept longer than the rest (kept_change.h). */
 #ifndef LOGSHIP_PROTO_LOG_PAST_DROP_H
 #define LOGSHIP_PROTO_LOG_PAST_DROP_H
 
@@ -14,19 +14,26 @@
 enum { KEEP_PAST_TEXT = 256, KEPT_RULES_MAX = 16 };
 
 struct kept_rule {
-    char what[KEEP_PAST_TEXT]; /* KEPT_PEOPLE, or the key of a kind */
-    int64_t since_ms;          /* such changes stay from this time on; 0: all */
+    /* Selects the changes to keep. It is KEPT_PEOPLE for changes made by people, or the key of a kind. */
+    char what[KEEP_PAST_TEXT];
+    /* The selected changes are kept from this time onward. 0 keeps all of them. */
+    int64_t since_ms;
 };
 
 struct past_drop {
-    char policy[KEEP_PAST_TEXT]; /* the option, as the masters had it */
-    uint64_t revision;           /* the last one that goes: the end of an entry */
-    int64_t time_ms;             /* of that entry */
-    struct digest state;         /* at that revision, so that the chain proves the base keyframe */
-    uint64_t kept_bytes;         /* the room that its rules were made to fit; 0: any */
+    /* The value of --keep-past that the masters were running with. */
+    char policy[KEEP_PAST_TEXT];
+    /* The last revision that is dropped, which is always the end of an entry. */
+    uint64_t revision;
+    int64_t time_ms; /* The time of the last dropped entry. */
+    /* The state digest at `revision`. It lets the log's hash chain authenticate the base keyframe. */
+    struct digest state;
+    /* The size limit that the rules were shortened to meet, or 0 if the kept changes have no limit. */
+    uint64_t kept_bytes;
     struct kept_rule rules[KEPT_RULES_MAX];
     unsigned rule_count;
-    uint64_t decided; /* in a base keyframe: the revision of the event */
+    /* The revision of the PastDropped event. It is set only in a base keyframe. */
+    uint64_t decided;
 };
 
 void past_drop_write(const struct past_drop *d, struct buf *out);

@@ -5,21 +5,22 @@
 #include "proto/object/object_status.h"
 
 struct form {
-    uint32_t uses, number; /* in the list; 0: not given yet */
+    /* The number of statuses that use the form, and its index in the list of documents (0 until it has one). */
+    uint32_t uses, number;
     size_t len;
     char bytes[];
 };
 
 struct parts {
-    struct form *form; /* NULL: it stays whole */
+    struct form *form; /* The status's form, or NULL if the document is not split. */
     size_t own_at, own_len;
 };
 
 struct splitting {
-    struct parts *parts; /* by the numbers of the documents */
-    struct map forms;    /* by their bytes */
-    struct buf own;      /* the values of all statuses */
-    struct buf listed;   /* the forms that are used, as elements of the list */
+    struct parts *parts; /* The parts of each document, by document index. */
+    struct map forms;    /* The distinct forms, keyed by their bytes. */
+    struct buf own;      /* The pods' own values from all statuses, concatenated. */
+    struct buf listed;   /* The shared forms, encoded as elements of the list of documents. */
 };
 
 static struct form *form_get(struct splitting *s, const struct buf *bytes)
@@ -50,7 +51,8 @@ static void split_all(struct splitting *s, struct doc *const *docs, const uint32
     }
 }
 
-/* Returns the length of the list. */
+/* Assigns a list index to each form that at least two statuses use. Returns the length of the list, including the
+ * forms. */
 static uint32_t list_forms(struct splitting *s, uint32_t docs)
 {
     uint32_t count = docs;

@@ -1,32 +1,37 @@
-/* Statuses of pods in an entry, split as in memory (object_status.h). The list of documents (event.h) then has:
+/* Saves space in a log entry by splitting pod statuses as they are split in memory (object_status.h). A status becomes
+ * a form, which is a template that pods share, and the pod's own values. The entry's list of documents (event.h) then
+ * has two more kinds of elements:
  *
- *   [number of the form, bin]   a status: its own values, which are encoded texts, one behind the other
- *   [bin]                       a form: in turn pieces of the status (bin), and the numbers of the values between
- *                               them. Forms come last, and no event names them
+ *   [index of the form, bin]   A status. The bin holds the pod's own values as consecutive encoded strings.
+ *   [bin]                      A form. It alternates between pieces of the status (bin) and the indexes of the
+ *                              values that go between them. Forms come last, and no event refers to them.
  *
- * An entry has the forms that it needs, so it can be read without any other. A status is split only if another one
- * in the entry has the same form. */
+ * An entry contains all the forms that it needs, so it can be read without any other entry. A status is split only if
+ * another status in the entry has the same form. */
 #ifndef LOGSHIP_PROTO_LOG_SPLIT_STATUS_H
 #define LOGSHIP_PROTO_LOG_SPLIT_STATUS_H
 
 #include "proto/object/doc.h"
 
-/* Of all statuses of an entry, joined. Without a limit a small entry could ask for any amount of memory. */
+/* The limit on the total size of an entry's split statuses after they are joined. Without it, a small entry could
+ * demand any amount of memory. */
 enum { SPLIT_STATUS_BYTES_MAX = 16 << 20 };
 
-/* Appends the list of documents. `statuses`: the numbers of those that may be split, ascending. */
+/* Appends an entry's list of documents. `statuses` holds the indexes of the documents that may be split, in ascending
+ * order. */
 void split_status_put_docs(struct doc *const *docs, uint32_t count, const uint32_t *statuses,
                            uint32_t status_count, struct buf *out);
 
-/* An element of the list. */
+/* One element of an entry's list of documents. */
 struct listed_doc {
     enum { LISTED_WHOLE, LISTED_SPLIT, LISTED_FORM } type;
-    uint32_t form;    /* of a split one */
-    struct str bytes; /* the document, the own values or the form */
+    uint32_t form; /* For a split status, the index of its form in the list. */
+    /* The whole document, the pod's own values, or the form, depending on `type`. */
+    struct str bytes;
 };
 bool listed_doc_read(struct mp_cursor *c, struct listed_doc *out);
-/* Appends the status. Takes any bytes, so what comes out may be no document. False: the parts do not fit together, or
- * `out` would be longer than `most`. */
+/* Joins a form and a pod's own values, and appends the resulting status. Any input is accepted, so the result is not
+ * necessarily a valid document. Returns false if the parts do not match, or if `out` would grow beyond `most` bytes. */
 bool split_status_join(struct str form, struct str own, size_t most, struct buf *out);
 
 #endif

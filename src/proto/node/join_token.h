@@ -1,48 +1,59 @@
-/* What `logship join` is given: ROLE.ID.SECRET.AUTHORITY@HOST:PORT. Pure.
+/* Parses the join token that is passed to `logship join`, which has the form ROLE.ID.SECRET.AUTHORITY@HOST:PORT. These
+ * functions do no I/O.
  *
- *   ROLE        node or master
- *   ID          names the token in lists and in the log; no secret
- *   AUTHORITY   the id of the CA's key (net/tls/key_list.h). The machine says the token only to a server that this
- *               CA vouches for
+ *   ROLE        Either "node" or "master".
+ *   ID          Identifies the token in lists and in the log. It is not secret.
+ *   AUTHORITY   The ID of the CA's key (net/tls/key_list.h). The joining machine sends the token only to a
+ *               server whose certificate this CA has signed.
  *
- * A cluster keeps each token as a Secret in kube-system. That has a digest in place of the token, and no data. */
+ * The cluster stores each token as a Secret in kube-system. The Secret has no data, and holds only a digest of the
+ * token. */
 #ifndef LOGSHIP_PROTO_NODE_JOIN_TOKEN_H
 #define LOGSHIP_PROTO_NODE_JOIN_TOKEN_H
 
 #include "base/error.h"
 #include "base/str.h"
 
-#define JOIN_PATH         "/logship/join"
-#define JOIN_NAMESPACE    "kube-system"
-#define JOIN_TOKEN_TYPE   "logship.io/join-token"
-#define JOIN_TOKEN_PREFIX "join-token-" /* and its id: the name of the Secret */
-/* Its annotations. */
-#define JOIN_ROLE    "logship.io/role"
-#define JOIN_EXPIRES "logship.io/expires" /* absent: never */
+#define JOIN_PATH       "/logship/join"
+#define JOIN_NAMESPACE  "kube-system"
+#define JOIN_TOKEN_TYPE "logship.io/join-token"
+/* The name of a token's Secret is this prefix followed by the token's ID. */
+#define JOIN_TOKEN_PREFIX "join-token-"
+/* The following keys are the annotations of a token's Secret. */
+#define JOIN_ROLE "logship.io/role"
+/* The expiry time. A token without it never expires. */
+#define JOIN_EXPIRES "logship.io/expires"
 #define JOIN_DIGEST  "logship.io/digest"
-#define JOIN_USED_BY "logship.io/used-by" /* of a master's token: the machine, for people */
-#define JOIN_KEY     "logship.io/key"     /* the id of that machine's key */
-#define JOIN_MEMBER  "logship.io/master"  /* the master that it has become: m4 */
-/* A name belongs to the key with which a node has joined: a Secret with this type and JOIN_KEY says so. */
+/* For a master's token, a human-readable description of the machine that used it. */
+#define JOIN_USED_BY "logship.io/used-by"
+#define JOIN_KEY     "logship.io/key" /* The ID of the key of the machine that joined. */
+/* The name of the master that the joining machine became, such as "m4". */
+#define JOIN_MEMBER "logship.io/master"
+/* A node name belongs to the key with which the node joined. A Secret of this type records that key in its JOIN_KEY
+ * annotation. */
 #define JOIN_HOLDER_TYPE   "logship.io/node-key"
 #define JOIN_HOLDER_PREFIX "node-key-"
 
 #define NODE_USER_PREFIX "system:node:"
 #define NODE_GROUP       "system:nodes"
 
-enum { JOIN_TOKEN_ID = 8, JOIN_TOKEN_SECRET = 32, JOIN_TOKEN_CA_ID = 64 }; /* digits */
+/* The lengths of the parts of a token, in hexadecimal digits. */
+enum { JOIN_TOKEN_ID = 8, JOIN_TOKEN_SECRET = 32, JOIN_TOKEN_CA_ID = 64 };
 
 struct join_token {
     bool master;
     char id[JOIN_TOKEN_ID + 1], secret[JOIN_TOKEN_SECRET + 1], authority[JOIN_TOKEN_CA_ID + 1];
-    char address[272]; /* host:port; "": the text has none */
+    /* The master's host:port, or an empty string if the token has no address. */
+    char address[272];
 };
-/* The port is 6443 unless one is given. The error never repeats the text, which is a secret. */
+/* Parses a join token. The port defaults to 6443. The error message never quotes the text, because it is a secret. */
 int join_token_parse(struct str text, struct join_token *out, struct error *err);
 
-/* Of "host:port", without the brackets around an IPv6 address. */
+/* Returns the host of "host:port", without the brackets around an IPv6 address. */
 struct str address_host(const char *address);
-bool address_is_wildcard(const char *address);      /* its host is 0.0.0.0 or :: */
-char *address_join(struct str host, unsigned port); /* mem_free */
+/* Returns whether the host of "host:port" is 0.0.0.0 or "::". */
+bool address_is_wildcard(const char *address);
+/* Returns "host:port", with brackets around an IPv6 address. The caller frees the result with mem_free. */
+char *address_join(struct str host, unsigned port);
 
 #endif

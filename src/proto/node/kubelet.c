@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 
-enum { WINDOW_MS = 10 * 1000 }; /* A kubelet averages the use of CPU over about this time. */
+enum { WINDOW_MS = 10 * 1000 }; /* A kubelet averages CPU usage over roughly this period. */
 
 /* --- nodes --- */
 
@@ -71,7 +71,8 @@ static void stats_add(struct pod_stats *all, struct mp stats, struct uid pod, ui
                                                      .container = container};
 }
 
-/* An earlier pod may have had the same name. A static pod has a UID of its own, which its mirror pod names. */
+/* The UID must be checked because an earlier pod may have had the same name. A static pod has its own UID, which its
+ * mirror pod records in an annotation. */
 static bool pod_has_uid(const struct object *pod, struct str text)
 {
     struct mp annotations = doc_path(pod->body, "metadata.annotations");

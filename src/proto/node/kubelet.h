@@ -1,16 +1,18 @@
-/* Tells which program runs a node, and reads what Kubernetes' kubelet reports of its use of resources. Pure. */
+/* Determines whether a node runs Logship's agent or the Kubernetes kubelet, and parses the resource usage that a
+ * kubelet reports. These functions do no I/O. */
 #ifndef LOGSHIP_PROTO_NODE_KUBELET_H
 #define LOGSHIP_PROTO_NODE_KUBELET_H
 
 #include "proto/node/usage.h"
 
-/* The request to a kubelet's server that kubelet_usage_read reads the answer of. */
+/* The path to request from a kubelet's server. kubelet_usage_read parses the response. */
 #define KUBELET_SUMMARY_TARGET "/stats/summary?only_cpu_and_memory=true"
 
-/* The manager of the EndpointSlices that lead kube-proxy to the DNS servers of Logship's nodes. */
+/* The managed-by label value of the EndpointSlices that direct kube-proxy to the DNS servers on Logship's nodes. */
 #define NODE_DNS_MANAGER "node-dns.logship.io"
 
-/* Both are false for a simulated node, and for a Node on which nothing has reported yet. */
+/* These two functions return whether the node runs a kubelet or Logship's agent. Both return false for a simulated
+ * node, and for a Node that has not reported its status yet. */
 bool node_runs_kubelet(const struct object *node);
 bool node_runs_agent(const struct object *node);
 
@@ -19,8 +21,8 @@ int node_server_address(const struct object *node, struct buf *out, struct error
 
 /* Returns the pod with this name if it is bound to the kubelet's node, and NULL otherwise. */
 typedef const struct object *kubelet_pod_fn(void *ctx, struct str ns, struct str name);
-/* Makes a report, without its times, of a kubelet's summary. Containers that have no figures yet, and pods that
- * `find_pod` does not return, are left out. */
+/* Converts a kubelet's stats summary into a new usage report, whose timestamps are not set. Containers that have no
+ * metrics yet, and pods that `find_pod` does not return, are left out. */
 struct usage_report *kubelet_usage_read(struct mp summary, kubelet_pod_fn *find_pod, void *ctx);
 
 #endif

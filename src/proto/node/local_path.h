@@ -1,29 +1,30 @@
-/* Volumes of the provisioner logship.io/local-path: each is a directory of one node. The masters make
- * the PersistentVolume, the node makes and removes the directory. This page is what both agree on.
+/* The contract between masters and nodes for volumes of the logship.io/local-path provisioner. Each such volume is a
+ * directory on one node. The masters create the PersistentVolume, and the node creates and removes the directory.
  *
- * A volume of the node n1:
+ * A volume on the node n1 looks like this:
  *
- *   metadata.name          pvc-UID, with the uid of the claim
+ *   metadata.name          pvc-UID, where UID is that of the PersistentVolumeClaim
  *   metadata.annotations   pv.kubernetes.io/provisioned-by: logship.io/local-path
- *                          logship.io/node: n1              the name of the Node object
- *   spec.local.path        pvc-UID, or DIRECTORY/pvc-UID    below the node's directory for volumes
+ *                          logship.io/node: n1              (the name of the Node object)
+ *   spec.local.path        pvc-UID or DIRECTORY/pvc-UID     (relative to the node's volume directory)
  *   spec.nodeAffinity      kubernetes.io/hostname In [the label of n1]
- *   spec.claimRef          the claim; the volume is made for it
+ *   spec.claimRef          the claim for which the volume was created
  *
- * The path is relative, so it cannot name anything outside of the node's directory for volumes.
- * DIRECTORY is the parameter "directory" of the storage class: an administrator has made it there,
- * usually to mount another disk. The node does not make it; without it, pods wait and say so. A local
- * volume with an absolute path belongs to its administrator: nobody makes or removes its directory.
+ * The path is relative, so it cannot refer to anything outside the node's volume directory. DIRECTORY is the
+ * "directory" parameter of the StorageClass. An administrator creates that directory, usually to mount another disk on
+ * it. The node does not create it; while it is missing, pods wait and report the reason. A local volume with an
+ * absolute path is managed by its administrator, and Logship never creates or removes its directory.
  *
- * The life of a volume:
- *   1. The node makes pvc-UID when it mounts the volume for the first time.
- *   2. The claim is deleted: the volume's phase becomes Released. With the policy Delete
- *      (local_path_is_over), the node removes the directory, if there is one, and then deletes the
- *      object, with its uid as a precondition. Until both are done it tries again.
- *   3. If the Node object has been gone for longer than pods may stay without it (40 s), the masters
- *      delete the object. They also do that for simulated nodes, which have no directories.
+ * The lifecycle of a volume is:
  *
- * Pure. */
+ *   1. The node creates pvc-UID when it first mounts the volume.
+ *   2. When the claim is deleted, the volume's phase becomes Released. If the reclaim policy is Delete
+ *      (local_path_is_over), the node removes the directory if it exists, and then deletes the object with its
+ *      UID as a precondition. The node retries until both steps have succeeded.
+ *   3. If the Node object has been missing for longer than pods may outlive it (40 s), the masters delete the
+ *      object instead. They also do so for simulated nodes, which have no directories.
+ *
+ * These functions do no I/O. */
 #ifndef LOGSHIP_PROTO_NODE_LOCAL_PATH_H
 #define LOGSHIP_PROTO_NODE_LOCAL_PATH_H
 
@@ -33,14 +34,17 @@
 #define LOCAL_PATH_NODE        "logship.io/node"
 #define PROVISIONED_BY         "pv.kubernetes.io/provisioned-by"
 
-/* `volume` is a PersistentVolume in Kubernetes' form, or its body. */
+/* In the functions below, `volume` is a PersistentVolume, either as a complete Kubernetes object or as its body. */
 
-/* The directory below the node's directory for volumes: one or two names of a-z, 0-9 and "-", the
- * last one beginning with "pvc-". {0}: this volume is not made by this provisioner. */
+/* Returns the volume's path relative to the node's volume directory. The path has one or two components made of a-z,
+ * 0-9 and "-", and the last one starts with "pvc-". Returns an empty slice if this provisioner did not create the
+ * volume. */
 struct str local_path_directory(struct mp volume);
-/* The name of the node that has the directory. {0}: the volume is not made by this provisioner. */
+/* Returns the name of the node that holds the volume's directory, or an empty slice if this provisioner did not create
+ * the volume. */
 struct str local_path_node(struct mp volume);
-/* Nobody needs the volume any more: directory and object are to go. phase: status.phase. */
+/* Returns whether the volume has been released with the reclaim policy Delete, so that its directory and its object
+ * should be deleted. `phase` is the volume's status.phase. */
 bool local_path_is_over(struct mp volume, struct str phase);
 
 #endif

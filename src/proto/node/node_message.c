@@ -1,4 +1,4 @@
-/* Encoding and decoding of the messages, driven by one table of their fields. */
+/* Encodes and decodes node messages, using one table that lists the fields of each message. */
 #include "proto/node/node_message.h"
 
 #include "base/mem.h"
@@ -10,7 +10,8 @@
 #define MAP(member)        MEMBER_MAP(node_message, member, #member)
 #define ARRAY(member)      MEMBER_ARRAY(node_message, member, #member)
 #define MAP_OR_NIL(member) MEMBER_MAP(node_message, member, #member, .empty = RECORD_EMPTY_NULL)
-/* Added later, so they may be missing, and are not sent while they are empty. Such fields stand last. */
+/* Declares a field that older senders do not know. It may be missing, and it is not sent while it is empty. Such fields
+ * must come last in a message. */
 #define LATER(member) MEMBER(node_message, member, #member, .empty = RECORD_EMPTY_OMITTED)
 #define LATER_ARRAY(member)                                                                        \
     MEMBER_ARRAY(node_message, member, #member, .empty = RECORD_EMPTY_OMITTED)

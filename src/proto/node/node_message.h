@@ -1,14 +1,17 @@
-/* The messages between nodes and masters: one msgpack array per link frame, [type, field ...].
+/* The protocol between nodes and masters. Each frame on the link holds one message, a msgpack array of the form [type,
+ * field ...].
  *
- * A node says hello. The leader answers with welcome, another master redirects it to the leader.
- * Then the leader sends every pod that is bound to the node, and `synced`; from there on it sends
- * each change of such a pod. The node answers with statuses. Both sides are level-triggered: a pod
- * message holds the whole desired state, a status message the whole observed state, so after a lost
- * link it is enough to send everything again. New fields go to the end: readers skip unknown
- * trailing ones, and the layout marks those that older senders leave out.
+ * A node starts with a hello message. The leader replies with welcome, and any other master redirects the node to the
+ * leader. The leader then sends every pod that is bound to the node, followed by `synced`, and from then on each change
+ * to such a pod. The node responds with statuses.
  *
- * One struct holds the fields of all messages. The table in node_message.c says which fields a
- * message has, and in which order. Pure; the slices of a decoded message point into the frame. */
+ * Both directions are level-triggered: a pod message holds the whole desired state, and a status message holds the
+ * whole observed state. After a lost connection, it is therefore enough to send everything again.
+ *
+ * New fields go at the end of a message. Readers skip unknown trailing fields, and the layout marks the fields that
+ * older senders omit. One struct holds the fields of all messages, and the table in node_message.c says which fields
+ * each message has and in which order. The slices of a decoded message point into the frame. These functions do no
+ * I/O. */
 #ifndef LOGSHIP_PROTO_NODE_NODE_MESSAGE_H
 #define LOGSHIP_PROTO_NODE_NODE_MESSAGE_H
 
@@ -18,65 +21,91 @@
 enum { NODE_MESSAGE_VERSION = 1, NODE_MESSAGE_FRAME_MAX = 8 * 1024 * 1024 };
 
 enum node_message_type {
-    /* From node to master. */
-    NODE_MESSAGE_HELLO = 1,       /* version, token, name, boot, body, status: of the Node object;
-                                     wants_api, agent, wants_ranges */
-    NODE_MESSAGE_HEARTBEAT = 2,   /* usage; the master sends it back without. From
-                                     the master a text is the refusal of a report */
-    NODE_MESSAGE_NODE_STATUS = 3, /* status: of the Node object */
-    NODE_MESSAGE_POD_STATUS = 4,  /* ns, name, uid, revision (that the node has seen), status */
-    NODE_MESSAGE_POD_STOPPED = 5, /* ns, name, uid, revision: nothing of this deleted pod runs */
-    NODE_MESSAGE_EVENT = 6,       /* ns, name, body: an Event object to record */
+    /* --- from node to master --- */
+    /* Opens the session. Its fields are version, token, name, boot, the body and status of the Node object, wants_api,
+     * agent and wants_ranges. */
+    NODE_MESSAGE_HELLO = 1,
+    /* A heartbeat, which may carry `usage`. The master echoes it without the usage. A heartbeat from the master that
+     * has a `text` explains why one of the node's reports was rejected. */
+    NODE_MESSAGE_HEARTBEAT = 2,
+    NODE_MESSAGE_NODE_STATUS = 3, /* Reports the `status` of the Node object. */
+    /* Reports the `status` of the pod given by ns, name and uid. `revision` is the pod's revision that the node has
+     * seen. */
+    NODE_MESSAGE_POD_STATUS = 4,
+    /* Reports that nothing of a deleted pod is running anymore. Its fields are ns, name, uid and revision. */
+    NODE_MESSAGE_POD_STOPPED = 5,
+    /* Asks the master to record the Kubernetes Event given by ns, name and body. */
+    NODE_MESSAGE_EVENT = 6,
 
-    /* From master to node. */
-    NODE_MESSAGE_WELCOME = 16,     /* heartbeat_ms, cluster, revision, forget, ranges,
-                                      services, pods */
-    NODE_MESSAGE_REDIRECT = 17,    /* address of the leader, empty if unknown; text */
-    NODE_MESSAGE_REFUSE = 18,      /* text: the reason; retry_ms; the link closes */
-    NODE_MESSAGE_POD = 19,         /* ns, name, uid, revision, created_s, deleted_s, grace_s, body,
-                                   status, needs, generation */
-    NODE_MESSAGE_POD_REMOVED = 20, /* uid: the object is gone, stop what still runs of it */
-    NODE_MESSAGE_SYNCED = 21,      /* all bound pods were sent: stop every other pod */
-    NODE_MESSAGE_RESEND_STATUS = 22, /* uid of a pod, or zero: the node; send its status again */
-    NODE_MESSAGE_API_ACCESS = 23,    /* token, addresses: only to nodes that want it */
+    /* --- from master to node --- */
+    /* Accepts the node's hello. Its fields are heartbeat_ms, cluster, revision, forget, ranges, services and pods. */
+    NODE_MESSAGE_WELCOME = 16,
+    /* Redirects the node to the leader's `address`, which is empty if the leader is unknown. It also has a `text`. */
+    NODE_MESSAGE_REDIRECT = 17,
+    /* Rejects the node, with the reason in `text` and a delay in retry_ms. The link is then closed. */
+    NODE_MESSAGE_REFUSE = 18,
+    /* Gives the desired state of a pod. Its fields are ns, name, uid, revision, created_s, deleted_s, grace_s, body,
+     * status, needs and generation. */
+    NODE_MESSAGE_POD = 19,
+    /* Says that the pod with this `uid` no longer exists. The node stops whatever is still running of it. */
+    NODE_MESSAGE_POD_REMOVED = 20,
+    /* Says that all bound pods have been sent. The node stops every other pod. */
+    NODE_MESSAGE_SYNCED = 21,
+    /* Asks the node to send the status of the pod with this `uid` again. A zero UID asks for the node's own status. */
+    NODE_MESSAGE_RESEND_STATUS = 22,
+    /* Gives the node a `token` and the `addresses` for the Kubernetes API. It is sent only to nodes that set
+     * wants_api. */
+    NODE_MESSAGE_API_ACCESS = 23,
 };
 
 struct node_message {
     enum node_message_type type;
     uint64_t version, heartbeat_ms, revision;
-    int64_t created_s, deleted_s, grace_s; /* deleted_s 0: the pod is not being deleted */
+    /* The pod's creation time, deletion time and grace period. deleted_s is 0 unless the pod is being deleted. */
+    int64_t created_s, deleted_s, grace_s;
     struct str token, name, ns, address, text;
-    struct str boot;       /* the boot id of the node's machine */
-    uint64_t wants_api;    /* 1: the node is a client of the Kubernetes API too */
-    struct str agent;      /* id of the agent's directory, or of its process if it has none */
-    struct str cluster;    /* uid of the namespace kube-system, by which clusters are told apart;
-                             "none" before it exists */
-    uint64_t forget;       /* an operator lets the node obey masters that know less, if it has seen
-                             no revision above this one (node/link/masters_seen.h) */
-    uint64_t retry_ms;     /* when to say hello again; 0: as the node likes */
-    uint64_t wants_ranges; /* 1: the node needs pod ranges: those in its body, or else any */
-    struct str ranges;     /* the Node's spec.podCIDRs: an encoded array of texts; may be empty */
-    struct str services;   /* the ranges of the addresses of Services: "10.96.0.0/12" */
-    struct str pods;       /* the ranges from which nodes get theirs, likewise */
-    struct str addresses;  /* of the masters' API servers: an encoded array of texts "host:port" */
+    struct str boot;    /* The boot ID of the node's machine. */
+    uint64_t wants_api; /* Set to 1 if the node is also a client of the Kubernetes API. */
+    /* The ID of the agent's directory, or of its process if it has no directory. */
+    struct str agent;
+    /* The UID of the kube-system namespace, which identifies the cluster. It is "none" until that namespace exists. */
+    struct str cluster;
+    /* An operator's override that lets the node trust masters that are behind what it has seen. It applies only if the
+     * node has seen no revision above this one (node/link/masters_seen.h). */
+    uint64_t forget;
+    /* How long the node should wait before it sends hello again. 0 leaves the choice to the node. */
+    uint64_t retry_ms;
+    /* Set to 1 if the node needs pod CIDRs. It asks for those in its `body`, or for any if the body has none. */
+    uint64_t wants_ranges;
+    /* The Node's spec.podCIDRs as an encoded array of strings. It may be empty. */
+    struct str ranges;
+    struct str services; /* The cluster's Service CIDRs as text, such as "10.96.0.0/12". */
+    /* The cluster's pod CIDRs, from which each node's ranges are allocated. The format is that of `services`. */
+    struct str pods;
+    /* The addresses of the masters' API servers, as an encoded array of "host:port" strings. */
+    struct str addresses;
     struct uid uid;
-    struct str body, status; /* encoded maps; status may be nil ({0}) */
-    uint64_t generation;     /* metadata.generation of the pod */
-    struct str needs;        /* the config maps and secrets that the pod uses: an encoded array of
-                                [kind key, name, body or nil], with the secrets in clear;
-                                empty: the master cannot decrypt one of them */
-    struct str usage;        /* of CPU and memory (usage.h); empty: no figures */
+    /* The object's body and status as encoded maps. A status that is nil on the wire is an empty slice here. */
+    struct str body, status;
+    uint64_t generation; /* The pod's metadata.generation. */
+    /* The ConfigMaps and Secrets that the pod uses, as an encoded array of [kind key, name, body or nil]. Secrets are
+     * in plaintext. The array is empty if the master cannot decrypt one of them. */
+    struct str needs;
+    /* The encoded CPU and memory usage report (usage.h). It is empty if there are no metrics. */
+    struct str usage;
 };
 
 void node_message_write(const struct node_message *m, struct buf *out);
-/* E_INVALID, with the reason, for bytes that are no message. */
+/* Decodes one message. Returns E_INVALID, with the reason in err, if the bytes are not a valid message. */
 int node_message_read(const void *bytes, size_t n, struct node_message *out, struct error *err);
-const char *node_message_name(enum node_message_type type); /* "hello"; for logs */
+/* Returns the name of a message type for log output, such as "hello". */
+const char *node_message_name(enum node_message_type type);
 
-/* Iterates over `needs`, from mp_items(mp_read(...)). */
+/* One ConfigMap or Secret from a message's `needs`. To iterate over them, create an iterator with
+ * mp_items(mp_read(...)) and pass it to node_message_need_next. */
 struct node_message_need {
     struct str kind, name;
-    struct mp body; /* MP_NIL: the object does not exist yet */
+    struct mp body; /* The object's body, or MP_NIL if the object does not exist yet. */
 };
 bool node_message_need_next(struct mp_iter *it, struct node_message_need *out);
 

@@ -1,11 +1,12 @@
-/* Where masters and nodes connect to on behalf of others. */
+/* Restricts the addresses that masters and nodes connect to on behalf of clients. */
 #ifndef LOGSHIP_PROTO_NODE_REACH_H
 #define LOGSHIP_PROTO_NODE_REACH_H
 
 #include <stdbool.h>
 
-/* May requests be passed to a pod or an endpoint with this address? As in Kubernetes never to the machine itself, nor
- * to addresses that only mean something on it: some answer every program there without a password. */
+/* Returns whether requests may be proxied to a pod or endpoint with this IP address. As in Kubernetes, this excludes
+ * the machine itself and addresses that are meaningful only on it, such as link-local ones, because some of those serve
+ * any local program without authentication. */
 bool reach_allows(const char *ip);
 
 #endif

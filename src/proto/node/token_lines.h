@@ -1,5 +1,5 @@
-/* A file of join tokens, as base/text_file.h reads it: one a line, without the spaces around it. Empty lines and those
- * that begin with '#' are skipped. */
+/* Parses a file of join tokens that has been read with base/text_file.h. Each line holds one token, and surrounding
+ * whitespace is ignored. Empty lines and lines that start with '#' are skipped. */
 #ifndef LOGSHIP_PROTO_NODE_TOKEN_LINES_H
 #define LOGSHIP_PROTO_NODE_TOKEN_LINES_H
 
@@ -7,7 +7,7 @@
 
 enum { NODE_TOKEN_MAX = 256 };
 
-/* Takes the next token off the file's text; false: there is no more. */
+/* Removes the next token from the front of the file's text. Returns false if no token is left. */
 bool token_lines_next(struct str *text, struct str *token);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-enum { FIELDS = 4 }; /* of a figure */
+enum { FIELDS = 4 }; /* The number of array elements that encode one sample. */
 
 struct usage_report *usage_report_ref(struct usage_report *r)
 {

@@ -1,42 +1,51 @@
-/* How much CPU and memory the containers of one node use, as its agent reports it every ten seconds.
- * Such figures never reach the log. A report is immutable, counted by references, and may be read by
- * any thread. */
+/* The CPU and memory usage of the containers on one node, which the node's agent reports every ten seconds. These
+ * metrics are never written to the log. A report is immutable and reference-counted, and any thread may read it. */
 #ifndef LOGSHIP_PROTO_NODE_USAGE_H
 #define LOGSHIP_PROTO_NODE_USAGE_H
 
 #include "proto/object/object.h"
 
-/* Of one container: 32 bytes, since a cluster has a million of them. */
+/* The usage of one container. It is kept to 32 bytes, because a cluster can have a million containers. */
 struct usage_sample {
-    struct uid pod;     /* zero: the whole node */
-    uint64_t memory;    /* bytes that cannot be reclaimed at once: the working set */
-    uint32_t cpu;       /* millionths of a core, on average over the report's window */
-    uint32_t container; /* its place in spec.containers; then come those of spec.initContainers */
+    struct uid pod; /* The pod's UID, or zero for the sample of the whole node. */
+    /* The working set in bytes, which is the memory that cannot be reclaimed immediately. */
+    uint64_t memory;
+    /* The CPU usage in millionths of a core, averaged over the report's window. */
+    uint32_t cpu;
+    /* The container's index in spec.containers. The containers of spec.initContainers are numbered after those. */
+    uint32_t container;
 };
 
 struct usage_report {
     atomic_uint refs;
-    uint32_t window_ms;  /* the time that the figures are about; it ended at `at_ms` */
-    int64_t at_ms;       /* Unix time on the master that received the report */
-    uint64_t arrived_ms; /* the same on its monotonic clock */
+    /* The length of the period that the samples cover. The period ended at `at_ms`. */
+    uint32_t window_ms;
+    /* The Unix time at which a master received the report, by that master's clock. */
+    int64_t at_ms;
+    uint64_t arrived_ms; /* The time of receipt by the master's monotonic clock. */
     uint32_t count;
-    bool is_polled; /* The leader has fetched it from a kubelet, so it is no heartbeat. */
-    struct usage_sample stats[]; /* by pod and container; the node's own is the first */
+    /* The leader fetched the report from a kubelet, so it does not count as a heartbeat. */
+    bool is_polled;
+    /* The samples, sorted by pod and container. The sample of the whole node comes first. */
+    struct usage_sample stats[];
 };
-struct usage_report *usage_report_ref(struct usage_report *r); /* NULL stays NULL */
-void usage_report_unref(struct usage_report *r);               /* NULL is fine */
+/* Takes a reference and returns `r`, which may be NULL. */
+struct usage_report *usage_report_ref(struct usage_report *r);
+void usage_report_unref(struct usage_report *r); /* Releases a reference. `r` may be NULL. */
 
-/* Appends a report as msgpack; the figures may be in any order. */
+/* Appends a report, encoded as msgpack. The samples may be in any order. */
 void usage_write(uint32_t window_ms, const struct usage_sample *stats, size_t count,
                  struct buf *out);
-/* A new report without its times; NULL: these bytes are none. */
+/* Decodes a report and returns a new reference, with the timestamps not set. Returns NULL if the value is not a valid
+ * report. */
 struct usage_report *usage_read(struct mp encoded);
 
-/* The containers of a pod, or with a zero uid the node itself. Returns how many there are; *first
- * is the first of them. */
+/* Finds the samples of a pod's containers, or that of the node itself if the UID is zero. Returns their number and
+ * points *first at the first one. */
 size_t usage_find(const struct usage_report *r, const struct uid *pod,
                   const struct usage_sample **first);
-/* The container's name in the pod's spec; empty if there is none. */
+/* Returns the name of the sample's container from the pod's spec, or an empty slice if the spec has no such
+ * container. */
 struct str usage_container_name(const struct usage_sample *sample, const struct doc *pod_body);
 
 #endif

@@ -3,7 +3,7 @@
 #include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"
 
-/* Says what is wrong with the first label that a pod may not have, or returns NULL. */
+/* Returns a description of what is wrong with the first invalid label, or NULL if all labels are valid. */
 static const char *binding_label_problem(struct mp labels)
 {
     const char *problem = NULL;

@@ -14,7 +14,8 @@ bool condition_is_true(struct mp conditions, struct str type)
     return mp_is(mp_get(condition_find(conditions, type), "status"), "True");
 }
 
-/* A second time of a condition: now if it is the one that `stamp` names, else as it was. */
+/* Returns one of a condition's secondary timestamps. It is set to `now_s` if `stamp` names it, and otherwise keeps its
+ * old value. */
 static struct record_field stamp_field(const char *name, struct mp old, const char *stamp,
                                        int64_t now_s)
 {

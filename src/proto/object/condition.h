@@ -1,13 +1,13 @@
-/* Conditions: the entries of status.conditions, at most one for each type ("Ready",
- * "PodScheduled"). Pure.
+/* Reads and updates the entries of status.conditions. A status has at most one condition of each type, such as "Ready"
+ * or "PodScheduled". These functions do no I/O.
  *
- * A condition's `status` is the text "True", "False" or "Unknown". */
+ * The `status` field of a condition is the string "True", "False" or "Unknown". */
 #ifndef LOGSHIP_PROTO_OBJECT_CONDITION_H
 #define LOGSHIP_PROTO_OBJECT_CONDITION_H
 
 #include "proto/object/object_status.h"
 
-/* The texts of a condition, by their names or in this order. */
+/* The string fields of a condition, accessible by name or as an array in the same order. */
 union condition_texts {
     struct {
         struct str type, status, reason, message;
@@ -15,12 +15,12 @@ union condition_texts {
     struct str all[4];
 };
 
-/* The first condition of this type, or MP_END. */
+/* Returns the first condition of this type in the list, or MP_END if there is none. */
 struct mp condition_find(struct mp conditions, struct str type);
-/* Its status is "True". */
+/* Returns whether the list has a condition of this type whose status is "True". */
 bool condition_is_true(struct mp conditions, struct str type);
 
-/* The same for a status. */
+/* Returns the condition of this type from a status document, or MP_END if there is none. */
 static inline struct mp doc_condition(const struct doc *status, const char *type)
 {
     return condition_find(doc_path(status, "conditions"), str_of(type));
@@ -30,7 +30,8 @@ static inline bool doc_condition_is_true(const struct doc *status, const char *t
     return condition_is_true(doc_path(status, "conditions"), str_of(type));
 }
 
-/* The same for an object's status. A pod's lastTransitionTime is read with status_value. */
+/* Returns the condition of this type from an object's status, or MP_END if there is none. For a pod, lastTransitionTime
+ * may be a placeholder and must be read with status_value. */
 static inline struct mp status_condition(struct object_status status, const char *type)
 {
     return condition_find(status_path(status, "conditions"), str_of(type));
@@ -40,15 +41,16 @@ static inline bool status_condition_is_true(struct object_status status, const c
     return condition_is_true(status_path(status, "conditions"), str_of(type));
 }
 
-/* The status with this condition added or replaced; a new reference. lastTransitionTime changes
- * only when `value` does. Some kinds have a second time, which also becomes now when they look
- * again: lastHeartbeatTime, lastProbeTime or lastUpdateTime. `stamp` names it; NULL: it stays.
- * Empty texts are left out. */
+/* Returns a new reference to a copy of the status in which this condition is added or replaced. Empty strings are
+ * omitted, and lastTransitionTime changes only if `value` changes.
+ *
+ * Some kinds have a second timestamp that is refreshed at every check: lastHeartbeatTime, lastProbeTime or
+ * lastUpdateTime. `stamp` names the one to set to `now_s`. If it is NULL, these timestamps are left unchanged. */
 struct doc *status_with_condition(struct doc *status, const char *type, struct str value,
                                   struct str reason, struct str message, int64_t now_s,
                                   const char *stamp);
-/* Likewise, but takes over the reference to `status`, and returns it unchanged when the condition
- * already has this value, reason and message. */
+/* Sets a condition like status_with_condition, but takes over the reference to `status`. Returns the same document if
+ * the condition already has this value, reason and message. */
 struct doc *status_update_condition(struct doc *status, const char *type, struct str value,
                                     struct str reason, struct str message, int64_t now_s);
 /* Takes over the reference to `status`, and returns it without the condition of this type. */

@@ -13,7 +13,7 @@ struct doc *budget_with_condition(struct doc *status, const char *failure, int64
     const char *value = allowed ? "True" : "False";
     const char *reason = allowed ? "SufficientPods" : "InsufficientPods";
     struct mp old = doc_condition(status, BUDGET_CONDITION);
-    /* A metav1.Condition has a message even if that is empty. */
+    /* A metav1.Condition always has a message field, even if it is empty. */
     record_list_add(&conditions,
                     RECORD(FIELD_TEXT("type", BUDGET_CONDITION), FIELD_TEXT("status", value),
                            FIELD_COPY("observedGeneration", doc_root(status)),

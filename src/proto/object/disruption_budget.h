@@ -1,5 +1,5 @@
-/* The condition DisruptionAllowed of a PodDisruptionBudget, which both its controller and evictions
- * write. Pure. */
+/* Maintains the DisruptionAllowed condition of a PodDisruptionBudget, which both the budget's controller and evictions
+ * update. It does no I/O. */
 #ifndef LOGSHIP_PROTO_OBJECT_DISRUPTION_BUDGET_H
 #define LOGSHIP_PROTO_OBJECT_DISRUPTION_BUDGET_H
 
@@ -8,8 +8,8 @@
 #define BUDGET_CONDITION   "DisruptionAllowed"
 #define BUDGET_SYNC_FAILED "SyncFailed"
 
-/* Takes over the reference to a status, and returns it with the condition that its number of allowed
- * disruptions calls for. `failure` says why that number could not be computed, or is NULL. */
+/* Takes over the reference to a status, and returns the status with a DisruptionAllowed condition that matches its
+ * disruptionsAllowed. `failure` explains why that number could not be computed, or is NULL if it could. */
 struct doc *budget_with_condition(struct doc *status, const char *failure, int64_t now_s);
 
 #endif

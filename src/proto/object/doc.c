@@ -15,7 +15,7 @@ struct doc *doc_new(const void *bytes, size_t n)
     return d;
 }
 
-/* Whether this thread is the one that works it out. */
+/* Claims the job of computing the document's digest. Returns false if it has already been claimed. */
 static bool doc_begin_digest(struct doc *d)
 {
     unsigned char none = DOC_DIGEST_NONE;
@@ -48,17 +48,19 @@ void docs_digest(struct doc *const *docs, size_t n)
 
 const struct digest *doc_make_digest(const struct doc *d)
 {
-    struct doc *own = (struct doc *)d; /* nobody can tell when it is worked out */
+    /* Casting away const is safe, because callers cannot observe when the digest is computed. */
+    struct doc *own = (struct doc *)d;
     if (doc_begin_digest(own)) {
         own->own_digest = digest_of(d->bytes, d->len);
         doc_end_digest(own);
     }
+    /* The other thread needs less than a microsecond for a typical document. */
     while (atomic_load_explicit(&own->has_digest, memory_order_acquire) != DOC_DIGEST_DONE)
-        sched_yield(); /* another thread needs less than a microsecond for a common document */
+        sched_yield();
     return &own->own_digest;
 }
 
-/* Before others see the document. */
+/* This must be called before any other thread can see the document. */
 static void doc_set_digest(struct doc *d, const struct digest *digest)
 {
     d->own_digest = *digest;
@@ -125,8 +127,8 @@ struct doc *doc_ref(struct doc *d)
 
 void doc_unref(struct doc *d)
 {
-    /* Release and acquire: this thread's reads of the bytes happen before the free, which may be on
-     * another thread. */
+    /* The acquire-release ordering ensures that this thread's reads of the bytes happen before the document is freed,
+     * possibly by another thread. */
     if (!d || atomic_fetch_sub_explicit(&d->refs, 1, memory_order_acq_rel) != 1) return;
     if (d->view) d->view_free(d->view);
     mem_free(d->stored);
@@ -156,7 +158,7 @@ static bool doc_is(const void *item, const void *key)
     return doc_equal(item, key);
 }
 
-/* Instead of `given`, whose reference it takes. */
+/* Releases the reference to `given`, and returns a new reference to `known` in its place. */
 static struct doc *doc_swap(struct doc *given, struct doc *known)
 {
     doc_ref(known);

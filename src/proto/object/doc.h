@@ -1,11 +1,11 @@
-/* A document: an immutable, reference-counted msgpack value.
+/* A document is an immutable, reference-counted msgpack value.
  *
- * Documents are shared: between the versions of an object, between all pods that were made from one
- * template, and between threads, since the count is atomic and the bytes never change. docs_intern
- * turns equal documents into one, so that ten thousand pods of a replica set cost one body.
+ * Documents are shared between the versions of an object, and between all pods that were created from one template.
+ * They can also be shared between threads, because the count is atomic and the bytes never change. docs_intern
+ * deduplicates equal documents, so that ten thousand pods of a ReplicaSet need only one body.
  *
- * An erased document (erasure.h) has the digest of what it was, and only the bytes that may stay. So
- * the digests of objects and of the whole state are still right. */
+ * An erased document (erasure.h) contains only the bytes that may be kept, but retains the digest of the original. The
+ * digests of objects and of the whole state therefore remain correct. */
 #ifndef LOGSHIP_PROTO_OBJECT_DOC_H
 #define LOGSHIP_PROTO_OBJECT_DOC_H
 
@@ -17,53 +17,65 @@
 
 #include <stdatomic.h>
 
-struct doc_view; /* facts that the scheduler derives from a pod's body once */
+/* Data that the scheduler derives from a pod's body once and caches in the document. */
+struct doc_view;
 
 struct doc {
     atomic_uint refs;
     uint32_t len;
-    struct digest own_digest; /* see doc_digest */
-    atomic_uchar has_digest;  /* enum doc_digest_state */
-    bool interned;            /* core thread only */
-    atomic_uchar pod_flags;   /* of a pod's status (pod.c); 0: not needed yet */
-    atomic_uint hash;         /* for docs_intern; 0: not needed yet */
-    struct digest *stored;    /* erased: of its stored form; else NULL */
-    struct doc_view *view;    /* core thread only; freed with the document through view_free */
+    struct digest own_digest; /* The cached digest. Read it with doc_digest. */
+    atomic_uchar has_digest;  /* The state of own_digest, as an enum doc_digest_state. */
+    /* The document is in a `struct docs` table. Only the core thread may access this field. */
+    bool interned;
+    /* For a pod's status, the cached phase and readiness (pod.c). It is 0 until they are first needed. */
+    atomic_uchar pod_flags;
+    atomic_uint hash; /* The cached hash for docs_intern. It is 0 until it is first needed. */
+    /* For an erased document, the digest of its stored form (doc_store). Otherwise it is NULL. */
+    struct digest *stored;
+    /* The scheduler's cached data, which only the core thread may access. view_free frees it with the document. */
+    struct doc_view *view;
     void (*view_free)(struct doc_view *);
     char bytes[];
 };
 
-struct doc *doc_new(const void *bytes, size_t n); /* refs = 1; mp_valid(bytes, n) must hold */
-struct doc *doc_from_buf(struct buf *b);          /* copies the bytes and clears b */
-struct doc *doc_empty(void);                      /* {} */
-/* kept: a map. */
+/* Copies the bytes into a new document with one reference. The bytes must satisfy mp_valid. */
+struct doc *doc_new(const void *bytes, size_t n);
+/* Copies the contents of the buffer into a new document, and clears the buffer. */
+struct doc *doc_from_buf(struct buf *b);
+struct doc *doc_empty(void); /* Returns a new document that holds an empty map. */
+/* Returns a new erased document. `was` is the digest of the original, and `kept` is the encoded map that remains of
+ * it. */
 struct doc *doc_new_erased(const struct digest *was, struct str kept);
-/* The stored form: its bytes, or if it was erased, [digest, kept]. doc_load returns NULL for anything
- * else. */
+/* Appends the stored form of a document, which is its bytes, or [digest, kept] if it has been erased. */
 void doc_store(const struct doc *d, struct buf *out);
+/* Parses the output of doc_store into a new document. Returns NULL for any other input. */
 struct doc *doc_load(struct str stored);
-/* Stands for the document with this digest where nobody reads the bytes: {}. */
+/* Returns a new placeholder for the document with this digest, for code that never reads the content. Its bytes are an
+ * empty map. */
 struct doc *doc_new_sign(const struct digest *of);
 
 enum doc_digest_state { DOC_DIGEST_NONE, DOC_DIGEST_BEGUN, DOC_DIGEST_DONE };
 const struct digest *doc_make_digest(const struct doc *d);
-/* Of the bytes; erased: of those that it had. Worked out when it is first asked for, on any thread: most
- * documents are replaced before that. */
+/* Returns the digest of the document's bytes, or of the original bytes if it has been erased. The digest is computed on
+ * first use, because most documents are replaced before anyone needs it. Any thread may call this function. */
 static inline const struct digest *doc_digest(const struct doc *d)
 {
     bool done = atomic_load_explicit(&d->has_digest, memory_order_acquire) == DOC_DIGEST_DONE;
     return done ? &d->own_digest : doc_make_digest(d);
 }
-/* Works them out together, which takes a fraction of the time. Any may be NULL. */
+/* Computes the digests of several documents together, which takes a fraction of the time of computing each one
+ * separately. Any element may be NULL. */
 void docs_digest(struct doc *const *docs, size_t n);
-/* Tells an erased document from the one that it was, which may still be in use elsewhere. */
+/* Returns a digest that identifies the document. Unlike doc_digest, it distinguishes an erased document from its
+ * original, which may still be in use elsewhere. */
 static inline const struct digest *doc_key(const struct doc *d)
 {
     return d->stored ? d->stored : doc_digest(d);
 }
-struct doc *doc_ref(struct doc *d); /* NULL stays NULL; returns d */
+struct doc *doc_ref(struct doc *d); /* Takes a reference and returns `d`, which may be NULL. */
 void doc_unref(struct doc *d);
-/* Constant time: the bytes are known to be one whole value. */
+/* Returns the document's top-level value, or MP_END if `d` is NULL. This takes constant time, because the bytes are
+ * known to be one whole value. */
 static inline struct mp doc_root(const struct doc *d)
 {
     return d ? mp_whole(d->bytes, d->len) : (struct mp){0};
@@ -72,32 +84,40 @@ static inline struct mp doc_path(const struct doc *d, const char *dotted)
 {
     return mp_path(doc_root(d), dotted);
 }
-bool doc_equal(const struct doc *a, const struct doc *b); /* the same, or both NULL */
+/* Returns whether the documents have the same content, or are both NULL. */
+bool doc_equal(const struct doc *a, const struct doc *b);
 
-/* The documents of one world, each once. The table holds a reference to each; docs_sweep drops documents
- * without other references, a few slots at each call. Not thread-safe. */
+/* The table of interned documents of one world (the cluster state), in which equal documents exist only once. The table
+ * holds a reference to each. docs_sweep drops the documents that have no other references, and checks a few slots per
+ * call. The table is not thread-safe. */
 struct docs {
     struct hash_set by_bytes;
     size_t sweep_at;
-    /* The documents interned last: one entry of the log often names the same ones for thousands of objects. */
+    /* A cache of the most recently interned documents, because one log entry often uses the same ones for thousands of
+     * objects. */
     struct {
-        struct doc *given, *known; /* references, until the next sweep */
+        /* The document that was passed to docs_intern, and the table's equal one. Both references are held until the
+         * next sweep. */
+        struct doc *given, *known;
     } last[2];
 };
-/* Takes the caller's reference, and returns one to the table's document with the same bytes. */
+/* Takes over the caller's reference to `d`, and returns a reference to the table's document with the same bytes. */
 struct doc *docs_intern(struct docs *table, struct doc *d);
 void docs_sweep(struct docs *table, size_t steps);
 void docs_free(struct docs *table);
 
-/* Documents by their keys (doc_key), for files that name them so. Not thread-safe. */
+/* An index of documents by their keys (doc_key), for reading files that refer to documents by key. It is not
+ * thread-safe. */
 struct doc_index {
     struct map by_key;
 };
-/* Takes the caller's reference; borrows the one with this key, which may have been there before. */
+/* Adds the document and takes over the caller's reference. Returns a borrowed pointer to the indexed document with this
+ * key, which may be one that was added earlier. */
 struct doc *doc_index_add(struct doc_index *x, struct doc *d);
-struct doc *doc_index_find(const struct doc_index *x,
-                           const struct digest *key); /* borrowed, or NULL */
-/* Interns the documents that two others or more refer to, after a keyframe was loaded: most statuses have one. */
+/* Returns a borrowed pointer to the document with this key, or NULL if there is none. */
+struct doc *doc_index_find(const struct doc_index *x, const struct digest *key);
+/* Interns the documents that have at least two references besides that of the index. Call it after loading a keyframe.
+ * It skips the other documents, such as most statuses, which only one object uses. */
 void doc_index_share(const struct doc_index *x, struct docs *table);
 void doc_index_free(struct doc_index *x);
 

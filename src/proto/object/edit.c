@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-/* The first byte decides most comparisons. */
+/* Checks the first byte first, because it decides most comparisons. */
 static bool edit_is(struct str key, const char *name)
 {
     return key.n && key.p[0] == name[0] && str_is(key, name);

@@ -1,5 +1,5 @@
-/* Copies msgpack maps and documents with some of their fields changed; all other fields keep their
- * bytes and their order. Pure. */
+/* Copies msgpack maps and documents while changing some of their fields. All other fields keep their bytes and their
+ * order. These functions do no I/O. */
 #ifndef LOGSHIP_PROTO_OBJECT_EDIT_H
 #define LOGSHIP_PROTO_OBJECT_EDIT_H
 
@@ -7,18 +7,19 @@
 
 struct edit {
     const char *key;
-    struct str value; /* encoded; p == NULL: remove the field */
+    struct str value; /* The new encoded value. A NULL pointer removes the field. */
 };
 enum { EDITS_MAX = 16 };
 
-/* Appends `map` with the edits applied; new fields go last. Anything but a map counts as {}. */
+/* Appends a copy of `map` with the edits applied. New fields go at the end. A value that is not a map is treated as an
+ * empty map. */
 void edit_map(struct mp map, const struct edit *edits, size_t count, struct buf *out);
 
-/* Appends `map` with the field at the dotted path (keys without dots) set to the encoded value;
- * value.p NULL removes the field. Missing maps on the way are made, and anything else on the way is
- * replaced. */
+/* Appends a copy of `map` in which the field at the dotted path is set to the encoded value, or is removed if value.p
+ * is NULL. The keys on the path cannot contain dots. Missing maps along the path are created, and values along the path
+ * that are not maps are replaced. */
 void edit_put(struct buf *out, struct mp map, const char *path, struct str value);
-/* The same for a document; returns a new reference. */
+/* Applies edit_put to a document, and returns a new reference to the result. */
 struct doc *edit_doc(const struct doc *d, const char *path, struct str value);
 
 #endif

@@ -1,5 +1,5 @@
-/* metadata.finalizers: names of the controllers that must act before a deleted object is removed.
- * Pure. */
+/* Reads and edits metadata.finalizers, which names the controllers that must act before a deleted object is removed.
+ * These functions do no I/O. */
 #ifndef LOGSHIP_PROTO_OBJECT_FINALIZERS_H
 #define LOGSHIP_PROTO_OBJECT_FINALIZERS_H
 
@@ -7,7 +7,8 @@
 
 bool body_has_finalizers(const struct doc *body);
 bool body_has_finalizer(const struct doc *body, const char *finalizer);
-/* Both return a new reference: to the same document when nothing changes. */
+/* These two functions return a new reference to the body with the finalizer added or removed. If nothing changes, it
+ * refers to the same document. */
 struct doc *body_with_finalizer(struct doc *body, const char *finalizer);
 struct doc *body_without_finalizer(struct doc *body, const char *finalizer);
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* Whose annotations are for a proxy; also those of domains below these. */
+/* The domains whose annotations configure other ingress proxies. Their subdomains count too. */
 static const char *const domains[] = {
     "ingress.kubernetes.io", "nginx.org",        "nginx.com",         "haproxy.org",
     "haproxy.com",           "konghq.com",       "projectcontour.io", "haproxy-ingress.github.io",
@@ -12,10 +12,11 @@ static const char *const domains[] = {
 };
 
 #define ROUTE "an HTTPRoute with "
-/* What to use instead. The first row counts with whose name an annotation begins, after its slash. */
+/* The alternatives to suggest. An annotation uses the first row whose name is a prefix of the part after its slash. */
 static const struct {
     const char *name, *instead;
-    const char *harmless; /* the value that asks for what is done anyway */
+    /* The value that requests what Logship does anyway, and is therefore not reported. */
+    const char *harmless;
 } annotations[] = {
     {.name = "rewrite", .instead = ROUTE "the filter URLRewrite"},
     {.name = "upstream-vhost", .instead = ROUTE "the filter URLRewrite"},
@@ -43,7 +44,8 @@ static const struct {
 };
 enum { ANNOTATIONS = COUNT_OF(annotations) };
 
-/* "kubernetes.io/ingress.class" is honoured; others that begin so are for clouds. */
+/* Returns whether the annotation is meant for another ingress controller. Logship honors "kubernetes.io/ingress.class";
+ * the other keys that start with "kubernetes.io/ingress." are for cloud providers. */
 static bool is_for_proxies(struct str key)
 {
     const char *slash = key.n ? memchr(key.p, '/', key.n) : NULL;

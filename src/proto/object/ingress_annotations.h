@@ -1,11 +1,12 @@
-/* Annotations of Ingresses that only other controllers know. */
+/* Detects Ingress annotations that only other ingress controllers understand. */
 #ifndef LOGSHIP_PROTO_OBJECT_INGRESS_ANNOTATIONS_H
 #define LOGSHIP_PROTO_OBJECT_INGRESS_ANNOTATIONS_H
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
 
-/* Appends those that ask for something, separated by commas, with what to use instead. */
+/* Appends a comma-separated list of the annotations that request behavior from another ingress controller, each with
+ * the alternative to use if there is one. */
 void ingress_put_foreign_annotations(struct mp annotations, struct buf *out);
 
 #endif

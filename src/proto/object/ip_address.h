@@ -1,4 +1,5 @@
-/* What tells the IPAddresses and the ServiceCIDR that the masters keep from those of users. Pure. */
+/* Distinguishes the IPAddresses and the ServiceCIDR that the masters maintain from those that users create. These
+ * functions do no I/O. */
 #ifndef LOGSHIP_PROTO_OBJECT_IP_ADDRESS_H
 #define LOGSHIP_PROTO_OBJECT_IP_ADDRESS_H
 
@@ -11,14 +12,16 @@
 #define IP_ADDRESS_ALLOCATOR  "ipallocator.k8s.io"
 #define IP_ADDRESS_USER       "system:apiserver"
 
-/* A managed IPAddress only reflects a Service's cluster IP. Any other one reserves its address. */
+/* Returns whether the masters manage this IPAddress. A managed one merely mirrors a Service's cluster IP, whereas any
+ * other one reserves its address. */
 static inline bool ip_address_is_managed(struct mp body)
 {
     return mp_is(mp_get(mp_path(body, "metadata.labels"), IP_ADDRESS_MANAGED_BY),
                  IP_ADDRESS_ALLOCATOR);
 }
 
-/* Such a change repeats what the change of a Service has said already. */
+/* Returns whether a change is the masters' own update of an IPAddress. Such a change only repeats information from the
+ * change to a Service. */
 static inline bool ip_address_is_bookkeeping(const struct kind *kind, struct str user)
 {
     return kind == kind_ipaddress && str_is(user, IP_ADDRESS_USER);

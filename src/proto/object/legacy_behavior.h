@@ -1,6 +1,9 @@
-/* Legacy behavior is what Kubernetes 1.20 did, 1.36 no longer does, and a working program may rely on: docs/reference/legacy-behavior.md
- * lists it. A cluster has it unless a label on the namespace kube-system disables it. The setting is a label there
- * because that namespace cannot be deleted and is created before any object that depends on the setting. Pure. */
+/* Legacy behavior is behavior that Kubernetes 1.20 had, that 1.36 no longer has, and that a working program may rely
+ * on. docs/reference/legacy-behavior.md lists it.
+ *
+ * It is enabled unless a label on the kube-system namespace disables it. The setting is stored there because that
+ * namespace cannot be deleted and is created before any object that depends on the setting. These functions do no
+ * I/O. */
 #ifndef LOGSHIP_PROTO_OBJECT_LEGACY_BEHAVIOR_H
 #define LOGSHIP_PROTO_OBJECT_LEGACY_BEHAVIOR_H
 
@@ -11,13 +14,16 @@
 #define LEGACY_BEHAVIOR_ENABLED   "enabled"
 #define LEGACY_BEHAVIOR_DISABLED  "disabled"
 
-/* Is this the namespace that holds the setting? */
+/* Returns whether the object is the namespace that holds the legacy behavior setting. */
 bool legacy_behavior_is_held_by(const struct object *o);
-/* `holder` is that namespace, or NULL if it does not exist yet. */
+/* Returns whether legacy behavior is enabled. `holder` is the kube-system namespace, or NULL if it does not exist
+ * yet. */
 bool legacy_behavior_is_enabled(const struct object *holder);
-/* Has Kubernetes removed this version of a built-in kind? Only legacy behavior serves it then. */
+/* Returns whether Kubernetes has removed this API version of a built-in kind, in which case it is served only with
+ * legacy behavior enabled. */
 bool legacy_behavior_needed_for(const struct kind_version *v);
-/* Returns a version of a built-in kind that is served with either setting; the stored one if it is, or if none is. */
+/* Returns an API version of a built-in kind that is served whether or not legacy behavior is enabled. This is the
+ * storage version if that one qualifies, and also if no version does. */
 const struct kind_version *legacy_behavior_safe_version(const struct kind *kind);
 
 #endif

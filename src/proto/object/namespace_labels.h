@@ -1,5 +1,5 @@
-/* The label that each namespace has with its own name, so that selectors can name namespaces. Kubernetes
- * has it since 1.21, and does not let anybody change it. */
+/* Every namespace has a label that holds its own name, so that label selectors can select namespaces by name.
+ * Kubernetes has set this label since 1.21 and does not let anyone change it. */
 #ifndef LOGSHIP_PROTO_OBJECT_NAMESPACE_LABELS_H
 #define LOGSHIP_PROTO_OBJECT_NAMESPACE_LABELS_H
 
@@ -7,8 +7,8 @@
 
 #define NAMESPACE_NAME_LABEL "kubernetes.io/metadata.name"
 
-/* Appends the labels of this namespace with that one. Namespaces that were last written by an earlier
- * release lack it. */
+/* Appends the namespace's labels with NAMESPACE_NAME_LABEL set to `name`. Namespaces that were last written by an older
+ * version lack that label. */
 void namespace_labels_put(struct str name, struct mp labels, struct buf *out);
 
 #endif

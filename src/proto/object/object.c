@@ -1,4 +1,4 @@
-/* Versions of objects: their lifetimes, identities and digests. */
+/* Implements the lifetimes, identities and digests of object versions. */
 #include "proto/object/object.h"
 
 #include "base/mem.h"
@@ -7,7 +7,8 @@
 #include <endian.h>
 
 enum { UID_HALVES = 4 };
-static const unsigned char uid_dash_before[] = {4, 6, 8, 10}; /* in bytes */
+/* The offsets of the UID's bytes that are preceded by a dash in its text form. */
+static const unsigned char uid_dash_before[] = {4, 6, 8, 10};
 
 void uid_text(const struct uid *u, char out[UID_TEXT])
 {
@@ -135,18 +136,18 @@ void object_unref(struct object *o)
     mem_free(o);
 }
 
-/* The length + 1; 0 if there is no text, which differs from an empty one. */
+/* Returns the length plus 1, or 0 for an absent string, so that it hashes differently from an empty one. */
 static uint64_t object_length(struct str s)
 {
     return s.p ? s.n + 1 : 0;
 }
 
-/* What a digest covers: everything that a client can see of the version. Every part has a fixed size or its
- * length beside it, and integers have the same byte order on all machines. */
+/* A version's digest covers everything that a client can see of it. Every part either has a fixed size or is hashed
+ * together with its length, and integers have the same byte order on all machines. */
 enum { SEAL_NUMBERS = 11, SEAL_PARTS = 8 };
 struct seal {
     uint64_t numbers[SEAL_NUMBERS];
-    struct digest status; /* of one in two parts */
+    struct digest status; /* Holds the digest of the status if the status is split. */
     struct digest_part parts[SEAL_PARTS];
 };
 

@@ -1,23 +1,24 @@
-/* One version of one object.
+/* The in-memory representation of one version of an API object.
  *
- * An object has three parts. All its versions share the ident: kind, namespace, name and uid. Many
- * objects share a body: labels, annotations, owners, finalizers, spec and data, without anything
- * that belongs to one object only. Revision, status, deletion, and the node of a pod belong to the
- * version. A version never changes; every change makes a new one. So a version can be given to any
- * thread by reference. A pod costs a few hundred bytes, because it shares its body and most of its
- * status with others (doc.h, object_status.h).
+ * An object has three parts. The ident holds the kind, namespace, name and UID, and is shared by all versions of the
+ * object. The body holds the labels, annotations, owners, finalizers, spec and data. It contains nothing that is unique
+ * to one object, so many objects can share it. The version itself holds the revision, the status, the deletion state
+ * and a pod's node.
  *
- * The Kubernetes form of an object, with metadata.uid, resourceVersion, spec.nodeName and the rest
- * in their places, exists only at the edges: object_split takes it apart, object_put_doc builds it.
+ * A version is immutable, and every change creates a new one, so a reference to it can be passed to any thread. A pod
+ * needs only a few hundred bytes, because it shares its body and most of its status with other pods (doc.h,
+ * object_status.h).
  *
- * body: a msgpack map as in JSON, but without apiVersion, kind, status, metadata.{name, namespace,
- * uid, resourceVersion, generation, creationTimestamp, deletionTimestamp,
- * deletionGracePeriodSeconds, selfLink}, and for pods without spec.nodeName. metadata is always
- * there, maybe empty.
+ * The Kubernetes form of an object, with metadata.uid, resourceVersion, spec.nodeName and the rest in their usual
+ * places, exists only for input and output. object_split takes it apart, and object_put_doc builds it.
  *
- * status: a map, or none. A custom kind without the status subresource keeps its status in the
- * body. If the kind had the subresource once, an old status may still be there; the one in the body
- * counts then. */
+ * The body is a msgpack map with the structure of the object's JSON, but without apiVersion, kind, status,
+ * metadata.{name, namespace, uid, resourceVersion, generation, creationTimestamp, deletionTimestamp,
+ * deletionGracePeriodSeconds, selfLink} and a pod's spec.nodeName. It always has a metadata map, which may be empty.
+ *
+ * The status is a map, or is absent. A custom resource without the status subresource keeps its status in the body. If
+ * its CRD once had the subresource, an old separate status may still exist; the one in the body then takes
+ * precedence. */
 #ifndef LOGSHIP_PROTO_OBJECT_OBJECT_H
 #define LOGSHIP_PROTO_OBJECT_OBJECT_H
 
@@ -33,16 +34,17 @@ void uid_text(const struct uid *u, char out[UID_TEXT]);
 bool uid_parse(struct str text, struct uid *out);
 bool uid_equal(const struct uid *a, const struct uid *b);
 
-/* As a macro because a structure that ends with an ident can have its members as its own (world.h). */
+/* The members of struct ident. They are a macro so that a structure that ends with an ident can also expose them as its
+ * own members (actors/actor.h). */
 #define IDENT_MEMBERS                                                                              \
     atomic_uint refs;                                                                              \
     uint16_t name_len;                                                                             \
-    uint16_t before; /* bytes of the structure that it is the end of */                            \
+    uint16_t before; /* The ident's offset in the structure that it ends. */                       \
     const struct kind *kind;                                                                       \
-    istr ns; /* NULL: cluster-scoped */                                                            \
+    istr ns; /* This is NULL for a cluster-scoped object. */                                       \
     struct uid uid;                                                                                \
     uint64_t created_revision;                                                                     \
-    int64_t created_s; /* creationTimestamp, Unix seconds */                                       \
+    int64_t created_s; /* The creationTimestamp in Unix seconds. */                                \
     char name[];
 
 struct ident {
@@ -50,37 +52,46 @@ struct ident {
 };
 enum { IDENT_NAME_MAX = UINT16_MAX };
 struct ident *ident_new(const struct kind *kind, istr ns, struct str name);
-/* With this many zeroed bytes before it, which are freed with it. */
+/* Creates an ident that is preceded by `before` zeroed bytes in the same allocation. Those bytes are freed with the
+ * ident. */
 struct ident *ident_new_behind(size_t before, const struct kind *kind, istr ns, struct str name);
 struct ident *ident_ref(struct ident *);
 void ident_unref(struct ident *);
 
 struct object {
     atomic_uint refs;
-    uint32_t generation; /* as it is stored; clients see object_generation() */
+    /* The stored generation. Clients see the result of object_generation(). */
+    uint32_t generation;
     struct ident *id;
-    uint64_t revision; /* resourceVersion: that of the event that made this version */
+    /* The resourceVersion, which is the revision of the event that produced this version. */
+    uint64_t revision;
     struct doc *body;
     struct object_status status;
-    istr node;            /* pods: spec.nodeName, or NULL */
-    int64_t deleted_s;    /* deletionTimestamp, 0: not being deleted */
-    int32_t grace_s;      /* deletionGracePeriodSeconds, meaningful when deleted_s != 0 */
-    bool sealed;          /* it has a digest */
-    struct digest digest; /* of this version; summed into the state digest */
+    istr node;         /* A pod's spec.nodeName, or NULL if there is none. */
+    int64_t deleted_s; /* The deletionTimestamp, or 0 if the object is not being deleted. */
+    /* The deletionGracePeriodSeconds. It is meaningful only if deleted_s is not 0. */
+    int32_t grace_s;
+    bool sealed; /* `digest` has been computed. */
+    /* The digest of this version, which is one term of the sum that forms the state digest. */
+    struct digest digest;
 };
 
-/* A new version; it takes the caller's references to id, body and status. */
+/* Returns a new version, which takes over the caller's references to `id`, `body` and `status`. */
 struct object *object_new(struct ident *id, struct doc *body, struct doc *status);
-/* A copy that shares ident and documents. The caller changes it, then publishes it with
- * object_seal. */
+/* Returns a copy that shares the ident and the documents of `o`. The caller modifies the copy and then finalizes it
+ * with object_seal. */
 struct object *object_next(const struct object *o);
-void object_seal(struct object *o); /* computes the digest; the version never changes then */
-void objects_seal(struct object *const *objects, size_t n); /* takes less time for each */
+/* Computes the version's digest. The version must not be modified afterwards. */
+void object_seal(struct object *o);
+/* Seals several versions at once, which is faster than calling object_seal for each. */
+void objects_seal(struct object *const *objects, size_t n);
 struct object *object_ref(struct object *o);
-/* A new reference to this version, or to an equal one whose status is a document (status_doc). NULL stays NULL. */
+/* Returns a new reference to a version whose status is a single document, so that status_doc can be used. This is `o`
+ * itself, or an equal copy if the status of `o` is split. Returns NULL if `o` is NULL. */
 struct object *object_whole(struct object *o);
 void object_unref(struct object *o);
-/* For a loop over many objects that is at number i: else it waits for the memory of each. */
+/* Prefetches a later element for a loop over many objects that is at index i. Without it, the loop would stall on a
+ * cache miss for each object. */
 static inline void objects_prefetch(struct object *const *objects, size_t i, size_t count)
 {
     enum { AHEAD = 16 };
@@ -88,21 +99,24 @@ static inline void objects_prefetch(struct object *const *objects, size_t i, siz
     __builtin_prefetch(objects[i + AHEAD]);
     __builtin_prefetch(&objects[i + AHEAD]->node);
 }
-/* Nobody else has a reference: the owner may still change it. */
+/* Returns whether the caller holds the only reference to the object, and may therefore still modify it. */
 static inline bool object_is_alone(struct object *o)
 {
     return atomic_load_explicit(&o->refs, memory_order_acquire) == 1;
 }
 
-/* Namespaces and definitions of custom kinds go when they are empty, not after some time. */
+/* Returns whether the object is being deleted with a grace period. Namespaces and CRDs have none, because they are
+ * removed once they are empty. */
 static inline bool object_has_grace(const struct object *o)
 {
     return o->deleted_s && o->id->kind != kind_namespace && o->id->kind != kind_crd;
 }
 
-/* metadata.generation, 0: none. Kinds that had none in earlier releases store the number of changes, so
- * that an old log folds to the same state. Being deleted is a change that is stored only after
- * another one. */
+/* Returns the metadata.generation that clients see, or 0 if the object has none.
+ *
+ * Kinds that had no generation in older versions (counts_changes) store the number of changes instead, so that an old
+ * log still folds to the same state. A deletion request counts as a change, but the fold stores it only if the count is
+ * already nonzero, so it is added here otherwise. */
 static inline uint32_t object_generation(const struct object *o)
 {
     if (!o->id->kind->counts_changes) return o->generation;
@@ -118,40 +132,44 @@ static inline struct mp object_labels(const struct object *o)
     return doc_path(o->body, "metadata.labels");
 }
 
-/* Appends the whole Kubernetes form as msgpack: apiVersion and kind first, then metadata, spec...,
- * status. `version` names the first two; NULL: the storage version, and for custom kinds, whose
- * versions only their definition has, empty texts. A custom object comes exactly as it is stored;
- * clients get it through served_put_doc (crd). */
+/* Appends the complete Kubernetes form of the object as msgpack, in the order apiVersion, kind, metadata, spec and
+ * other fields, status.
+ *
+ * `version` supplies apiVersion and kind, and NULL selects the storage version. For a custom resource, NULL yields
+ * empty strings, because only its CRD knows its versions. A custom resource is written exactly as it is stored; clients
+ * get it through served_put_doc (kube/crd/served.h). */
 void object_put_doc(const struct object *o, const struct kind_version *version, struct buf *out);
 
-/* The parts of a document in Kubernetes form. All slices point into that document. */
+/* The parts into which object_split divides a Kubernetes object. All slices point into the original document. */
 struct object_parts {
     struct str name, ns, generate_name, node;
     struct str uid, resource_version;
-    int64_t generation;        /* 0: not given */
-    struct doc *body, *status; /* references that the caller owns; status may be NULL */
+    int64_t generation;        /* The metadata.generation, or 0 if it was not given. */
+    struct doc *body, *status; /* The caller owns these references. `status` may be NULL. */
 };
-/* E_INVALID: a part has the wrong type. */
+/* Splits an object in its Kubernetes form into its parts. Returns E_INVALID if a part has the wrong type. */
 int object_split(const struct kind *kind, struct mp whole, struct object_parts *out,
                  struct error *err);
 
-/* A version as bytes, for keyframes and their transfer. Body and status are named by their keys
- * (doc_key) and travel apart; `find` returns a new reference to the document with this key, or NULL.
- * E_CORRUPT for any damaged input. */
+/* Appends the encoding of a version, for keyframes and their transfer. The body and status are stored separately, and
+ * the encoding refers to them by their keys (doc_key). */
 void object_encode(const struct object *o, struct buf *out);
-/* The same without its documents. Slices point into bytes. */
+/* An encoded version as object_peek decodes it, without its documents. The slices point into the encoded bytes. */
 struct object_reference {
     const struct kind *kind;
     struct str ns, name, uid, node;
     uint64_t created_revision, revision, generation;
     int64_t created_s, deleted_s, grace_s;
-    struct digest body, status; /* keys */
+    struct digest body, status; /* The keys (doc_key) of the two documents. */
     bool has_status;
 };
 int object_peek(struct str bytes, struct object_reference *out, struct error *err);
+/* Decodes the output of object_encode. `find` must return a new reference to the document with the given key, or NULL.
+ * Returns E_CORRUPT for any damaged input. */
 int object_decode(struct str bytes, struct doc *(*find)(void *ctx, const struct digest *),
                   void *ctx, struct object **out, struct error *err);
-/* The second half of object_decode, but the caller seals the result: objects_seal is quicker for many. */
+/* Builds a version from the result of object_peek, which is the second half of object_decode. The caller must seal the
+ * result, and can use the faster objects_seal for many objects. */
 int object_from_reference(const struct object_reference *r,
                           struct doc *(*find)(void *ctx, const struct digest *), void *ctx,
                           struct object **out, struct error *err);

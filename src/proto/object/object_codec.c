@@ -1,4 +1,5 @@
-/* Versions as bytes, for keyframes and transfer:
+/* Encodes object versions for keyframes and their transfer, in this format:
+ *
  *   [1, kind key, ns|nil, name, uid, created_revision, created_s, revision, generation,
  *    key of body, key of status|nil, node|nil, deleted_s, grace_s] */
 #include "base/mem.h"
@@ -39,7 +40,7 @@ void object_encode(const struct object *o, struct buf *out)
     mp_put_int(out, o->grace_s);
 }
 
-/* Reads one element after the other; `damaged` is set if one is missing or has the wrong type. */
+/* Reads the elements of an array in order. `damaged` is set if an element is missing or has the wrong type. */
 struct decoder {
     struct mp_iter it;
     bool damaged;

@@ -1,4 +1,4 @@
-/* Records (proto/record/record.h) as documents, and fields that tell of objects. */
+/* Builds documents from records (proto/record/record.h), and provides record fields that refer to objects. */
 #ifndef LOGSHIP_PROTO_OBJECT_OBJECT_FIELDS_H
 #define LOGSHIP_PROTO_OBJECT_OBJECT_FIELDS_H
 
@@ -11,28 +11,29 @@ static inline struct str uid_str(const struct uid *uid, char space[UID_TEXT])
     return (struct str){space, UID_TEXT - 1};
 }
 
-/* Its text lives until the end of the enclosing block. */
+/* A field that holds a UID as a string. The string is valid until the end of the enclosing block. */
 #define FIELD_UID(name, pointer) FIELD_TEXT(name, uid_str((pointer), (char[UID_TEXT]){0}))
 
-/* metadata.ownerReferences of a new object: `owner` controls it, and waits until it is gone. */
+/* The metadata.ownerReferences of a new object. It names `owner` as the controller and sets blockOwnerDeletion. */
 #define FIELD_OWNERS(owner) FIELD_ARRAY("ownerReferences", FIELD_OWNER(owner))
 #define FIELD_OWNER(owner)                                                                         \
     RECORD(FIELD_TEXT("apiVersion", (owner)->id->kind->versions[0].api_version),                   \
            FIELD_TEXT("kind", (owner)->id->kind->kind), FIELD_TEXT("name", object_name(owner)),    \
            FIELD_UID("uid", &(owner)->id->uid), FIELD_BOOL("controller", true),                    \
            FIELD_BOOL("blockOwnerDeletion", true))
-/* The fields with which an ObjectReference begins. */
+/* The kind, namespace, name and uid fields with which an ObjectReference starts. */
 #define FIELD_IDENTITY(o)                                                                          \
     FIELD_GROUP(FIELD_TEXT("kind", (o)->id->kind->kind),                                           \
                 OMIT_EMPTY(FIELD_TEXT("namespace", (o)->id->ns)),                                  \
                 FIELD_TEXT("name", object_name(o)), FIELD_UID("uid", &(o)->id->uid))
 
-/* These return a new reference. */
+/* Encodes the record as a document, and returns a new reference to it. */
 struct doc *record_doc(struct record_field record);
 #define RECORD_DOC(...) record_doc(RECORD(__VA_ARGS__))
-/* As edit_doc: the field's name is the dotted path, and a field that is omitted is removed. */
+/* Returns a new reference to a copy of `d` with one field set, like edit_doc. The field's name is the dotted path. If
+ * the field is omitted, as with OMIT_EMPTY, it is removed from the document. */
 struct doc *edit_field(const struct doc *d, struct record_field field);
-/* The same, but takes over the reference to `d`. */
+/* Works like edit_field, but takes over the reference to `d`. */
 struct doc *replace_field(struct doc *d, struct record_field field);
 
 #endif

@@ -1,11 +1,11 @@
-/* Between the Kubernetes form of an object and its parts, in both directions. */
+/* Splits the Kubernetes form of an object into its stored parts, and reassembles it from them. */
 #include "base/mem.h"
 #include "proto/object/object.h"
 #include "proto/scalar/timefmt.h"
 
 #include <assert.h>
 
-/* The fields of metadata that do not belong to the body. */
+/* The metadata fields that are not stored in the body. */
 static const struct str own_fields[] = {
     STR("name"),
     STR("namespace"),
@@ -17,7 +17,7 @@ static const struct str own_fields[] = {
     STR("deletionGracePeriodSeconds"),
     STR("selfLink"),
 };
-/* These fields come first in the body's metadata, in this order; the others keep theirs. */
+/* These fields come first in the body's metadata, in this order. The other fields keep their original order. */
 static const struct str leading_fields[] = {STR("generateName"), STR("labels"), STR("annotations"),
                                             STR("ownerReferences"), STR("finalizers")};
 enum { LEADING_FIELDS = COUNT_OF(leading_fields) };
@@ -32,7 +32,7 @@ static bool field_in_list(struct str key, const struct str *list, size_t count, 
     return false;
 }
 
-/* Empty labels are stored as missing ones, as in Kubernetes. */
+/* An empty map or list, such as empty labels, is stored as a missing field, as in Kubernetes. */
 static bool value_is_empty(struct mp v)
 {
     bool container = v.type == MP_MAP || v.type == MP_ARRAY;
@@ -78,7 +78,8 @@ static int form_text(struct mp v, const char *path, struct str *out, struct erro
     return 0;
 }
 
-/* In one pass: managedFields are long, and most of these fields are missing. */
+/* Extracts the identifying metadata fields in a single pass. Separate lookups would be slow, because managedFields is
+ * long and most of these fields are missing. */
 static int form_names(struct mp metadata, struct object_parts *out, struct error *err)
 {
     const struct {
@@ -94,7 +95,8 @@ static int form_names(struct mp metadata, struct object_parts *out, struct error
          .path = "metadata.resourceVersion",
          .slot = &out->resource_version}};
     enum { TEXTS = COUNT_OF(texts) };
-    bool seen[TEXTS + 1] = {false}; /* of duplicate keys the first counts, as in mp_get */
+    /* If a key is duplicated, the first one wins, as in mp_get. */
+    bool seen[TEXTS + 1] = {false};
     int rc = 0;
     for (struct mp_iter it = mp_items(metadata); !rc && mp_iter_next(&it);) {
         size_t i = 0;
@@ -110,7 +112,7 @@ static int form_names(struct mp metadata, struct object_parts *out, struct error
     return rc;
 }
 
-/* A pod's spec without nodeName, so that pods of one template share their body. */
+/* Writes a pod's spec without nodeName, so that the pods of one template can share their body. */
 static int form_put_pod_spec(struct mp spec, struct str *node, struct buf *out, struct error *err)
 {
     uint32_t pairs = 0;
@@ -129,7 +131,7 @@ static int form_put_pod_spec(struct mp spec, struct str *node, struct buf *out, 
     return rc;
 }
 
-/* Writes the body to `out`; everything else goes to `parts` and *status. */
+/* Writes the body to `out`, and stores everything else in `parts` and *status. */
 static int form_put_body(const struct kind *kind, struct mp whole, struct object_parts *parts,
                          struct mp *status, struct buf *out, struct error *err)
 {
@@ -204,7 +206,7 @@ static void form_put_identity(const struct object *o, struct mp metadata, struct
     char uid[UID_TEXT];
     struct mp generate_name = mp_get(metadata, "generateName");
     bool deleting = o->deleted_s != 0;
-    /* metadata.count includes generateName; the 2 are uid and creationTimestamp. */
+    /* metadata.count already includes generateName. The constant 2 counts uid and creationTimestamp. */
     mp_put_map(out, metadata.count + (o->id->name_len > 0) + (o->id->ns != NULL) + 2 +
                         (o->revision > 0) + (object_generation(o) > 0) + deleting +
                         object_has_grace(o));
@@ -229,7 +231,7 @@ static void form_put_identity(const struct object *o, struct mp metadata, struct
     mp_put_int(out, o->grace_s);
 }
 
-/* The pairs of a map as they are encoded, without the map's header. */
+/* Returns the encoded pairs of a map, without the map's header. */
 static struct str form_pairs(struct mp map)
 {
     struct mp_iter it = mp_items(map);

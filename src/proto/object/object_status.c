@@ -4,7 +4,8 @@
 #include "base/mem.h"
 #include "proto/codec/mp_pairs.h"
 
-/* The fields whose texts are a pod's own, and those on the way to them. The shortest come first. */
+/* Classifies the fields of a pod's status. FIELD_OWN is a string that differs between pods, and FIELD_ABOVE is a map or
+ * array that can contain such strings. The table must be sorted by the length of the names. */
 enum field { FIELD_SHARED, FIELD_OWN, FIELD_ABOVE };
 static const struct {
     struct str name;
@@ -30,9 +31,9 @@ static const struct {
     {.name = STR("ephemeralContainerStatuses"), .field = FIELD_ABOVE},
 };
 enum { FIELDS = COUNT_OF(fields) };
-enum { FORMS_SWEPT = 256 }; /* at least so many */
+enum { FORMS_SWEPT = 256 }; /* The minimum number of forms that are added between two sweeps. */
 
-/* Encoded texts, one behind the other, in the order of their numbers. */
+/* A pod's own values, stored as consecutive encoded strings in the order of their hole numbers. */
 struct own_values {
     atomic_uint refs;
     uint32_t len;
@@ -83,7 +84,8 @@ void status_fill(struct object_status s, struct mp part, struct buf *out)
     while (count < OWN_VALUES_MAX && mp_next(&values, &own[count])) count++;
     struct mp_cursor c = {part.raw.p, part.raw.p + part.raw.n};
     const char *copied = c.p, *start = c.p;
-    for (; mp_step(&c, &v); start = c.p) { /* all values in turn, and no container as a whole */
+    for (; mp_step(&c, &v); start = c.p) {
+        /* mp_step enters containers, so every nested value is visited. */
         if (v.type != MP_HOLE) continue;
         assert(v.i < count);
         buf_append(out, copied, (size_t)(start - copied));
@@ -128,11 +130,12 @@ bool status_same(struct object_status s, const struct doc *other)
 
 struct splitter {
     struct mp_cursor c;
-    const char *copied; /* up to here the status is in the form */
+    const char *copied; /* The status has been copied to the form up to this position. */
     struct buf *form;
     struct str own[OWN_VALUES_MAX];
     unsigned count;
-    bool for_log; /* a hole means something in this process only */
+    /* Writes the log's encoding, which has no holes because they are valid only in this process. */
+    bool for_log;
 };
 
 static enum field field_of(struct str key)
@@ -150,7 +153,7 @@ static void split_piece(struct splitter *s, const char *end)
         buf_append(s->form, s->copied, (size_t)(end - s->copied));
 }
 
-/* Equal values get one hole: most times of a pod are the same. */
+/* Equal values share one hole, because most of a pod's timestamps are identical. */
 static bool split_value(struct splitter *s, struct str value)
 {
     unsigned i = 0;
@@ -194,7 +197,7 @@ static bool split_next(struct splitter *s, enum field field)
     return true;
 }
 
-/* False: the status has no values of its own, or too many. */
+/* Returns false if the status has no pod-specific values, or too many. */
 static bool split_status(const struct doc *whole, bool for_log, struct buf *form, struct buf *own)
 {
     struct splitter s = {

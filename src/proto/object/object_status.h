@@ -1,12 +1,14 @@
 /* The status of one version of an object.
  *
- * The running pods of one template have the same status, but for addresses, times and the ids of containers.
- * So a pod's status is kept in two parts: a form, which these pods share, with a hole for each such value; and
- * the pod's own values. A status that fits no other pod's stays whole, and so do those of all other kinds.
+ * The running pods of one template have the same status, except for addresses, timestamps and container IDs. A pod's
+ * status is therefore split into two parts. The form is a document that these pods share, with a placeholder, called a
+ * hole, for each value that differs. The second part holds the pod's own values for the holes. A pod status whose form
+ * matches no other pod's is not split, and neither is the status of any other kind.
  *
- * status_path fills the hole that it finds. Of a container that it returns, read the fields named in
- * object_status.c with status_value: a hole has the type MP_HOLE, and mp_str stops the process at one.
- * What leaves the object, or is compared or changed as a whole, is taken with status_whole. */
+ * If the value that status_path finds is a hole, it returns the pod's own value. A map or array that it returns may
+ * still contain holes, so the fields listed in object_status.c must be read with status_value. A hole has the type
+ * MP_HOLE, and mp_str aborts the process if it is given one. Use status_whole for a status that is passed on, compared
+ * or modified as a whole. */
 #ifndef LOGSHIP_PROTO_OBJECT_OBJECT_STATUS_H
 #define LOGSHIP_PROTO_OBJECT_OBJECT_STATUS_H
 
@@ -18,54 +20,63 @@
 struct own_values;
 
 struct object_status {
-    struct doc *form;       /* NULL: there is no status */
-    struct own_values *own; /* NULL: the form has no holes, and is the whole status */
+    /* The shared form or the whole status. It is NULL if the object has no status. */
+    struct doc *form;
+    /* The values for the form's holes. If this is NULL, `form` has no holes and is the whole status. */
+    struct own_values *own;
 };
 
 struct object_status status_ref(struct object_status s);
 void status_unref(struct object_status s);
-/* Takes the reference to `whole`, which may be NULL. */
+/* Replaces the status with the unsplit document `whole`, and takes over that reference. `whole` may be NULL. */
 void status_replace(struct object_status *s, struct doc *whole);
 
-/* What a hole stands for; any other value as it is. */
+/* Returns the pod's own value if `v` is a hole (MP_HOLE), and `v` itself otherwise. */
 struct mp status_value(struct object_status s, struct mp v);
 static inline struct mp status_path(struct object_status s, const char *dotted)
 {
     return status_value(s, doc_path(s.form, dotted));
 }
 
-/* A new reference, or NULL. */
+/* Returns a new reference to the complete status as one document, or NULL if there is no status. */
 struct doc *status_whole(struct object_status s);
-/* The same as a borrowed document, for every kind but pods. */
+/* Returns the status as a borrowed document. The status must not be split, which holds for every kind except pods. */
 static inline struct doc *status_doc(struct object_status s)
 {
     assert(!s.own);
     return s.form;
 }
-/* Appends a value of the status with its holes filled. */
+/* Appends `part`, which is a value within the status, with its holes replaced by the pod's own values. */
 void status_fill(struct object_status s, struct mp part, struct buf *out);
-bool status_same(struct object_status s, const struct doc *other); /* as mp_same */
-size_t status_size(struct object_status s);                        /* about as many bytes */
-/* Of the whole status, which must exist. */
+/* Returns whether the status equals the document, comparing as mp_same does. */
+bool status_same(struct object_status s, const struct doc *other);
+/* Returns the approximate size of the status in bytes. */
+size_t status_size(struct object_status s);
+/* Returns the digest of the complete status. The status must exist. */
 struct digest status_digest(struct object_status s);
 
-/* The very same status, and not only an equal one. */
+/* Returns whether both are the same instance of a status, rather than merely equal. */
 static inline bool status_is(struct object_status a, struct object_status b)
 {
     return a.form == b.form && a.own == b.own;
 }
 
-/* The two parts as the log has them (log/split_status.h). False: the status has no values of its own, or too many. */
+/* The maximum number of distinct own values in a split status. */
 enum { OWN_VALUES_MAX = 24 };
+/* Splits a pod's status into its form and its own values, in the encoding that the log uses (proto/log/split_status.h).
+ * Returns false if the status has no own values, or more than OWN_VALUES_MAX. */
 bool status_split_for_log(const struct doc *whole, struct buf *form, struct buf *own);
 
-/* The forms of one world. Not thread-safe. */
+/* The shared forms of the pod statuses in one world (the cluster state). The table is not thread-safe. */
 struct status_forms {
-    struct hash_set all;  /* struct doc *, a reference to each */
-    size_t sweep_at;      /* with so many, those that no status has are dropped */
-    struct buf form, own; /* of the last status */
+    struct hash_set all; /* A set of struct doc *, with a reference to each form. */
+    /* When the set reaches this size, the forms that no status uses are dropped. */
+    size_t sweep_at;
+    /* Scratch buffers that hold the parts of the most recently split status. */
+    struct buf form, own;
 };
-/* Replaces the whole status of a pod by a form and its own values, if an earlier one had the same form. */
+/* If an earlier pod status had the same form, replaces this unsplit status with the shared form and the pod's own
+ * values. Otherwise it only remembers the form. */
 void status_share(struct status_forms *forms, struct object_status *s);
 void status_forms_free(struct status_forms *forms);
 

@@ -11,7 +11,8 @@ static const struct str phases[PHASES] = {
     {0}, STR("Pending"), STR("Running"), STR("Succeeded"), STR("Failed")};
 enum { FLAG_PHASE = 7, FLAG_READY = 8, FLAGS_KNOWN = 16 };
 
-/* Phase and readiness are always in the part of a status that pods share (object_status.h). */
+/* Reading only the form is enough, because the phase and readiness are always in the shared part of a status
+ * (object_status.h). */
 static unsigned flags_read(const struct doc *form)
 {
     struct mp phase = doc_path(form, "phase");
@@ -75,8 +76,8 @@ bool pod_claim_name(struct str pod, struct mp volume, char out[CLAIM_NAME])
 }
 
 struct qos {
-    bool any;        /* some resource has a request or a limit */
-    bool guaranteed; /* every resource has a limit, and a request equal to it */
+    bool any;        /* At least one resource has a request or a limit. */
+    bool guaranteed; /* Every resource has a limit, and a request that equals it. */
 };
 
 static void qos_add_container(struct mp container, struct qos *q)
@@ -99,7 +100,8 @@ const char *pod_qos_class(struct mp spec)
     static const char *const lists[] = {"containers", "initContainers"};
     struct qos q = {.guaranteed = true};
     bool whole = pod_has_resources(spec);
-    if (whole) qos_add_container(spec, &q); /* spec.resources has the form of a container's */
+    /* A pod's spec.resources has the same structure as a container's resources. */
+    if (whole) qos_add_container(spec, &q);
     for (unsigned i = 0; i < 2 && !whole; i++) {
         struct mp containers = mp_get(spec, lists[i]);
         for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);)

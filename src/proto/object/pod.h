@@ -1,24 +1,30 @@
-/* Facts about pods that several modules need. Pure. */
+/* Helpers for inspecting pods that several modules need. They do no I/O. */
 #ifndef LOGSHIP_PROTO_OBJECT_POD_H
 #define LOGSHIP_PROTO_OBJECT_POD_H
 
 #include "proto/object/object.h"
 
-/* The next three read the pod's status once for all pods that share its form (object_status.h). Any thread. */
-struct str pod_phase(const struct object *pod); /* p == NULL: it has none */
+/* Returns the pod's phase, or a slice with a NULL pointer if it has none. This function, pod_is_ready and
+ * pod_is_finished cache their result for all pods that share a status form (object_status.h). Any thread may call
+ * them. */
+struct str pod_phase(const struct object *pod);
 bool pod_is_ready(const struct object *pod);
-/* Its containers ended and are not restarted: phase Succeeded or Failed. */
+/* Returns whether the pod's phase is Succeeded or Failed, which means that its containers have exited and will not be
+ * restarted. */
 bool pod_is_finished(const struct object *pod);
-/* spec.schedulingGates is not empty: the pod gets no node yet. */
+/* Returns whether spec.schedulingGates is not empty, in which case the pod must not be scheduled yet. */
 bool pod_is_gated(struct mp spec);
-/* An init container that keeps running beside the containers: its restartPolicy is Always. */
+/* Returns whether an init container has the restartPolicy Always, and thus keeps running alongside the regular
+ * containers. */
 bool container_is_sidecar(struct mp init_container);
-/* The PersistentVolumeClaim of one of the pod's volumes: persistentVolumeClaim.claimName, or for an
- * ephemeral volume (volumes[].ephemeral) POD-VOLUME, which the masters make for the pod. False: the
- * volume has none. A name that is too long is cut, and belongs to no claim. */
+/* The size of the buffer for pod_claim_name. */
 enum { CLAIM_NAME = 330 };
+/* Writes the name of the PersistentVolumeClaim that one of the pod's volumes uses to `out`. This is
+ * persistentVolumeClaim.claimName or, for an ephemeral volume (volumes[].ephemeral), the claim POD-VOLUME that the
+ * masters create for the pod. Returns false if the volume uses no claim. A name that is too long is truncated, and then
+ * matches no claim. */
 bool pod_claim_name(struct str pod, struct mp volume, char out[CLAIM_NAME]);
-/* The QoS class of a pod's spec: "Guaranteed", "Burstable" or "BestEffort". */
+/* Returns the QoS class for a pod's spec, which is "Guaranteed", "Burstable" or "BestEffort". */
 const char *pod_qos_class(struct mp spec);
 /* Returns the pod template in a document of a built-in kind, or MP_END. */
 struct mp pod_template_in(const struct kind *kind, struct mp doc);

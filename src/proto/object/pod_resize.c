@@ -85,14 +85,14 @@ void resize_put_spec(struct mp spec, struct mp from, struct buf *out)
                                  FIELD_COPY("resources", from)));
 }
 
-/* --- what a pod holds --- */
+/* --- the resources that a pod occupies --- */
 
 struct holding {
     bool infeasible;
-    bool differs; /* Some amount is not the desired one. */
+    bool differs; /* At least one occupied amount differs from the desired amount. */
 };
 
-/* Of two equal quantities, this returns the first. A missing one is the smallest. */
+/* Returns the larger quantity, or the first one if they are equal. A missing quantity is smaller than any other. */
 static struct mp larger_quantity(struct mp a, struct mp b)
 {
     int64_t x = -1, y = -1;
@@ -101,7 +101,7 @@ static struct mp larger_quantity(struct mp a, struct mp b)
     return y > x ? b : a;
 }
 
-/* Appends the requests or the limits that are held. */
+/* Appends the requests or the limits that the pod occupies, given the desired, allocated and actual amounts. */
 static void put_held_amounts(struct holding *h, struct mp desired, struct mp allocated,
                              struct mp actual, struct buf *out)
 {
@@ -117,7 +117,7 @@ static void put_held_amounts(struct holding *h, struct mp desired, struct mp all
     edit_map(desired, edits, RESIZABLE_COUNT, out);
 }
 
-/* Appends a container or a pod spec with the resources that it holds according to its status. */
+/* Appends a container or a pod spec, with the resources that it occupies according to its status. */
 static void put_held(struct holding *h, struct mp owner, struct mp status, struct buf *out)
 {
     struct mp desired = mp_get(owner, "resources"), actual = mp_get(status, "resources");
@@ -136,7 +136,7 @@ static void put_held(struct holding *h, struct mp owner, struct mp status, struc
                                        FIELD_VALUE("limits", &limits))));
 }
 
-/* A kubelet sorts the statuses by name, so they are not matched by position. */
+/* Statuses are matched to containers by name rather than by position, because a kubelet sorts them by name. */
 static void list_held(struct holding *h, struct mp containers, struct mp statuses,
                       struct record_list *out)
 {
@@ -158,7 +158,8 @@ static void list_held(struct holding *h, struct mp containers, struct mp statuse
     map_free(&by_name);
 }
 
-/* The node's verdict is about the resources that it has seen, not about those of a later resize. */
+/* The node's Infeasible verdict applies only to the resources that the node has seen, and not to those of a later
+ * resize. */
 static bool resize_is_infeasible(const struct object *pod, struct mp spec)
 {
     struct mp pending = status_condition(pod->status, CONDITION_RESIZE_PENDING);
@@ -178,7 +179,8 @@ struct doc *resize_held_body(const struct object *pod, struct doc *body)
     for (size_t i = 0; i < COUNT_OF(container_lists); i++)
         list_held(&h, mp_get(spec, container_lists[i].specs),
                   mp_get(status, container_lists[i].statuses), lists[i]);
-    /* A kubelet also reports totals for pods that have no resources of their own. */
+    /* The status is ignored if the pod has no pod-level resources, because a kubelet reports totals for such pods
+     * too. */
     bool has_own = mp_get(spec, "resources").type == MP_MAP;
     put_held(&h, spec, has_own ? status : (struct mp){0}, &whole);
     if (!h.differs) return doc_ref(body);

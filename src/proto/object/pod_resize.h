@@ -1,8 +1,9 @@
-/* In-place resize of pods: compares and combines the resources of two versions of a pod. Pure.
+/* Supports the in-place resize of pods by comparing and combining the resources of two versions of a pod. These
+ * functions do no I/O.
  *
- * Three amounts can differ while a pod is resized: the desired one in its spec, the one that its
- * node has allocated (allocatedResources in the status), and the actual one of the running
- * container (resources in the status). */
+ * Three amounts can differ while a pod is being resized: the desired amount in its spec, the amount that its node has
+ * allocated (allocatedResources in the status), and the actual amount of the running container (resources in the
+ * status). */
 #ifndef LOGSHIP_PROTO_OBJECT_POD_RESIZE_H
 #define LOGSHIP_PROTO_OBJECT_POD_RESIZE_H
 
@@ -10,7 +11,7 @@
 
 #define CONDITION_RESIZE_PENDING     "PodResizePending"
 #define CONDITION_RESIZE_IN_PROGRESS "PodResizeInProgress"
-/* Nodes list these in status.declaredFeatures. */
+/* Nodes list these feature names in status.declaredFeatures. */
 #define FEATURE_RESIZE_POD_LEVEL       "InPlacePodLevelResourcesVerticalScaling"
 #define FEATURE_RESIZE_INIT_CONTAINERS "InPlacePodVerticalScalingInitContainers"
 
@@ -18,24 +19,25 @@
 enum resizable { RESIZABLE_CPU, RESIZABLE_MEMORY, RESIZABLE_COUNT };
 extern const char *const resizable_names[RESIZABLE_COUNT];
 
-/* Whether two containers, or two pod specs themselves, have the same `resources`. */
+/* Returns whether two containers, or two pod specs, have the same `resources` field. */
 bool resize_same_resources(struct mp now, struct mp old);
-/* Whether their `resources` are the same apart from CPU and memory. */
+/* Returns whether two containers, or two pod specs, have the same `resources` apart from CPU and memory. */
 bool resize_keeps_other_resources(struct mp now, struct mp old);
-/* Whether two specs of one pod differ in the resources of the pod or of a container. */
+/* Returns whether two specs of one pod differ in the pod-level resources or in those of any container. */
 bool resize_changes_pod(struct mp spec, struct mp old_spec);
 
-/* Appends `spec` with the resources and resize policies that `from` has for the pod and for each
- * container. A container of `from` that has another name than the one at its position is taken
- * whole, so that validation sees it. */
+/* Appends a copy of `spec` in which the resources and resize policies of the pod and of each container are taken from
+ * `from`. If a container in `from` has a different name than the one at the same position in `spec`, it is copied
+ * whole, so that validation sees the difference. */
 void resize_put_spec(struct mp spec, struct mp from, struct buf *out);
 
-/* Returns a new reference to `body` with the resources that the pod holds on its node: for each
- * request and limit, the largest of the desired, allocated and actual amounts. An infeasible resize
- * will never happen, so its desired amounts do not count. `pod` supplies the status. */
+/* Returns a new reference to `body` with its resources replaced by those that the pod occupies on its node. For each
+ * request and limit, that is the largest of the desired, allocated and actual amounts. An infeasible resize will never
+ * happen, so its desired amounts are ignored. `pod` supplies the status. */
 struct doc *resize_held_body(const struct object *pod, struct doc *body);
 
-/* A pod whose spec has never changed holds exactly what its spec says. */
+/* Returns whether the pod may have been resized. A pod whose spec has never changed occupies exactly the resources in
+ * its spec. */
 static inline bool resize_is_possible(const struct object *pod)
 {
     return pod->generation > 0;

@@ -1,29 +1,36 @@
-/* How much of a resource a pod requests or is limited to, as Kubernetes adds it up: scheduling,
- * quotas, limit ranges and defaults agree on it. In thousandths; sums stop at INT64_MAX. Pure. */
+/* Computes a pod's total request or limit for a resource the way Kubernetes does, so that scheduling, quotas, limit
+ * ranges and defaulting all agree. Amounts are in thousandths of a unit, and sums saturate at INT64_MAX. These
+ * functions do no I/O. */
 #ifndef LOGSHIP_PROTO_OBJECT_POD_RESOURCES_H
 #define LOGSHIP_PROTO_OBJECT_POD_RESOURCES_H
 
 #include "proto/codec/mp.h"
 
 struct amount {
-    bool given;  /* some container specifies the resource */
-    bool summed; /* the sum over several containers */
+    bool given;  /* At least one container specifies the resource. */
+    bool summed; /* The amount was computed as a sum over containers. */
     int64_t milli;
-    struct str like; /* print it with the suffixes of this quantity; points into the spec */
+    /* A quantity whose suffix style should be used to print the amount. It points into the spec. */
+    struct str like;
 };
 
 int64_t amount_sum(int64_t a, int64_t b);
-/* which: "requests" or "limits". `container` is anything with `resources`. */
+/* Returns one container's amount of a resource. `which` is "requests" or "limits". `container` can be any map that has
+ * a `resources` field. */
 struct amount amount_of_container(struct mp container, const char *which, struct str resource);
-/* The sum over the containers and sidecars; or what an init container needs beside the sidecars
- * that started before it, where that is more. Who has a limit and no request requests the limit. */
+/* Returns the sum over the regular containers and the sidecars. If an init container plus the sidecars that start
+ * before it need more, returns that amount instead. For a container that has a limit but no request, the limit counts
+ * as the request. */
 struct amount amount_of_containers(struct mp spec, const char *which, struct str resource);
-/* The same, unless spec.resources says it for the whole pod. Without spec.overhead. */
+/* Returns the pod-level amount from spec.resources if there is one, and otherwise the result of amount_of_containers.
+ * spec.overhead is not included. */
 struct amount amount_of_pod(struct mp spec, const char *which, struct str resource);
 
-/* spec.resources can have cpu, memory and huge pages. */
+/* Returns whether the resource can be set at the pod level in spec.resources. That applies to CPU, memory and huge
+ * pages. */
 bool resource_is_of_pods(struct str resource);
-/* It has one of them. Then it decides alone, and not the containers. */
+/* Returns whether spec.resources sets a pod-level resource. If so, it takes precedence over the containers'
+ * resources. */
 bool pod_has_resources(struct mp spec);
 
 #endif

@@ -1,19 +1,20 @@
-/* Records of our own (statuses, messages, answers, files), each described by one table of fields.
- * One writer makes msgpack of a table, one JSON. Pure.
+/* A declarative way to write the records that Logship produces, such as statuses, messages, responses and files. Each
+ * record is described by a table of fields, which record_write encodes as msgpack and record_write_json as JSON. These
+ * functions do no I/O.
  *
- * A record that is only written has its values in the table:
+ * A record that is only written has its values directly in the table:
  *
  *     record_write(out, RECORD(FIELD_TEXT("name", name),
  *                              OMIT_EMPTY(FIELD_INT("readyReplicas", ready)),
  *                              FIELD_IF(pod, FIELD_MAP("target", FIELD_TEXT("name", pod->name))),
  *                              FIELD_LIST("conditions", &conditions)));
  *
- * A record that we also read is a struct with a layout: layout.h.
+ * A record that is also read is a struct with a layout (layout.h).
  *
- * Fields are written in the order of the table. A field points to its texts and lists, and a nested
- * table lives until the end of the enclosing block: a function may return a field, but none with
- * a table in it. C evaluates the values of a table in any order, so they must not have effects
- * on each other. The items of an array have the name NULL. */
+ * Fields are written in the order of the table, and the items of an array have the name NULL. A field points to its
+ * strings and lists without copying them. A nested table lives only until the end of the enclosing block, so a function
+ * may return a field, but not one that contains a table. C evaluates the values of a table in an unspecified order, so
+ * they must not have side effects on each other. */
 #ifndef LOGSHIP_PROTO_RECORD_RECORD_H
 #define LOGSHIP_PROTO_RECORD_RECORD_H
 
@@ -23,7 +24,7 @@ struct record_layout;
 struct record_list;
 
 enum record_type {
-    RECORD_END, /* of a table */
+    RECORD_END, /* Marks the end of a table of fields. */
     RECORD_ABSENT,
     RECORD_NULL,
     RECORD_BOOL,
@@ -44,7 +45,7 @@ enum record_type {
     RECORD_LIST,
     RECORD_STRUCT,
     RECORD_STRUCTS,
-    /* These add their fields to the table in which they stand. */
+    /* The types from here on insert their fields directly into the enclosing table. */
     RECORD_GROUP,
     RECORD_PAIRS,
     RECORD_ITEMS_OF,
@@ -52,16 +53,18 @@ enum record_type {
     RECORD_MEMBERS_OF,
 };
 
-/* Empty are: false, 0, "", a FIELD_VALUE without a value, and a map, array or list in which nothing
- * is written. */
+/* Says how an empty field is written. The empty values are false, 0, "", a FIELD_VALUE without a value, and a map,
+ * array or list in which nothing is written. */
 enum record_empty { RECORD_EMPTY_WRITTEN, RECORD_EMPTY_OMITTED, RECORD_EMPTY_NULL };
 
 struct record_field {
     const char *name;
-    uint8_t type;     /* enum record_type */
-    uint8_t empty;    /* enum record_empty */
-    uint8_t decimals; /* of a double in JSON; 0: as many as it needs */
-    uint32_t count;   /* of structs; of the bytes of the map that is edited */
+    uint8_t type;  /* An enum record_type. */
+    uint8_t empty; /* An enum record_empty. */
+    /* The number of decimal places of a double in JSON. 0 means as many as needed. */
+    uint8_t decimals;
+    /* The number of structs for RECORD_STRUCTS, or the size in bytes of the map for RECORD_EDIT. */
+    uint32_t count;
     union {
         int64_t i;
         uint64_t u;
@@ -73,13 +76,14 @@ struct record_field {
                 const struct record_field *fields;
                 const struct record_layout *layout;
             };
-            const void *at; /* the structs, or the map that is edited */
+            const void *at; /* Points to the structs, or to the map that is edited. */
         };
     };
 };
 
 void record_write(struct buf *out, struct record_field record);
-void record_write_json(struct buf *out, struct record_field record); /* compact, as json.h */
+/* Appends the record as compact JSON, in the format of json_write. */
+void record_write_json(struct buf *out, struct record_field record);
 
 /* --- fields --- */
 
@@ -92,22 +96,24 @@ void record_write_json(struct buf *out, struct record_field record); /* compact,
 #define FIELD_INT(name, value)    RECORD_FIELD(name, INT, .i = (int64_t)(value))
 #define FIELD_UINT(name, value)   RECORD_FIELD(name, UINT, .u = (uint64_t)(value))
 #define FIELD_DOUBLE(name, value) RECORD_FIELD(name, DOUBLE, .d = (value))
-/* JSON shows exactly so many decimals. */
+/* A double that is written with exactly `places` decimal places in JSON. */
 #define FIELD_DECIMAL(name, value, places)                                                         \
     RECORD_FIELD(name, DOUBLE, .decimals = (places), .d = (value))
-/* A number as a text, like a resourceVersion. */
+/* An integer that is written as a string, like a resourceVersion. */
 #define FIELD_DIGITS(name, value) RECORD_FIELD(name, DIGITS, .i = (int64_t)(value))
-/* Texts in the form of RFC 3339, from the time since 1970. */
+/* These three macros write a Unix time as an RFC 3339 string. */
 #define FIELD_TIME(name, unix_s)     RECORD_FIELD(name, TIME_S, .i = (unix_s))
 #define FIELD_TIME_MS(name, unix_ms) RECORD_FIELD(name, TIME_MS, .i = (unix_ms))
 #define FIELD_TIME_US(name, unix_us) RECORD_FIELD(name, TIME_US, .i = (unix_us))
-/* A struct str, a pointer to a struct buf, a C string (NULL counts as ""), or the text of a struct mp. */
+/* A string field. `text` may be a struct str, a pointer to a struct buf, a C string (NULL counts as ""), or a struct mp
+ * that holds a string. */
 #define FIELD_TEXT(name, text) RECORD_FIELD(name, TEXT, .s = RECORD_TEXT_OF(text))
-/* base64 in JSON. */
+/* A binary field, which is written as Base64 in JSON. */
 #define FIELD_BYTES(name, bytes, n) RECORD_FIELD(name, BYTES, .s = {(const char *)(bytes), (n)})
-/* A msgpack value: a struct mp, or its bytes in a struct str or buf. No value is written as null. */
+/* A field that holds any msgpack value, given as a struct mp or as encoded bytes in a struct str or struct buf. A
+ * missing value is written as null. */
 #define FIELD_VALUE(name, value) RECORD_FIELD(name, ENCODED, .s = RECORD_BYTES_OF(value))
-/* A value that is JSON text already; for record_write_json only. */
+/* A field whose value is already JSON text. It works only with record_write_json. */
 #define FIELD_JSON(name, text) RECORD_FIELD(name, JSON, .s = RECORD_TEXT_OF(text))
 
 #define FIELD_MAP(name, ...)      RECORD_FIELD(name, MAP, .fields = RECORD_TABLE(__VA_ARGS__))
@@ -115,41 +121,43 @@ void record_write_json(struct buf *out, struct record_field record); /* compact,
 #define FIELD_LIST(name, pointer) RECORD_FIELD(name, LIST, .list = (pointer))
 #define RECORD(...)               FIELD_MAP(NULL, __VA_ARGS__)
 
-/* No field; RECORD(FIELD_NONE) is an empty map. */
+/* Writes nothing. RECORD(FIELD_NONE) is an empty map. */
 #define FIELD_NONE RECORD_FIELD(NULL, ABSENT, .u = 0)
-/* Several fields in the place of one. */
+/* Inserts several fields where only one is expected, for example in FIELD_IF. */
 #define FIELD_GROUP(...) RECORD_FIELD(NULL, GROUP, .fields = RECORD_TABLE(__VA_ARGS__))
-/* The pairs that record_list_add_pair has collected. */
+/* Inserts the pairs that record_list_add_pair has collected into the enclosing map. */
 #define FIELD_PAIRS(pointer) RECORD_FIELD(NULL, PAIRS, .list = (pointer))
-/* In a map, the pairs of this msgpack map; in an array, the items of this array. */
+/* Inserts the pairs of a msgpack map into the enclosing map, or the items of an array into the enclosing array. */
 #define FIELD_ITEMS_OF(value) RECORD_FIELD(NULL, ITEMS_OF, .s = RECORD_BYTES_OF(value))
-/* The pairs of this msgpack map, but for those that the table names itself. */
+/* Inserts the pairs of a msgpack map, except those whose keys the enclosing table defines itself. */
 #define FIELD_OTHERS(map) RECORD_FIELD(NULL, OTHERS, .s = RECORD_BYTES_OF(map))
-/* The field of this name in a msgpack map, if it has one. */
+/* Copies the field with this name from a msgpack map, or writes nothing if the map lacks it. */
 #define FIELD_COPY(name, map) OMIT_EMPTY(FIELD_VALUE(name, mp_get((map), (name))))
-/* A msgpack map in which these fields take the places of those with their names; new ones go last,
- * and those that are omitted as empty are removed. Anything but a map counts as {}. */
+/* A copy of a msgpack map in which the given fields replace those with the same names. New fields go at the end, and
+ * fields that are omitted as empty are removed. A value that is not a map is treated as an empty map. */
 #define FIELD_EDIT(name, map, ...) record_edit((name), (map), RECORD_TABLE(__VA_ARGS__))
 #define FIELD_REMOVED(name)        OMIT_EMPTY(FIELD_NULL(name))
-/* The field is evaluated only if the condition holds. */
+/* Evaluates and writes the field only if the condition is true. */
 #define FIELD_IF(condition, field) ((condition) ? (field) : FIELD_NONE)
 #define OMIT_EMPTY(field)          record_if_empty((field), RECORD_EMPTY_OMITTED)
 #define NULL_IF_EMPTY(field)       record_if_empty((field), RECORD_EMPTY_NULL)
 
-/* --- lists whose length the table does not know --- */
+/* --- lists whose length is known only at run time --- */
 
-/* Begins as {0}. It holds either msgpack, for both writers, or JSON, for record_write_json. */
+/* A list of encoded items, which must be initialized to {0}. It holds either msgpack, which both writers accept, or
+ * JSON, which only record_write_json accepts. */
 struct record_list {
     struct buf items;
     uint32_t count;
     bool json;
 };
 
-/* These add nothing for a field that is left out. */
+/* These three functions append an item or a pair to the list. They add nothing if the field is omitted. */
 void record_list_add(struct record_list *list, struct record_field item);
 void record_list_add_json(struct record_list *list, struct record_field item);
 void record_list_add_pair(struct record_list *list, struct str key, struct record_field value);
-/* The list as a msgpack array, which lives until the list is freed. Nothing else may follow. */
+/* Returns the list as a msgpack array, which is valid until the list is freed. Afterwards the list may only be
+ * freed. */
 struct mp record_list_end(struct record_list *list);
 void record_list_free(struct record_list *list);
 #define record_list_auto __attribute__((cleanup(record_list_free)))

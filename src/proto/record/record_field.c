@@ -1,4 +1,4 @@
-/* What a field holds, whatever it is written as. */
+/* Inspects the contents of record fields, independently of the output format. */
 #include "proto/record/record_internal.h"
 
 #include <inttypes.h>
@@ -38,7 +38,7 @@ static bool struct_is_empty(const struct record_layout *layout, const void *base
     return true;
 }
 
-/* No bytes, null, or a map or an array without items. */
+/* Returns true for no bytes, for null, and for a map or array without items. */
 static bool encoded_is_empty(struct str bytes)
 {
     struct mp v = mp_whole(bytes.p, bytes.n);

@@ -1,11 +1,11 @@
-/* What the two writers of records share. */
+/* Helpers that the msgpack writer and the JSON writer of records share. */
 #ifndef LOGSHIP_PROTO_RECORD_RECORD_INTERNAL_H
 #define LOGSHIP_PROTO_RECORD_RECORD_INTERNAL_H
 
 #include "proto/record/layout.h"
 #include "proto/scalar/timefmt.h"
 
-/* Has it nothing to show? It looks into nested tables. */
+/* Returns whether the field's value is empty. Nested tables are checked recursively. */
 bool record_is_empty(const struct record_field *f);
 static inline bool record_is_left_out(const struct record_field *f)
 {
@@ -15,17 +15,18 @@ static inline bool record_is_null(const struct record_field *f)
 {
     return f->type == RECORD_NULL || (f->empty == RECORD_EMPTY_NULL && record_is_empty(f));
 }
-/* The field of this name in the table, or NULL. */
+/* Returns the field with this name in the table, or NULL if there is none. */
 const struct record_field *record_find(const struct record_field *table, struct str name);
-/* The text of a time or of digits. */
+/* Formats a time field or a FIELD_DIGITS field into `out`, and returns `out`. */
 const char *record_text(const struct record_field *f, char out[TIME_TEXT]);
 
-/* A member of the struct at `base`, as a field. */
+/* Returns a field that represents one member of the struct at `base`. */
 struct record_field record_member_field(const struct record_member *m, const void *base);
-/* Where the members end that are written: an array lacks the empty ones at its end. */
+/* Returns a pointer just past the last member to write. An array layout leaves out trailing members that are empty and
+ * may be omitted. */
 const struct record_member *record_members_end(const struct record_layout *layout,
                                                const void *base);
-/* One of the structs of a FIELD_STRUCTS. */
+/* Returns the struct at this index of a FIELD_STRUCTS, as a field. */
 static inline struct record_field record_struct_at(const struct record_field *f, uint32_t index)
 {
     return FIELD_STRUCT(NULL, f->layout, (const char *)f->at + (size_t)index * f->layout->size);

@@ -1,5 +1,5 @@
-/* Records as JSON. Each member and item is followed by a comma, and the closing bracket replaces the
- * last one. */
+/* Writes records as JSON. A comma is written after every member and item, and the closing bracket then replaces the
+ * last comma. */
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
 #include "proto/record/record_internal.h"
@@ -19,7 +19,7 @@ static void json_put_member(struct buf *out, struct str key, const struct record
     buf_putc(out, ',');
 }
 
-/* `except`: a table whose names are passed over, or NULL. */
+/* Writes the items of a msgpack map or array. Keys that the table `except` defines are skipped; it may be NULL. */
 static void json_put_items(struct buf *out, struct mp_iter it, bool map,
                            const struct record_field *except)
 {

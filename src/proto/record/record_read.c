@@ -1,4 +1,4 @@
-/* Records from msgpack, into structs. */
+/* Reads msgpack records into C structs. */
 #include "proto/record/layout.h"
 #include "proto/scalar/timefmt.h"
 
@@ -28,7 +28,7 @@ static bool read_signed(struct mp v, void *at, uint32_t size)
     return true;
 }
 
-/* JSON does not tell 1.0 from 1. */
+/* Integers are accepted too, because JSON does not distinguish 1.0 from 1. */
 static bool read_double(struct mp v, double *at)
 {
     if (v.type != MP_DOUBLE && v.type != MP_INT && v.type != MP_UINT) return false;
@@ -44,7 +44,8 @@ static bool read_time(struct mp v, int64_t *at, int64_t unit_us)
     return true;
 }
 
-/* Cuts between characters, so that the text can be written again. */
+/* A string that is too long is truncated at a character boundary, so that it is still valid UTF-8 when it is written
+ * again. */
 static bool read_chars(struct mp v, char *at, uint32_t size)
 {
     if (v.type != MP_STR) return false;
@@ -68,7 +69,7 @@ static bool read_structs(struct first_problem *r, const struct record_member *m,
     return fits;
 }
 
-/* False: the value has the wrong type. */
+/* Returns false if the value has the wrong type. */
 static bool read_value(struct first_problem *r, const struct record_member *m, struct mp v,
                        char *base)
 {
@@ -126,7 +127,7 @@ static void read_member(struct first_problem *r, const struct record_member *m, 
             (struct first_problem){m->name, v.type == MP_END ? "is missing" : "has the wrong type"};
 }
 
-/* A map usually has its fields in the order of the table: only the others are searched for. */
+/* A map usually has its fields in the order of the layout, so only fields that are out of order need a search. */
 static bool read_struct(struct first_problem *r, const struct record_layout *layout, struct mp v,
                         char *base)
 {

@@ -1,11 +1,11 @@
-/* Records as msgpack. */
+/* Writes records as msgpack. */
 #include "proto/record/record_internal.h"
 
 #include <assert.h>
 
 static void put_value(struct buf *out, const struct record_field *f);
 
-/* False: it is left out. */
+/* Returns false if the field is omitted. */
 static inline bool put_field(struct buf *out, const struct record_field *f, bool named)
 {
     if (record_is_left_out(f)) return false;
@@ -48,7 +48,7 @@ static uint32_t put_members(struct buf *out, const struct record_layout *layout,
     return count;
 }
 
-/* Returns how many pairs or items it has written. */
+/* Writes the fields of a table, and returns the number of pairs or items written. */
 static uint32_t put_table(struct buf *out, const struct record_field *table, bool map)
 {
     uint32_t count = 0;
@@ -74,7 +74,7 @@ static uint32_t put_table(struct buf *out, const struct record_field *table, boo
 /* Runs of unchanged pairs are copied in one piece. */
 static uint32_t put_edited(struct buf *out, const struct record_field *table, struct mp map)
 {
-    uint64_t done = 0; /* a bit for each field */
+    uint64_t done = 0; /* Has one bit for each field of the table that has been handled. */
     uint32_t count = 0;
     struct mp_iter it = mp_items(map);
     const char *same = it.c.p, *pair = same;
@@ -185,7 +185,8 @@ struct mp record_list_end(struct record_list *list)
     struct buf *b = &list->items;
     size_t size = b->len;
     buf_putc(b, '\0');
-    memmove(b->data + 1, b->data, size); /* as if mp_begin had come first */
+    /* This frees the first byte for the header, as mp_begin would have done. */
+    memmove(b->data + 1, b->data, size);
     mp_end_array(b, 0, list->count);
     return mp_whole(b->data, b->len);
 }
