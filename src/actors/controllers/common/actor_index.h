@@ -1,7 +1,7 @@
-/* Files objects under keys of the caller's choice: pods under their labels, routes under their Gateways.
+/* An index of objects by keys that the caller chooses, such as pods by their labels or routes by their Gateways.
  *
- * The index holds the actors of the objects, so a change that keeps an object's keys needs no update. The
- * caller removes an object from all its keys when it is told of its removal. Core thread only. */
+ * The index stores the actors of the objects, so it needs no update for a change that keeps an object's keys. When an
+ * object is removed, the caller must remove it from all of its keys. Only the core thread may use the index. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_ACTOR_INDEX_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_ACTOR_INDEX_H
 
@@ -17,17 +17,18 @@ struct actor_list {
     size_t count, cap;
 };
 
-/* The actor of an object that exists, or whose removal subscribers are being told of. */
+/* Returns the actor of an object. The object must exist, or its removal must be the change that is being delivered to
+ * the subscribers. */
 struct actor *actor_of(struct world *w, const struct object *o);
 
-/* Files the actor under the key (sign 1) or takes it out (-1). Returns false if that changed nothing. */
+/* Adds the actor to the key if `sign` is 1, or removes it if `sign` is -1. Returns whether the index changed. */
 bool actor_index_update(struct actor_index *index, struct str key, struct actor *a, int sign);
 size_t actor_index_count(const struct actor_index *index, struct str key);
-/* Appends the actors of the key in no particular order. */
+/* Appends the actors that are stored under the key to `out`, in no particular order. */
 void actor_index_collect(const struct actor_index *index, struct str key, struct actor_list *out);
 void actor_index_clear(struct actor_index *index);
 
-/* Sorts by namespace and name, so that what controllers do does not depend on a hash order. */
+/* Sorts the list by namespace and name, so that the actions of a controller do not depend on hash table order. */
 void actor_list_sort(struct actor_list *list);
 void actor_list_free(struct actor_list *list);
 #define actor_list_auto __attribute__((cleanup(actor_list_free)))

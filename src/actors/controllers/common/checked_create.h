@@ -1,12 +1,12 @@
-/* Creates objects from a part of another object that was not checked with it, as a stateful set's
- * pods and claims: they get the defaults and the checks that a client's object gets. */
+/* Lets a controller create objects from templates that were not validated together with their owner, such as the pods
+ * and PersistentVolumeClaims of a StatefulSet. These objects are defaulted and validated like those of a client. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_CHECKED_CREATE_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_CHECKED_CREATE_H
 
 #include "actors/controllers/common/work_queue.h"
 
-/* The command for an object in Kubernetes' form, with its name. NULL: it is invalid, and `why` gets
- * Kubernetes' message. */
+/* Returns the command that creates `whole`, which is a complete Kubernetes object including its name. If the object is
+ * invalid, returns NULL and appends the error message that Kubernetes would give to `why`. */
 struct command *checked_create(const struct work_item *item, const struct kind *kind,
                                struct mp whole, struct buf *why);
 

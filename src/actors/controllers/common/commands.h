@@ -1,21 +1,24 @@
-/* Commands about objects that exist, as controllers and the scheduler send them. */
+/* Builds the commands that controllers and the scheduler send to existing objects. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_COMMANDS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_COMMANDS_H
 
 #include "actors/system/system.h"
 
-/* The owner of the fields that controllers write. Deployment tools are configured with this name. */
+/* The field manager of all fields that controllers write. Deployment tools refer to this name in their
+ * configuration. */
 #define CONTROLLER_FIELD_MANAGER "kube-controller-manager"
 
-/* A command about exactly this object: if another one has its name now, the command is refused. */
+/* Returns a command with a precondition on the object's UID. The command is rejected if the object has been replaced by
+ * another one with the same name. */
 struct command *command_on(enum command_op op, const struct object *o, istr user, uint64_t cause);
-/* Refused with 409 if the object has changed since this version. */
+/* Works like command_on, but the command is also rejected with 409 if the object has changed since the version `o`. */
 struct command *command_on_version(enum command_op op, const struct object *o, istr user,
                                    uint64_t cause);
-/* For an update that adopts or releases this object. To blame is what came last: a change of the object
- * itself, such as of its labels, or of its owner's selector. */
+/* Returns an update command for adopting or releasing the object, to which the caller adds the body. The recorded cause
+ * is the later of two changes: the last change of the object (of its labels, for example), and the change of the
+ * owner's selector at `selector_revision`. */
 struct command *command_claim(const struct object *o, istr user, uint64_t selector_revision);
-/* Sets one condition of the object's status. */
+/* Returns a command that sets one condition in the object's status. */
 struct command *command_condition(const struct object *o, istr user, uint64_t cause,
                                   const char *type, const char *status, const char *reason,
                                   const char *message);

@@ -1,42 +1,55 @@
-/* What every controller is made of: its entry in the list of controllers, its settings, the time,
- * and how much it may send. How to write a controller: actors/controllers/controllers.h. */
+/* Declares what all controllers share: the descriptor that registers a controller, the timing settings, the clocks, and
+ * the limit on commands per turn. actors/controllers/controllers.h explains how to write a controller. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_CONTROLLER_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_CONTROLLER_H
 
 #include "actors/system/system.h"
 
-/* Every duration and rate of controllers that an operator or a test may set; all are uint32_t. */
+/* The durations and rates of controllers that an operator or a test can configure. All fields are uint32_t. */
 struct controller_times {
-    uint32_t node_grace_ms;   /* 40,000: a node that is silent for so long becomes Unknown */
-    uint32_t gone_node_ms;    /* 40,000: pods on a node that does not exist are removed after it */
-    uint32_t eviction_burst;  /* 100: pods evicted at once ... */
-    uint32_t evictions_per_s; /* 100: ... and steadily */
-    uint32_t status_every_ms; /* 100: between two status writes of a replica set, quota or budget */
-    uint32_t endpoints_every_ms; /* 500: between two writes of one Endpoints object */
-    uint32_t event_ttl_ms;       /* 3,600,000: Event objects older than it are removed */
-    uint32_t autoscaler_sync_ms; /* 15,000: between two evaluations of one autoscaler */
-    /* 5,000: a deleted namespace is Terminating at least so long, so that clients can see it. */
+    /* How long a node may be silent before its status becomes Unknown. The default is 40,000. */
+    uint32_t node_grace_ms;
+    /* How long a node must be missing before the pods that are bound to it are removed. The default is
+     * node_grace_ms. */
+    uint32_t gone_node_ms;
+    /* The number of pods that may be evicted in one burst. The default is 100. */
+    uint32_t eviction_burst;
+    uint32_t evictions_per_s; /* The sustained rate of pod evictions. The default is 100. */
+    /* The minimum interval between two status writes of one ReplicaSet, DaemonSet, ResourceQuota or
+     * PodDisruptionBudget. The default is 100. */
+    uint32_t status_every_ms;
+    /* The minimum interval between two writes of one Endpoints object. The default is 500. */
+    uint32_t endpoints_every_ms;
+    /* The age at which Event objects are removed. The default is 3,600,000. */
+    uint32_t event_ttl_ms;
+    /* The interval between two evaluations of one HorizontalPodAutoscaler. The default is 15,000. */
+    uint32_t autoscaler_sync_ms;
+    /* The minimum time that a deleted namespace stays Terminating, so that clients can observe that phase. The default
+     * is 5,000. */
     uint32_t namespace_terminating_ms;
 };
 extern const struct controller_times controller_times_default;
-struct controller_times
-controller_times_complete(struct controller_times given); /* 0 becomes the default */
+/* Returns `given` with every field that is 0 replaced by its default. */
+struct controller_times controller_times_complete(struct controller_times given);
 
-/* How a controller starts and stops: either a reconciler (common/reconciler.h), or functions of its
- * own. `start` builds the controller's index from the world and subscribes to it. `stop` runs after
- * the system was freed. */
+/* Describes how a controller is started and stopped. A controller either sets `reconciler` (common/reconciler.h) or
+ * provides its own `start` and `stop`. `start` builds the controller's index from the world and subscribes to changes.
+ * `stop` may run after the actor system has been freed. */
 struct controller {
-    const char *name; /* as in `--controllers`: it runs if it is selected */
-    /* Instead of a name: what Kubernetes calls the controllers that do the same. They run unless
-     * `--controllers` has "-NAME". Without name and duties, it always runs. */
+    /* The controller's name in `--controllers`. A controller that has a name runs only if that flag selects it. */
+    const char *name;
+    /* The names of the Kubernetes controllers whose work this controller does, as an alternative to `name`. Each duty
+     * is performed unless `--controllers` contains "-NAME" for it. A controller with neither a name nor duties always
+     * runs. */
     const char *duties[2];
     const struct reconciler_type *reconciler;
     struct subscriber *(*start)(struct system *s, const struct controller_times *times);
     void (*stop)(struct subscriber *s);
-    /* After the start: bit k means that duty k is left to others. NULL: then it is not started. */
+    /* Called after the start if `--controllers` disables some duties. Bit k is set if duties[k] is disabled. If this
+     * callback is NULL, a controller with a disabled duty is not started at all. */
     void (*leave)(struct subscriber *s, unsigned duties);
 };
-/* Each is defined in the file that bears its name, and listed in controllers.c. */
+/* Each controller is defined in the file that is named after it, and is listed in controllers.c. */
 extern const struct controller apiservice_check_controller;
 extern const struct controller apiservice_controller;
 extern const struct controller attach_controller;
@@ -78,22 +91,23 @@ extern const struct controller ttl_controller;
 extern const struct controller volume_binder_controller;
 extern const struct controller volume_protection_controller;
 
-/* Monotonic: for delays and rate limits. */
+/* Returns the monotonic time, which is the clock to use for delays and rate limits. */
 static inline uint64_t controller_now_ms(struct system *s)
 {
     struct host *host = system_host(s);
     return host->monotonic_ms(host);
 }
 
-/* The wall clock, in seconds since 1970: only for times that the API shows or defines. */
+/* Returns the wall clock time in seconds since 1970. Use it only for times that the API shows or defines. */
 static inline int64_t controller_wall_s(struct system *s)
 {
     struct host *host = system_host(s);
     return host->wall_ms(host) / 1000;
 }
 
-/* How many more commands a controller should send in this turn. The system writes one entry at a
- * time: commands beyond the next few entries only wait, and delay those of others. */
+/* The limits behind controller_budget, which returns how many more commands a controller should send in this turn. The
+ * actor system writes one log entry at a time, so commands that do not fit into the next few entries would only wait
+ * and delay the commands of other senders. */
 enum { CONTROLLER_COMMANDS_PER_TURN = 5000, CONTROLLER_BACKLOG_MAX = 20000 };
 static inline unsigned controller_budget(const struct system *s)
 {
@@ -104,7 +118,7 @@ static inline unsigned controller_budget(const struct system *s)
     return free < CONTROLLER_COMMANDS_PER_TURN ? free : CONTROLLER_COMMANDS_PER_TURN;
 }
 
-/* The object that a change is about: its new version, or the last one if it was removed. */
+/* Returns the new version of the changed object, or its last version if the change removed it. */
 static inline const struct object *change_object(const struct change *c)
 {
     return c->after ? c->after : c->before;

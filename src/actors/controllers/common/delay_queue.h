@@ -1,7 +1,7 @@
-/* A queue of items that are due now or at a later time; an item is in it at most once.
+/* A queue of items that are due either immediately or at a later time. An item is in the queue at most once.
  *
- * Items are embedded in the structs of their owner; the queue allocates nothing. Delays are kept to
- * 20 ms: they are for retries and rate limits. */
+ * Items are embedded in the caller's structs, so the queue allocates nothing. Delays have a resolution of 20 ms, which
+ * is enough for retries and rate limits. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_DELAY_QUEUE_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_DELAY_QUEUE_H
 
@@ -9,26 +9,26 @@
 
 #include <stdint.h>
 
-struct delay_queue_item { /* call delay_queue_item_init before its first use */
+struct delay_queue_item { /* Call delay_queue_item_init before an item is first used. */
     struct list link;
-    uint64_t due_ms; /* 0: now */
+    uint64_t due_ms; /* The time at which the item is due, or 0 if it is due immediately. */
 };
 struct delay_queue {
     struct list ready, later;
-    uint64_t swept_ms;   /* when `later` was last searched for items that are due */
-    uint64_t soonest_ms; /* no item of `later` is due before it */
+    uint64_t swept_ms;   /* The last time that `later` was checked for due items. */
+    uint64_t soonest_ms; /* No item in `later` is due before this time. */
 };
 
 void delay_queue_init(struct delay_queue *q);
 void delay_queue_item_init(struct delay_queue_item *item);
-/* Makes the item due now, also when it waits for a later time. */
+/* Makes the item due immediately, even if it was scheduled for a later time. */
 void delay_queue_add(struct delay_queue *q, struct delay_queue_item *item);
-/* Makes the item due at this time; an item that is in the queue already keeps the earlier time. */
+/* Schedules the item for `due_ms`. If the item is already queued, the earlier of the two times applies. */
 void delay_queue_add_at(struct delay_queue *q, struct delay_queue_item *item, uint64_t due_ms);
-/* Makes all items due now. */
+/* Makes all queued items due immediately. */
 void delay_queue_add_all(struct delay_queue *q);
 void delay_queue_remove(struct delay_queue_item *item);
-/* Removes and returns the next item that is due; NULL when none is. */
+/* Removes and returns the next item that is due. Returns NULL if no item is due. */
 struct delay_queue_item *delay_queue_take(struct delay_queue *q, uint64_t now_ms);
 
 #endif

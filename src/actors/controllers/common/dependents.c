@@ -10,19 +10,22 @@
 
 struct dependents_owner {
     struct uid uid;
-    struct object *object; /* the world's version */
-    struct map objects;    /* uid -> struct object, the world's version */
+    struct object *object; /* The current version of the owner, borrowed from the world. */
+    /* Maps the UID of each dependent to its current struct object, which is borrowed from the world. */
+    struct map objects;
     struct selector *selector;
     struct selector_index_entry entry;
     uint64_t cause;
-    uint64_t selector_revision; /* at which the selector came; 0: before a restart */
-    bool may_adopt;             /* an orphan may match */
-    bool unselected;            /* a dependent may no longer match */
+    /* The revision at which the selector was set, or 0 if that was before the index was rebuilt. */
+    uint64_t selector_revision;
+    bool may_adopt;  /* An orphan may match the selector. */
+    bool unselected; /* A dependent may no longer match the selector. */
 };
 
 struct orphan_namespace {
     istr name;
-    struct map objects; /* uid -> struct object, not being deleted */
+    /* Maps a UID to its struct object. Orphans that are being deleted are left out. */
+    struct map objects;
 };
 
 void dependents_init(struct dependents *d, struct reconciler *controller,
@@ -67,7 +70,8 @@ static void owner_enqueue(struct dependents *d, const struct dependents_owner *o
 
 /* --- dependents --- */
 
-/* NULL: it belongs to no owner of this kind, or is settled. *orphan: nor to any other. */
+/* Returns the owner of the object, or NULL if the object is settled or has no owner of the indexed kind. Sets *orphan
+ * if the object has no controller at all and is not being deleted. */
 static struct dependents_owner *owner_of(struct dependents *d, const struct object *o, bool *orphan)
 {
     *orphan = false;
@@ -82,12 +86,12 @@ static struct dependents_owner *owner_of(struct dependents *d, const struct obje
             owner_reference_uid(reference, &uid) ? map_get(&d->owners, &uid, sizeof uid) : NULL;
     }
     *orphan = d->last_orphan && !o->deleted_s;
-    /* A reference never leads into another namespace. */
+    /* An owner reference is valid only within the object's own namespace. */
     bool mine = d->last_owner && d->last_owner->object->id->ns == o->id->ns;
     return mine && !(d->is_settled && d->is_settled(o)) ? d->last_owner : NULL;
 }
 
-/* Whether the owner, which has a selector, adopts and keeps the object. */
+/* Returns whether the owner would adopt or keep the object. The owner must have a selector. */
 static bool is_claimed(const struct dependents *d, const struct dependents_owner *o,
                        const struct object *dependent)
 {
@@ -132,7 +136,8 @@ static void orphan_remove(struct dependents *d, const struct object *o)
     mem_free(ns);
 }
 
-/* It no longer counts for its owner: removed, being deleted, or a pod that has finished. */
+/* Returns whether the object no longer counts for its owner because it was removed, is being deleted, or is a finished
+ * pod. */
 static bool is_lost(const struct object *o)
 {
     return !o || o->deleted_s || (o->id->kind == kind_pod && pod_is_finished(o));
@@ -210,7 +215,7 @@ static void owner_changed(struct dependents *d, const struct object *before, str
     bool same = o->object && before && has_same_selector(before, after);
     o->object = after;
     if (!same) owner_read_selector(d, o, revision);
-    /* Not what the controller itself notes in the metadata: that is not what users asked for. */
+    /* Only a new generation counts as a cause. The controller's own updates of the metadata are not user requests. */
     if (!before || before->generation != after->generation) o->cause = revision;
     owner_enqueue(d, o, revision);
 }
@@ -239,10 +244,10 @@ void dependents_restored(struct dependents *d)
     *d = settings;
     for (struct actor *a = world_first(w, d->owner_kind, NULL); a; a = world_next(a, NULL))
         owner_changed(d, NULL, a->object, 0);
-    /* Each orphan finds its owners by the index: not every owner has to look at all orphans. */
+    /* Each orphan finds its possible owners through the selector index, so the owners need not scan all orphans. */
     struct dependents_owner *o;
     for (size_t i = 0; (o = map_next(&d->owners, &i));) o->may_adopt = false;
-    if (d->kind == kind_pod) return; /* they follow as changes */
+    if (d->kind == kind_pod) return; /* Pods are delivered later, as changes. */
     for (struct actor *a = world_first(w, d->kind, NULL); a; a = world_next(a, NULL))
         dependent_changed(d, NULL, a->object, 0);
 }
@@ -266,7 +271,8 @@ void object_list_free(struct object_list *list)
     *list = (struct object_list){0};
 }
 
-/* Of all objects in the map; or, with an owner, of those that it claims or does not claim. */
+/* Returns all objects in the map, oldest first. If `owner` is not NULL, returns only the objects that are not being
+ * deleted and for which is_claimed equals `claimed`. */
 static struct object_list list_objects(const struct dependents *d, const struct map *objects,
                                        const struct dependents_owner *owner, bool claimed)
 {
@@ -285,7 +291,7 @@ struct object_list dependents_list(const struct dependents *d, const struct obje
     return o ? list_objects(d, &o->objects, NULL, true) : (struct object_list){0};
 }
 
-/* The object's body as a dependent of this owner, or without it. */
+/* Returns the body that the object has after the owner adopts it (`adopt` is true) or releases it. */
 static struct doc *claimed_body(const struct dependents *d, const struct object *o,
                                 const struct object *owner, bool adopt)
 {
@@ -326,7 +332,7 @@ unsigned dependents_claim(struct dependents *d, struct work_item *item, const st
         object_list_auto others = list_objects(d, &o->objects, o, false);
         sent += claim_each(d, item, o, &others, false);
     }
-    /* After a refusal the item comes again, and must look again. */
+    /* If a command is rejected, the owner is reconciled again and has to repeat the search. */
     o->may_adopt = o->unselected = sent > 0;
     return sent;
 }

@@ -1,13 +1,13 @@
-/* Which objects belong to which owner, for controllers whose objects own others of one kind: a
- * Deployment its ReplicaSets, a StatefulSet its pods, a CronJob its Jobs.
+/* An index from owners to their dependents, for controllers whose objects own objects of one other kind. For example, a
+ * Deployment owns ReplicaSets, a StatefulSet owns pods, and a CronJob owns Jobs.
  *
- * An object belongs to the owner that its controller reference names. An owner with a selector
- * (spec.selector) also adopts matching objects that have no controller, and releases its own when
- * they no longer match.
+ * An object belongs to the owner that its controller reference names. An owner with a selector (spec.selector) also
+ * adopts matching objects that have no controller (orphans), and releases dependents that no longer match.
  *
- * A controller has a `struct dependents` next to its reconciler and calls dependents_changed for
- * every change. That updates the index and adds the owners concerned to the work queue. In `reconcile` it first calls
- * dependents_claim, then compares the owner with the list of its dependents. Core thread only. */
+ * A controller keeps a `struct dependents` next to its reconciler and calls dependents_changed for every change. That
+ * call updates the index and adds the affected owners to the work queue. In `reconcile`, the controller first calls
+ * dependents_claim and then compares the owner with the list of its dependents. Only the core thread may use the
+ * index. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_DEPENDENTS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_DEPENDENTS_H
 
@@ -16,37 +16,39 @@
 
 struct dependents {
     struct reconciler *controller;
-    const struct kind *owner_kind, *kind; /* `kind`: of the dependents */
-    struct map owners;                    /* uid -> struct dependents_owner */
-    struct map orphans;                   /* namespace -> struct orphan_namespace */
+    const struct kind *owner_kind, *kind; /* `kind` is the kind of the dependents. */
+    struct map owners;                    /* Maps a UID to its struct dependents_owner. */
+    struct map orphans;                   /* Maps a namespace to its struct orphan_namespace. */
     struct selector_index selectors;
-    struct doc *last_body; /* the last body whose controller was looked up, and the result */
+    /* The last body whose controller was looked up. last_owner and last_orphan cache the result of that lookup. */
+    struct doc *last_body;
     struct dependents_owner *last_owner;
     bool last_orphan;
-    /* May be set after dependents_init, each NULL otherwise. */
-    /* Whether the owner can have this object, whatever its labels: a stateful set's pods must have
-     * the set's name. */
+    /* The remaining fields are optional. They are NULL unless the controller sets them after dependents_init. */
+    /* Returns whether the owner may have this object, apart from its labels. For example, the pods of a StatefulSet
+     * must be named after the set. */
     bool (*accepts)(const struct object *owner, const struct object *o);
-    /* Called when an object comes to an owner (`before` is NULL), changes, or leaves it (`after` is
-     * NULL): for an index by something else than the owner. */
+    /* Called when an object joins an owner (`before` is NULL), changes, or leaves the owner (`after` is NULL). It lets
+     * the controller maintain an index by some key other than the owner. */
     void (*moved)(struct dependents *d, const struct object *owner, const struct object *before,
                   struct object *after);
-    /* The controller is done with an object in this state: it is not listed. So an owner that has seen
-     * thousands of pods costs no more than its current ones. */
+    /* Returns whether the controller is finished with the object. A settled object is not listed, so the cost of an
+     * owner depends on its current pods even if it has had thousands. */
     bool (*is_settled)(const struct object *o);
-    const char *finalizer; /* which objects get when they are adopted, and lose when released */
+    /* A finalizer that is added to objects when they are adopted and removed when they are released. */
+    const char *finalizer;
 };
 
-/* In `init` and `free` of the reconciler's type. */
+/* Call these two functions from the `init` and `free` callbacks of the reconciler. */
 void dependents_init(struct dependents *d, struct reconciler *controller,
                      const struct kind *owner_kind, const struct kind *kind);
 void dependents_free(struct dependents *d);
-/* In `changed`, for every change; those of other kinds are ignored. */
+/* Updates the index. Call it from the reconciler's `changed` for every change; it ignores unrelated kinds. */
 void dependents_changed(struct dependents *d, const struct change *change);
-/* In `restored`. */
+/* Rebuilds the index from the world. Call it from the reconciler's `restored`. */
 void dependents_restored(struct dependents *d);
 
-/* Objects of the world, valid until the end of the turn. Begin with {0}. */
+/* A list of objects that are borrowed from the world until the end of the turn. Initialize it with {0}. */
 struct object_list {
     struct object **at;
     size_t count;
@@ -54,16 +56,17 @@ struct object_list {
 void object_list_free(struct object_list *list);
 #define object_list_auto __attribute__((cleanup(object_list_free))) struct object_list
 
-/* The owner's dependents, oldest first. Those that are being deleted are among them. */
+/* Returns the owner's dependents, oldest first, including those that are being deleted. */
 struct object_list dependents_list(const struct dependents *d, const struct object *owner);
 
-/* Adopts and releases. Returns how many commands it sent: if there are any, the list is not settled
- * yet, and the owner is reconciled again after their answers. */
+/* Adopts matching orphans and releases dependents that no longer match. Returns the number of commands sent. If it is
+ * not 0, the list of dependents is about to change, and the owner is reconciled again when the commands have
+ * completed. */
 unsigned dependents_claim(struct dependents *d, struct work_item *item, const struct object *owner);
 
-/* The revision that is to blame for what the controller does now: the last change of the owner's
- * generation, or the loss of a dependent; after a restart, the owner's last one. Put it into the
- * item's `cause` before sending, so that `logship log` leads from a pod back to a request. */
+/* Returns the revision that caused the controller's current work: the last change of the owner's generation, or the
+ * loss of a dependent. After a restart, it returns the owner's last revision. Store the result in the item's `cause`
+ * before sending commands, so that `logship log` can trace a pod back to a request. */
 uint64_t dependents_cause(const struct dependents *d, const struct object *owner);
 
 #endif

@@ -6,10 +6,12 @@
 #include "actors/controllers/common/reconciler.h"
 
 struct feature_gate {
-    bool open; /* the reconciler drops its items until then */
+    /* The cluster has the feature. While this is false, the reconciler drops its work items. */
+    bool open;
 };
 
-/* Call it before each turn. When the gate opens, the reconciler gets all its items again. */
+/* Updates the gate, and must be called before each turn. When the gate opens, all objects of the reconciler are queued
+ * again. */
 static inline void feature_gate_check(struct feature_gate *gate, struct reconciler *r,
                                       enum feature needed)
 {

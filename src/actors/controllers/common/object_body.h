@@ -1,29 +1,31 @@
-/* Parts of objects' bodies that several controllers write or read: owner references and
- * generated names. */
+/* Helpers for the parts of object bodies that several controllers read or write: owner references and generated
+ * names. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_OBJECT_BODY_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_OBJECT_BODY_H
 
 #include "actors/system/system.h"
 
-/* {"metadata": {}} */
+/* Returns a new body that consists of {"metadata": {}}. */
 struct doc *body_empty(void);
 
-/* Writes the prefix and five random characters, as Kubernetes does for metadata.generateName. Cuts
- * what does not fit. */
+/* Writes the prefix followed by five random characters to `out`, as Kubernetes does for metadata.generateName. The
+ * result is truncated if it does not fit. */
 void body_generate_name(struct system *s, struct str prefix, char *out, size_t size);
 
 /* --- metadata.ownerReferences --- */
 
-/* The reference to the owner that controls the object, or MP_END. There is one at most. */
+/* Returns the owner reference that is marked as the controller, or MP_END if there is none. An object has at most
+ * one. */
 struct mp body_controller(const struct doc *body);
-/* False: there is no controller. */
+/* Stores the UID of the object's controller in `out`. Returns false if the object has no controller. */
 bool body_controller_uid(const struct doc *body, struct uid *out);
-/* Is it an owner, whether it controls the object or not? */
+/* Returns whether the body has an owner reference to `owner`, whether or not it is marked as the controller. */
 bool body_has_owner(const struct doc *body, const struct object *owner);
-/* The body with this owner as its controller, or without any reference to it. A new reference. */
+/* These functions return a copy of the body with `owner` as its controller, or without any reference to `owner`. The
+ * caller releases the result with doc_unref. */
 struct doc *body_with_controller(const struct doc *body, const struct object *owner);
 struct doc *body_without_owner(const struct doc *body, const struct object *owner);
-/* The uid that a reference names; false if it is no uid of ours. */
+/* Parses the UID of an owner reference. Returns false if it is not in the format of Logship's UIDs. */
 static inline bool owner_reference_uid(struct mp reference, struct uid *out)
 {
     return uid_parse(mp_str(mp_get(reference, "uid")), out);

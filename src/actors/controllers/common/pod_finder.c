@@ -6,10 +6,12 @@
 /* A namespace that had many pods when it was scanned. */
 struct scanned_namespace {
     istr name;
-    unsigned scans; /* From POD_FINDER_SCANS on, `labels` has all its pods. */
+    /* The number of scans. Once it reaches POD_FINDER_SCANS, `labels` indexes all pods in the namespace. */
+    unsigned scans;
     struct actor_index labels;
     size_t pods;
-    size_t updates; /* Counts the pods that came, went or were relabeled since the last search. */
+    /* The number of pods that were created, removed or relabeled since the last search. */
+    size_t updates;
 };
 
 static bool is_indexed(const struct scanned_namespace *n)
@@ -71,7 +73,7 @@ void pod_finder_changed(struct pod_finder *f, const struct object *before,
     }
 }
 
-/* Visits the pods of the selector's rarest label. Returns false if the selector requires no label. */
+/* Visits the pods that have the rarest of the labels that the selector requires. Returns false if it requires none. */
 static bool search_index(const struct scanned_namespace *n, const struct selector *selector,
                          pod_finder_fn *fn, void *ctx)
 {
@@ -90,7 +92,7 @@ static bool search_index(const struct scanned_namespace *n, const struct selecto
     return true;
 }
 
-/* Visits all pods and returns their number. They are also added to `building`, unless that is NULL. */
+/* Visits all pods in the namespace and returns their number. Also indexes them in `building`, unless that is NULL. */
 static size_t scan_namespace(const struct pod_finder *f, istr ns,
                              struct scanned_namespace *building, pod_finder_fn *fn, void *ctx)
 {

@@ -1,8 +1,8 @@
-/* Finds the pods that a new selector may match, without trying every pod of its namespace.
+/* Finds the pods that a new selector may match, without testing every pod in its namespace.
  *
- * An index of all labels would cost memory for every pod of the cluster. So a namespace is indexed only
- * after it was scanned several times while it had many pods, and its index is dropped when keeping it up to
- * date has cost more than building it again would. Core thread only. */
+ * An index of all labels would cost memory for every pod in the cluster. A namespace is therefore indexed only after it
+ * has been scanned several times while it had many pods. Its index is dropped when maintaining it has cost more than
+ * rebuilding it would. Only the core thread may use a finder. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_FINDER_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_FINDER_H
 
@@ -17,19 +17,20 @@ enum {
 
 struct pod_finder {
     struct world *world;
-    const struct subscriber *subscriber; /* Only pods that it was told of are found. */
+    /* The finder returns only pods that have already been delivered to this subscriber. */
+    const struct subscriber *subscriber;
     struct map namespaces;
 };
 
 void pod_finder_init(struct pod_finder *f, struct world *w, const struct subscriber *s);
-/* Frees the indexes. The owner also calls this after the world was replaced. */
+/* Frees the indexes. It must also be called after the world has been replaced. */
 void pod_finder_clear(struct pod_finder *f);
-/* The owner passes on every change of a pod. Either version may be NULL. */
+/* Updates the indexes, and must be called for every change of a pod. Either version may be NULL. */
 void pod_finder_changed(struct pod_finder *f, const struct object *before,
                         const struct object *after);
 
-/* Calls `fn`, in the order of their names, for all pods that the selector matches and possibly for others.
- * Returns true if it was called for every pod of the namespace. */
+/* pod_finder_each calls `fn` in name order for all pods that the selector matches, and possibly for other pods too. It
+ * returns true if it called `fn` for every pod in the namespace. */
 typedef void pod_finder_fn(void *ctx, struct object *pod);
 bool pod_finder_each(struct pod_finder *f, istr ns, const struct selector *selector,
                      pod_finder_fn *fn, void *ctx);

@@ -7,8 +7,8 @@
 struct ranked {
     struct object *pod;
     bool assigned, ready;
-    int phase;           /* Pending, Unknown, Running */
-    uint32_t neighbours; /* of these pods on the same node */
+    int phase;           /* 0 for Pending, 1 for Unknown and 2 for Running. */
+    uint32_t neighbours; /* The number of ranked pods on this pod's node. */
     int64_t ready_us, restarts;
 };
 
@@ -17,7 +17,7 @@ static int by_size(int64_t a, int64_t b)
     return a < b ? -1 : a > b;
 }
 
-/* Negative: a is deleted before b. */
+/* Returns a negative value if the left pod should be deleted before the right one. */
 static int ranked_compare(const void *left, const void *right)
 {
     const struct ranked *a = left, *b = right;
@@ -51,7 +51,8 @@ static int64_t most_restarts(const struct object *pod, const char *list, struct 
     return most;
 }
 
-/* Those of sidecars decide between pods whose containers restarted equally often. */
+/* Returns a sort key for the pod's restarts. Sidecar restarts only break ties between pods whose regular containers
+ * have restarted equally often. */
 static int64_t restarts_of(const struct object *pod)
 {
     struct mp init = doc_path(pod->body, "spec.initContainers");
@@ -72,7 +73,7 @@ static struct ranked ranked_of(struct object *pod)
     return r;
 }
 
-/* Counts by node in a first pass, hands the counts out in a second. */
+/* The first pass counts the pods on each node, and the second pass stores those counts in the pods' entries. */
 static void count_neighbours(struct ranked *all, size_t n)
 {
     struct map by_node = {0};

@@ -5,7 +5,8 @@
 #include "proto/scalar/names.h"
 #include "proto/schema/schema_plain.h"
 
-/* The owner's name and a dash. Five characters follow: 63 in all, as in Kubernetes. */
+/* A pod name consists of at most this many characters of the owner's name, a dash and five random characters. That
+ * makes 63 in total, as in Kubernetes. */
 enum { NAME_MAX_LEN = 57 };
 static struct str name_prefix(const struct object *owner, char text[NAME_MAX_LEN + 1])
 {
@@ -29,12 +30,13 @@ struct doc *pod_template_body(const struct object *owner, struct mp template, is
                              FIELD_COPY("labels", metadata), FIELD_COPY("annotations", metadata),
                              FIELD_COPY("finalizers", metadata), FIELD_OWNERS(owner)),
                    FIELD_EDIT("spec", spec, FIELD_REMOVED("nodeName"))));
-    /* Pods have defaults that templates lack, above all their requests. */
+    /* Pods have defaults that templates do not have, most importantly for resource requests. */
     defaults_apply(kind_pod, mp_read_buf(&b), &whole);
     return doc_from_buf(&whole);
 }
 
-/* Both give the same field different values, so that no default makes them equal. */
+/* Returns whether `a` and `b` set the same field to different values, in which case defaulting cannot make them
+ * equal. */
 static bool template_contradicts(struct mp a, struct mp b)
 {
     if (a.type == MP_NIL || b.type == MP_NIL) return false;

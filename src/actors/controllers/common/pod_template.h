@@ -1,22 +1,24 @@
-/* Pod templates: new pods from them, and whether two make the same pods. */
+/* Builds pods from pod templates, and compares and hashes templates. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_TEMPLATE_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_TEMPLATE_H
 
 #include "proto/object/object.h"
 
-/* The body of a pod: the template's labels, annotations, finalizers and spec, with the owner as its
- * controller, its name as the beginning of the pod's name (metadata.generateName), and a pod's
- * defaults. *node: spec.nodeName, which the command must name (`command.node`), or NULL. A new
- * reference; change it with edit_doc if the pod differs from its template. */
+/* Returns the body of a new pod. It has the template's labels, annotations, finalizers and spec, and the pod defaults.
+ * The owner is its controller, and the owner's name is the prefix in metadata.generateName.
+ *
+ * Sets *node to the template's spec.nodeName, or to NULL if there is none. The caller must copy it to `command.node`.
+ * The caller owns the returned reference, and can use edit_doc if the pod has to differ from its template. */
 struct doc *pod_template_body(const struct object *owner, struct mp template, istr *node);
 
-/* Whether two templates make the same pods, however they were written: with the defaults of another
- * version, or with null, {} or false for what the other one leaves out. */
+/* Returns whether two templates produce the same pods. The comparison ignores differences in notation: one template may
+ * contain the defaults of another version, or have null, {} or false where the other omits the field. */
 bool pod_template_same(struct mp a, struct mp b);
-/* Appends the template as Kubernetes writes it (proto/schema/schema_plain.h). */
+/* Appends the template in the normalized form in which Kubernetes serializes it (proto/schema/schema_plain.h). */
 void pod_template_plain(struct mp template, struct buf *out);
 
-/* The end of names that follow from the owner's template and its status.collisionCount. */
+/* pod_template_hash computes a name suffix from the owner's template and its status.collisionCount. This constant is
+ * the size of the buffer for it. */
 enum { POD_TEMPLATE_HASH = 11 };
 void pod_template_hash(const struct object *owner, char out[POD_TEMPLATE_HASH]);
 

@@ -1,4 +1,4 @@
-/* What several controllers ask about pods. */
+/* Pod predicates and sort orders that several controllers share. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_PODS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_PODS_H
 
@@ -6,28 +6,30 @@
 #include "proto/object/finalizers.h"
 #include "proto/object/pod.h"
 
-/* It counts as a replica: it has not finished and is not being deleted. */
+/* Returns whether the pod counts as a replica, which means that it has not finished and is not being deleted. */
 static inline bool pod_is_active(const struct object *pod)
 {
     return !pod->deleted_s && !pod_is_finished(pod);
 }
 
-/* Its end is still to be counted by a Job. */
+/* This finalizer keeps a pod until its Job has counted the pod's result. */
 #define JOB_TRACKING_FINALIZER "batch.kubernetes.io/job-tracking"
 static inline bool pod_is_tracked(const struct object *pod)
 {
     return body_has_finalizer(pod->body, JOB_TRACKING_FINALIZER);
 }
 
-/* Whether the pod is ready, and has been for min_s seconds (spec.minReadySeconds). now_s: the wall
- * clock, to compare with logged times. *left_s: how long a ready pod still has to wait, else 0. */
+/* Returns whether the pod has been ready for at least `min_s` seconds (spec.minReadySeconds). `now_s` is the wall clock
+ * time, which is compared with the time in the pod's status. Sets *left_s to the time that a ready pod still has to
+ * wait, and to 0 in all other cases. */
 bool pod_is_available(const struct object *pod, int64_t min_s, int64_t now_s, int64_t *left_s);
 
-/* Oldest first, by the revision that created them. For lists that come from a hash table: its order
- * differs between processes, and must not decide in which order commands are sent. */
+/* Sorts the pods by their creation revision, oldest first. Use it for lists that come from a hash table, whose order
+ * differs between processes and must not determine the order of commands. */
 void pods_sort_by_age(struct object **pods, size_t count);
 
-/* Those first that do the least, in Kubernetes' order: they are deleted when there are too many. */
+/* Sorts the pods into the order in which Kubernetes deletes them when it scales down, with the least useful pods
+ * first. */
 void pods_rank(struct object **pods, size_t count);
 
 #endif

@@ -11,7 +11,7 @@ static bool node_serves(const struct object *node)
            status_condition_is_true(node->status, "Ready");
 }
 
-/* The external address if there is one, else the internal one. */
+/* Returns the node's external address, or its internal address if it has no external one. */
 static struct str node_address(const struct object *node)
 {
     struct str internal = {0};

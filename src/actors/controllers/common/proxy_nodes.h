@@ -1,5 +1,5 @@
-/* The nodes that are proxies for Ingresses and Gateways and ready, whose addresses go into the
- * statuses of these. Core thread only. */
+/* Tracks the ready nodes that act as proxies for Ingresses and Gateways. The addresses of these nodes are published in
+ * the status of each Ingress and Gateway. Only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_PROXY_NODES_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_PROXY_NODES_H
 
@@ -7,15 +7,17 @@
 #include "base/map.h"
 
 struct proxy_nodes {
-    struct map nodes; /* name -> struct object */
+    struct map nodes; /* Maps a node name to its struct object. */
 };
 
-void proxy_nodes_restore(struct proxy_nodes *p, struct world *w); /* from all nodes */
+/* Rebuilds the set from all nodes in the world. */
+void proxy_nodes_restore(struct proxy_nodes *p, struct world *w);
 void proxy_nodes_free(struct proxy_nodes *p);
-/* A change of a Node. True: the addresses are other ones now. */
+/* Applies a change of a Node. Returns true if the list of addresses has changed. */
 bool proxy_nodes_follow(struct proxy_nodes *p, const struct change *change);
 
-/* The addresses, sorted; the texts live as long as the nodes' versions. Free the array. */
+/* Returns the sorted addresses. The strings point into the current versions of the nodes and are valid as long as those
+ * are. The caller frees the array with mem_free. */
 struct str *proxy_nodes_addresses(const struct proxy_nodes *p, uint32_t *count);
 
 #endif

@@ -1,9 +1,9 @@
-/* A controller that works off a queue of object names. Most controllers are one.
+/* The framework for controllers that process a queue of object names, which most controllers do.
  *
- * The controller defines a constant `struct reconciler_type`; everything else is done here: queue,
- * subscription, and the loop of a turn. It adds the names of objects that may need work, and for
- * each of them `reconcile` compares the wanted state with the actual one and sends commands about
- * the difference. Core thread only. */
+ * A controller defines a constant `struct reconciler_type`, and this module provides the queue, the subscription and
+ * the loop that runs in each turn. The controller queues the names of objects that may need work. For each name, its
+ * `reconcile` callback compares the desired state with the actual state and sends commands to remove the difference.
+ * Only the core thread may use a reconciler. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_RECONCILER_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_RECONCILER_H
 
@@ -16,36 +16,45 @@ struct reconciler {
     struct system *system;
     struct world *world;
     const struct reconciler_type *type;
-    unsigned left; /* duties that are left to others (struct controller) */
+    /* The duties that `--controllers` has disabled. Bit k stands for duties[k] of struct controller. */
+    unsigned left;
 };
 
 struct reconciler_type {
     const char *name;
-    const char *user; /* in whose name it sends commands */
-    size_t size; /* of the controller's struct, which begins with its `struct reconciler`; 0: it has
-                    no state of its own */
-    unsigned items_per_turn; /* 0: as many as are due */
-    bool takes_pods;      /* its index has pods, which come after `restored` (struct subscriber) */
-    bool respects_budget; /* does nothing while the system has too many commands to write */
+    const char *user; /* The user in whose name the controller sends its commands. */
+    /* The size of the controller's struct, whose first member must be its `struct reconciler`. It is 0 if the
+     * controller has no state of its own. */
+    size_t size;
+    /* The maximum number of items to reconcile in one turn, or 0 for no limit. */
+    unsigned items_per_turn;
+    /* The controller indexes pods, which are delivered through `changed` after `restored` (see struct subscriber). */
+    bool takes_pods;
+    /* No item is reconciled while the actor system has too many commands to write (see controller_budget). */
+    bool respects_budget;
 
-    bool one_at_a_time; /* no item is taken while commands of another are in flight */
+    /* No item is reconciled while commands of another item are in flight. */
+    bool one_at_a_time;
 
-    /* May be NULL: sets up the state that is not zero, such as queue.pause_ms. */
+    /* Initializes the state that does not start out as zero, such as queue.pause_ms. It may be NULL. */
     void (*init)(struct reconciler *r, const struct controller_times *times);
-    void (*free)(struct reconciler *r); /* may be NULL: frees the state's parts */
+    /* Frees what the controller's struct owns, but not the struct itself. It may be NULL. */
+    void (*free)(struct reconciler *r);
 
-    /* After every change: adds the names of the objects that it concerns, and
-     * updates the controller's index, if it has one. May be NULL. */
+    /* Called after every change. It queues the names of the affected objects and updates the controller's index, if
+     * there is one. It may be NULL. */
     void (*changed)(struct reconciler *r, const struct change *change);
-    /* May be NULL: builds the index from all objects but pods, at the start and after the world was
-     * replaced. */
+    /* Builds the index from all objects except pods. It is called at the start and after the world has been replaced,
+     * and may be NULL. */
     void (*restored)(struct reconciler *r);
-    /* This master leads: adds the names of all objects that may need work. */
+    /* Called when this master becomes the leader. It queues the names of all objects that may need work. */
     void (*add_all)(struct reconciler *r);
     void (*reconcile)(struct reconciler *r, struct work_item *item);
-    void (*turn)(struct reconciler *r, uint64_t now_ms); /* may be NULL: before each turn */
-    /* May be NULL: one of the item's commands was done or refused. For Events about it: the next
-     * `reconcile` sees the result in the world. command->held is the object before the command. */
+    /* Called at the start of each turn. It may be NULL. */
+    void (*turn)(struct reconciler *r, uint64_t now_ms);
+    /* Called when one of the item's commands has been applied or rejected. It may be NULL. It is meant for recording
+     * Events, since the next `reconcile` sees the result in the world anyway. command->held is the version of the
+     * object before the command. */
     void (*answered)(struct reconciler *r, struct work_item *item, const struct command *command,
                      const struct result *result);
 };
@@ -53,6 +62,7 @@ struct reconciler_type {
 struct subscriber *reconciler_start(const struct reconciler_type *type, struct system *s,
                                     const struct controller_times *times);
 void reconciler_stop(struct subscriber *s);
-void reconciler_leave(struct subscriber *s, unsigned duties); /* sets `left` */
+/* Stores the disabled duties in the reconciler's `left` field. */
+void reconciler_leave(struct subscriber *s, unsigned duties);
 
 #endif

@@ -10,11 +10,11 @@
 
 enum { RECENT_SLOTS = 1024, REPEAT_MS = 600 * 1000, RATE_PER_S = 500, RATE_BURST = 2000 };
 
-/* An event that was recorded lately: its repetition raises the count. The slots are a cache:
- * another event with the same slot overwrites it. */
+/* A recently recorded event, which is remembered so that a repetition increments its count. The slots form a cache, in
+ * which another event that hashes to the same slot overwrites this one. */
 struct recent_event {
-    struct digest key; /* of object, reason and message */
-    char *name;        /* of the Event object; NULL: the slot is free */
+    struct digest key; /* The digest of the object's UID, the reason and the message. */
+    char *name;        /* The name of the Event object, or NULL if the slot is free. */
     istr ns;
     uint32_t count;
     int64_t first_s;
@@ -55,7 +55,8 @@ static struct str storage_version(struct mp definition)
     return STR("");
 }
 
-/* Appends the API version of the kind, and returns its name. Only its definition has these for a custom kind. */
+/* Appends the API version of the kind to `api_version` and returns the name of the kind. For a custom resource, both
+ * have to be read from its CRD. */
 static struct str describe_kind(struct world *w, const struct kind *kind, struct buf *api_version)
 {
     if (!kind->custom) {
@@ -96,8 +97,8 @@ static struct digest event_key(const struct object *about, const char *reason, c
     return digest_of_parts(parts, 3);
 }
 
-/* The slot of this event: with its count if it was recorded lately and its Event object still
- * exists, else with a new name. */
+/* Returns the cache slot for this event. The slot keeps its count if the event was recorded recently and its Event
+ * object still exists. Otherwise the slot is reset and gets a new Event name. */
 static struct recent_event *recent_slot(struct recorder *r, const struct object *about,
                                         const char *reason, const char *message, uint64_t now_ms)
 {
@@ -113,7 +114,8 @@ static struct recent_event *recent_slot(struct recorder *r, const struct object 
     memcpy(&tag, random, sizeof tag);
     mem_free(e->name);
     *e = (struct recent_event){.key = key, .first_s = controller_wall_s(r->system)};
-    enum { BASE_MAX = 253 - 17 }; /* the longest name, less a dot and sixteen digits */
+    /* This is the maximum name length minus a dot and sixteen hex digits. */
+    enum { BASE_MAX = 253 - 17 };
     int keep = about->id->name_len < BASE_MAX ? (int)about->id->name_len : BASE_MAX;
     e->name = mem_printf("%.*s.%016llx", keep, about->id->name, (unsigned long long)tag);
     e->ns = about->id->ns ? about->id->ns : istr_of("default");

@@ -1,19 +1,20 @@
-/* Records core/v1 Event objects: what controllers and the scheduler report to users.
+/* Records the core/v1 Event objects through which controllers and the scheduler report to users.
  *
- * An event that repeats within ten minutes (same object, reason and message) raises the count of
- * its Event object. Beyond the rate limit events are dropped. Only the leader records. Core thread
- * only. */
+ * If an event repeats within ten minutes with the same object, reason and message, the count of the existing Event is
+ * incremented. Events that exceed the rate limit are dropped. Only the leader records events, and only the core thread
+ * may use a recorder. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_RECORDER_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_RECORDER_H
 
 #include "actors/system/system.h"
 
 struct recorder;
-/* component: the Events' source, such as "replicaset-controller". user: in whose name they are written;
- * NULL: "system:" and the component. */
+/* Creates a recorder. `component` is the source of its Events, such as "replicaset-controller". The Events are written
+ * in the name of `user`, or of "system:" followed by the component if `user` is NULL. */
 struct recorder *recorder_new(struct system *s, const char *component, istr user);
 void recorder_free(struct recorder *r);
-/* type: "Normal" or "Warning"; reason: one word in camel case, such as "SuccessfulCreate". */
+/* Records an Event about an object. `type` is "Normal" or "Warning", and `reason` is one word in CamelCase, such as
+ * "SuccessfulCreate". */
 void recorder_event(struct recorder *r, const struct object *about, const char *type,
                     const char *reason, const char *format, ...)
     __attribute__((format(printf, 5, 6)));

@@ -10,8 +10,9 @@ struct refusal_events {
     struct recorder *recorder;
 };
 
-/* An object that could not be created has its Event at its owner, or else at its namespace. The workload controllers
- * report the pods, ReplicaSets, Jobs and claims that they cannot create by themselves. */
+/* Returns the object that the Event should be about, or NULL to record nothing. A failed creation is reported on the
+ * owner, or on the namespace if there is no owner. Failed creations of pods, ReplicaSets, Jobs and
+ * PersistentVolumeClaims are skipped, because the workload controllers report those themselves. */
 static const struct object *event_subject(struct world *w, const struct command *c)
 {
     struct uid uid;

@@ -1,5 +1,5 @@
-/* Records an Event whenever admission refuses a write of a controller, of the scheduler or of a node, since no client
- * gets that answer. */
+/* Records an Event whenever admission rejects a write from a controller, the scheduler or a node, because no client
+ * would otherwise see that error. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_REFUSAL_EVENTS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_REFUSAL_EVENTS_H
 
@@ -7,6 +7,7 @@
 
 struct refusal_events;
 struct refusal_events *refusal_events_start(struct system *s);
-void refusal_events_stop(struct refusal_events *e); /* `e` may be NULL, and the system freed */
+/* Stops recording and frees `e`, which may be NULL. The actor system may already have been freed. */
+void refusal_events_stop(struct refusal_events *e);
 
 #endif

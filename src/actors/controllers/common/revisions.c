@@ -26,7 +26,8 @@ struct mp revision_template(const struct object *revision)
     return doc_path(revision->body, "data.spec.template");
 }
 
-/* A stateful set's pods have the revision's name, a daemon set's pods only the end of it. */
+/* The pods of a StatefulSet are labeled with the revision's full name, and those of a DaemonSet only with its hash
+ * suffix. */
 struct str revision_label(const struct object *revision)
 {
     bool of_daemons = mp_is(mp_get(body_controller(revision->body), "kind"), "DaemonSet");
@@ -34,7 +35,7 @@ struct str revision_label(const struct object *revision)
     return of_daemons && hash.n ? hash : object_name(revision);
 }
 
-/* The place of the revision with this label, or -1. */
+/* Returns the index in r->all of the revision with this label value, or -1 if there is none. */
 static int64_t place_of(const struct revisions *r, struct str label)
 {
     int64_t i = (int64_t)r->all.count;
@@ -58,7 +59,7 @@ static bool has_template(const struct revisions *r, size_t i)
 
 bool revisions_is_latest(const struct revisions *r, struct str label)
 {
-    int64_t i = place_of(r, label); /* the latest comes first */
+    int64_t i = place_of(r, label); /* The search starts at the latest revision. */
     return i >= 0 && has_template(r, (size_t)i);
 }
 
@@ -72,8 +73,9 @@ static int by_number(const void *left, const void *right)
 
 /* --- new revisions --- */
 
-/* `data` is a strategic merge patch for the owner. Kubernetes' controller of DaemonSets compares its
- * text: so the form is exactly its own. The annotations hold kubernetes.io/change-cause. */
+/* Builds a revision whose `data` is a strategic merge patch for the owner. The Kubernetes DaemonSet controller compares
+ * that patch as text, so the format must match exactly. The owner's annotations are copied because they hold
+ * kubernetes.io/change-cause. */
 static struct doc *revision_body(const struct object *owner, const char *hash, int64_t number)
 {
     bool of_daemons = owner->id->kind == kind_daemonset;
@@ -93,8 +95,8 @@ static struct doc *revision_body(const struct object *owner, const char *hash, i
         FIELD_INT("revision", number));
 }
 
-/* The name follows from the template. If another object has it, status.collisionCount leads to
- * another name. */
+/* The revision's name is derived from the template. If the name is already taken, this function increments
+ * status.collisionCount instead, so that the next attempt uses a different name. */
 static void revision_create(struct work_item *item, const struct object *owner, int64_t number)
 {
     enum { NAME_MAX_LEN = 223 };

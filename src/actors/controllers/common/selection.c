@@ -1,7 +1,7 @@
 #include "actors/controllers/common/selection.h"
 
-/* Later releases of Kubernetes renamed its controllers, and know the old names, too. Most new names
- * are the old ones with "-controller" behind them. */
+/* Newer Kubernetes releases have renamed the controllers but still accept the old names. Most new names are the old
+ * name plus "-controller". This table lists the exceptions. */
 static const struct {
     const char *name, *renamed;
 } renamed[] = {

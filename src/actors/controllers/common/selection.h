@@ -1,17 +1,18 @@
-/* `--controllers`, in the syntax of kube-controller-manager: which controllers run, and which are left
- * to somebody else. */
+/* Interprets the `--controllers` flag, which has the same syntax as in kube-controller-manager. The flag selects which
+ * controllers run and which are left to an external implementation. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTION_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTION_H
 
 #include "actors/controllers/common/controller.h"
 
-/* `word` is the name, or another one that Kubernetes has for the same controller. */
+/* Returns whether `word` is `name` or one of the Kubernetes aliases for the same controller. */
 bool selection_names(struct str word, const char *name);
-bool selection_leaves(const char *selection, const char *name); /* it has "-NAME" */
+/* Returns whether the selection disables the controller with "-NAME". */
+bool selection_leaves(const char *selection, const char *name);
 
 bool controller_has_name(const struct controller *c, struct str word);
 bool controller_is_selected(const struct controller *c, const char *selection);
-/* The duties that are left to others: bit k for duties[k]. */
+/* Returns the duties that the selection disables, as a mask in which bit k stands for duties[k]. */
 unsigned controller_duties_left(const struct controller *c, const char *selection);
 
 #endif

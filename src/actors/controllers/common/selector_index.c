@@ -2,10 +2,12 @@
 
 #include "base/mem.h"
 
-struct selector_index_group { /* entries that require the same label in the same namespace */
+/* A group holds the entries that require the same label in the same namespace. */
+struct selector_index_group {
     struct list entries;
     uint32_t count, key_len;
-    char key[]; /* the namespace's address; then nothing, or the label's key, NUL and its value */
+    /* The address of the interned namespace. If the group has a label, the label's key, a NUL and its value follow. */
+    char key[];
 };
 
 static struct str group_key(struct buf *b, istr ns, struct str key, struct str value)

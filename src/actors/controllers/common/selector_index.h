@@ -1,9 +1,8 @@
-/* Finds the selectors that may match an object by the object's labels, without trying each
- * selector.
+/* An index of label selectors. It finds the selectors that may match an object's labels without testing every selector.
  *
- * A selector that requires a label is filed under that label. The few selectors that require none
- * are always tried. So a change of a pod costs as much as it has labels, however many selectors
- * there are in its namespace. Core thread only. */
+ * A selector that requires a label is stored under that label. The few selectors that require no label are always
+ * tested. The cost of a pod change therefore depends on the number of its labels, and not on the number of selectors in
+ * its namespace. Only the core thread may use the index. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTOR_INDEX_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTOR_INDEX_H
 
@@ -12,31 +11,35 @@
 #include "kube/selector/selector.h"
 #include "proto/object/object.h"
 
-/* Many selectors may share a label such as tier=web. Once this many are filed under it, further ones are
- * filed under another label that they require. */
+/* Many selectors may share a label such as tier=web. Once this many are stored under one label, further selectors are
+ * stored under another label that they require. */
 enum { SELECTOR_INDEX_GROUP_FULL = 32 };
 
-struct selector_index { /* zero: empty; removing the last entry frees its memory */
+/* A zeroed index is empty. Removing the last entry frees all of its memory. */
+struct selector_index {
     struct map groups;
 };
 struct selector_index_group;
-struct selector_index_entry { /* embedded in what owns the selector; zero before the first put */
+/* The entry is embedded in the struct that owns the selector, and must be zeroed before the first
+ * selector_index_put. */
+struct selector_index_entry {
     struct list link;
-    struct selector_index_group *group; /* NULL: not in the index */
+    /* The entry's group, or NULL if the entry is not in the index. */
+    struct selector_index_group *group;
 };
 
-/* Adds the entry, or moves it if it is in the index already. The selector must live until the entry
- * is removed. NULL selects nothing and is not added. */
+/* Adds the entry, or moves it if it is already in the index. The selector must stay valid until the entry is removed. A
+ * NULL selector matches nothing, so its entry is left out of the index. */
 void selector_index_put(struct selector_index *index, istr ns, const struct selector *selector,
                         struct selector_index_entry *entry);
 void selector_index_remove(struct selector_index *index, struct selector_index_entry *entry);
 
-/* Calls `fn` for each entry whose selector may match these labels. `fn` must not remove entries. */
+/* selector_index_each calls `fn` for each entry whose selector may match the labels. `fn` must not remove entries. */
 typedef void selector_index_fn(void *ctx, struct selector_index_entry *entry);
 void selector_index_each(const struct selector_index *index, istr ns, struct mp labels,
                          selector_index_fn *fn, void *ctx);
-/* The same for an object that changed: by its old and its new labels. Entries that may match both
- * versions can come twice. Either version may be NULL. */
+/* Calls `fn` for each entry whose selector may match the old or the new labels of a changed object. An entry that may
+ * match both versions can be visited twice. Either version may be NULL. */
 void selector_index_each_changed(const struct selector_index *index, const struct object *before,
                                  const struct object *after, selector_index_fn *fn, void *ctx);
 

@@ -9,7 +9,7 @@ struct tally { /* A zeroed tally is empty. */
     struct map counts;
 };
 
-/* Adds 1 or -1 to the count of the key, which is copied. */
+/* Adds `sign`, which is 1 or -1, to the count of the key. The key is copied. */
 void tally_add(struct tally *t, struct str key, int sign);
 unsigned tally_get(const struct tally *t, struct str key);
 void tally_clear(struct tally *t);

@@ -32,8 +32,7 @@ void work_queue_free(struct work_queue *q)
     buf_free(&q->key);
 }
 
-/* The start of an item's key. Kinds and namespaces are compared by address: they are never
- * freed. */
+/* The prefix of an item's key. Kinds and namespaces are never freed, so they can be compared by address. */
 struct item_scope {
     const struct kind *kind;
     istr ns;
@@ -107,7 +106,8 @@ struct work_item *work_queue_take(struct work_queue *q, uint64_t now_ms)
     q->now_ms = now_ms;
     struct delay_queue_item *next;
     struct work_item *item;
-    do { /* one with commands in flight is due again after their last answer */
+    do {
+        /* Skip items with commands in flight. They are queued again when their last command completes. */
         next = delay_queue_take(&q->delays, now_ms);
         if (!next) return NULL;
         item = container_of(next, struct work_item, delay);
@@ -115,7 +115,9 @@ struct work_item *work_queue_take(struct work_queue *q, uint64_t now_ms)
     if (item->added_ms && now_ms >= item->added_ms)
         histogram_add(&q->waits, now_ms - item->added_ms);
     item->added_ms = 0;
-    item->in_flight++; /* until work_item_done: a refusal may answer at once and must not free it */
+    /* This count is held until work_item_done, because a rejection may arrive synchronously and must not free the
+     * item. */
+    item->in_flight++;
     return item;
 }
 
@@ -147,7 +149,7 @@ static void on_answer(struct command *c, const struct result *r)
     struct work_item *item = c->data;
     item->queue->in_flight--;
     if (item->queue->answered && is_decision(r)) item->queue->answered(item, c, r);
-    /* An object that exists already, or is gone already, is what the command wanted. */
+    /* If the object already exists or is already gone, the command's goal has been reached. */
     bool fine = r->http == 409 || (r->http == 404 && c->op != COMMAND_CREATE);
     if ((r->http >= 400 && !fine) || r->is_futile) {
         item->failed = true;
@@ -169,7 +171,7 @@ void work_item_send(struct work_item *item, struct command *c)
 
 void work_item_done(struct work_item *item)
 {
-    /* One that was answered at once stays through its pause, too. */
+    /* An item whose commands completed synchronously must also be kept until its pause is over. */
     if (work_item_has_sent(item) || item->paused_until_ms > item->queue->now_ms)
         item_answered(item);
     else if (list_empty(&item->delay.link))

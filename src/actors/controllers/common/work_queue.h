@@ -1,13 +1,15 @@
-/* The names of objects that a controller has to reconcile, each at most once in the queue.
+/* A queue of the names of objects that a controller has to reconcile. Each name is queued at most once.
  *
- * Whatever changes about an object, the controller adds its name (work_queue_add). In its turn it
- * takes an item, compares the wanted state with the actual one, and sends commands about the
- * difference (work_item_send). While commands of an item are in flight the item is not taken again.
- * After the last answer it is taken once more: at once, or later if a command failed: after a second,
- * and up to a minute if commands are refused again and again. So the controller keeps no record of
- * what it tried.
+ * Whenever anything about an object changes, the controller adds its name with work_queue_add. In its turn, the
+ * controller takes an item, compares the desired state with the actual state, and sends commands with work_item_send.
+ * An item is not taken again while its commands are in flight.
  *
- * Core thread only. Free the queue after the system, whose last answers still reach it. */
+ * When the last command has completed, the item is queued once more. Normally it is due immediately. If a command
+ * failed, it is due after one second, and repeated rejections increase that delay to about a minute. The controller
+ * therefore needs no record of what it has tried.
+ *
+ * Only the core thread may use the queue. Free it after the actor system, which still delivers its last results to the
+ * queue. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_WORK_QUEUE_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_WORK_QUEUE_H
 
@@ -21,17 +23,19 @@ typedef void work_answered_fn(struct work_item *item, const struct command *c,
 
 struct work_queue {
     struct system *system;
-    istr user; /* in whose name commands are sent */
-    /* May be NULL: called for each command that was done or refused, before its item is due again.
-     * Not for refusals that say nothing about the command, such as a change of the leader. */
+    istr user; /* The user in whose name commands are sent. */
+    /* Called for each command that was applied or rejected, before its item is due again. It is not called for failures
+     * that say nothing about the command itself, such as a leader change. It may be NULL. */
     work_answered_fn *answered;
-    uint32_t pause_ms; /* an item is not due for so long after its last command, whatever changes */
-    uint32_t in_flight; /* commands without an answer, of all items */
+    /* The minimum time between an item's last command and its next reconciliation, regardless of any changes. */
+    uint32_t pause_ms;
+    uint32_t in_flight; /* The number of commands, across all items, that have not completed. */
     struct delay_queue delays;
-    struct map items; /* by kind, namespace and name */
-    struct buf key;   /* reused for looking them up */
-    uint64_t now_ms;  /* of the last work_queue_take */
-    /* For metrics: items that became due, or were tried again after a failure; for how long they were due. */
+    struct map items; /* The items, keyed by kind, namespace and name. */
+    struct buf key;   /* A scratch buffer for building keys of `items`. */
+    uint64_t now_ms;  /* The time that was passed to the last work_queue_take. */
+    /* These metrics count the items that became due and those that were retried after a failure. `waits` records how
+     * long due items waited to be taken. */
     uint64_t added, retried;
     struct histogram waits;
 };
@@ -40,55 +44,61 @@ struct work_item {
     struct delay_queue_item delay;
     struct work_queue *queue;
     const struct kind *kind;
-    istr ns;           /* NULL: cluster-scoped */
-    uint64_t added_ms; /* since when it is due; 0: it is not, or was to wait */
+    istr ns; /* The object's namespace, or NULL if it is cluster-scoped. */
+    /* The time at which the item became due. It is 0 if the item is not due, or if it was queued with a delay. */
+    uint64_t added_ms;
     uint64_t paused_until_ms;
-    uint64_t cause;     /* the revision of the last change for which it was added */
-    uint32_t in_flight; /* commands without an answer, and one while the item is being reconciled */
-    bool failed;        /* one of these commands failed ... */
-    bool refused;       /* ... by a decision about it, which may well be the same next time */
-    bool is_retry;      /* a command of the attempt before failed */
-    uint8_t refusals;   /* attempts in a row that ended so */
+    uint64_t cause; /* The revision of the last change for which the item was queued. */
+    /* The number of the item's commands that have not completed, plus one while the item is being reconciled. */
+    uint32_t in_flight;
+    bool failed; /* A command of the current attempt has failed. */
+    /* A command of the current attempt was rejected on its merits, so a retry may well fail in the same way. */
+    bool refused;
+    bool is_retry; /* A command of the previous attempt failed. */
+    /* The number of consecutive attempts that ended with `refused` set. Each one doubles the retry delay. */
+    uint8_t refusals;
     uint32_t key_len, name_at;
-    char key[]; /* ends with the name */
+    char key[]; /* The item's key in the queue's map. It ends with the object's name. */
 };
 
 void work_queue_init(struct work_queue *q, struct system *s, const char *user);
 void work_queue_free(struct work_queue *q);
-/* Removes every item without a command in flight. For a change of the leader. */
+/* Removes every item that has no command in flight. It is called when the leadership changes. */
 void work_queue_clear(struct work_queue *q);
 
-/* Adds an object, which need not exist. Does nothing on a follower: a new leader adds all objects
- * anyway. `cause`: the revision of the change for which it is added, 0 if there is none. */
+/* Queues an object, which need not exist. `cause` is the revision of the triggering change, or 0 if there is none. Does
+ * nothing on a follower, because a new leader queues all objects anyway. */
 void work_queue_add(struct work_queue *q, const struct kind *kind, istr ns, struct str name,
                     uint64_t cause);
-/* Adds every existing object of the kind. */
+/* Queues every existing object of the kind. */
 void work_queue_add_all(struct work_queue *q, const struct kind *kind);
 
-/* The number of items that are due. Walks over them all. */
+/* Returns the number of items that are due. It takes linear time. */
 size_t work_queue_depth(const struct work_queue *q);
 
-/* Items that wait for a later time are due now: something changed that many of them may wait for. */
+/* Makes all delayed items due immediately. Call it after a change that many of them may be waiting for. */
 void work_queue_wake(struct work_queue *q);
 
-/* The next item that is due, or NULL. The caller ends with work_item_done. */
+/* Returns the next item that is due, or NULL if there is none. The caller must finish the item with work_item_done. */
 struct work_item *work_queue_take(struct work_queue *q, uint64_t now_ms);
 void work_item_done(struct work_item *item);
 
-/* Sends a command that belongs to the item; only between take and done. A command without a cause gets
- * the item's. */
+/* Sends a command on behalf of the item. It may only be called between work_queue_take and work_item_done. A command
+ * without a cause inherits the item's cause. */
 void work_item_send(struct work_item *item, struct command *c);
-/* Whether there was a command since the item was taken. */
+/* Returns whether a command that was sent since the item was taken is still in flight or has failed. */
 static inline bool work_item_has_sent(const struct work_item *item)
 {
     return item->in_flight > 1 || item->failed;
 }
-/* The item is due again at this time, even if nothing changes until then. */
+/* Schedules the item to be reconciled again at `due_ms`, even if nothing changes before then. */
 void work_item_requeue_at(struct work_item *item, uint64_t due_ms);
-/* The same, to look again at something that the controller is not told about. Call it after the item's commands: if
- * there are any, their answers make the item due, and a short interval would undo the pause after a refusal. */
+/* Works like work_item_requeue_at, for polling something whose changes the controller is not notified of. Call it after
+ * sending the item's commands. If there were any, it does nothing, because their completion requeues the item and a
+ * short polling interval would defeat the backoff after a rejection. */
 void work_item_poll_at(struct work_item *item, uint64_t due_ms);
-/* A command that creates the item's object, or another one that belongs to it. Takes the body. */
+/* Returns a command that creates the item's object, or another object that belongs to it. The command takes ownership
+ * of `body`. */
 struct command *work_item_create(const struct work_item *item, const struct kind *kind, istr ns,
                                  struct str name, struct doc *body);
 

@@ -1,11 +1,12 @@
 #include "actors/controllers/cronjob/cron_runs.h"
 
-/* Many may have been missed, so the last one is not counted up to, but searched: the later one
- * begins to look, the later is what one finds. */
+/* Returns the last scheduled time up to `now_s`. Many runs may have been missed, so it uses a binary search instead of
+ * stepping through them. That works because the result of cron_next never decreases as its start time increases. */
 static int64_t last_until(const struct cron *c, const struct time_zone *zone, int64_t after_s,
                           int64_t now_s)
 {
-    int64_t low = after_s, high = now_s; /* from `low` on there is one until now, from `high` not */
+    /* There is a run between `low` and now, but none between `high` and now. */
+    int64_t low = after_s, high = now_s;
     while (high - low > 1) {
         int64_t middle = low + (high - low) / 2;
         if (cron_next(c, zone, middle) <= now_s)
@@ -26,7 +27,8 @@ struct cron_runs cron_runs_find(const struct cron *c, const struct time_zone *zo
     runs.due_s = first_s;
     runs.next_s = cron_next(c, zone, first_s);
     if (runs.next_s > now_s) return runs;
-    runs.missed = (now_s - first_s) / (runs.next_s - first_s) + 1; /* as Kubernetes estimates it */
+    /* Kubernetes uses the same estimate. */
+    runs.missed = (now_s - first_s) / (runs.next_s - first_s) + 1;
     if (c->every_s)
         runs.due_s = first_s + (now_s - first_s) / c->every_s * c->every_s;
     else

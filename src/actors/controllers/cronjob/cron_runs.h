@@ -1,13 +1,15 @@
-/* Which run of a schedule is due. Pure. */
+/* Computes which run of a cron schedule is due. It does no I/O. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_CRONJOB_CRON_RUNS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_CRONJOB_CRON_RUNS_H
 
 #include "proto/scalar/cron.h"
 
 struct cron_runs {
-    int64_t due_s;  /* the last time up to now; 0: none since `after_s` */
-    int64_t next_s; /* the first one after now, or CRON_NEVER */
-    int64_t missed; /* about how many were due since `after_s`, the last one included */
+    /* The latest scheduled time up to now, or 0 if there has been none since `after_s`. */
+    int64_t due_s;
+    int64_t next_s; /* The first scheduled time after now, or CRON_NEVER. */
+    /* An estimate of the number of runs that were due since `after_s`, including the one at due_s. */
+    int64_t missed;
 };
 struct cron_runs cron_runs_find(const struct cron *c, const struct time_zone *zone, int64_t after_s,
                                 int64_t now_s);

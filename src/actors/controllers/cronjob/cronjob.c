@@ -1,8 +1,9 @@
-/* The controller of CronJobs: starts a job for each run of a schedule.
+/* The CronJob controller starts a Job for each run of a schedule.
  *
- * Masters' clocks may differ and jump. So a run is due by the wall clock, but never a second time:
- * each job notes its run, its name follows from the minute, and status.lastScheduleTime keeps the
- * latest run when the job is gone. Nothing is started before the status is up to date. */
+ * Runs become due by the wall clock, but the clocks of the masters may differ and jump. Three things keep a run from
+ * starting twice: each Job records its scheduled time, its name is derived from the scheduled minute, and
+ * status.lastScheduleTime remembers the latest run after the Job is deleted. No Job is started until the status is up
+ * to date. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/cronjob/cron_runs.h"
@@ -17,8 +18,9 @@
 enum {
     CRONJOBS_PER_TURN = 500,
     MANY_MISSED = 100,
-    CLOCK_STEP_MS = 1000,  /* the wall clock was set */
-    ZONE_MS = 3600 * 1000, /* rules of time zones change now and then */
+    CLOCK_STEP_MS = 1000, /* A jump of at least this size means that the wall clock was set. */
+    /* Cached time zones expire, because their rules change occasionally. */
+    ZONE_MS = 3600 * 1000,
     ON_TIME_S = 5
 };
 
@@ -32,8 +34,8 @@ struct cronjobs {
     struct reconciler reconciler;
     struct dependents jobs;
     struct recorder *recorder;
-    struct map zones;       /* by name */
-    int64_t clock_ahead_ms; /* the wall clock, less the monotonic one */
+    struct map zones;       /* Maps a time zone name to its struct cached_zone. */
+    int64_t clock_ahead_ms; /* The wall clock time minus the monotonic time. */
 };
 
 static struct cronjobs *cronjobs_of(struct reconciler *r)
@@ -77,10 +79,12 @@ static int find_zone(struct cronjobs *c, struct str name, const struct time_zone
 
 struct schedule {
     struct cron cron;
-    const struct time_zone *zone; /* NULL: UTC, wherever the masters are */
+    /* The time zone, or NULL for UTC. The masters' local time zone is never used. */
+    const struct time_zone *zone;
 };
 
-/* Validation refuses a bad schedule, but an older log may have one, and a time zone can go. */
+/* Returns false and records an Event if the schedule is unusable. Validation rejects invalid schedules, but an older
+ * log may contain one, and a time zone can disappear. */
 static bool read_schedule(struct cronjobs *c, const struct object *o, struct schedule *out)
 {
     struct mp zone = doc_path(o->body, "spec.timeZone"), text = doc_path(o->body, "spec.schedule");
@@ -97,12 +101,13 @@ static bool read_schedule(struct cronjobs *c, const struct object *o, struct sch
     return false;
 }
 
-/* Runs until then are over. */
+/* Returns the time up to which all runs count as already handled. */
 static int64_t last_run(const struct object *o, int64_t now_s)
 {
     int64_t last_s = cronjob_status_s(o, "lastScheduleTime");
     if (last_s) return last_s;
-    /* The log's time can be ahead of the clock. Then only a run that is due just now counts. */
+    /* The creation time in the log can be ahead of this master's clock. In that case, only a run that has just become
+     * due counts. */
     return o->id->created_s <= now_s ? o->id->created_s : now_s - ON_TIME_S;
 }
 
@@ -111,10 +116,12 @@ static struct cron_runs find_runs(const struct object *o, const struct schedule 
     int64_t after_s = last_run(o, now_s), every_s = s->cron.every_s,
             deadline_s = mp_i64(doc_path(o->body, "spec.startingDeadlineSeconds"), -1);
     bool limited = deadline_s >= 0 && now_s - deadline_s > after_s;
-    if (limited && !every_s) after_s = now_s - deadline_s; /* earlier runs are too late */
+    /* Earlier runs have missed their deadline. */
+    if (limited && !every_s) after_s = now_s - deadline_s;
     struct cron_runs runs = cron_runs_find(&s->cron, s->zone, after_s, now_s);
     if (!limited || !every_s) return runs;
-    /* "@every" counts from the run before, so what is too late can only be left out now. */
+    /* An "@every" schedule counts from the previous run, so runs that missed their deadline can only be dropped after
+     * the search. */
     if (runs.due_s <= now_s - deadline_s) runs.due_s = 0;
     if (runs.missed > deadline_s / every_s) runs.missed = deadline_s / every_s;
     return runs;
@@ -122,7 +129,7 @@ static struct cron_runs find_runs(const struct object *o, const struct schedule 
 
 /* --- jobs --- */
 
-/* RFC 3339, as the zone's clocks show it. The caller frees it. */
+/* Formats the time as RFC 3339 in the given time zone. The caller frees the result with mem_free. */
 static char *run_text(const struct time_zone *zone, int64_t run_s)
 {
     char utc[TIME_TEXT];
@@ -148,8 +155,8 @@ static struct doc *job_body(const struct object *o, const struct schedule *s, in
     return doc_from_buf(&whole);
 }
 
-/* The minute's name may be taken: by a job that somebody made, or by an earlier run of the same minute,
- * which "@every 20s" has. Then this run is left out. */
+/* The Job's name is derived from the scheduled minute. The run is skipped if that name is already taken, either by a
+ * manually created Job or by an earlier run in the same minute, as with "@every 20s". */
 static void start_job(struct cronjobs *c, struct work_item *item, const struct object *o,
                       const struct schedule *s, int64_t run_s)
 {
@@ -171,7 +178,8 @@ static bool is_active(const struct object *job)
     return !cronjob_end_of(job) && cronjob_run_of(job);
 }
 
-/* Deletes the oldest finished jobs beyond the limit. */
+/* Deletes the oldest Jobs with the condition `end` that exceed the history limit at the path `limit`. Returns their
+ * number. */
 static unsigned delete_finished(struct work_item *item, const struct object *o,
                                 const struct object_list *jobs, const char *end, const char *limit)
 {
@@ -191,9 +199,9 @@ static unsigned delete_finished(struct work_item *item, const struct object *o,
     return deleted;
 }
 
-/* --- one cron job --- */
+/* --- one CronJob --- */
 
-/* False: a run that is due cannot start now. */
+/* Applies spec.concurrencyPolicy to the active Jobs. Returns false if the run that is due must not start now. */
 static bool make_room(struct cronjobs *c, struct work_item *item, const struct object *o,
                       const struct object_list *jobs, bool on_time)
 {
@@ -274,7 +282,8 @@ static void cronjob_answered(struct reconciler *r, struct work_item *item,
                        "Error %s job: %s", creates ? "creating" : "deleting", result->message);
 }
 
-/* A job that names a cron job as its owner, as `kubectl create job --from` makes it. */
+/* Warns about a new Job that names a CronJob as its owner but was not started by this controller. `kubectl create job
+ * --from` creates such Jobs. */
 static void report_foreign(struct cronjobs *c, const struct change *change)
 {
     const struct object *job = change->after;
@@ -303,7 +312,8 @@ static void cronjob_add_all(struct reconciler *r)
     work_queue_add_all(&r->queue, kind_cronjob);
 }
 
-/* Waiting times count from the wall clock, so they are wrong once it was set. */
+/* The delays in the queue were computed from the wall clock, so all CronJobs are queued again when that clock is
+ * set. */
 static void cronjob_turn(struct reconciler *r, uint64_t now_ms)
 {
     struct cronjobs *c = cronjobs_of(r);

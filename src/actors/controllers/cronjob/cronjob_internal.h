@@ -1,7 +1,7 @@
-/* Inside the controller of CronJobs.
- *   cronjob.c         waits for the next run of each, and starts it
- *   cronjob_status.c  the status: which jobs run, and when the last ones started and succeeded
- *   cron_runs.c       which run of a schedule is due */
+/* Declarations that the files of the CronJob controller share.
+ *   cronjob.c         waits for the next run of each CronJob and starts it
+ *   cronjob_status.c  computes the status: the active Jobs, and the times of the last start and the last success
+ *   cron_runs.c       computes which run of a schedule is due */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_CRONJOB_CRONJOB_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_CRONJOB_CRONJOB_INTERNAL_H
 
@@ -10,14 +10,15 @@
 
 #define CRON_TIME_ANNOTATION "batch.kubernetes.io/cronjob-scheduled-timestamp"
 
-/* The next status, a new reference; reports what has become of the jobs that the old one lists. */
+/* Returns the new status of the CronJob, which the caller releases with doc_unref. Also records Events for Jobs that
+ * the old status lists as active and that have since finished or disappeared. */
 struct doc *cronjob_status(const struct object *cronjob, const struct object_list *jobs,
                            struct recorder *recorder);
-/* The run for which the controller started this job; 0: somebody else did. */
+/* Returns the scheduled time for which the controller started this Job, or 0 if someone else created the Job. */
 int64_t cronjob_run_of(const struct object *job);
-/* A time in the status of a CronJob or Job, in seconds; 0: there is none. */
+/* Returns a time field from the status of a CronJob or Job in seconds since 1970, or 0 if the field is not set. */
 int64_t cronjob_status_s(const struct object *o, const char *field);
-/* Complete or Failed, or NULL: it still runs. */
+/* Returns "Complete" or "Failed" for a finished Job, and NULL for a Job that is still running. */
 const char *cronjob_end_of(const struct object *job);
 
 #endif

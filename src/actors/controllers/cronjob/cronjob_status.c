@@ -43,7 +43,7 @@ static void report_missing(const struct object *cronjob, struct mp active,
     }
 }
 
-/* A job that somebody made by hand is not listed, and does not keep others from starting. */
+/* A manually created Job is not listed as active, and does not prevent scheduled Jobs from starting. */
 static void list_active(struct record_list *active, const struct object *cronjob,
                         const struct object_list *jobs, struct recorder *recorder)
 {

@@ -1,4 +1,4 @@
-/* Which nodes exist, and which pods of each set are meant for them. */
+/* Tracks, for each DaemonSet, the existing nodes and the pods that belong on each of them. */
 #include "actors/controllers/daemonset/daemonset_internal.h"
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
@@ -44,7 +44,8 @@ void daemon_node_changed(struct daemon_sets *c, const struct object *before,
                          const struct object *after, uint64_t revision)
 {
     assert(before || after);
-    if (before && after && before->body == after->body) return; /* a heartbeat, or its status */
+    /* Heartbeats and status changes do not affect placement. */
+    if (before && after && before->body == after->body) return;
     istr name = istr_get(object_name(after ? after : before));
     list_each(it, &c->in_order)
     {
@@ -61,7 +62,7 @@ void daemon_node_changed(struct daemon_sets *c, const struct object *before,
 
 /* --- pods --- */
 
-/* The node that it runs on or is made for, or NULL. */
+/* Returns the node that the pod is bound to or that its node affinity pins it to, or NULL if there is none. */
 static istr node_of_pod(const struct object *pod)
 {
     if (!pod || pod->node) return pod ? pod->node : NULL;

@@ -1,4 +1,5 @@
-/* Looks at marked nodes: what they need, and what they add to the set's counts. */
+/* Evaluates the nodes that are marked for a DaemonSet: what each node needs, and what it contributes to the counts in
+ * the set's status. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
@@ -7,8 +8,8 @@
 
 #include <stdlib.h>
 
-/* A failed pod is deleted at once, the next ones on its node after 1, 2, 4 ... seconds, up to 15
- * minutes. After half an hour without a failure it begins anew. */
+/* The first failed pod on a node is deleted immediately. Further ones are deleted with a backoff of 1, 2, 4 ...
+ * seconds, up to 15 minutes. The backoff is reset after half an hour without a failure. */
 enum { RETRY_MS = 1000, RETRY_MAX_MS = 15 * 60 * 1000, RETRY_FORGET_MS = 30 * 60 * 1000 };
 
 #define GENERATION_LABEL "pod-template-generation"
@@ -44,7 +45,7 @@ static int by_place_and_age(const void *left, const void *right)
     return a->id->created_revision < b->id->created_revision ? -1 : a != b;
 }
 
-/* The pod that stands for the node in the status. */
+/* Returns the pod that represents the node in the set's status, or NULL if there is none. */
 static const struct daemon_pod *first_pod(const struct daemon_view *v)
 {
     for (size_t i = 0; i < v->count; i++)
@@ -76,7 +77,8 @@ static struct daemon_counts count_node(const struct daemon_view *v, enum daemon_
     return n;
 }
 
-/* Whether the failed pod may be deleted now; else the node is looked at later. */
+/* Returns whether the backoff allows deleting a failed pod now. If it does not, the node is scheduled for a later
+ * check. */
 static bool may_retry(struct daemon_turn *t, struct daemon_node *n)
 {
     if (t->now_ms < n->retry_ms) {
@@ -104,8 +106,8 @@ static void delete_pod(struct daemon_turn *t, struct daemon_node *n, const struc
                    command_on(COMMAND_DELETE, pod->object, t->item->queue->user, t->item->cause));
 }
 
-/* Pods on a node that does not exist are removed with it (node_lifecycle), except those that never
- * got there. */
+/* Handles a node that no longer exists. The node lifecycle controller removes the pods that are bound to it, so only
+ * the pods that were never bound are deleted here. */
 static void look_at_gone(struct daemon_turn *t, struct daemon_node *n)
 {
     for (uint32_t i = 0; i < n->count; i++)

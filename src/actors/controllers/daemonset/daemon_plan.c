@@ -5,8 +5,9 @@ static bool is_running(const struct daemon_pod *pod)
     return !pod->deleting && !pod->finished && !pod->doomed;
 }
 
-/* The first running pod with the present template, or with an old one. All further ones are doomed,
- * and without a surge every pod but the first. */
+/* Returns the running pod to keep that has the current template (if `updated`) or an old one, or NULL if there is none.
+ * Surplus pods are marked as doomed. With maxSurge, the first updated pod and the first old pod are kept; without it,
+ * only the first pod is. */
 static struct daemon_pod *keep_first(const struct daemon_view *v, bool updated)
 {
     struct daemon_pod *first = NULL;
@@ -21,7 +22,7 @@ static struct daemon_pod *keep_first(const struct daemon_view *v, bool updated)
     return first && first->updated == updated ? first : NULL;
 }
 
-/* Old and new pod never run together. */
+/* Plans for a set without maxSurge, where the old and the new pod never run at the same time. */
 static enum daemon_need plan_replace(const struct daemon_view *v, bool taken)
 {
     struct daemon_pod *new = keep_first(v, true), *old = keep_first(v, false);
@@ -50,7 +51,7 @@ static enum daemon_need plan_surge(const struct daemon_view *v)
 
 enum daemon_need daemon_plan(const struct daemon_view *v)
 {
-    bool taken = false; /* by a pod that has to go first */
+    bool taken = false; /* The node is occupied by a pod that has to terminate first. */
     for (size_t i = 0; i < v->count; i++) {
         struct daemon_pod *pod = &v->pods[i];
         pod->doomed = !pod->deleting && (pod->finished || !v->allowed);

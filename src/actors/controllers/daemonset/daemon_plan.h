@@ -1,8 +1,7 @@
-/* What a daemon set does with its pods on one node. Pure.
+/* Decides what a DaemonSet does with its pods on one node. It does no I/O.
  *
- * Without a surge there is at most one pod on a node: the old one goes before the new one comes.
- * With a surge the new pod is started beside the old one, which goes when the new one is
- * available. */
+ * Without maxSurge, a node has at most one pod, so the old pod is deleted before the new one is created. With maxSurge,
+ * the new pod starts alongside the old one, which is deleted when the new one is available. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_DAEMONSET_DAEMON_PLAN_H
 #define LOGSHIP_ACTORS_CONTROLLERS_DAEMONSET_DAEMON_PLAN_H
 
@@ -14,32 +13,36 @@ struct object;
 
 struct daemon_pod {
     struct object *object;
-    bool finished; /* failed or succeeded */
+    bool finished; /* The pod has failed or succeeded. */
     bool deleting;
     bool ready;
-    bool available; /* ready for spec.minReadySeconds */
-    bool updated;   /* it has the present template */
-    bool doomed;    /* result: it is to be deleted */
+    bool available; /* The pod has been ready for spec.minReadySeconds. */
+    bool updated;   /* The pod has the set's current template. */
+    bool doomed;    /* Set by daemon_plan if the pod must be deleted. */
 };
 
 struct daemon_view {
-    bool wanted;  /* the node is to have a pod */
-    bool allowed; /* a pod that is there already may stay */
-    bool rolls;   /* pods with an old template are replaced (RollingUpdate) */
+    bool wanted;  /* The node should run a pod of the set. */
+    bool allowed; /* A pod that is already on the node may stay there. */
+    /* Pods with an old template are replaced, because the strategy is RollingUpdate. */
+    bool rolls;
     bool surge;
-    struct daemon_pod *pods; /* those with a node first, then the oldest */
+    /* The pods for this node. Bound pods come first, and each group is sorted oldest first. */
+    struct daemon_pod *pods;
     size_t count;
 };
 
-/* What the node needs next. */
+/* The next action that a node needs. */
 enum daemon_need {
     DAEMON_NOTHING,
-    DAEMON_POD,     /* a new pod, now */
-    DAEMON_UPDATE,  /* the replacement of an old pod that works, when the rollout allows it */
-    DAEMON_PROGRESS /* it is being replaced, or does not work: it uses the rollout's allowance */
+    DAEMON_POD, /* The node needs a new pod immediately. */
+    /* The node has a working old pod, which should be replaced when the rollout's limit allows it. */
+    DAEMON_UPDATE,
+    /* The node's pod is being replaced or is unavailable, which counts against the rollout's limit. */
+    DAEMON_PROGRESS
 };
 
-/* Decides also which pods are doomed. */
+/* Returns the next action that the node needs, and sets `doomed` on the pods that must be deleted. */
 enum daemon_need daemon_plan(const struct daemon_view *v);
 
 #endif

@@ -4,8 +4,8 @@
 #include "kube/defaults/adjust.h"
 #include "proto/object/object_fields.h"
 
-/* Pods have the number of the template's generation, too: they keep it when their revision is
- * lost. */
+/* Pods are also labeled with the template's generation, which still identifies their template if their
+ * ControllerRevision is lost. */
 struct doc *daemon_pod_body(const struct daemon_turn *t, istr *node)
 {
     struct doc *body =
@@ -19,8 +19,8 @@ struct doc *daemon_pod_body(const struct daemon_turn *t, istr *node)
     return replace_field(body, FIELD_VALUE("spec.tolerations", &t->set->rules.tolerations));
 }
 
-/* The pod gets a term that only this node fits. It replaces those of the template, which the node
- * fits as well. */
+/* The pod gets a node affinity term that only this node matches. The term can replace the template's terms, because the
+ * node is known to match those. */
 struct command *daemon_pod_create(const struct daemon_turn *t, const struct doc *body,
                                   const struct daemon_node *n)
 {

@@ -3,10 +3,11 @@
 #include "kube/selector/taints.h"
 #include "proto/record/record.h"
 
-/* A daemon set's pods stay on a node in trouble, for as long as the node exists. */
+/* These tolerations are added to every DaemonSet pod, so that it stays on an unhealthy node as long as the node
+ * exists. */
 static const struct automatic_toleration {
     const char *key, *effect;
-    bool host_network; /* only for pods that use the node's network */
+    bool host_network; /* The toleration is added only to pods that use the host network. */
 } automatic[] = {
     {.key = "node.kubernetes.io/not-ready", .effect = "NoExecute"},
     {.key = "node.kubernetes.io/unreachable", .effect = "NoExecute"},
@@ -18,7 +19,8 @@ static const struct automatic_toleration {
 };
 enum { AUTOMATIC = COUNT_OF(automatic) };
 
-/* Maybe with tolerationSeconds, which does not count then. */
+/* Returns whether this is one of the automatic tolerations. Any tolerationSeconds is ignored, and is lost when the
+ * automatic toleration replaces this one. */
 static bool is_automatic(struct mp toleration)
 {
     for (unsigned i = 0; i < AUTOMATIC; i++)

@@ -1,4 +1,4 @@
-/* The controller of DaemonSets: a pod on each node that fits. */
+/* The DaemonSet controller runs one pod of each DaemonSet on every eligible node. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
@@ -14,10 +14,9 @@ static struct daemon_sets *sets_of(struct reconciler *r)
     return container_of(r, struct daemon_sets, reconciler);
 }
 
-/* --- the turn of a set --- */
+/* --- reconciling a set --- */
 
-/* After a change of the set, or of which pods are up to date, every node is looked at. Returns
- * whether there was one. */
+/* Marks all nodes for evaluation if the set's body or its latest revision has changed. Returns whether it did. */
 static bool mark_nodes(struct daemon_turn *t)
 {
     struct daemon_set *s = t->set;
@@ -27,7 +26,7 @@ static bool mark_nodes(struct daemon_turn *t)
     mem_free(s->label);
     s->body = doc_ref(t->object->body);
     s->label = mem_strndup(label.p, label.n);
-    s->next_create_ms = 0; /* a create may succeed with this body */
+    s->next_create_ms = 0; /* Creating pods may succeed with the new body. */
     daemon_rules_read(&s->rules, s->body);
     for (struct actor *a = world_first(s->world, kind_node, NULL); a; a = world_next(a, NULL)) {
         istr name = istr_get(actor_name(a));
@@ -37,7 +36,7 @@ static bool mark_nodes(struct daemon_turn *t)
     return true;
 }
 
-/* Creates pods where they are missing. While they are refused, one at a time is tried. */
+/* Creates pods on the nodes that lack one. While creations are being rejected, it tries only one at a time. */
 static void create_missing(struct daemon_turn *t)
 {
     struct daemon_set *s = t->set;
@@ -59,7 +58,7 @@ static void create_missing(struct daemon_turn *t)
     doc_unref(body);
 }
 
-/* How many more nodes the rollout may take on. */
+/* Returns how many more nodes the rolling update may start to update. */
 static int64_t allowance(const struct daemon_turn *t)
 {
     struct mp rolling = doc_path(t->object->body, "spec.updateStrategy.rollingUpdate");
@@ -76,8 +75,8 @@ static const struct object *old_pod(const struct daemon_node *n)
     return NULL;
 }
 
-/* With a surge the new pod is created first, except on nodes that are to have none: their pods go
- * when all others are available. */
+/* Advances the rolling update. With maxSurge, the new pod is created first. Nodes that may not get a new pod are the
+ * exception: their old pods are deleted once all desired pods are available. */
 static void roll(struct daemon_turn *t)
 {
     struct daemon_set *s = t->set;
@@ -148,7 +147,7 @@ static void daemonset_reconcile(struct reconciler *r, struct work_item *item)
 {
     struct daemon_sets *c = sets_of(r);
     const struct object *o = world_get(r->world, kind_daemonset, item->ns, work_item_name(item));
-    /* Its revisions go with it: they must not be made anew. */
+    /* The ControllerRevisions of a set that is being deleted are deleted with it, and must not be recreated. */
     if (!o || o->deleted_s) return;
     item->cause = dependents_cause(&c->pods, o);
     if (dependents_claim(&c->pods, item, o) + dependents_claim(&c->revisions, item, o)) return;
@@ -171,7 +170,7 @@ static void daemonset_reconcile(struct reconciler *r, struct work_item *item)
         create_missing(&t);
         roll(&t);
         write_status(&t);
-        /* Searching for pods of old revisions costs a look at all of them. */
+        /* Trimming has to scan all pods for uses of old revisions, so it is skipped during most of a rollout. */
         if (is_new || t.set->counts.updated == t.set->counts.desired)
             revisions_trim(&t.revisions, item, o, is_used, &t);
         bool later = !list_empty(&t.set->looks.later) || !list_empty(&t.set->missing);
@@ -180,7 +179,7 @@ static void daemonset_reconcile(struct reconciler *r, struct work_item *item)
     revisions_free(&t.revisions);
 }
 
-/* --- answers --- */
+/* --- command results --- */
 
 static void create_failed(struct daemon_sets *c, struct daemon_set *s, const struct object *o,
                           const struct result *result)
@@ -234,7 +233,7 @@ static void daemonset_restored(struct reconciler *r)
     dependents_restored(&c->revisions);
 }
 
-/* The index of nodes and pods is made anew, when each set is first reconciled. */
+/* The index of nodes and pods is dropped here, and is rebuilt for each set when that set is first reconciled. */
 static void daemonset_add_all(struct reconciler *r)
 {
     daemon_sets_clear(sets_of(r));

@@ -1,10 +1,9 @@
-/* Inside the controller of DaemonSets.
+/* Declarations that the files of the DaemonSet controller share.
  *
- * For each set the leader keeps an index of nodes and of the set's pods on them (daemon_index.c). A
- * change of a node or pod marks this node, and only marked nodes are looked at when the set is
- * reconciled (daemon_look.c), by the rules for one node (daemon_rules.c, daemon_plan.c). The rest
- * follows from sums and lists: which nodes get a pod (daemon_pod.c), how a rollout goes on, and the
- * status (daemonset.c). */
+ * For each set, the leader keeps an index of the nodes and of the set's pods on them (daemon_index.c). A change of a
+ * node or pod marks that node. When the set is reconciled, only the marked nodes are evaluated (daemon_look.c), using
+ * the rules for a single node (daemon_rules.c, daemon_plan.c). The evaluation maintains totals and lists of nodes.
+ * These determine which nodes get a pod (daemon_pod.c), how a rolling update proceeds, and the status (daemonset.c). */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_DAEMONSET_DAEMONSET_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_DAEMONSET_DAEMONSET_INTERNAL_H
 
@@ -12,85 +11,95 @@
 #include "actors/controllers/common/revisions.h"
 #include "actors/controllers/daemonset/daemon_plan.h"
 
-/* The counts of a set's status, also of one node: then each is 0 or 1. */
+/* The counts in the status of a DaemonSet. The struct also holds the contribution of one node, where each count is 0 or
+ * 1. */
 struct daemon_counts {
     int32_t desired, current, misscheduled, ready, available, updated;
-    int32_t in_progress; /* nodes that use up the allowance of a rollout */
+    /* The number of nodes that count against the maxUnavailable or maxSurge of a rolling update. */
+    int32_t in_progress;
 };
 
-/* Which nodes a template fits. All but the tolerations points into the set's body. */
+/* The parts of a pod template that determine which nodes are eligible. All fields except `tolerations` point into the
+ * body of the DaemonSet. */
 struct daemon_rules {
     struct str node;
     struct mp selector, affinity;
-    struct buf tolerations; /* the template's and the automatic ones */
+    struct buf tolerations; /* The template's tolerations together with the automatic ones. */
 };
 
 struct daemon_node {
     istr name;
     struct daemon_set *set;
-    struct delay_queue_item look; /* in set->looks while it is marked */
-    struct list link;             /* in set->missing or set->outdated */
-    struct object **pods;         /* the world's versions */
+    /* Links the node into set->looks while it is marked for evaluation. */
+    struct delay_queue_item look;
+    struct list link;     /* Links the node into set->missing or set->outdated. */
+    struct object **pods; /* The set's pods for this node, borrowed from the world. */
     uint32_t count, cap;
-    bool wanted, allowed; /* as daemon_view */
-    uint64_t cause;       /* the revision at which the node came, or began to fit */
+    /* Whether the node should run a pod, and whether an existing pod may stay. */
+    bool wanted, allowed;
+    /* The revision at which the node was added or its eligibility last changed. */
+    uint64_t cause;
     struct daemon_counts counted;
-    /* Failed pods are replaced with growing delays. */
+    /* The state of the backoff with which failed pods on this node are replaced. */
     uint32_t failures;
     uint64_t retry_ms;
 };
 
 struct daemon_set {
     struct uid uid;
-    struct list link; /* in daemon_sets.in_order */
+    struct list link; /* Links the set into daemon_sets.in_order. */
     struct world *world;
     istr ns;
     char *name;
-    struct map nodes;         /* name -> struct daemon_node */
-    struct delay_queue looks; /* marked nodes */
-    struct list missing;      /* nodes that need a pod now */
-    struct list outdated;     /* nodes whose pod is old, and works */
+    struct map nodes;         /* Maps a node name to its struct daemon_node. */
+    struct delay_queue looks; /* The nodes that are marked for evaluation. */
+    struct list missing;      /* The nodes that need a new pod immediately. */
+    struct list outdated;     /* The nodes that have a working pod with an old template. */
     struct daemon_counts counts;
-    struct doc *body; /* of the set, when the nodes were last marked as a whole */
-    char *label;      /* likewise, of pods with the present template */
+    /* The body of the DaemonSet at the time when all nodes were last marked. */
+    struct doc *body;
+    /* The REVISION_LABEL value of up-to-date pods at the time when all nodes were last marked. */
+    char *label;
     struct daemon_rules rules;
-    /* Creating pods. */
-    uint32_t failures;       /* refusals in a row */
-    uint64_t next_create_ms; /* no create before it */
-    uint32_t events_left;    /* for this turn */
-    uint64_t next_status_ms; /* no status write before it */
+    /* --- creating pods --- */
+    uint32_t failures;       /* The number of consecutive pod creations that were rejected. */
+    uint64_t next_create_ms; /* No pod is created before this time. */
+    /* The number of Events that may still be recorded for this reconciliation. */
+    uint32_t events_left;
+    uint64_t next_status_ms; /* The status is not written before this time. */
 };
 
-struct daemon_sets { /* the controller */
+struct daemon_sets { /* The state of the DaemonSet controller. */
     struct reconciler reconciler;
     struct dependents pods, revisions;
     struct recorder *recorder;
     uint32_t status_every_ms;
-    struct map sets;      /* uid -> struct daemon_set; on the leader only */
-    struct list in_order; /* the same sets, in the order in which they were first reconciled */
+    struct map sets; /* Maps a UID to its struct daemon_set. It is filled only on the leader. */
+    /* All entries of `sets`, in the order in which they were first reconciled. */
+    struct list in_order;
 };
 
-/* daemon_index.c */
+/* --- daemon_index.c --- */
 struct daemon_set *daemon_set_find_or_make(struct daemon_sets *c, const struct object *set);
 void daemon_set_remove(struct daemon_sets *c, const struct uid *uid);
 void daemon_sets_clear(struct daemon_sets *c);
 void daemon_pod_moved(struct dependents *d, const struct object *owner, const struct object *before,
                       struct object *after);
-/* Marks the node in those sets for which the change matters. */
+/* Marks the changed node for evaluation in every set that the change affects, and queues those sets. */
 void daemon_node_changed(struct daemon_sets *c, const struct object *before,
                          const struct object *after, uint64_t revision);
 void daemon_node_mark(struct daemon_node *n);
-/* Frees the node if it neither exists nor has pods. */
+/* Frees the index entry if its Node does not exist and it has no pods. */
 void daemon_node_release(struct daemon_node *n);
 
-/* daemon_rules.c */
+/* --- daemon_rules.c --- */
 void daemon_rules_read(struct daemon_rules *r, const struct doc *set);
 void daemon_rules_free(struct daemon_rules *r);
-/* Whether a new pod may start on the node, and whether one that is there may stay. */
+/* Sets *wanted if a new pod may start on the node, and *allowed if a pod that is already there may stay. */
 void daemon_rules_apply(const struct daemon_rules *r, const struct object *node, bool *wanted,
                         bool *allowed);
 
-/* One set, while it is being reconciled. */
+/* The state of one reconciliation of a DaemonSet. */
 struct daemon_turn {
     struct daemon_sets *controller;
     struct work_item *item;
@@ -103,10 +112,11 @@ struct daemon_turn {
     unsigned commands_left;
 };
 
-/* daemon_look.c: looks at all marked nodes, and deletes the pods that must go. */
+/* Evaluates all marked nodes of the set, and deletes the pods that must not stay (daemon_look.c). */
 void daemon_look(struct daemon_turn *t);
 
-/* daemon_pod.c: the body of pods before they get a node; and the command for a node. */
+/* daemon_pod_body returns the body that all new pods of the set share, and daemon_pod_create returns the command that
+ * creates such a pod for one node (daemon_pod.c). */
 struct doc *daemon_pod_body(const struct daemon_turn *t, istr *node);
 struct command *daemon_pod_create(const struct daemon_turn *t, const struct doc *body,
                                   const struct daemon_node *n);

@@ -1,4 +1,4 @@
-/* The controller of Deployments: rolls a new pod template out over replica sets. */
+/* The Deployment controller rolls out a new pod template by creating and scaling ReplicaSets. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/pod_template.h"
 #include "actors/controllers/common/recorder.h"
@@ -22,10 +22,11 @@ static struct deployments *deployments_of(struct reconciler *r)
     return container_of(r, struct deployments, reconciler);
 }
 
-/* --- replica sets --- */
+/* --- ReplicaSets --- */
 
-/* Creates the current replica set. Its name follows from the template: a second master that creates
- * it too is refused. If another object has the name, the next one is tried. */
+/* Creates the current ReplicaSet. Its name is derived from the template, so a duplicate creation by a second master is
+ * rejected. If another object has the name, status.collisionCount is incremented so that the next attempt uses a
+ * different one. */
 static void create_set(struct reconciler *r, struct work_item *item, const struct object *o,
                        const struct rollout *rollout)
 {
@@ -45,7 +46,7 @@ static void create_set(struct reconciler *r, struct work_item *item, const struc
     work_item_send(item, c);
 }
 
-/* False: it is as it should be. */
+/* Updates the ReplicaSet according to the plan. Returns false if it needs no change. */
 static bool update_set(struct reconciler *r, struct work_item *item, const struct object *o,
                        const struct rollout *rollout, const struct rollout_set *s)
 {
@@ -60,7 +61,7 @@ static bool update_set(struct reconciler *r, struct work_item *item, const struc
     return true;
 }
 
-/* False: nothing is to be done. */
+/* Sends the commands that the plan calls for. Returns false if there are none. */
 static bool carry_out(struct reconciler *r, struct work_item *item, const struct object *o,
                       const struct rollout *rollout)
 {
@@ -74,7 +75,7 @@ static bool carry_out(struct reconciler *r, struct work_item *item, const struct
     return sent;
 }
 
-/* Enough newer ones are kept for `kubectl rollout undo`. */
+/* Returns whether at least `limit` newer old ReplicaSets remain for `kubectl rollout undo` if `s` is deleted. */
 static bool is_expendable(const struct rollout *rollout, const struct rollout_set *s, int64_t limit)
 {
     int64_t newer = 0;
@@ -99,9 +100,10 @@ static void delete_history(struct reconciler *r, struct work_item *item, const s
     }
 }
 
-/* --- the deployment --- */
+/* --- the Deployment --- */
 
-/* The deployment gets the revision of its current replica set. */
+/* Returns the Deployment's body with its revision annotation set to `revision`, the revision of its current
+ * ReplicaSet. */
 static struct doc *with_revision(const struct object *o, struct str revision)
 {
     buf_auto struct buf text = BUF_INIT, annotations = BUF_INIT;
@@ -111,7 +113,7 @@ static struct doc *with_revision(const struct object *o, struct str revision)
     return edit_doc(o->body, "metadata.annotations", buf_str(&annotations));
 }
 
-/* Takes the status. */
+/* Writes the status and the revision annotation if either has changed. Takes ownership of `status`. */
 static void write_status(struct reconciler *r, struct work_item *item, const struct object *o,
                          const struct rollout *rollout, struct doc *status)
 {
@@ -135,8 +137,8 @@ static bool has_old_pods(const struct world *w, const struct rollout *rollout)
     return false;
 }
 
-/* One step: either the replica sets change, or the status says what they have come to. The answers
- * to the commands, and each change of a replica set, lead to the next step. */
+/* Performs one step of a rollout, which either changes the ReplicaSets or writes their state to the Deployment's
+ * status. The completion of the commands, and every change of a ReplicaSet, triggers the next step. */
 static void deployment_reconcile(struct reconciler *r, struct work_item *item)
 {
     struct deployments *d = deployments_of(r);
@@ -193,7 +195,8 @@ static void report_failure(struct deployments *d, struct work_item *item, const 
     work_item_send(item, c);
 }
 
-/* The command names no version: after a conflict the halt would be lost, and another set created. */
+/* The status command has no version precondition. A conflict would lose the record of the halt, and another ReplicaSet
+ * would be created. */
 static void report_halt(struct deployments *d, struct work_item *item, const struct object *o,
                         const struct result *result)
 {
@@ -209,7 +212,8 @@ static void report_halt(struct deployments *d, struct work_item *item, const str
     work_item_send(item, c);
 }
 
-/* The set was to be the current one. The command's body cannot tell, because admission may have replaced it. */
+/* Returns whether the command wrote the ReplicaSet that was meant to be the current one. The command's body cannot be
+ * used for this, because admission may have replaced it. */
 static bool was_current(const struct object *o, const struct command *command)
 {
     char hash[POD_TEMPLATE_HASH];

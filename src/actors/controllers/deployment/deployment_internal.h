@@ -1,12 +1,13 @@
-/* Inside the controller of Deployments.
+/* Declarations that the files of the Deployment controller share.
  *
- * deployment.c takes the deployments that need work from the queue, and carries out one step for
- * each. What a step is made of:
- *   rollout_read.c     reads the deployment and its replica sets as numbers (rollout.h)
- *   rollout_plan.c     decides the sizes of the replica sets
- *   replica_set.c      writes the replica sets' bodies: sizes, annotations, new ones
- *   halt.c             stops a rollout whose replica sets admission changes
- *   deployment_status.c, progress.c   the deployment's status and its conditions */
+ * deployment.c takes the Deployments that need work from the queue and performs one rollout step for each. A step uses
+ * these files:
+ *   rollout_read.c       summarizes the Deployment and its ReplicaSets as numbers (rollout.h)
+ *   rollout_plan.c       decides the sizes of the ReplicaSets
+ *   replica_set.c        builds the bodies of new and updated ReplicaSets, with their sizes and annotations
+ *   halt.c               halts a rollout when admission changes the template of its ReplicaSet
+ *   deployment_status.c  computes the Deployment's status and conditions
+ *   progress.c           computes the Progressing condition */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_DEPLOYMENT_DEPLOYMENT_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_DEPLOYMENT_DEPLOYMENT_INTERNAL_H
 
@@ -25,48 +26,52 @@ static inline struct str body_annotation(const struct doc *body, const char *key
     return mp_str(mp_get(doc_path(body, "metadata.annotations"), key));
 }
 
-/* rollout_read.c: `list` are the deployment's replica sets, oldest first. */
+/* Fills `r` from the Deployment and from `list`, which holds its ReplicaSets, oldest first (rollout_read.c). */
 void rollout_read(struct rollout *r, const struct object *deployment,
                   const struct object_list *list);
 void rollout_free(struct rollout *r);
 #define rollout_auto __attribute__((cleanup(rollout_free))) struct rollout
 
-/* Whether the body of a replica set has the deployment's template. */
+/* Returns whether the ReplicaSet body `set` has the Deployment's template. */
 bool rollout_has_template(const struct object *deployment, const struct doc *set);
 
-/* halt.c: the message for the condition ReplicaFailure, from the result that has the changed replica set. */
+/* Appends the message for the ReplicaFailure condition of a halted rollout. `result` is the result of the command whose
+ * ReplicaSet was changed by admission (halt.c). */
 void halt_put_message(struct world *w, const struct object *deployment, const struct result *result,
                       struct buf *out);
+/* Returns whether the Deployment's ReplicaFailure condition records a halted rollout. */
 bool halt_is_noted(const struct object *deployment);
-/* It is noted, and another attempt would end in the same way. */
+/* Returns whether the status records a halted rollout and another attempt would end in the same way. */
 bool halt_holds(struct world *w, const struct object *deployment);
+/* Returns whether objects of this kind configure mutating admission, so that changing one may end a halt. */
 bool halt_depends_on(const struct kind *kind);
 
-/* replica_set.c: each returns a new reference. */
+/* The next two functions are in replica_set.c. The caller releases their results with doc_unref. */
 
-/* The body of the current replica set, which does not exist yet. */
+/* Returns the body with which to create the current ReplicaSet. */
 struct doc *replica_set_new(const struct object *deployment, const struct rollout *r,
                             const char *hash);
-/* The body of an existing one with its wanted size and its annotations. */
+/* Returns the body of an existing ReplicaSet with its planned size and updated annotations. */
 struct doc *replica_set_next(const struct object *deployment, const struct rollout *r,
                              const struct rollout_set *s);
 
-/* deployment_status.c: the status that follows from the replica sets. *check_s: in how many seconds
- * the progress must be checked again, 0: not. */
+/* Returns the Deployment's status as computed from its ReplicaSets (deployment_status.c). Sets *check_s to the number
+ * of seconds after which the progress must be checked again, or leaves it at 0 if no check is needed. */
 struct doc *deployment_status(const struct object *deployment, const struct rollout *r,
                               int64_t now_s, int64_t *check_s);
 
-/* Both take over the reference to the status, and return it with a condition.
- * deployment_condition keeps one that has the same value and reason already, as Kubernetes does. */
+/* Takes ownership of `status` and returns it with the condition set. As in Kubernetes, an existing condition with the
+ * same status value and reason is left unchanged. */
 struct doc *deployment_condition(struct doc *status, const char *type, const char *value,
                                  struct str reason, struct str message, int64_t now_s);
-/* The same, even if status and reason stay. As in Kubernetes, the newest condition is the last one. */
+/* Works like deployment_condition, but rewrites the condition even if its status value and reason are unchanged. As in
+ * Kubernetes, the newest condition goes to the end of the list. */
 struct doc *deployment_renew_condition(struct doc *status, const char *type, const char *value,
                                        struct str reason, struct str message, int64_t now_s);
-/* progress.c: Progressing. */
+/* Takes ownership of `status` and returns it with an updated Progressing condition (progress.c). */
 struct doc *progress_update(const struct object *deployment, const struct rollout *r,
                             struct doc *status, int64_t now_s, int64_t *check_s);
-/* All pods are of the current template and available. */
+/* Returns whether all desired pods are available and all pods have the current template. */
 bool progress_is_complete(const struct rollout *r, const struct doc *status);
 
 #endif

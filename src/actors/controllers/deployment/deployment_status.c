@@ -1,4 +1,4 @@
-/* The status of a deployment: sums over its replica sets, and conditions. */
+/* Computes the status of a Deployment, which consists of totals over its ReplicaSets and of conditions. */
 #include "actors/controllers/deployment/deployment_internal.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
@@ -35,8 +35,8 @@ static int64_t sum(const struct rollout *r, const char *field)
     return n;
 }
 
-/* Unknown while a replica set does not say how many of its pods are being deleted: one without a
- * status, or of an earlier release. */
+/* Returns whether every ReplicaSet reports how many of its pods are terminating. A ReplicaSet does not if it has no
+ * status yet, or if an older version wrote its status. */
 static bool knows_terminating(const struct rollout *r)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -81,7 +81,8 @@ static struct doc *note_availability(struct doc *status, const struct rollout *r
                                 STR("Deployment does not have minimum availability."), now_s);
 }
 
-/* Takes over the failure of a replica set to create pods; the current one comes first. */
+/* Copies the ReplicaFailure condition from a ReplicaSet that fails to create pods. The current ReplicaSet takes
+ * precedence. */
 static struct doc *note_failure(struct doc *status, const struct rollout *r, int64_t now_s)
 {
     for (size_t i = r->count; i--;) {

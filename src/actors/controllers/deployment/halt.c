@@ -1,6 +1,8 @@
-/* If admission changes the pod template of a replica set, the set is not the current one, and neither would the next
- * one be. So the rollout halts. The condition that says so is also the only record of it, which a new leader finds:
- * its message names the set, and ends with a hash of the template and of the configuration of admission. */
+/* Halts a rollout when admission changes the pod template of its new ReplicaSet. That ReplicaSet does not match the
+ * Deployment and so does not count as the current one, and the same would happen to every further attempt.
+ *
+ * The ReplicaFailure condition reports the halt and is also its only record, from which a new leader learns of it. The
+ * condition's message names the ReplicaSet, and ends with a hash of the template and of the admission configuration. */
 #include "actors/controllers/common/pod_template.h"
 #include "actors/controllers/deployment/deployment_internal.h"
 #include "base/mem.h"
@@ -26,7 +28,8 @@ static uint64_t hash_of(struct mp value)
     return value.raw.n ? digest_of(value.raw.p, value.raw.n).lane[0] : 0;
 }
 
-/* The hashes are added, so that the order of the objects does not matter. */
+/* Appends a hash of the template and of the mutating admission configuration. The individual hashes are summed, so that
+ * the order of the objects does not matter. */
 static void put_attempt(struct world *w, const struct object *deployment, struct buf *out)
 {
     char text[POD_TEMPLATE_HASH];

@@ -1,4 +1,5 @@
-/* The condition Progressing: whether a rollout moves, is complete, or has taken too long. */
+/* Computes a Deployment's Progressing condition, which reports whether a rollout is advancing, is complete, or has
+ * exceeded its deadline. */
 #include "actors/controllers/deployment/deployment_internal.h"
 #include "proto/object/condition.h"
 #include "proto/scalar/timefmt.h"
@@ -17,8 +18,8 @@ static int64_t count(const struct doc *status, const char *field)
     return mp_i64(doc_path(status, field), 0);
 }
 
-/* Sets the condition; the message is about the current replica set, or about the deployment while
- * there is none. `again`: note the time even if it had this reason already. */
+/* Sets the Progressing condition. The message names the current ReplicaSet, or the Deployment if there is none yet. If
+ * `again` is set, the condition's time is updated even if it already has this reason. */
 static struct doc *note(const struct object *deployment, const struct rollout *r,
                         struct doc *status, const char *value, const char *reason, const char *what,
                         bool again, int64_t now_s)
@@ -34,7 +35,7 @@ static struct doc *note(const struct object *deployment, const struct rollout *r
                                       now_s);
 }
 
-/* While a deployment is paused, no time is measured. */
+/* Records pausing and resuming, because the progress deadline does not run while a Deployment is paused. */
 static struct doc *note_pause(struct doc *status, bool paused, int64_t now_s)
 {
     bool was_paused = has_reason(status, "DeploymentPaused");
@@ -46,8 +47,8 @@ static struct doc *note_pause(struct doc *status, bool paused, int64_t now_s)
                                 STR("Deployment is resumed"), now_s);
 }
 
-/* The current replica set was created by this rollout: the deployment does not have its revision
- * yet, and it has had no other. */
+/* Returns whether this rollout created the current ReplicaSet. In that case, the Deployment does not have the
+ * ReplicaSet's revision number yet, and the ReplicaSet has never had another one. */
 static bool is_new(const struct object *deployment, const struct rollout_set *current)
 {
     struct str revision = body_annotation(current->object->body, REVISION_ANNOTATION);
@@ -83,7 +84,7 @@ static bool has_moved(const struct doc *before, const struct doc *now)
                count(before, "replicas") - count(before, "updatedReplicas");
 }
 
-/* How many seconds are left until the deadline; below 0: it has passed. */
+/* Returns the number of seconds until the progress deadline, which is negative if the deadline has passed. */
 static int64_t seconds_left(const struct doc *status, int64_t deadline_s, int64_t now_s)
 {
     int64_t us;

@@ -1,5 +1,5 @@
-/* The bodies of a deployment's replica sets, in the form that kubectl and Kubernetes' own controller
- * read: `kubectl rollout history` and `undo` find the revisions in the annotations. */
+/* Builds the bodies of a Deployment's ReplicaSets in the format that kubectl and the Kubernetes Deployment controller
+ * expect. `kubectl rollout history` and `undo` read the revisions from the annotations. */
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/deployment/deployment_internal.h"
 #include "kube/patch/patch.h"
@@ -8,7 +8,7 @@
 
 enum { HISTORY_MAX_LEN = 2000 };
 
-/* The current replica set has the highest number. */
+/* Returns the revision number for the current ReplicaSet, which must be higher than those of all old ones. */
 static int64_t current_revision(const struct rollout *r)
 {
     int64_t revision = rollout_current(r)->revision;
@@ -17,7 +17,8 @@ static int64_t current_revision(const struct rollout *r)
     return revision ? revision : 1;
 }
 
-/* The revisions that the set had before, with the last one. The oldest go when it gets too long. */
+/* Returns the list of revision numbers that the ReplicaSet has had, including its latest one. The oldest numbers are
+ * dropped when the list gets too long. */
 static struct str revision_history(const struct doc *body, struct buf *all)
 {
     struct str history = body_annotation(body, REVISION_HISTORY_ANNOTATION), first;
@@ -35,7 +36,8 @@ static void merge(struct buf *out, struct mp map, const struct buf *more)
     patch_merge(map, mp_read_buf(more), out, &err);
 }
 
-/* Appends the annotations with those of the deployment, except what is only about that. */
+/* Appends `annotations` merged with the Deployment's annotations, except those that apply only to the Deployment
+ * itself. */
 static void put_copied(struct buf *out, struct mp annotations, const struct object *deployment)
 {
     static const struct edit own[] = {{.key = "kubectl.kubernetes.io/last-applied-configuration"},
@@ -49,7 +51,7 @@ static void put_copied(struct buf *out, struct mp annotations, const struct obje
     merge(out, annotations, &copied);
 }
 
-/* Appends the annotations that the set, which has this body or none yet, should have. */
+/* Appends the annotations that the ReplicaSet should have. The ReplicaSet need not exist yet. */
 static void put_annotations(struct buf *out, const struct object *deployment,
                             const struct rollout *r, const struct rollout_set *s)
 {
@@ -88,7 +90,7 @@ struct doc *replica_set_next(const struct object *deployment, const struct rollo
                             FIELD_COPY("minReadySeconds", doc_path(deployment->body, "spec")))));
 }
 
-/* With the hash, the selectors of a deployment's replica sets do not overlap. */
+/* The template hash is added as a label, so that the selectors of a Deployment's ReplicaSets do not overlap. */
 struct doc *replica_set_new(const struct object *deployment, const struct rollout *r,
                             const char *hash)
 {

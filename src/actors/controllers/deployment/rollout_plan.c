@@ -1,4 +1,4 @@
-/* The steps of a rollout, with the numbers of Kubernetes. */
+/* Plans the steps of a rollout, with the same replica counts that Kubernetes would choose. */
 #include "actors/controllers/deployment/rollout.h"
 
 #include "base/mem.h"
@@ -38,8 +38,8 @@ static bool is_scaling(const struct rollout *r)
     return false;
 }
 
-/* The sets with pods, the largest first. Of equal ones the newer comes first when they grow, and
- * the older when they shrink. */
+/* Stores the ReplicaSets whose size is not 0 in `out`, largest first, and returns their number. Among sets of equal
+ * size, the newer one comes first when scaling up, and the older one when scaling down. */
 static size_t order_by_size(const struct rollout *r, bool grow, struct rollout_set **out)
 {
     size_t n = 0;
@@ -57,7 +57,7 @@ static size_t order_by_size(const struct rollout *r, bool grow, struct rollout_s
     return n;
 }
 
-/* By how much the set changes if all sets keep their share of the deployment. */
+/* Returns by how much the ReplicaSet's size must change if all ReplicaSets keep their share of the Deployment. */
 static int64_t share(const struct rollout *r, const struct rollout_set *s)
 {
     int64_t before = s->scaled_max > 0 ? s->scaled_max : total_pods(r);
@@ -66,7 +66,8 @@ static int64_t share(const struct rollout *r, const struct rollout_set *s)
     return r->replicas ? product / before + round_up - s->size : -s->size;
 }
 
-/* So a new template that may be broken gets no more pods than its share. */
+/* Scales all ReplicaSets proportionally, so that a new template that may be broken gets no more than its share of the
+ * pods. */
 static void scale_in_proportion(struct rollout *r)
 {
     mem_auto struct rollout_set **sets = mem_alloc(r->count * sizeof(struct rollout_set *));
@@ -80,10 +81,12 @@ static void scale_in_proportion(struct rollout *r)
         resize(sets[i], sets[i]->size + change);
         left -= change;
     }
-    if (n) resize(sets[0], sets[0]->wanted + left); /* what rounding has left */
+    /* The largest set absorbs the rounding error. */
+    if (n) resize(sets[0], sets[0]->wanted + left);
 }
 
-/* The only set with pods. If none has any: the current one, or else the newest. */
+/* Returns the only ReplicaSet whose size is not 0, or NULL if there are several. If there is none, returns the current
+ * ReplicaSet, or the newest one if the current one does not exist. */
 static struct rollout_set *only_active(const struct rollout *r)
 {
     struct rollout_set *only = NULL, *newest = rollout_current(r);
@@ -119,7 +122,7 @@ static void plan_scaling(struct rollout *r)
 
 /* --- a new template --- */
 
-/* The size that the current set may have now. */
+/* Returns the size that the current ReplicaSet may have in this step without exceeding maxSurge. */
 static int64_t size_of_current(const struct rollout *r)
 {
     int64_t size = rollout_current(r)->size;
@@ -128,7 +131,8 @@ static int64_t size_of_current(const struct rollout *r)
     return room > 0 ? least(size + room, r->replicas) : size;
 }
 
-/* Takes up to `max` pods from the old sets, the oldest first: only unavailable ones, or any. */
+/* Scales the old ReplicaSets down by up to `max` pods in total, oldest first. If `only_unavailable` is set, each
+ * shrinks by no more than its number of unavailable pods. */
 static void shrink_old(struct rollout *r, int64_t max, bool only_unavailable)
 {
     for (size_t i = 0; i + 1 < r->count && max > 0; i++) {
@@ -139,8 +143,9 @@ static void shrink_old(struct rollout *r, int64_t max, bool only_unavailable)
     }
 }
 
-/* Unavailable pods go first, or they would block the rollout: a replica set deletes them before
- * others. Even if all that are left became available, enough must remain. */
+/* Unavailable old pods are removed first, because they would otherwise block the rollout. This relies on a ReplicaSet
+ * deleting unavailable pods before others. The removal is limited so that the minimum availability is met if all
+ * remaining old pods become available. */
 static void plan_rolling(struct rollout *r)
 {
     struct rollout_set *current = rollout_current(r);
@@ -170,10 +175,10 @@ static void plan_recreate(struct rollout *r)
 
 void rollout_plan(struct rollout *r)
 {
-    if (r->paused || r->halted || (!r->recreate && is_scaling(r)))
-        plan_scaling(r);
+    if (r->paused || r->halted || (!r->recreate && is_scaling(r))) plan_scaling(r);
+    /* The next status update of a ReplicaSet triggers another step. */
     else if (!r->observed)
-        return; /* their next status brings us back */
+        return;
     else if (r->recreate)
         plan_recreate(r);
     else

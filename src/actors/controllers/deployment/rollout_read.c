@@ -1,4 +1,4 @@
-/* Reads a deployment and its replica sets as numbers. */
+/* Reads a Deployment and its ReplicaSets into a struct rollout. */
 #include "actors/controllers/common/pod_template.h"
 #include "actors/controllers/deployment/deployment_internal.h"
 #include "base/mem.h"
@@ -16,8 +16,8 @@ static bool has_observed(const struct object *set)
     return mp_i64(status_path(set->status, "observedGeneration"), 0) >= set->generation;
 }
 
-/* The status may be older than the pods. So the numbers are the worst case: between the status and
- * spec.replicas, the higher number of pods and the lower number of available ones. */
+/* The status may lag behind the pods, so this function assumes the worst case. Of the status and spec.replicas, it
+ * takes the higher value as the number of pods and the lower value as the number of available pods. */
 static struct rollout_set read_set(struct object *o)
 {
     int64_t size = mp_i64(doc_path(o->body, "spec.replicas"), 1);
@@ -46,11 +46,12 @@ static void read_limits(struct rollout *r, const struct doc *body)
     struct mp limits = mp_get(strategy, "rollingUpdate");
     r->surge = int_or_percent(mp_get(limits, "maxSurge"), r->replicas, true);
     r->unavailable = int_or_percent(mp_get(limits, "maxUnavailable"), r->replicas, false);
-    if (!r->surge && !r->unavailable) r->unavailable = 1; /* else nothing could ever move */
+    /* With both limits at 0, the rollout could never advance. */
+    if (!r->surge && !r->unavailable) r->unavailable = 1;
     if (r->unavailable > r->replicas) r->unavailable = r->replicas;
 }
 
-/* Appends spec.template without the label that only replica sets have. */
+/* Stores spec.template in `out` and returns it, without the hash label that only ReplicaSets have. */
 static struct mp template_of(const struct doc *body, struct buf *out)
 {
     buf_clear(out);
@@ -65,8 +66,9 @@ bool rollout_has_template(const struct object *deployment, const struct doc *set
     return pod_template_same(template_of(deployment->body, &one), template_of(set, &two));
 }
 
-/* Of several sets with the deployment's template, the current one is the oldest; of the same second,
- * the first by name. Kubernetes' own controller chooses the same. */
+/* Returns the index of the current ReplicaSet, or list->count if there is none. If several have the Deployment's
+ * template, the oldest wins, and the name breaks ties within one second. The Kubernetes controller makes the same
+ * choice. */
 static size_t find_current(const struct object *deployment, const struct object_list *list)
 {
     buf_auto struct buf one = BUF_INIT, two = BUF_INIT;

@@ -1,6 +1,6 @@
-/* The disruption controller: for every PodDisruptionBudget, how many of the pods that it selects
- * are healthy, how many have to be, and so how many may be evicted. An eviction counts that number
- * down at once (api/write/evict.c). */
+/* The disruption controller computes, for every PodDisruptionBudget, how many of the selected pods are healthy, how
+ * many must be, and therefore how many may be evicted. An eviction decrements that last number immediately
+ * (api/write/evict.c). */
 #include "actors/controllers/disruption/disruption_internal.h"
 
 #include "base/mem.h"

@@ -1,4 +1,4 @@
-/* Which pods each budget selects, and their counts, updated with every change. */
+/* Tracks and counts the pods that each PodDisruptionBudget selects. The index is updated with every change. */
 #include "actors/controllers/disruption/disruption_internal.h"
 
 #include "actors/controllers/common/object_body.h"
@@ -19,7 +19,7 @@ void budget_enqueue(struct budget *b, uint64_t revision)
 
 /* --- pods --- */
 
-/* Counts the pod for its controller; sign: 1 or -1. */
+/* Adds `sign`, which is 1 or -1, to the budget's pod count for the controller of this pod. */
 static void budget_count_controller(struct budget *b, const struct object *pod, int sign)
 {
     struct uid uid;
@@ -44,7 +44,8 @@ static void budget_count(struct budget *b, const struct object *pod, int sign)
     if (pod_is_healthy(pod)) b->healthy += (uint32_t)sign;
 }
 
-/* Replaces the pod's version in the counts; after NULL: the budget does not select it. */
+/* Replaces the pod's previous version with `after` in the budget's counts. `after` is NULL if the budget does not
+ * select the pod. */
 static void budget_pod_changed(struct budget *b, const struct uid *uid, struct object *after,
                                uint64_t revision)
 {
@@ -106,7 +107,7 @@ static void budget_remove(struct budget *b)
     mem_free(b);
 }
 
-/* A budget without a selector selects nothing. */
+/* A budget without a selector matches no pods. */
 static void budget_read_selector(struct budget *b)
 {
     struct disruption *c = b->controller;
@@ -174,7 +175,7 @@ static void on_scale_match(void *ctx, struct selector_index_entry *entry)
     budget_enqueue(container_of(entry, struct budget, entry), *(uint64_t *)ctx);
 }
 
-/* The number of expected pods changes for budgets that select the pods of this object. */
+/* The expected pod count changes for the budgets that select this object's pods, so they are queued. */
 void disruption_scale_changed(struct disruption *c, const struct object *before,
                               const struct object *after, uint64_t revision)
 {

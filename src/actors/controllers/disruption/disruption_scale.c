@@ -1,4 +1,4 @@
-/* How many pods there should be, by the controllers of a budget's pods. */
+/* Computes the expected number of pods of a PodDisruptionBudget from the replica counts of its pods' controllers. */
 #include "actors/controllers/autoscaler/scale_target.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/disruption/disruption_internal.h"
@@ -30,7 +30,8 @@ static int replicas_of(struct world *w, const struct object *o, int64_t *out, st
 bool budget_scale(const struct budget *b, int64_t *out, struct error *why)
 {
     const struct disruption *c = b->controller;
-    struct map counted = {0}; /* replica sets of one deployment count once, with its replicas */
+    /* A Deployment is counted once, with its own replica count, however many ReplicaSets it has. */
+    struct map counted = {0};
     struct pod_controller *controller;
     int rc = 0;
     *out = 0;

@@ -1,4 +1,4 @@
-/* The status of a budget: how many of its pods may be evicted now. */
+/* Computes and writes the status of a PodDisruptionBudget, which says how many of its pods may currently be evicted. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/disruption/disruption_internal.h"
@@ -7,25 +7,25 @@
 #include "proto/scalar/int_or_percent.h"
 #include "proto/scalar/timefmt.h"
 
-/* If a pod still exists so long after its eviction was granted, the eviction was not carried
- * out. */
+/* If a pod still exists this long after its eviction was granted, the eviction is assumed not to have happened. */
 enum { GRANT_S = 120 };
-/* Nothing tells a budget that a custom controller was scaled, or that its kind has gained a scale
- * subresource. */
+/* The interval at which budgets with custom controllers are recounted. A budget is not notified when a custom resource
+ * is scaled or when its CRD gains a scale subresource. */
 enum { RECOUNT_MS = 60 * 1000 };
 
 struct budget_counts {
     int64_t expected, desired, healthy, allowed;
 };
 
-/* Only an absolute minimum does not depend on how many pods the controllers want. */
+/* Returns whether the budget depends on the replica counts of the pods' controllers. Only an integer minAvailable does
+ * not. */
 static bool budget_needs_scale(const struct budget *b)
 {
     return doc_path(b->object->body, "spec.maxUnavailable").type != MP_END ||
            doc_path(b->object->body, "spec.minAvailable").type == MP_STR;
 }
 
-/* Fills in expected and desired; false: unknown. */
+/* Fills in out->expected and out->desired. Returns false if the expected number of pods is unknown. */
 static bool budget_expect(const struct budget *b, struct budget_counts *out, struct error *why)
 {
     struct mp min = doc_path(b->object->body, "spec.minAvailable"),
@@ -44,8 +44,7 @@ static bool budget_expect(const struct budget *b, struct budget_counts *out, str
     return true;
 }
 
-/* Lists the evictions that were granted and are not done yet. Their pods no longer count as
- * healthy. */
+/* Lists the evictions that were granted but have not happened yet, and subtracts their pods from *healthy. */
 static void list_granted(struct budget *b, struct work_item *item, struct record_list *out,
                          int64_t *healthy)
 {
@@ -56,7 +55,7 @@ static void list_granted(struct budget *b, struct work_item *item, struct record
         const struct object *pod = world_get(c->reconciler.world, kind_pod, b->ns, it.key);
         if (!pod || pod->deleted_s || !map_get(&b->pods, &pod->id->uid, sizeof pod->id->uid))
             continue;
-        /* The wall clock, to compare with a logged time. */
+        /* The time of the grant comes from the log, so it is compared with the wall clock. */
         if (!time_parse(mp_str(it.value), &at_us)) continue;
         int64_t left_s = at_us / 1000000 + GRANT_S - controller_wall_s(c->reconciler.system);
         if (left_s <= 0) {
@@ -133,7 +132,7 @@ void budget_write_status(struct budget *b, struct work_item *item)
         doc_unref(status);
         return;
     }
-    /* Refused if the budget has changed: an eviction counts it down at the same time. */
+    /* The version precondition is needed because a concurrent eviction may decrement the budget. */
     struct command *command =
         command_on_version(COMMAND_STATUS, b->object, item->queue->user, item->cause);
     command->status = status;

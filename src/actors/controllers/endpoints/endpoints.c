@@ -1,5 +1,5 @@
-/* The endpoints controller: writes the addresses of the pods that a Service selects, as Endpoints
- * and as EndpointSlices. */
+/* The endpoints controller publishes the addresses of the pods that a Service selects, both as an Endpoints object and
+ * as EndpointSlices. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 
@@ -15,14 +15,16 @@ static bool has_controllers_label(const struct object *endpoints)
     return mp_is(mp_get(object_labels(endpoints), ENDPOINTS_MANAGER_LABEL), ENDPOINTS_MANAGER);
 }
 
-/* Stored Endpoints have managedFields only if a client has written them through the API. */
+/* Returns whether only the controller has written these Endpoints. Stored Endpoints have managedFields only if a client
+ * has written them through the API. */
 static bool is_of_controller(const struct object *endpoints)
 {
     return !doc_path(endpoints->body, "metadata.managedFields").count;
 }
 
-/* Endpoints have no owner, so the garbage collector does not delete them with their Service. They are remembered until
- * they change, because they may lack the controller's label, or a Service without a selector may take the name. */
+/* Remembers the Endpoints of a deleted Service for deletion. Endpoints have no owner reference, so the garbage
+ * collector does not delete them. They are remembered until they change, because they may lack the controller's label,
+ * or a new Service without a selector may reuse the name. */
 static void orphan_remember(struct reconciler *r, const struct object *service)
 {
     struct map *orphans = &controller_of(r)->orphans;
@@ -45,13 +47,14 @@ static void orphans_clear(struct endpoints_controller *c)
     c->orphans = (struct map){0};
 }
 
-/* The label identifies the orphans that an earlier leader has left, or that were created after their Service went. */
+/* Deletes the Endpoints of a deleted Service. Orphans that are not in `orphans` are recognized by the controller's
+ * label. These were left behind by a previous leader, or were created after their Service was deleted. */
 static void orphan_delete(struct reconciler *r, struct work_item *item, bool has_service)
 {
     const struct object *o = world_get(r->world, kind_endpoints, item->ns, work_item_name(item));
     if (!o || o->deleted_s || r->left & LEAVES_ENDPOINTS) return;
-    /* A user's Endpoints stay if the Service has been created again meanwhile. Applying an unchanged manifest writes
-     * nothing, so the controller cannot tell whether the user still wants them. */
+    /* Endpoints that a user wrote are kept if the Service has been recreated in the meantime. Applying an unchanged
+     * manifest writes nothing, so the controller cannot tell whether the user still wants them. */
     if (has_service && !has_controllers_label(o) && !is_of_controller(o)) return;
     if (map_get(&controller_of(r)->orphans, &o->id->uid, sizeof o->id->uid) ||
         (!has_service && has_controllers_label(o)))
@@ -64,7 +67,8 @@ static void endpoints_write(struct service *s, struct work_item *item)
     char since[TIME_TEXT];
     struct object *old = world_get(r->world, kind_endpoints, s->ns, object_name(s->object));
     orphan_forget(s->controller, old);
-    if (service_is_external(s->object)) { /* they are from when it had another type, or a user's */
+    if (service_is_external(s->object)) {
+        /* Existing Endpoints are either left over from a previous Service type, or belong to a user and must stay. */
         if (old && is_of_controller(old))
             work_item_send(item, command_on(COMMAND_DELETE, old, r->queue.user, item->cause));
         return;
@@ -122,7 +126,7 @@ static void endpoints_restored(struct reconciler *r)
     services_restore(controller_of(r));
 }
 
-/* An earlier leader may have left the Endpoints of a deleted Service behind. */
+/* Endpoints without a Service are queued too, because a previous leader may have failed to delete them. */
 static void endpoints_add_all(struct reconciler *r)
 {
     work_queue_add_all(&r->queue, kind_service);

@@ -1,8 +1,8 @@
-/* The body of a service's Endpoints. */
+/* Builds the body of a Service's Endpoints object. */
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "proto/object/object_fields.h"
 
-/* As in Kubernetes: a longer list would make every change too expensive for those who watch it. */
+/* This is the same limit as in Kubernetes. A longer list would make every change too expensive for watchers. */
 enum { ADDRESSES_MAX = 1000 };
 
 static void add_subset(struct record_list *subsets, const struct endpoint_list *l, struct str ports)
@@ -26,7 +26,7 @@ static void list_subsets(struct record_list *subsets, const struct endpoint_list
     for (size_t i = 0; i < l->count; i++) {
         struct str ports = endpoint_ports(l, &l->items[i]);
         bool seen = false;
-        /* The pods of a service nearly always have the same ports: the first one matches. */
+        /* The pods of a Service nearly always have the same ports, so this search usually ends at the first entry. */
         for (size_t j = 0; j < i && !seen; j++)
             seen = str_eq(endpoint_ports(l, &l->items[j]), ports);
         if (!seen) add_subset(subsets, l, ports);

@@ -1,5 +1,5 @@
-/* The mirroring controller: Endpoints that a user wrote, for a Service without a selector, get
- * EndpointSlices with the same content, so that clients need to read slices only. */
+/* The EndpointSlice mirroring controller. When a user writes Endpoints for a Service without a selector, it maintains
+ * EndpointSlices with the same content, so that clients only need to read EndpointSlices. */
 #include "actors/controllers/endpoints/mirror_internal.h"
 
 #include "actors/controllers/common/commands.h"
@@ -10,16 +10,17 @@ enum { ENDPOINTS_PER_SLICE = 1000 };
 
 static const char manager[] = "endpointslicemirroring-controller.k8s.io";
 
-struct mirror_slices { /* the slices that are labelled as the mirror of one Endpoints object */
+/* The EndpointSlices that are labeled as mirrors of one Endpoints object. */
+struct mirror_slices {
     istr ns;
-    struct map by_uid; /* uid -> struct object */
+    struct map by_uid; /* Maps the UID of each slice to its struct object. */
     uint32_t key_len;
-    char key[]; /* namespace, NUL, name */
+    char key[]; /* The namespace, a NUL, and the name of the Endpoints object. */
 };
 
 struct mirror {
-    struct reconciler reconciler; /* its items are Endpoints */
-    struct map slices;            /* by key: struct mirror_slices */
+    struct reconciler reconciler; /* The work items are Endpoints objects. */
+    struct map slices;            /* Maps a key to its struct mirror_slices. */
 };
 
 static struct mirror *mirror_of(struct reconciler *r)
@@ -27,7 +28,7 @@ static struct mirror *mirror_of(struct reconciler *r)
     return container_of(r, struct mirror, reconciler);
 }
 
-/* --- index: the slices that exist --- */
+/* --- the index of existing slices --- */
 
 static struct mirror_slices *slices_of(struct mirror *c, istr ns, struct str name, bool make)
 {
@@ -64,7 +65,7 @@ static void slices_clear(struct mirror *c)
     map_free(&c->slices);
 }
 
-/* The name of the Endpoints that this slice mirrors, or nothing. */
+/* Returns the name of the Endpoints object that the slice mirrors, or an empty string if the slice is not a mirror. */
 static struct str mirrored_endpoints(const struct object *slice)
 {
     if (!slice) return (struct str){0};
@@ -169,7 +170,7 @@ static void mirror_restored(struct reconciler *r)
         index_slice(c, NULL, a->object, a->object->revision);
 }
 
-/* Endpoints may lack their slices, and slices may have lost their Endpoints. */
+/* Both sides are queued, because Endpoints may lack their slices and slices may have lost their Endpoints. */
 static void mirror_add_all(struct reconciler *r)
 {
     struct mirror *c = mirror_of(r);

@@ -1,8 +1,8 @@
-/* The endpoints that the mirror of an Endpoints object must contain. */
+/* Computes the endpoints that the EndpointSlices mirroring an Endpoints object must contain. */
 #include "actors/controllers/endpoints/mirror_internal.h"
 #include "proto/record/record.h"
 
-enum { ADDRESSES_PER_SUBSET = 1000 }; /* more are left out, as in Kubernetes */
+enum { ADDRESSES_PER_SUBSET = 1000 }; /* Further addresses are dropped, as in Kubernetes. */
 
 static void put_endpoint(struct buf *b, struct mp address, bool ready)
 {

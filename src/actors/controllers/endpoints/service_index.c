@@ -1,4 +1,4 @@
-/* Which pods each service selects, updated with every change of a pod or service. */
+/* Tracks which pods each Service selects. The index is updated with every change of a pod or Service. */
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "base/mem.h"
@@ -22,13 +22,14 @@ struct str service_changed_at(struct service *s, unsigned of, char out[TIME_TEXT
     return str_of(out);
 }
 
-/* The pod can be an endpoint: it runs on a node and has an address. */
+/* Returns whether the pod can be an endpoint, which requires that it is on a node, has not finished, and has an IP
+ * address. */
 static bool pod_serves(const struct object *pod)
 {
     return pod && pod->node && !pod_is_finished(pod) && mp_str(status_path(pod->status, "podIP")).n;
 }
 
-/* Nothing changed that Endpoints and slices show. */
+/* Returns whether two versions of a pod agree in the state that Endpoints and EndpointSlices show. */
 static bool is_same_endpoint(const struct object *a, const struct object *b)
 {
     return !a->deleted_s == !b->deleted_s &&
@@ -110,7 +111,8 @@ static void service_find_pods(struct service *s)
 bool service_is_headless(const struct object *service)
 {
     struct str address = mp_str(doc_path(service->body, "spec.clusterIP"));
-    return !address.n || str_is(address, "None"); /* an ExternalName has none */
+    /* An ExternalName Service has no cluster IP. */
+    return !address.n || str_is(address, "None");
 }
 
 bool service_is_external(const struct object *service)
@@ -155,7 +157,8 @@ void services_service_changed(struct endpoints_controller *c, const struct objec
         map_put(&c->services, &after->id->uid, sizeof after->id->uid, s);
         if (!added && changed) service_read_selector(s);
         if (added || changed) service_find_pods(s);
-        if (added && before) service_slices_index(c, s->ns); /* from when it had a selector */
+        /* The Service may still own slices from an earlier time when it had a selector. */
+        if (added && before) service_slices_index(c, s->ns);
         service_enqueue(s, revision);
     } else if (s) {
         map_del(&c->services, &any->id->uid, sizeof any->id->uid);

@@ -1,4 +1,4 @@
-/* The pods of a service as endpoints: what Endpoints and EndpointSlices have in common. */
+/* Converts the pods of a Service into endpoints. This part is the same for Endpoints and EndpointSlices. */
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "base/mem.h"
@@ -24,7 +24,7 @@ static int64_t port_named(struct mp container, struct str name, struct str proto
     return 0;
 }
 
-/* The port of a container or sidecar; 0: none has the name. */
+/* Returns the number of the named port of a container or sidecar, or 0 if the pod has no such port. */
 static int64_t container_port(const struct object *pod, struct str name, struct str protocol)
 {
     int64_t port = 0;
@@ -44,7 +44,7 @@ static int64_t target_port(struct mp port, const struct object *pod, struct str 
     return n ? n : own;
 }
 
-/* The service's ports on this pod. A target port that the pod does not name is left out. */
+/* Appends the Service's ports as resolved for this pod. A named target port that the pod does not define is omitted. */
 static void put_ports(struct buf *b, const struct object *service, const struct object *pod)
 {
     record_list_auto struct record_list list = {0};
@@ -63,7 +63,7 @@ static void put_ports(struct buf *b, const struct object *service, const struct 
     record_write(b, FIELD_LIST(NULL, &list));
 }
 
-/* A pod whose subdomain is this service has a name in the service's domain. */
+/* A pod has a name in the Service's DNS domain only if its spec.subdomain is the name of the Service. */
 static struct str endpoint_hostname(const struct object *service, const struct object *pod)
 {
     struct str domain = mp_str(doc_path(pod->body, "spec.subdomain"));
@@ -81,7 +81,8 @@ unsigned service_endpoint_families(const struct object *service, uint8_t out[2])
     return count;
 }
 
-/* Empty: it has none. `others`: then any address will do. */
+/* Returns the pod's address of this family. If it has none, returns its primary address if `others` is set, and an
+ * empty string otherwise. */
 static struct str pod_address(const struct object *pod, uint8_t family, bool others)
 {
     struct ip ip;
@@ -110,7 +111,8 @@ struct endpoint_list endpoints_collect(const struct service *s, uint8_t family,
 {
     struct endpoint_list l = {.items = mem_alloc((s->pods.count + 1) * sizeof *l.items)};
     bool in_any_state = mp_bool(doc_path(s->object->body, "spec.publishNotReadyAddresses"), false);
-    /* Names of pods work also where Services have another family than pods. */
+    /* A single-stack headless Service accepts any family, so that the DNS names of pods also work in clusters where
+     * Services and pods use different families. */
     bool others =
         service_is_headless(s->object) && doc_path(s->object->body, "spec.ipFamilies").count < 2;
     struct object *pod;

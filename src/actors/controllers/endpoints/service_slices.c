@@ -1,5 +1,5 @@
-/* The EndpointSlices of services: which ones a service owns, and writing them. The garbage
- * collector deletes the slices of a deleted service. */
+/* Tracks which EndpointSlices each Service owns, and writes them. When a Service is deleted, the garbage collector
+ * deletes its slices. */
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 
@@ -7,7 +7,7 @@ enum { ENDPOINTS_PER_SLICE = 100 };
 
 static const char manager[] = "endpointslice-controller.k8s.io";
 
-/* Slices of users and of other controllers can have the same owner. */
+/* The managed-by label is checked first, because slices of users and of other controllers can have the same owner. */
 static struct service *service_of_slice(struct endpoints_controller *c, const struct object *slice)
 {
     if (!mp_is(mp_get(object_labels(slice), "endpointslice.kubernetes.io/managed-by"), manager))

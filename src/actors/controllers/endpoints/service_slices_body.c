@@ -1,9 +1,8 @@
-/* The endpoints that a service's EndpointSlices must contain, in the form of
- * discovery.k8s.io/v1. */
+/* Computes the endpoints that a Service's EndpointSlices must contain, in the format of discovery.k8s.io/v1. */
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "proto/object/object_fields.h"
 
-/* The zone of the pod's node, or empty. */
+/* Returns the zone of the pod's node, or an empty string if it has none. */
 static struct str zone_of(struct world *w, const struct object *pod)
 {
     const struct object *node = world_get(w, kind_node, NULL, istr_str(pod->node));
@@ -11,7 +10,7 @@ static struct str zone_of(struct world *w, const struct object *pod)
     return mp_str(mp_get(object_labels(node), "topology.kubernetes.io/zone"));
 }
 
-/* Whose clients should take this endpoint, by spec.trafficDistribution. */
+/* Which clients should prefer an endpoint, according to spec.trafficDistribution. */
 enum distribution { ANYWHERE, SAME_ZONE, SAME_NODE };
 
 static enum distribution distribution_of(const struct object *service)

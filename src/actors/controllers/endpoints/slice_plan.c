@@ -1,4 +1,5 @@
-/* Distributes endpoints over slices: each stays in its slice, new ones go where there is room. */
+/* Distributes endpoints over EndpointSlices. Existing endpoints stay in their slices, and new ones go into slices with
+ * free capacity. */
 #include "actors/controllers/endpoints/slices.h"
 #include "base/mem.h"
 
@@ -23,7 +24,8 @@ static struct slice_plan_slice *plan_add(struct slice_plan *p, const struct obje
     return s;
 }
 
-/* There are few groups: the endpoints of a service nearly always have the same ports. */
+/* A linear search is enough here, because the endpoints of a Service nearly always have the same ports and form few
+ * groups. */
 static size_t plan_group(struct slice_plan *p, const char *type, struct str ports)
 {
     for (size_t i = 0; i < p->group_count; i++)
@@ -79,7 +81,7 @@ static void plan_place(struct slice_plan_slice *s, struct slice_job *job, size_t
     s->count++;
 }
 
-/* What identifies an endpoint: its group, its pod and its address. */
+/* An endpoint is identified by its group, its pod's UID and its address. */
 struct plan_key {
     char bytes[80];
     size_t n;
@@ -113,8 +115,8 @@ static void plan_keep(struct slice_plan_slice *s, struct slice_job *job, const s
     }
 }
 
-/* Leaves endpoints in the slices that contain them already. A duplicate is placed with the new
- * ones. */
+/* Keeps endpoints in the slices that already contain them. A duplicate is placed later, together with the new
+ * endpoints. */
 static void plan_existing(struct slice_plan *p, struct slice_job *job)
 {
     struct map by_key = {0};
@@ -131,8 +133,8 @@ static void plan_existing(struct slice_plan *p, struct slice_job *job)
     mem_free(keys);
 }
 
-/* Finds a slice of the group with room, from *at on, or adds one. Slices that have to be written in
- * any case are filled first; *any: they are full, so others are taken too. */
+/* Returns the index of a slice of the group with free capacity, searching from *at, or adds a new slice. Slices that
+ * have to be written anyway are filled first. Once those are full, *any is set and the other slices are used too. */
 static size_t plan_find_room(struct slice_plan *p, size_t group, unsigned max, size_t *at,
                              bool *any)
 {
@@ -159,7 +161,7 @@ static void plan_new(struct slice_plan *p, struct slice_job *job, size_t group)
     }
 }
 
-/* A group with more than twice the slices that it needs gives up the youngest ones. */
+/* If a group has more than twice as many slices as it needs, its newest slices are marked for deletion. */
 static void plan_compact(struct slice_plan *p, unsigned max)
 {
     for (size_t i = 0; i < p->existing_count; i++)

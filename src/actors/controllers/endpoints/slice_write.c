@@ -5,12 +5,13 @@
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
-enum { NAME_BASE_MAX = 57 }; /* a dash and five random characters follow: 63 in all */
+/* A dash and five random characters are appended, which makes 63 in total. */
+enum { NAME_BASE_MAX = 57 };
 
 static const char trigger_key[] = "endpoints.kubernetes.io/last-change-trigger-time",
                   applied_key[] = "kubectl.kubernetes.io/last-applied-configuration";
 
-/* Annotations: the owner's if they are copied, and the trigger time that the slice has already. */
+/* The annotations consist of the owner's, if the job copies them, and the trigger time that the slice already has. */
 static void put_metadata(struct buf *b, const struct slice_job *job, const struct object *existing)
 {
     static const char headless[] = "service.kubernetes.io/headless";

@@ -1,8 +1,8 @@
-/* Decides whether an owner that does not exist is gone.
+/* Decides whether an owner that does not exist counts as deleted.
  *
- * As in Kubernetes, that needs an owner that could be looked up. A reference to an unknown kind
- * (its definition may come later), or from a cluster-scoped object into a namespace, deletes
- * nothing. */
+ * As in Kubernetes, that requires an owner reference that can be resolved. A reference to an unknown kind, whose CRD
+ * may be created later, does not cause a deletion. Neither does a reference from a cluster-scoped object to a
+ * namespaced kind. */
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
 

@@ -1,8 +1,8 @@
-/* The garbage collector: deletes dependents whose owners are gone.
+/* The garbage collector deletes dependents whose owners no longer exist.
  *
- * If all owners of a dependent are gone, it is deleted; if some are left, only the references to
- * the others are removed. An owner that is deleted in the foreground waits until its dependents are
- * gone. An owner that orphans its dependents waits until they no longer refer to it. */
+ * If all owners of a dependent are gone, the dependent is deleted. If some remain, only the references to the others
+ * are removed. An owner that is deleted in the foreground waits until its dependents are gone. An owner that orphans
+ * its dependents waits until they no longer refer to it. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/object_body.h"
@@ -18,7 +18,7 @@ static struct collector *collector_of(struct subscriber *s)
     return container_of(s, struct collector, subscriber);
 }
 
-/* The refusals of one attempt count once, however many dependents there are. */
+/* All rejections within one attempt increase the backoff only once, however many dependents the owner has. */
 static void owner_back_off(struct collector *c, struct owner *o)
 {
     if (c->now_ms >= o->backoff_until_ms)
@@ -58,11 +58,13 @@ static bool has_pending(const struct collector *c, const struct object *o)
     return map_get(&c->pending, &o->id->uid, sizeof o->id->uid) != NULL;
 }
 
-struct owner_summary { /* of all owners of one dependent */
-    unsigned keeping;  /* owners that exist and stay, or that have orphaned the dependent */
-    unsigned removed;  /* references to owners that are gone, or that wait for this dependent */
-    bool foreground;   /* one of them waits */
-    struct record_list kept; /* the references to owners that stay */
+struct owner_summary { /* A summary of the states of all owners of one dependent. */
+    /* The number of owners that keep the dependent alive, either by staying or by orphaning it. */
+    unsigned keeping;
+    /* The number of references to remove, because the owner is gone or is waiting for this dependent. */
+    unsigned removed;
+    bool foreground;         /* At least one owner is being deleted in the foreground. */
+    struct record_list kept; /* The references to the owners that stay. */
 };
 
 static struct owner_summary summarize_owners(const struct collector *c,
@@ -83,7 +85,8 @@ static struct owner_summary summarize_owners(const struct collector *c,
             sum.keeping++;
         } else {
             sum.removed++;
-            if (orphans) sum.keeping++; /* an orphan stays, even without any owner */
+            /* An orphaned dependent survives even if it has no owner left. */
+            if (orphans) sum.keeping++;
             sum.foreground |= waits;
         }
     }
@@ -126,7 +129,7 @@ static void break_cycle(struct collector *c, const struct owner *by, const struc
     send(c, by, o, command);
 }
 
-/* Sends at most one command about a dependent; false: none. */
+/* Sends at most one command for the dependent, and returns whether it sent one. */
 static bool settle_dependent(struct collector *c, const struct owner *by, const struct object *o)
 {
     if (has_pending(c, o)) return false;
@@ -147,7 +150,7 @@ static int by_creation(const void *left, const void *right)
     return a->created_revision < b->created_revision ? -1 : a != b;
 }
 
-/* Oldest first; returns how many commands were sent. */
+/* Processes the owner's dependents, oldest first, until `budget` commands have been sent. Returns the number sent. */
 static unsigned settle_dependents(struct collector *c, struct owner *o, unsigned budget)
 {
     size_t n = 0;
@@ -163,7 +166,7 @@ static unsigned settle_dependents(struct collector *c, struct owner *o, unsigned
     return sent;
 }
 
-/* A dependent forbids that this owner is removed before it. */
+/* Returns whether a dependent's reference to this owner has blockOwnerDeletion set. */
 static bool is_blocked(const struct collector *c, const struct owner *o)
 {
     struct ident *id;
@@ -190,7 +193,8 @@ static void remove_finalizer(struct collector *c, const struct owner *o,
     send(c, o, object, command);
 }
 
-/* Returns how many commands were sent. */
+/* Removes the owner's finalizer when possible, and processes its dependents. Returns the number of commands sent for
+ * the dependents. */
 static unsigned reconcile(struct collector *c, struct owner *o, unsigned budget)
 {
     struct actor *a = world_by_uid(c->world, &o->uid);
@@ -207,8 +211,8 @@ static unsigned reconcile(struct collector *c, struct owner *o, unsigned budget)
         return 0;
     }
     unsigned sent = settle_dependents(c, o, budget);
-    /* Again until there is nothing to send. A dependent that is removed enqueues a waiting
-     * owner. */
+    /* The owner is requeued until there is nothing left to send. A waiting owner is also queued whenever one of its
+     * dependents is removed. */
     if (sent)
         delay_queue_add_at(&c->queue, &o->queue_item, c->now_ms + (sent < budget ? RETRY_MS : 1));
     else
@@ -246,7 +250,7 @@ static void gc_restored(struct subscriber *s)
     }
 }
 
-/* Every master has the queue, but commands of an earlier leader may have been lost. */
+/* A new leader queues all owners that need work, because commands of the previous leader may have been lost. */
 static void gc_lead(struct subscriber *s, bool leads)
 {
     if (leads) owners_enqueue_all(collector_of(s));

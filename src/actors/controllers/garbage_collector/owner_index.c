@@ -1,4 +1,4 @@
-/* Which objects name which owners, updated with every change. */
+/* Maintains the index from owners to the objects that reference them. It is updated with every change. */
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
 
 #include "actors/controllers/common/object_body.h"
@@ -30,7 +30,7 @@ static void owner_free(struct owner *o)
     mem_free(o);
 }
 
-/* Frees it if it has no dependents and does not wait. */
+/* Frees the index entry if the owner has no dependents and is not waiting for the collector. */
 static void owners_release(struct collector *c, struct owner *o)
 {
     if (o->dependents.count || o->waits) return;
@@ -82,7 +82,7 @@ static void link_dependent(struct collector *c, const struct object *after, uint
     }
 }
 
-/* It has a finalizer that the collector has to remove. */
+/* Returns whether the object is being deleted and has a finalizer that the collector must remove. */
 static bool waits_for_collector(const struct object *o)
 {
     return o && o->deleted_s &&
@@ -90,7 +90,7 @@ static bool waits_for_collector(const struct object *o)
             body_has_finalizer(o->body, "foregroundDeletion"));
 }
 
-/* The object changed, which may be an owner. */
+/* Handles the change of an object in its possible role as an owner. */
 static void owner_changed(struct collector *c, const struct object *before,
                           const struct object *after, uint64_t revision)
 {

@@ -1,6 +1,6 @@
-/* Owners in a cycle: each is deleted in the foreground and waits for the next one. As in
- * Kubernetes, an object that waits for another waiting one is taken for a part of a cycle and stops
- * blocking its owners; that can also happen to an object that is in no cycle. */
+/* Breaks ownership cycles, in which each object is deleted in the foreground and waits for the next one. As in
+ * Kubernetes, an object that waits for another waiting object is assumed to be part of a cycle and stops blocking its
+ * owners. This heuristic can also affect an object that is not in a cycle. */
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
 #include "proto/object/finalizers.h"
 #include "proto/object/object_fields.h"

@@ -1,6 +1,6 @@
-/* Keeps the routes that name each Gateway, and how many of them each listener has. A changed route only
- * adds to or subtracts from these numbers. They are counted again after a change of the Gateway, or of the
- * labels of a route's namespace. */
+/* Tracks the HTTPRoutes that name each Gateway, and how many of them are attached to each listener. A change of a route
+ * adjusts these counts incrementally. They are recomputed after a change of the Gateway, or of the labels of a route's
+ * namespace. */
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
 
@@ -32,7 +32,7 @@ static struct gateway_name name_of_parent(const struct object *route, struct mp 
                                  mp_str(mp_get(parent_ref, "name"))};
 }
 
-/* Adds the route to the counts of the listeners that it uses (sign 1), or subtracts it (-1). */
+/* Adds `sign`, which is 1 or -1, to the count of each listener that the route is attached to. */
 static void count_route(const struct gateway_controller *c, struct gateway_name g,
                         const struct gateway_listener *listeners, unsigned count,
                         const struct object *route, int sign, struct listener_counts *counts)
@@ -71,7 +71,7 @@ void attachments_update(struct gateway_controller *c, const struct object *route
     for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);) {
         struct gateway_name g = name_of_parent(route, it.value);
         struct str key = name_key(&text, g);
-        /* A route may name one Gateway several times, and counts once. */
+        /* A route may name the same Gateway several times, but it is counted only once. */
         if (!actor_index_update(&c->routes, key, a, sign)) continue;
         struct listener_counts *counts = map_get(&c->listener_counts, key.p, key.n);
         if (counts) update_counts(c, g, route, sign, counts);

@@ -1,12 +1,12 @@
-/* What Secrets hold is asked once for each of their versions: to decrypt one and to read its certificate
- * takes a while. */
+/* Caches whether a Secret holds a usable certificate. Each version of a Secret is checked only once, because decrypting
+ * it and parsing the certificate is slow. */
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
 
 struct certificate {
     struct uid secret;
-    uint64_t revision; /* of the Secret */
+    uint64_t revision; /* The revision of the Secret that was checked. */
     bool good;
 };
 

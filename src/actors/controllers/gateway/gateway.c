@@ -1,6 +1,6 @@
-/* Gateway API: writes the statuses of GatewayClasses, Gateways and HTTPRoutes with our controller's
- * name, and makes the GatewayClass `logship`. The rules are in kube/gateway; the nodes that are
- * proxies follow them, too (node/network/ingress). */
+/* The Gateway API controller writes the status of the GatewayClasses, Gateways and HTTPRoutes that belong to Logship's
+ * controller name, and creates the GatewayClass `logship`. The rules are in kube/gateway, and the proxy nodes apply the
+ * same rules (node/network/ingress). */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "proto/object/object_fields.h"
@@ -8,8 +8,10 @@
 #define CLASS_NAME "logship"
 
 enum {
-    ROUTES_PER_MS = 100, /* with many routes, their Gateways' statuses are written less often */
-    SWEEP_MS = 1000,     /* from a changed Service to the routes that may name it, at least */
+    /* Gateway status updates are spaced 1 ms apart for every this many routes in the cluster. */
+    ROUTES_PER_MS = 100,
+    /* The minimum interval between two rechecks of all routes after Services have changed. */
+    SWEEP_MS = 1000,
 };
 
 static struct gateway_controller *controller_of(struct reconciler *r)
@@ -74,7 +76,7 @@ static void gateway_reconcile(struct reconciler *r, struct work_item *item)
     if (status.len) write_status(item, o, &status);
 }
 
-/* --- following the cluster --- */
+/* --- handling changes --- */
 
 static void add_gateways(struct reconciler *r)
 {
@@ -123,7 +125,8 @@ static void add_routes_of(struct reconciler *r, const struct object *gateway)
     for (size_t i = 0; i < routes.count; i++) add_route(r, routes.items[i]);
 }
 
-/* Listeners may allow routes by the labels of their namespace. */
+/* Queues the routes of a relabeled namespace and their Gateways, because listeners may select routes by namespace
+ * labels. */
 static void add_routes_in(struct reconciler *r, istr ns, uint64_t cause)
 {
     struct actor *first = world_first(r->world, gateway_kind(GATEWAY_ROUTE), ns);
@@ -189,7 +192,7 @@ static void gateway_changed(struct reconciler *r, const struct change *change)
     if (own == GATEWAY_ROUTE) path_matches_follow(c, change);
     if (own < GATEWAY_KINDS) follow_attachments(c, own, change);
     if (relabeled) attachments_namespace_changed(c, relabeled);
-    if (!system_leads(r->system)) return; /* a new leader looks at everything */
+    if (!system_leads(r->system)) return; /* A new leader queues all objects anyway. */
     if (own < GATEWAY_KINDS) {
         own_kind_changed(r, own, change);
     } else if (moved) {
@@ -205,7 +208,8 @@ static void gateway_changed(struct reconciler *r, const struct change *change)
     }
 }
 
-/* Which routes name a Service is not kept: all of them are looked at again, now and then. */
+/* There is no index from Services to the routes that name them, so a Service change leads to a rate-limited recheck of
+ * all routes. */
 static void gateway_turn(struct reconciler *r, uint64_t now_ms)
 {
     struct gateway_controller *c = controller_of(r);

@@ -1,4 +1,5 @@
-/* What the files of this controller share. */
+/* Declarations that the files of the Gateway API controller share. The controller writes the status of GatewayClasses,
+ * Gateways and HTTPRoutes. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_GATEWAY_GATEWAY_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_GATEWAY_GATEWAY_INTERNAL_H
 
@@ -11,73 +12,85 @@
 
 struct gateway_controller {
     struct reconciler reconciler;
-    struct gateway_lookup lookup; /* read from the world */
+    /* The callbacks through which the rules in kube/gateway read the world. */
+    struct gateway_lookup lookup;
     struct proxy_nodes proxies;
-    struct map certificates;    /* uid of a Secret -> what was found in it (certificates.c) */
-    struct map path_matches;    /* matches for each path of a hostname (path_matches.c) */
-    struct actor_index routes;  /* by the namespace and name of each parent (attachments.c) */
-    struct map listener_counts; /* by the same key: the attached routes of each listener */
-    struct tally port_claims;   /* listeners by port and protocol (ports.c) */
+    /* Maps the UID of a Secret to the cached result of checking its certificate (certificates.c). */
+    struct map certificates;
+    /* The number of route matches for each combination of hostname and path (path_matches.c). */
+    struct map path_matches;
+    /* The HTTPRoutes, indexed by the namespace and name of each of their parents (attachments.c). */
+    struct actor_index routes;
+    /* The number of routes attached to each listener, keyed by the namespace and name of the Gateway. */
+    struct map listener_counts;
+    /* The number of listeners for each combination of port and protocol (ports.c). */
+    struct tally port_claims;
     unsigned char ports[GATEWAY_PORTS];
     bool ports_known;
-    bool backends_changed;  /* Services or numbers of matches: routes are looked at again soon */
-    uint64_t next_count_ms; /* the next status of a Gateway is written then at the earliest */
-    uint64_t next_sweep_ms; /* the same for backends_changed */
+    /* All routes must be rechecked soon, because a Service has changed or a path has crossed the limit on matches. */
+    bool backends_changed;
+    uint64_t next_count_ms; /* No Gateway status is computed before this time. */
+    /* The recheck of all routes that backends_changed requests does not start before this time. */
+    uint64_t next_sweep_ms;
 };
 
-/* certificates.c: Secrets of type kubernetes.io/tls */
+/* Returns whether the Secret has the type kubernetes.io/tls (certificates.c). */
 bool secret_is_for_tls(const struct object *secret);
-/* Does it hold a certificate and its key? */
+/* Returns whether the Secret holds a certificate and its key. */
 bool certificate_is_good(struct gateway_controller *c, struct object *secret);
 void certificate_forget(struct gateway_controller *c, const struct uid *secret);
 void certificates_forget(struct gateway_controller *c);
 
-/* path_matches.c: more matches for a path than proxies try */
-void path_matches_follow(struct gateway_controller *c,
-                         const struct change *change); /* of an HTTPRoute */
+/* --- path_matches.c: detects paths that have more matches than the proxies try --- */
+/* Updates the match counts after a change of an HTTPRoute. */
+void path_matches_follow(struct gateway_controller *c, const struct change *change);
 void path_matches_restore(struct gateway_controller *c);
 void path_matches_free(struct gateway_controller *c);
-/* Without a reason, as the route is accepted; text NULL: it has no such path. */
+/* Returns a warning if one of the route's paths has too many matches. The fault has no reason, because the route is
+ * still accepted. Its text is NULL if there is no such path. */
 struct gateway_fault path_matches_check(struct gateway_controller *c, const struct object *route);
 
-/* attachments.c */
-/* Adds a version of a route (sign 1), or removes it (-1). */
+/* --- attachments.c --- */
+/* Adds a version of a route to the index if `sign` is 1, or removes it if `sign` is -1. */
 void attachments_update(struct gateway_controller *c, const struct object *route, int sign);
 void attachments_gateway_changed(struct gateway_controller *c, const struct object *gateway);
 void attachments_namespace_changed(struct gateway_controller *c, istr ns);
 /* Appends the routes that name the Gateway, whether it accepts them or not. */
 void attachments_routes(const struct gateway_controller *c, const struct object *gateway,
                         struct actor_list *out);
-/* Returns the number of attached routes for each listener. It is valid until the next change. */
+/* Returns the number of attached routes for each listener. The array is valid until the next change. */
 const uint32_t *attachments_count(struct gateway_controller *c, const struct object *gateway,
                                   const struct gateway_listener *listeners, unsigned count);
 void attachments_restore(struct gateway_controller *c);
 void attachments_free(struct gateway_controller *c);
 
-/* ports.c */
+/* Rebuilds the table of ports and their protocols from all Gateways (ports.c). */
 void ports_read(struct gateway_controller *c);
-/* Follows the change of a Gateway. Returns true if it may affect other Gateways. */
+/* Updates the table of ports after a change of a Gateway. Returns true if the change may affect other Gateways. */
 bool ports_follow(struct gateway_controller *c, const struct change *change);
 
-/* facts.c */
+/* --- lookup.c --- */
 void gateway_lookup_init(struct gateway_controller *c);
-/* Is there such a Gateway, and is its class served here? */
+/* Returns the Gateway with this name if it exists and its GatewayClass belongs to this controller, and NULL
+ * otherwise. */
 const struct object *gateway_served(const struct gateway_controller *c, istr ns, struct str name);
 bool gateway_is_ours(const struct gateway_controller *c, const struct object *gateway);
 bool gateway_class_is_ours(const struct object *class);
 
-/* conditions.c: a new list of conditions, where a time stays as long as the condition's status does. */
+/* Builds a new list of conditions (conditions.c). A condition keeps its lastTransitionTime as long as its status does
+ * not change. */
 struct gateway_conditions {
     const struct object *object;
-    struct mp old; /* the conditions so far */
+    struct mp old; /* The object's previous conditions. */
     int64_t now_s;
     struct record_list list;
 };
-/* True with `good` as the reason, or False with the fault. */
+/* Appends a condition. If `fault` has a reason, the condition is False with that reason. Otherwise it is True with the
+ * reason `good`. */
 void conditions_add(struct gateway_conditions *c, const char *type, const char *good,
                     const struct gateway_fault *fault);
 
-/* status_*.c: the new statuses, as encoded maps. */
+/* These functions append the new status of an object to `out` as an encoded map (status_*.c). */
 void gateway_class_status(const struct object *class, int64_t now_s, struct buf *out);
 void gateway_status(struct gateway_controller *c, const struct object *gateway, int64_t now_s,
                     struct buf *out);

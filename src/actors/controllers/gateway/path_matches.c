@@ -1,16 +1,16 @@
-/* Proxies try a limited number of matches for one path of a host. Routes whose path has more must say so in
- * their status, so this counts the matches of each path. Matches without further conditions (headers, query,
- * method) are not counted: they fit every request, so none is tried after them. */
+/* The proxies try only a limited number of matches for one path of a host. Routes whose path has more must report that
+ * in their status, so this file counts the matches of each path. Matches without further conditions (headers, query,
+ * method) are not counted, because they accept every request and no match is tried after them. */
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
 
 #include <assert.h>
 
-/* The matches of all routes for one path of a hostname. */
+/* The number of matches that all routes together have for one path of a hostname. */
 struct path_matches {
     unsigned count;
     uint32_t key_len;
-    char key[]; /* "HOSTNAME/PATH", and "=" after an exact one or "*" */
+    char key[]; /* "HOSTNAME/PATH", followed by "=" for an exact path or "*" for a prefix. */
 };
 
 static bool has_conditions(struct mp match)
@@ -52,7 +52,8 @@ static void each_match(struct gateway_controller *c, const struct object *route,
     }
 }
 
-/* The other routes of a path hear of it when it gets too many matches, or has few enough again. */
+/* When a path crosses the limit in either direction, all routes are rechecked, because the status of the other routes
+ * with that path changes too. */
 static bool count_match(struct gateway_controller *c, struct str key, void *arg)
 {
     const int change = *(const int *)arg;

@@ -1,11 +1,11 @@
-/* Keeps the protocol of each port of the proxies, which the oldest Gateway on that port decides. While all
- * listeners on a port use the same protocol, their age does not matter, and a change to one Gateway does
+/* Tracks the protocol of each port on the proxies, which is determined by the oldest Gateway that uses the port. As
+ * long as all listeners on a port use the same protocol, their age does not matter, and a change to one Gateway does
  * not affect the others. */
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
 
-/* The kinds of claims are the values of enum gateway_protocol. PORT_UNUSED stands for a listener that does
- * not get the port: its protocol is unknown, or its Gateway is refused. */
+/* A listener's claim to a port is classified by a value of enum gateway_protocol. PORT_UNUSED stands for a listener
+ * that does not get the port, because its protocol is unknown or its Gateway is rejected. */
 enum { CLAIM_KINDS = PORT_HTTPS + 1 };
 
 static int by_age(const void *a, const void *b)

@@ -1,7 +1,7 @@
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "proto/record/record.h"
 
-/* In the standard's words and order. */
+/* The supported features, with the names and in the order that the Gateway API specifies. */
 static const char *const features[] = {
     "Gateway",
     "GatewayHTTPListenerIsolation",

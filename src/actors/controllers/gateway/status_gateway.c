@@ -4,7 +4,7 @@
 
 struct gateway_summary {
     struct gateway_listener listeners[GATEWAY_LISTENERS_MAX];
-    const uint32_t *routes; /* attached ones */
+    const uint32_t *routes; /* The number of routes attached to each listener. */
     unsigned count, good, served;
 };
 
@@ -33,7 +33,7 @@ static struct mp old_conditions(const struct object *gateway, struct str listene
     return (struct mp){0};
 }
 
-/* The condition Conflicted is the only one that is False when all is well. */
+/* Conflicted is the only condition that is False in the healthy case, so the fault is inverted for conditions_add. */
 static void add_conflict(struct gateway_conditions *c, const struct gateway_fault *conflict)
 {
     struct gateway_fault none = {"NoConflicts", "", {0}};
@@ -74,7 +74,7 @@ static bool is_among(struct str text, const struct str *texts, uint32_t count)
     return i < count;
 }
 
-/* Why the addresses that the Gateway asks for cannot be used. */
+/* Returns the reason why the addresses that the Gateway requests cannot be used, or an empty fault if they can. */
 static struct gateway_fault check_addresses(struct mp wanted, const struct str *texts,
                                             uint32_t count, bool *unsupported)
 {
@@ -92,7 +92,7 @@ static struct gateway_fault check_addresses(struct mp wanted, const struct str *
     return (struct gateway_fault){0};
 }
 
-/* Those that it asks for, or all. */
+/* Lists the proxy addresses that the Gateway requests, or all of them if it requests none. */
 static void list_addresses(struct record_list *out, struct mp wanted, const struct str *texts,
                            uint32_t count)
 {
@@ -109,7 +109,7 @@ static void list_addresses(struct record_list *out, struct mp wanted, const stru
     }
 }
 
-/* --- the whole --- */
+/* --- the complete status --- */
 
 static void add_conditions(struct gateway_conditions *c, const struct gateway_summary *s,
                            struct gateway_fault accepted, struct gateway_fault programmed)

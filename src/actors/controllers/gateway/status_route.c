@@ -44,7 +44,7 @@ void gateway_route_status(struct gateway_controller *c, const struct object *rou
     if (!values.reason) values = path_matches_check(c, route);
     struct gateway_fault refs = route_check_refs(&c->lookup, istr_str(route->id->ns), spec);
     record_list_auto struct record_list parents = {0};
-    /* What other controllers say of their Gateways stays. */
+    /* The entries that other controllers have written for their Gateways are preserved. */
     for (struct mp_iter it = mp_items(status_path(route->status, "parents")); mp_iter_next(&it);)
         if (!mp_is(mp_get(it.value, "controllerName"), GATEWAY_CONTROLLER))
             record_list_add(&parents, FIELD_VALUE(NULL, it.value));

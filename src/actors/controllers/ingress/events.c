@@ -1,15 +1,17 @@
-/* New and changed Ingresses get Events about what the proxies cannot do with them. */
+/* Records warning Events for new and changed Ingresses that the proxies cannot fully serve. */
 #include "actors/controllers/ingress/ingress_internal.h"
 #include "actors/controllers/ingress/warnings.h"
 #include "base/mem.h"
 #include "kube/network/network_record.h"
 
-enum { SETTLE_MS = 20 * 1000 }; /* what an Ingress names may be made after it */
+/* Some warnings are delayed by this long, because the objects that an Ingress refers to may be created after it. */
+enum { SETTLE_MS = 20 * 1000 };
 
-/* An Ingress that was made or changed lately. */
+/* An Ingress that was recently created or changed. */
 struct recent_change {
     struct uid uid;
-    uint64_t settled_ms; /* 0: nothing was told yet */
+    /* The time at which the delayed warnings are due, or 0 if the immediate ones have not been recorded yet. */
+    uint64_t settled_ms;
 };
 
 void ingress_recent_add(struct ingress_controller *c, const struct ident *ingress)
@@ -43,7 +45,7 @@ static bool has_foreign_class(struct world *w)
     return a;
 }
 
-/* Why nobody serves it, as far as can be known here. */
+/* Warns if nothing serves the Ingress, as far as this controller can determine the reason. */
 static void warn_unserved(const struct ingress_controller *c, const struct object *o)
 {
     struct world *w = c->reconciler.world;

@@ -1,11 +1,11 @@
-/* Writes into the status of Ingresses where they are served: the addresses of the nodes that are
- * proxies for them and ready. Ingresses of other controllers' classes are left alone. Those
- * without a class are ours while a node is a proxy.
+/* The Ingress status controller publishes the addresses of the ready proxy nodes in the status of each Ingress that
+ * they serve. It leaves Ingresses of other controllers' classes alone. An Ingress without a class belongs to this
+ * controller as long as at least one node is a proxy.
  *
- * The controller notes in metadata.managedFields that it wrote the addresses. So a later leader can remove
- * them when no node serves the Ingress any more, and keeps addresses that others wrote.
+ * The controller records in metadata.managedFields that it wrote the addresses. That lets a later leader remove them
+ * when no node serves the Ingress any more, while keeping addresses that others wrote.
  *
- * New and changed Ingresses get Events about what the proxies cannot do with them. */
+ * New and changed Ingresses get warning Events about anything in them that the proxies cannot serve. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/ingress/ingress_internal.h"
 #include "base/mem.h"
@@ -19,7 +19,7 @@ static struct ingress_controller *controller_of(struct reconciler *r)
     return container_of(r, struct ingress_controller, reconciler);
 }
 
-/* [{"ip": ...}] */
+/* Appends the proxies' addresses as [{"ip": ...}], or an empty list if `ours` is false. */
 static void put_addresses(const struct ingress_controller *c, bool ours, struct buf *out)
 {
     record_list_auto struct record_list list = {0};
@@ -30,7 +30,7 @@ static void put_addresses(const struct ingress_controller *c, bool ours, struct 
     mem_free(texts);
 }
 
-/* --- who wrote the addresses --- */
+/* --- ownership of the addresses --- */
 
 #define MANAGER "ingress-status-controller"
 
@@ -42,7 +42,8 @@ static bool has_our_addresses(const struct object *ingress)
     return false;
 }
 
-/* The body that says whether the addresses are ours. */
+/* Returns the Ingress's body with this controller's managedFields entry added if `ours` is set, and removed
+ * otherwise. */
 static struct doc *body_with_note(const struct object *ingress, bool ours, int64_t now_s)
 {
     buf_auto struct buf fields = BUF_INIT, list = BUF_INIT;
@@ -96,7 +97,7 @@ static void write_addresses(struct work_item *item, const struct object *o,
     int64_t now_s = controller_wall_s(item->queue->system);
     struct command *c = command_on_version(COMMAND_STATUS, o, item->queue->user, item->cause);
     c->status = edit_field(status_doc(o->status), FIELD_VALUE("loadBalancer.ingress", addresses));
-    c->field_manager = NULL; /* The body has its owners already. */
+    c->field_manager = NULL; /* The body already has the right managedFields. */
     c->body = body_with_note(o, ours, now_s);
     work_item_send(item, c);
 }
@@ -123,7 +124,7 @@ static bool same_part(const struct change *change, const char *path)
     return mp_same(doc_path(change->before->body, path), doc_path(change->after->body, path));
 }
 
-/* The one that has served the path so far has to be told. */
+/* The Ingress that has served the path until now is queued, so that it gets a warning Event. */
 static bool on_overtaken(void *arg, const struct ident *other)
 {
     struct ingress_controller *c = arg;
@@ -147,7 +148,8 @@ static void follow_ingress(struct ingress_controller *c, const struct change *ch
         ingress_recent_add(c, after->id);
 }
 
-/* The first proxy serves the Ingresses without a class from now on. */
+/* When the first proxy appears, it starts to serve the Ingresses without a class, so these are checked for warnings
+ * again. */
 static void proxies_changed(struct ingress_controller *c, bool first)
 {
     struct actor *a = first ? world_first(c->reconciler.world, kind_ingress, NULL) : NULL;

@@ -1,4 +1,4 @@
-/* What the files of this controller share. */
+/* Declarations that the files of the Ingress status controller share. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_INGRESS_INGRESS_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_INGRESS_INGRESS_INTERNAL_H
 
@@ -12,17 +12,19 @@ struct ingress_controller {
     struct proxy_nodes proxies;
     struct ingress_paths paths;
     struct recorder *recorder;
-    struct map recent; /* uid of an Ingress -> what was told of it lately (events.c) */
+    /* Maps the UID of a recently changed Ingress to the progress of its warning Events (events.c). */
+    struct map recent;
 };
 
-/* The IngressClass that it names, or NULL. */
+/* Returns the IngressClass that the Ingress names, or NULL if it names none or the class does not exist. */
 const struct object *ingress_class(const struct ingress_controller *c,
                                    const struct object *ingress);
-/* Do the nodes' proxies serve it? */
+/* Returns whether the proxies on the nodes serve this Ingress. */
 bool ingress_is_ours(const struct ingress_controller *c, const struct object *ingress);
-bool ingress_is_served(void *controller, const struct ident *ingress); /* the same, for paths.h */
+/* Works like ingress_is_ours, but has the signature of the ingress_visit callback in paths.h. */
+bool ingress_is_served(void *controller, const struct ident *ingress);
 
-/* events.c */
+/* --- events.c --- */
 void ingress_recent_add(struct ingress_controller *c, const struct ident *ingress);
 void ingress_recent_forget(struct ingress_controller *c, const struct uid *ingress);
 void ingress_recent_free(struct ingress_controller *c);

@@ -6,22 +6,23 @@
 
 #include <ctype.h>
 
-/* An Ingress that has the path. */
+/* One of the Ingresses that have a given path. */
 struct path_owner {
     struct tree_node node;
     struct ident *id;
-    uint32_t uses; /* in how many of its rules: "/x" and "/x/" are the same */
+    /* How often the Ingress has this path. For example, "/x" and "/x/" count as the same path. */
+    uint32_t uses;
 };
 struct shared_path {
-    struct tree owners; /* the oldest first */
+    struct tree owners; /* The Ingresses that have this path, oldest first. */
     uint32_t key_len;
     char key[];
 };
 
 /* --- keys --- */
 
-/* Equal for paths that proxies (node/network/ingress/routes.c) cannot tell apart. An exact path ends with
- * "=". */
+/* Builds a key that is equal for paths that the proxies (node/network/ingress/routes.c) cannot distinguish. The key of
+ * an exact path ends with "=". */
 static void put_key(struct buf *out, struct str host, struct mp path)
 {
     struct str text = mp_str(mp_get(path, "path"));
@@ -35,12 +36,13 @@ static void put_key(struct buf *out, struct str host, struct mp path)
     if (exact) buf_putc(out, '=');
 }
 
-/* for (struct path_iter it = paths_of(o); path_next(&it);) ... it.key */
+/* Iterates over the path keys of an Ingress:
+ *   for (struct path_iter it = paths_of(o); path_next(&it);) ... it.key */
 struct path_iter {
     struct mp_iter rules, paths;
     struct str host;
     struct buf key;
-    /* A default backend has the path "/" of each rule's host, and of any host. */
+    /* A default backend counts as the path "/" for the host of each rule, and for the catch-all host. */
     bool has_default, default_is_next;
 };
 
@@ -151,7 +153,7 @@ void ingress_paths_free(struct ingress_paths *p)
     map_free(&p->by_key);
 }
 
-/* The first Ingress that is served and comes before this one, or NULL. */
+/* Returns the oldest served Ingress that has this path and is older than `id`, or NULL if there is none. */
 static const struct path_owner *owner_before(const struct shared_path *path, const struct ident *id,
                                              ingress_visit *serves, void *arg)
 {

@@ -1,5 +1,5 @@
-/* Which Ingresses have the same path of a host: proxies serve only the oldest one.
- * All Ingresses are in here, as their class may change without them. */
+/* An index that finds Ingresses with the same host and path, of which the proxies serve only the oldest. It contains
+ * the Ingresses of all classes, because an IngressClass can change without any change to its Ingresses. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_INGRESS_PATHS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_INGRESS_PATHS_H
 
@@ -7,11 +7,12 @@
 #include "base/map.h"
 
 struct ingress_paths {
-    struct map by_key; /* "HOST/PATH" -> its Ingresses, in order */
+    /* Maps "HOST/PATH" to the Ingresses that have this path, oldest first. */
+    struct map by_key;
 };
 
-/* So many Ingresses with the same path are asked, at most, whether they are served: thousands may be of other
- * controllers' classes. */
+/* The maximum number of Ingresses with the same path that are checked for being served. The limit is needed because
+ * thousands may belong to other controllers' classes. */
 enum { INGRESS_PATHS_ASKED = 100 };
 
 typedef bool ingress_visit(void *arg, const struct ident *other);
@@ -22,8 +23,8 @@ void ingress_paths_add(struct ingress_paths *p, const struct object *ingress,
 void ingress_paths_remove(struct ingress_paths *p, const struct object *ingress);
 void ingress_paths_free(struct ingress_paths *p);
 
-/* Appends "HOST/PATH (NAMESPACE/NAME)" for each path that an earlier Ingress has, for which `serves`
- * returns true. */
+/* Appends "HOST/PATH (NAMESPACE/NAME)" for each path of this Ingress that an older Ingress also has. Only older
+ * Ingresses for which `serves` returns true are considered. */
 void ingress_paths_taken(const struct ingress_paths *p, const struct object *ingress,
                          ingress_visit *serves, void *arg, struct buf *out);
 

@@ -27,7 +27,8 @@ static void each_backend(const struct object *ingress, backend_visit *visit, voi
             visit(mp_get(p.value, "backend"), arg);
 }
 
-/* Other controllers take regular expressions. A star at the end is understood (node/network/ingress). */
+/* Returns whether the path looks like a regular expression, which only other controllers support. The proxies do
+ * support a trailing slash and star (node/network/ingress). */
 static bool is_pattern(struct mp path)
 {
     struct str text = mp_str(mp_get(path, "path"));
@@ -78,7 +79,7 @@ void ingress_warn_ignored(struct recorder *r, const struct object *ingress,
                        resources.data);
 }
 
-/* --- what may come later --- */
+/* --- referenced objects that may be created later --- */
 
 struct missing {
     struct system *system;
@@ -97,7 +98,7 @@ static bool has_port(const struct object *service, struct mp wanted)
     return false;
 }
 
-/* Why requests cannot go to this Service, or NULL. */
+/* Returns the reason why requests cannot be forwarded to this Service, or NULL if they can. */
 static const char *service_problem(const struct object *service, struct mp port)
 {
     struct str ip = service ? mp_str(doc_path(service->body, "spec.clusterIP")) : (struct str){0};
@@ -121,7 +122,7 @@ static void put_service(struct mp backend, void *arg)
     buf_printf(&m->services, "%s%.*s %s", m->services.len ? ", " : "", STR_ARGS(name), problem);
 }
 
-/* Why it cannot be used for HTTPS, or NULL. */
+/* Returns the reason why the named Secret cannot be used for HTTPS, or NULL if it can. */
 static const char *secret_problem(const struct missing *m, struct str name)
 {
     const struct token_issuer *issuer = system_token_issuer(m->system);

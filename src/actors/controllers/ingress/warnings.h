@@ -1,15 +1,15 @@
-/* Events about Ingresses of which the proxies cannot do all. */
+/* Records warning Events for Ingresses that the proxies cannot fully serve. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_INGRESS_WARNINGS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_INGRESS_WARNINGS_H
 
 #include "actors/controllers/common/recorder.h"
 
-/* What has no effect: annotations of other controllers, patterns as paths, backends that are no Services,
- * parameters of its class (which may be NULL). */
+/* Warns about settings that have no effect: annotations for other controllers, regular expressions as paths, backends
+ * that are not Services, and parameters of the IngressClass. `class` may be NULL. */
 void ingress_warn_ignored(struct recorder *r, const struct object *ingress,
                           const struct object *class);
-/* Services and certificates that do not exist or cannot be used. They may come after the Ingress, so ask
- * some time after its last change. */
+/* Warns about Services and certificates that do not exist or cannot be used. They may be created after the Ingress, so
+ * call this some time after the Ingress last changed. */
 void ingress_warn_missing(struct recorder *r, struct system *s, const struct object *ingress);
 
 #endif

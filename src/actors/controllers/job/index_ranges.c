@@ -23,7 +23,7 @@ static bool parse_range(struct str text, struct index_range *out)
     return from <= to;
 }
 
-/* Adds a range that begins where the last one does, or later. */
+/* Appends a range, or merges it into the last one. The range must not start before the last one does. */
 static void append(struct index_ranges *r, struct index_range next)
 {
     struct index_range *last = r->count ? &r->at[r->count - 1] : NULL;
@@ -44,7 +44,8 @@ struct index_ranges index_ranges_parse(struct str text, int32_t limit)
     while (str_split(&text, ',', &part)) {
         struct index_range next;
         if (!parse_range(part, &next) || next.first >= limit) continue;
-        if (r.count && next.first < r.at[r.count - 1].first) continue; /* out of order: damaged */
+        /* A range that is out of order is malformed. */
+        if (r.count && next.first < r.at[r.count - 1].first) continue;
         if (next.last >= limit) next.last = limit - 1;
         append(&r, next);
     }

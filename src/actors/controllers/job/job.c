@@ -1,4 +1,4 @@
-/* The controller of Jobs: runs pods until enough of them have succeeded. */
+/* The Job controller runs the pods of a Job until enough of them have succeeded. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/job/job_internal.h"
@@ -7,11 +7,13 @@
 
 enum {
     JOBS_PER_TURN = 500,
-    /* Looks at one job: a small one is over in a few, and a large one notes many pods in each. */
+    /* The rate limit and burst for syncs of one Job. A small Job finishes within a few syncs, and a large one handles
+     * many pods in each. */
     LOOKS_PER_S = 20,
     LOOKS_AT_ONCE = 20,
-    RETRY_MS = 500,     /* after a refused pod; doubled with each ... */
-    RETRY_DOUBLINGS = 7 /* ... so often */
+    RETRY_MS = 500, /* The initial delay after the creation of a pod was rejected. */
+    /* The delay doubles with each further rejection, up to this many times. */
+    RETRY_DOUBLINGS = 7
 };
 
 static struct jobs *jobs_of(struct reconciler *r)
@@ -37,9 +39,9 @@ static void forget_states(struct jobs *j)
     map_free(&j->states);
 }
 
-/* --- commands about pods --- */
+/* --- pod commands --- */
 
-/* Pods of one template share their body, and should go on doing so. */
+/* The result is interned, because pods of one template share their body and should continue to do so. */
 static struct doc *without_tracking(struct jobs *j, const struct object *pod)
 {
     return docs_intern(&j->reconciler.world->docs,
@@ -54,7 +56,8 @@ void job_free_pod(struct jobs *j, struct work_item *item, const struct object *p
     work_item_send(item, c);
 }
 
-/* On this version of the pod: if it ends now, the end must be counted. */
+/* The version precondition ensures that a pod that finishes at this moment is still counted. Unless `counts` is set,
+ * the command also removes the tracking finalizer. */
 static void send_delete(struct jobs *j, struct work_item *item, const struct object *pod,
                         bool counts)
 {
@@ -64,7 +67,7 @@ static void send_delete(struct jobs *j, struct work_item *item, const struct obj
     work_item_send(item, c);
 }
 
-/* One pod at a time after a refusal, until one is created. */
+/* After a rejection, only one pod at a time is attempted, with a backoff, until a creation succeeds. */
 static void limit_creates(struct job_plan *plan, const struct job_state *state,
                           struct work_item *item)
 {
@@ -94,10 +97,10 @@ static void send_creates(struct jobs *j, struct work_item *item, const struct jo
     doc_unref(maker.body);
 }
 
-/* --- one look at a job --- */
+/* --- syncing a Job --- */
 
-/* The status as it should be, unless it is so already. If it is only about new pods, the look after
- * their creation writes it. */
+/* Writes the status if it has changed, and takes ownership of `status`. If this sync creates the first pods of a Job
+ * that has not started, the write is left to the sync that follows their creation. */
 static void send_status(struct work_item *item, const struct job_view *v,
                         const struct job_plan *plan, struct doc *status, bool refused)
 {
@@ -135,7 +138,8 @@ static void look(struct jobs *j, struct work_item *item, const struct object *jo
     if (plan.wait_s) work_item_requeue_at(item, r->queue.now_ms + (uint64_t)plan.wait_s * 1000);
 }
 
-/* Somebody else may have written that the job is finished. */
+/* Removes the tracking finalizer from all pods of a finished Job. Some may still have it if another client marked the
+ * Job as finished. */
 static void free_all(struct jobs *j, struct work_item *item, const struct object *job)
 {
     object_list_auto list = dependents_list(&j->pods, job);
@@ -170,7 +174,8 @@ static void reconcile_job(struct jobs *j, struct work_item *item)
 
 static void note_create(struct job_state *s, const struct result *result, uint64_t now_ms)
 {
-    if (result->http == 409) return; /* the name was taken: the next one is another */
+    /* The generated name was taken, and the next attempt uses a different one. */
+    if (result->http == 409) return;
     unsigned doublings = s->refusals < RETRY_DOUBLINGS ? s->refusals : RETRY_DOUBLINGS;
     s->refusals = result->http < 400 ? 0 : s->refusals + 1;
     s->create_ms = now_ms + ((uint64_t)RETRY_MS << doublings);
@@ -237,7 +242,7 @@ static void job_add_all(struct reconciler *r)
     job_strays_add_all(j);
 }
 
-/* A pod whose end was counted, or never will be. */
+/* Returns whether the pod has terminated and its result either has been counted or never will be. */
 static bool pod_is_settled(const struct object *pod)
 {
     return (pod_is_finished(pod) || (pod->deleted_s && !pod->grace_s)) && !pod_is_tracked(pod);

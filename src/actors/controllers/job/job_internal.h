@@ -1,20 +1,21 @@
-/* Inside the controller of Jobs.
+/* Declarations that the files of the Job controller share.
  *
- * A pod of a job has a finalizer until its end is counted, so that no end is counted twice or lost,
- * whenever leaders change. A pod that ended takes three steps: the status lists its uid
- * (uncountedTerminatedPods; for an indexed job: its index), the finalizer goes, and the status
- * counts it. Each look at a job (job.c) makes the next step for every pod at once:
- *   job_view.c      reads the job and its pods as numbers
- *   job_policy.c    what the job's policies say of failed pods and of success
- *   job_outcome.c   whether the job has failed or succeeded
- *   job_plan.c      which pods to create and to delete, and when
- *   job_status.c    the next status
- *   job_pod_body.c  the bodies of new pods
- *   job_report.c    Events about it
- * job_strays.c looks after pods whose job is gone.
+ * A pod of a Job carries a tracking finalizer until its result has been recorded, so that no result is lost or counted
+ * twice when the leader changes. A terminated pod goes through three steps. First, the status lists its UID in
+ * uncountedTerminatedPods (or its index, for an indexed Job). Second, the finalizer is removed. Third, the status
+ * counts the pod. Each sync of a Job (job.c) advances all of its pods by one step, using these files:
+ *   job_view.c      summarizes the Job and its pods
+ *   job_policy.c    evaluates the pod failure policy and the success policy
+ *   job_outcome.c   decides whether the Job has failed or succeeded
+ *   job_plan.c      decides which pods to create and delete, and when
+ *   job_status.c    computes the next status
+ *   job_pod_body.c  builds the bodies of new pods
+ *   job_report.c    records Events
  *
- * Pods that were counted are forgotten (dependents.h), so a look costs as much as the job has
- * current pods, however many it has finished. */
+ * job_strays.c removes the finalizer from pods whose Job no longer exists.
+ *
+ * Pods that have been counted are dropped from the index (dependents.h). The cost of a sync therefore depends on the
+ * Job's current pods, and not on how many it has finished. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_JOB_JOB_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_JOB_JOB_INTERNAL_H
 
@@ -34,60 +35,74 @@ enum failure_action { FAILURE_COUNT, FAILURE_IGNORE, FAILURE_FAIL_INDEX, FAILURE
 
 struct job_pod {
     struct object *object;
-    int32_t index; /* that it completes; -1: none of this job */
-    bool active;   /* neither finished nor being deleted */
-    bool stopping; /* being deleted, and its containers may still run */
+    /* The pod's completion index, or -1 if it has none that is valid for this Job. */
+    int32_t index;
+    bool active;   /* The pod has not finished and is not being deleted. */
+    bool stopping; /* The pod is being deleted, and its containers may still be running. */
     bool succeeded, failed;
-    bool tracked;        /* it has the finalizer */
-    bool recorded;       /* the status knows its end, but does not count it yet */
-    bool replaced_first; /* failed; its finalizer stays until the index has a new pod, which takes
-                            over the number of failures */
-    enum failure_action action; /* of a failed one */
+    bool tracked; /* The pod has the tracking finalizer. */
+    /* The Job's status already lists the pod's result, by UID or as a completed index. */
+    bool recorded;
+    /* The pod has failed, but keeps its finalizer until its index has a new pod, which inherits the failure count. */
+    bool replaced_first;
+    /* The action that the pod failure policy prescribes. It is set only for a failed pod. */
+    enum failure_action action;
 };
 
 struct job_view {
     const struct object *job;
     struct mp spec, status;
     int64_t now_s;
-    int64_t parallelism, completions; /* completions -1: the first success is enough */
-    int64_t backoff_per_index;        /* -1: failures are counted for the whole job */
+    /* `completions` is -1 if the spec omits it, in which case one successful pod is enough. */
+    int64_t parallelism, completions;
+    /* The Job's spec.backoffLimitPerIndex, or -1 if failures are counted for the Job as a whole. */
+    int64_t backoff_per_index;
     bool indexed, suspended;
-    bool replaces_ended; /* a pod that is being deleted is replaced only when it has ended */
+    /* A pod that is being deleted is not replaced until it has terminated. */
+    bool replaces_ended;
 
-    struct job_pod *pods; /* oldest first */
+    struct job_pod *pods; /* The Job's current pods, oldest first. */
     size_t count;
     int64_t active, ready, stopping;
-    int64_t succeeded, failed;           /* with those that the status does not count yet */
-    int64_t gone_succeeded, gone_failed; /* uncounted ones without finalizer: to be counted now */
-    struct index_ranges completed_before, completed; /* in the status; now */
+    /* The numbers of succeeded and failed pods, including those that the status does not count yet. */
+    int64_t succeeded, failed;
+    /* The numbers of pods in uncountedTerminatedPods whose finalizer is gone. The next status counts them. */
+    int64_t gone_succeeded, gone_failed;
+    /* The completed indexes according to the stored status, and the same including newly succeeded pods. */
+    struct index_ranges completed_before, completed;
     struct index_ranges failed_indexes;
 };
 #define job_view_auto __attribute__((cleanup(job_view_free))) struct job_view
 struct job_view job_view_read(const struct object *job, const struct object_list *pods,
                               int64_t now_s);
 void job_view_free(struct job_view *v);
-/* An ended pod counts, unless the job has no such index. */
+/* Returns whether the pod's result counts for the Job. It does unless the Job is indexed and the pod has no valid
+ * index. */
 static inline bool job_pod_counts(const struct job_view *v, const struct job_pod *p)
 {
     return !v->indexed || p->index >= 0;
 }
-int64_t job_pod_ended_s(const struct object *pod); /* when, as far as its status says */
-/* Failures of the pod's index before this pod. `all`: with those that a policy ignores. */
+/* Returns the time at which the pod terminated, as well as that can be determined from the pod. */
+int64_t job_pod_ended_s(const struct object *pod);
+/* Returns how often the pod's index had failed before this pod was created. If `all` is set, failures that the pod
+ * failure policy ignores are included. */
 int64_t job_pod_failures(const struct object *pod, bool all);
 bool job_is_finished(const struct object *job);
 
-/* job_policy.c */
+/* Returns the action that the pod failure policy prescribes for a failed pod (job_policy.c). */
 enum failure_action job_failure_action(struct mp policy, const struct object *pod);
-/* Why this pod makes the whole job fail; the caller frees it. */
+/* Returns the message that explains why this pod fails the whole Job. The caller frees it with mem_free. */
 char *job_failure_message(struct mp policy, const struct object *pod);
-/* The first rule of the success policy that is met, or -1. */
+/* Returns the index of the first rule of the success policy that is met, or -1 if none is. */
 int job_success_rule(struct mp policy, const struct index_ranges *completed, int32_t completions);
 
-/* job_outcome.c */
+/* The decision whether a Job has failed, has succeeded or keeps running (job_outcome.c). */
 struct job_outcome {
-    const char *condition; /* FailureTarget or SuccessCriteriaMet; NULL: the job goes on */
+    /* "FailureTarget" or "SuccessCriteriaMet", or NULL if the Job keeps running. */
+    const char *condition;
     char *reason, *message;
-    int64_t check_s; /* look again after this time, 0: never */
+    /* The number of seconds after which the Job's deadline must be checked again, or 0 if no check is needed. */
+    int64_t check_s;
 };
 #define job_outcome_auto __attribute__((cleanup(job_outcome_free))) struct job_outcome
 struct job_outcome job_outcome_of(const struct job_view *v);
@@ -99,72 +114,79 @@ static inline bool job_outcome_fails(const struct job_outcome *o)
     return o->condition && o->condition[0] == 'F';
 }
 
-/* Pods that fail again and again are replaced after longer and longer times. */
+/* The state of the backoff that delays the replacement of pods that fail repeatedly. */
 struct job_backoff {
-    int64_t failures; /* since the last success */
-    int64_t last_s;   /* when the last one was */
+    int64_t failures; /* The number of failures since the last success. */
+    int64_t last_s;   /* The time of the last failure. */
 };
 struct job_backoff job_backoff_next(const struct job_view *v, struct job_backoff before);
 
-/* job_plan.c */
+/* The pods that one sync creates and deletes (job_plan.c). */
 struct job_plan {
-    bool *deletes; /* for each pod of the view */
+    bool *deletes; /* Whether to delete the pod, for each entry of job_view.pods. */
     int64_t deleted, deleted_ready, deleted_running;
     int64_t creates;
-    int32_t *indexes; /* of the new pods, if the job is indexed */
-    int64_t wait_s;   /* new pods have to wait for so long */
+    int32_t *indexes; /* The completion indexes of the new pods, if the Job is indexed. */
+    /* The number of seconds until the backoff allows further pods, or 0 if none is waiting. */
+    int64_t wait_s;
 };
 #define job_plan_auto __attribute__((cleanup(job_plan_free))) struct job_plan
 struct job_plan job_plan_make(const struct job_view *v, const struct job_outcome *outcome,
                               struct job_backoff backoff);
 void job_plan_free(struct job_plan *p);
 
-/* job_status.c: a new reference. */
+/* Returns the Job's next status (job_status.c). The caller releases it with doc_unref. */
 struct doc *job_status_next(const struct job_view *v, const struct job_plan *plan,
                             const struct job_outcome *outcome);
-/* The finalizer may go: the end of the pod is recorded, or does not count. */
+/* Returns whether the pod's tracking finalizer may be removed, because its result has been recorded or does not
+ * count. */
 bool job_pod_is_free(const struct job_view *v, const struct job_outcome *outcome,
                      const struct job_pod *p);
 
-/* job_pod_body.c: all new pods of one look at the job. */
+/* Builds the pods that one sync of a Job creates (job_pod_body.c). */
 struct job_pod_maker {
     const struct job_view *view;
-    struct doc *body; /* what they have in common */
+    struct doc *body; /* The part of the body that all new pods share. */
     istr node;
 };
 struct job_pod_maker job_pod_maker_of(const struct job_view *v);
-/* index -1: the job is not indexed. `prefix` gets the start of the pod's name. A new reference. */
+/* Returns the body of a new pod, and writes the prefix of its name to `prefix`. `index` is -1 if the Job is not
+ * indexed. The caller releases the result with doc_unref. */
 struct doc *job_pod_body(const struct job_pod_maker *m, int32_t index, char *prefix, size_t size);
 
 /* --- the controller --- */
 
-struct job_state { /* of the leader only: a new one begins anew */
+/* The leader's in-memory state for one Job. A new leader starts from scratch. */
+struct job_state {
     struct uid uid;
     struct rate_limit looks;
-    struct job_backoff backoff, next_backoff; /* next: once the status is written */
-    unsigned refusals;                        /* of new pods, since one was created */
-    uint64_t create_ms;                       /* no new pod before it */
-    unsigned events_left;                     /* about its pods, until events_ms */
+    /* next_backoff replaces backoff once the status has been written. */
+    struct job_backoff backoff, next_backoff;
+    unsigned refusals;  /* The number of rejected pod creations since the last successful one. */
+    uint64_t create_ms; /* After a rejection, no pod is created before this time. */
+    /* The number of Events about pods that may still be recorded before events_ms. */
+    unsigned events_left;
     uint64_t events_ms;
 };
 
 struct jobs {
     struct reconciler reconciler;
     struct dependents pods;
-    struct map states; /* job's uid -> struct job_state */
-    struct map strays; /* uid -> struct object: pods with the finalizer, but without a job */
+    struct map states; /* Maps the UID of a Job to its struct job_state. */
+    /* Maps a UID to its struct object, for each pod that has the tracking finalizer but no Job. */
+    struct map strays;
     struct recorder *recorder;
 };
 
-/* Removes the finalizer from the pod. */
+/* Sends a command that removes the tracking finalizer from the pod. */
 void job_free_pod(struct jobs *j, struct work_item *item, const struct object *pod);
 
-/* job_report.c */
+/* --- job_report.c --- */
 void job_report_pod(struct jobs *j, struct job_state *state, const struct object *job,
                     const struct command *c, const struct result *result);
 void job_report_status(struct jobs *j, const struct object *before, const struct object *job);
 
-/* job_strays.c */
+/* --- job_strays.c --- */
 void job_strays_pod_changed(struct jobs *j, const struct change *change);
 void job_strays_job_removed(struct jobs *j, const struct object_list *pods, uint64_t revision);
 void job_strays_add_all(struct jobs *j);

@@ -18,7 +18,7 @@ void job_outcome_set(struct job_outcome *o, const char *condition, const char *r
     o->message = mem_strdup(message);
 }
 
-/* What an earlier look has decided stays. */
+/* An outcome that an earlier sync wrote to the status is final. */
 static void use_earlier(const struct job_view *v, struct job_outcome *o)
 {
     static const char *const conditions[] = {"SuccessCriteriaMet", "FailureTarget"};
@@ -52,7 +52,8 @@ static int64_t sum_restarts(const struct object *pod, const char *list)
     return sum;
 }
 
-/* Where nodes restart containers in place, a restart counts as a failed pod would. */
+/* With restartPolicy OnFailure, containers restart in place, and each restart counts against the backoff limit like a
+ * failed pod. */
 static bool restarts_too_often(const struct job_view *v, int64_t limit)
 {
     int64_t restarts = 0;

@@ -9,7 +9,7 @@ void job_plan_free(struct job_plan *p)
     mem_free(p->indexes);
 }
 
-/* --- the time between failures --- */
+/* --- the backoff after failures --- */
 
 struct job_backoff job_backoff_next(const struct job_view *v, struct job_backoff before)
 {
@@ -32,8 +32,8 @@ struct job_backoff job_backoff_next(const struct job_view *v, struct job_backoff
     return before;
 }
 
-/* A failure that lies far ahead was timed by a clock that is wrong, or was until now: it delays
- * nothing, or the job would wait until that time. */
+/* Returns the remaining backoff in seconds. A failure time far in the future comes from a clock that is or was wrong.
+ * It causes no delay, because the Job would otherwise wait until that time. */
 static int64_t backoff_left(struct job_backoff b, int64_t now_s)
 {
     int64_t wait_s = BACKOFF_FIRST_S;
@@ -55,7 +55,8 @@ static void delete_pod(struct job_plan *plan, const struct job_view *v, size_t i
     plan->deleted_running += pod->node != NULL;
 }
 
-/* Keeps `wanted` pods that do the most, and one of each index. */
+/* Plans the deletion of all active pods except the `wanted` most useful ones. At most one pod is kept for each
+ * index. */
 static void delete_extra(struct job_plan *plan, const struct job_view *v, int64_t wanted)
 {
     mem_auto struct object **ranked = mem_alloc((v->count + 1) * sizeof(struct object *));
@@ -83,7 +84,8 @@ static void delete_extra(struct job_plan *plan, const struct job_view *v, int64_
 
 /* --- creating --- */
 
-/* Indexes that need no pod now. *repeats: two active pods have the same one, or one has none. */
+/* Returns the indexes that do not need a new pod now. Sets *repeats if two active pods have the same index, or if an
+ * active pod has none. */
 static struct index_ranges taken_indexes(const struct job_view *v, bool *repeats)
 {
     mem_auto int32_t *indexes = mem_alloc((v->count + 1) * sizeof *indexes);
@@ -102,7 +104,7 @@ static struct index_ranges taken_indexes(const struct job_view *v, bool *repeats
     return taken;
 }
 
-/* How long an index has to wait after its last failure. */
+/* Returns how many more seconds the index has to wait after its last failure. */
 static int64_t index_wait(const struct map *replaced, int32_t index, int64_t now_s)
 {
     const struct job_pod *p = map_get(replaced, &index, sizeof index);

@@ -6,7 +6,8 @@
 
 #include <stdio.h>
 
-/* Its containers learn their index from the environment, unless they set the variable. */
+/* Adds the JOB_COMPLETION_INDEX environment variable to each container in the list at `path` that does not set it
+ * already. */
 static struct doc *with_index_variable(struct doc *body, const char *path)
 {
     static const char name[] = "JOB_COMPLETION_INDEX";
@@ -31,8 +32,8 @@ static struct doc *with_index_variable(struct doc *body, const char *path)
     return replace_field(body, FIELD_LIST(path, &list));
 }
 
-/* Pods have the job's name and uid under two keys each: clients look for either. Jobs that an earlier
- * Logship stored have only the older keys in their template. */
+/* Labels the pod with the Job's name and UID, each under both the current and the legacy key, because clients use
+ * either. The templates of Jobs that an older Logship version stored have only the legacy keys. */
 static struct doc *with_job_labels(const struct job_view *v, struct doc *body)
 {
     const struct ident *id = v->job->id;
@@ -57,7 +58,7 @@ struct job_pod_maker job_pod_maker_of(const struct job_view *v)
     return m;
 }
 
-/* The failures of this index so far, which the new pod takes over from the one that it replaces. */
+/* Annotates the new pod with the failure counts of its index, which it inherits from the pod that it replaces. */
 static struct doc *with_failures(const struct job_view *v, struct doc *body, int32_t index)
 {
     int64_t counted = 0, ignored = 0;
@@ -76,7 +77,8 @@ static struct doc *with_failures(const struct job_view *v, struct doc *body, int
 
 struct doc *job_pod_body(const struct job_pod_maker *m, int32_t index, char *prefix, size_t size)
 {
-    enum { PREFIX_MAX = 58 }; /* five random characters follow: 63 in all */
+    /* Five random characters are appended, which makes 63 in total. */
+    enum { PREFIX_MAX = 58 };
     const struct job_view *v = m->view;
     struct str name = object_name(v->job),
                common = mp_str(doc_path(m->body, "metadata.generateName"));

@@ -10,7 +10,7 @@ static bool is_listed(struct mp values, int64_t code)
     return false;
 }
 
-/* The first container that ended with a code that the rule names, or MP_END. */
+/* Returns the status of the first container whose exit code matches the rule, or MP_END if there is none. */
 static struct mp container_for(struct mp rule, const struct object *pod)
 {
     static const char *const lists[] = {"containerStatuses", "initContainerStatuses"};
@@ -40,7 +40,8 @@ static struct mp condition_for(struct mp patterns, const struct object *pod)
 }
 
 struct matched_rule {
-    struct mp rule, container, condition; /* one of the last two */
+    /* Either `container` or `condition` is set, depending on what matched. */
+    struct mp rule, container, condition;
     int index;
 };
 

@@ -3,7 +3,7 @@
 
 enum { EVENTS_MAX = 25, EVENTS_MS = 300 * 1000 };
 
-/* A job can have thousands of pods: only the first ones are worth an Event. */
+/* A Job can have thousands of pods, so only the first few in each interval get an Event. */
 static bool may_report(struct job_state *s, uint64_t now_ms)
 {
     if (now_ms >= s->events_ms) {

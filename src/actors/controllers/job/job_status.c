@@ -2,10 +2,11 @@
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
-/* Enough for the ends that happen between two looks, and the status stays small. */
+/* The maximum number of pod results that one status lists as uncounted. It is enough for the pods that terminate
+ * between two syncs, and keeps the status small. */
 enum { UNCOUNTED_MAX = 500 };
 
-/* --- the ends of pods --- */
+/* --- pod results --- */
 
 enum pod_end { END_OPEN, END_SUCCESS, END_FAILURE, END_UNCOUNTED };
 
@@ -16,7 +17,8 @@ static enum pod_end failure_of(const struct job_view *v, const struct job_pod *p
     return ignored || !job_pod_counts(v, p) ? END_UNCOUNTED : END_FAILURE;
 }
 
-/* When a job ends, so do its pods: as failures if it failed; else only those that did fail count. */
+/* Returns how the pod's result counts. When a Job ends, its remaining pods end too. They count as failures if the Job
+ * failed. Otherwise, only pods that really failed count. */
 static enum pod_end end_of(const struct job_view *v, const struct job_outcome *o,
                            const struct job_pod *p)
 {
@@ -35,11 +37,12 @@ bool job_pod_is_free(const struct job_view *v, const struct job_outcome *o, cons
     return end == END_UNCOUNTED || (end != END_OPEN && p->recorded);
 }
 
-struct ends { /* the uids that the status lists, and indexes that are complete */
+/* The pod UIDs that the next status lists as uncounted, and the indexes that it adds as completed. */
+struct ends {
     struct record_list succeeded, failed;
     int32_t *indexes;
     size_t index_count;
-    bool left_out; /* there are more */
+    bool left_out; /* Some results did not fit within UNCOUNTED_MAX. */
 };
 
 static void list_end(struct ends *e, const struct job_view *v, const struct job_pod *p,
@@ -55,7 +58,8 @@ static void list_end(struct ends *e, const struct job_view *v, const struct job_
 static struct ends list_ends(const struct job_view *v, const struct job_outcome *o)
 {
     struct ends e = {.indexes = mem_alloc((v->count + 1) * sizeof *e.indexes)};
-    for (int recorded = 1; recorded >= 0; recorded--) /* those that are listed already stay */
+    /* Pods that are already listed go first, because they must stay listed. */
+    for (int recorded = 1; recorded >= 0; recorded--)
         for (size_t i = 0; i < v->count; i++) {
             const struct job_pod *p = &v->pods[i];
             enum pod_end end = p->tracked ? end_of(v, o, p) : END_OPEN;
@@ -101,9 +105,9 @@ static struct doc *with_end(const struct job_view *v, const struct job_outcome *
     return fails ? status : replace_field(status, FIELD_TIME("completionTime", v->now_s));
 }
 
-/* --- the whole --- */
+/* --- the complete status --- */
 
-/* The time for activeDeadlineSeconds begins anew when a suspended job is resumed. */
+/* The start time, from which activeDeadlineSeconds counts, is reset when a suspended Job is resumed. */
 static struct record_field start_time(const struct job_view *v, bool resumes)
 {
     struct str before = mp_str(mp_get(v->status, "startTime"));

@@ -1,4 +1,5 @@
-/* Pods with the finalizer that no job will count: it would hold them for ever. */
+/* Removes the Job tracking finalizer from pods that no Job will ever count. The finalizer would otherwise block their
+ * deletion forever. */
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/job/job_internal.h"
 #include "base/mem.h"

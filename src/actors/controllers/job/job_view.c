@@ -86,9 +86,9 @@ static void read_pods(struct job_view *v, const struct object_list *list)
     }
 }
 
-/* --- what the status knows already --- */
+/* --- results that the status already lists --- */
 
-/* Marks the listed pods; returns how many of them have no finalizer any more. */
+/* Marks the tracked pods in `list` as recorded. Returns the number of listed pods that no longer have the finalizer. */
 static int64_t mark_listed(const struct map *tracked, struct mp list)
 {
     int64_t gone = 0;
@@ -152,7 +152,8 @@ static bool is_active(const struct job_view *v, const struct job_pod *p)
     return p->active;
 }
 
-/* Of each index that needs a new pod, the last failed one waits for it. */
+/* For each index that needs a new pod, sets replaced_first on the pod that failed last, so that it stays until its
+ * replacement exists. */
 static void choose_replaced(struct job_view *v)
 {
     struct map last = {0};
@@ -169,7 +170,8 @@ static void choose_replaced(struct job_view *v)
         if (other && job_pod_failures(other->object, true) > job_pod_failures(p->object, true))
             continue;
         if (other) other->replaced_first = false;
-        map_del(&last, &p->index, sizeof p->index); /* the key is in the pod */
+        /* The entry is removed first, because its key points into the previous pod. */
+        map_del(&last, &p->index, sizeof p->index);
         map_put(&last, &p->index, sizeof p->index, p);
         p->replaced_first = true;
     }
@@ -194,7 +196,7 @@ static void read_indexes(struct job_view *v)
     choose_replaced(v);
 }
 
-/* --- the whole --- */
+/* --- the complete view --- */
 
 static void count_new_ends(struct job_view *v)
 {
@@ -222,7 +224,7 @@ struct job_view job_view_read(const struct object *job, const struct object_list
                          .replaces_ended = mp_is(mp_get(spec, "podReplacementPolicy"), "Failed") ||
                                            mp_get(spec, "podFailurePolicy").type == MP_MAP};
     if (v.indexed) v.backoff_per_index = mp_i64(mp_get(spec, "backoffLimitPerIndex"), -1);
-    if (v.indexed && v.completions < 0) v.completions = 0; /* validation refuses it */
+    if (v.indexed && v.completions < 0) v.completions = 0; /* Validation rejects such a Job. */
     v.succeeded = mp_i64(mp_get(v.status, "succeeded"), 0);
     v.failed = mp_i64(mp_get(v.status, "failed"), 0);
     read_pods(&v, pods);

@@ -1,6 +1,6 @@
-/* Approves the requests of kubelets for their client certificates, as Kubernetes' csrapproving does: those of users
- * who may create certificatesigningrequests/nodeclient, and of nodes that may create selfnodeclient and ask for their
- * own name. Requests for serving certificates wait for an administrator. */
+/* Approves CertificateSigningRequests for kubelet client certificates, like the csrapproving controller of Kubernetes.
+ * A request is approved if its user may create certificatesigningrequests/nodeclient, or if a node requests its own
+ * name and may create selfnodeclient. Requests for serving certificates are left to an administrator. */
 #include "actors/admission/issuers/certificates.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
@@ -21,7 +21,8 @@ static bool is_undecided(const struct object *o)
            status_condition(o->status, "Denied").type != MP_MAP;
 }
 
-/* The role may be bound later. The wait is as long as the request is old, so it doubles each time. */
+/* A forbidden request is retried, because the missing role may be bound later. The delay equals the age of the request,
+ * so it doubles with each attempt. */
 static void retry_later(struct reconciler *r, struct work_item *item, int64_t age_s)
 {
     int64_t wait_s = age_s < RETRY_FIRST_S ? RETRY_FIRST_S : age_s;
@@ -65,7 +66,7 @@ static void approval_add_all(struct reconciler *r)
 static const struct reconciler_type approval_type = {
     .name = "certificate-approval",
     .user = "system:serviceaccount:kube-system:certificate-controller",
-    .items_per_turn = 5, /* Each one verifies a signature and reads the cluster's roles. */
+    .items_per_turn = 5, /* Each item verifies a signature and reads the cluster's roles. */
     .changed = approval_changed,
     .add_all = approval_add_all,
     .reconcile = approval_reconcile};

@@ -1,5 +1,6 @@
-/* Asks each ready kubelet how much CPU and memory its node and its pods use, as metrics-server does in Kubernetes. The
- * figures join those that Logship's agents report (actors/remote_nodes/usage/usage_table.h). */
+/* Polls each ready kubelet for the CPU and memory usage of its node and pods, as metrics-server does in Kubernetes. The
+ * metrics are stored together with those that Logship's node agents report
+ * (actors/remote_nodes/usage/usage_table.h). */
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "actors/system/api_call.h"
@@ -9,25 +10,28 @@
 
 enum {
     PERIOD_MAX_MS = 15 * 1000,
-    CALLS_MAX = 128,      /* at a time, since each needs a socket */
-    CROWDED_MS = 250,     /* A kubelet waits so long when that many calls are under way. */
-    FAILURES_TO_TELL = 3, /* A kubelet that has just started has no figures yet. */
+    CALLS_MAX = 128, /* The limit on concurrent requests, each of which needs a socket. */
+    /* A poll is postponed by this long when CALLS_MAX requests are in flight. */
+    CROWDED_MS = 250,
+    /* The first Event is recorded after this many failures, because a kubelet that has just started has no metrics
+     * yet. */
+    FAILURES_TO_TELL = 3,
     FAILURES_BETWEEN_EVENTS = 40,
 };
 
 struct kubelet_usage {
     struct reconciler reconciler;
     struct recorder *recorder;
-    struct map polls; /* by the node's name */
+    struct map polls; /* Maps a node name to its struct kubelet_poll. */
     uint32_t period_ms, calls;
 };
 
 struct kubelet_poll {
     struct kubelet_usage *controller;
     istr node;
-    struct api_call *call; /* under way, or NULL */
+    struct api_call *call; /* The request that is in flight, or NULL if there is none. */
     uint64_t next_ms;
-    unsigned failures; /* in a row */
+    unsigned failures; /* The number of consecutive failed polls. */
 };
 
 static struct kubelet_usage *usage_of(struct reconciler *r)
@@ -49,7 +53,7 @@ static void poll_free(struct kubelet_poll *p)
     mem_free(p);
 }
 
-/* A kubelet is believed only about its own pods. */
+/* A kubelet's metrics are trusted only for pods that are bound to its own node. */
 static const struct object *poll_find_pod(void *ctx, struct str ns_name, struct str name)
 {
     const struct kubelet_poll *p = ctx;
@@ -148,7 +152,7 @@ static void usage_add_all(struct reconciler *r)
 static void usage_init(struct reconciler *r, const struct controller_times *times)
 {
     struct kubelet_usage *u = usage_of(r);
-    /* Each evaluation of an autoscaler finds new figures. */
+    /* Polling at least as often as autoscalers are evaluated gives each evaluation fresh metrics. */
     u->period_ms =
         times->autoscaler_sync_ms < PERIOD_MAX_MS ? times->autoscaler_sync_ms : PERIOD_MAX_MS;
     u->recorder = recorder_new(r->system, "kubelet-usage", r->queue.user);

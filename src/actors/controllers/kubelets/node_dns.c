@@ -1,6 +1,8 @@
-/* Gives the Service kube-dns endpoints that kube-proxy can use: the DNS servers of Logship's ready nodes, which listen
- * on the first address of their pod ranges. There is an EndpointSlice for each IP family, but only while there is
- * a kubelet and nothing else stands behind the Service. Logship's own nodes are not told of these slices. */
+/* Gives the kube-dns Service endpoints that kube-proxy can use. The endpoints are the DNS servers of the ready Logship
+ * nodes, which listen on the first address of their pod CIDRs.
+ *
+ * There is one EndpointSlice for each IP family. It exists only while the cluster has a kubelet and the Service has no
+ * other ready endpoints. These slices are not sent to Logship's own nodes. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "proto/node/kubelet.h"
@@ -22,7 +24,8 @@ static const struct dns_family {
 
 struct node_dns {
     struct reconciler reconciler;
-    size_t kubelets; /* Without any, changes of nodes cost nothing more. */
+    /* The number of nodes that run a kubelet. While it is 0, changes of nodes cause no further work. */
+    size_t kubelets;
 };
 
 static struct node_dns *dns_of(struct reconciler *r)
@@ -47,9 +50,10 @@ static bool is_own_slice(const struct object *slice)
     return mp_is(mp_get(object_labels(slice), MANAGER_LABEL), NODE_DNS_MANAGER);
 }
 
-/* --- the wanted slice --- */
+/* --- the desired slice --- */
 
-/* Other servers, such as CoreDNS, take over as soon as one is ready. That is also the rule of Logship's nodes. */
+/* Other DNS servers, such as CoreDNS, take over as soon as one of them is ready. Logship's nodes follow the same
+ * rule. */
 static bool has_other_servers(struct world *w, istr ns, const struct dns_family *family)
 {
     for (struct actor *a = world_first(w, kind_endpointslice, ns); a; a = world_next(a, ns)) {
@@ -76,7 +80,7 @@ static void add_server(struct record_list *endpoints, const struct object *node,
     }
 }
 
-/* Returns NULL if there should be no slice. */
+/* Returns the body that the family's slice should have, or NULL if there should be no slice. */
 static struct doc *wanted_slice(struct reconciler *r, istr ns, const struct dns_family *family)
 {
     record_list_auto struct record_list endpoints = {0}, ports = {0};

@@ -1,12 +1,12 @@
-/* Gives pod ranges to the Nodes of kubelets that have none, as Kubernetes' nodeipam does. Admission chooses the ranges
- * (admission/addresses/node_ranges.h), from the same pool as for Logship's agents, which ask for theirs when they
- * join. */
+/* Assigns pod CIDRs to kubelet Nodes that have none, like the nodeipam controller of Kubernetes. Admission chooses the
+ * ranges (actors/admission/addresses/node_ranges.h) from the same pool as for Logship's node agents, which request
+ * theirs when they join. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
 #include "proto/node/kubelet.h"
 
-enum { RETRY_MS = 10 * 1000 }; /* between two tries while all ranges are in use */
+enum { RETRY_MS = 10 * 1000 }; /* The interval between attempts while all ranges are in use. */
 
 struct node_ipam {
     struct reconciler reconciler;

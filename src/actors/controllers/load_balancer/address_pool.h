@@ -1,12 +1,12 @@
-/* The addresses that Services of type LoadBalancer may get: as an administrator writes them, such as
- * "192.0.2.10-192.0.2.20, 198.51.100.0/28, 2001:db8::5". Pure. */
+/* Parses and iterates over the pool of addresses for Services of type LoadBalancer. An administrator writes the pool as
+ * text, such as "192.0.2.10-192.0.2.20, 198.51.100.0/28, 2001:db8::5". This module does no I/O. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_LOAD_BALANCER_ADDRESS_POOL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_LOAD_BALANCER_ADDRESS_POOL_H
 
 #include "base/error.h"
 #include "proto/scalar/address.h"
 
-struct address_span { /* both ends belong to it */
+struct address_span { /* A range of addresses that includes both ends. */
     struct ip first, last;
 };
 struct address_pool {
@@ -14,19 +14,21 @@ struct address_pool {
     unsigned count;
 };
 
-/* Separated by commas, blanks or lines. Of a range like 198.51.100.0/28 all addresses count. E_INVALID
- * names the part that is wrong. */
+/* Parses addresses and ranges that are separated by commas or whitespace. A CIDR such as 198.51.100.0/28 contributes
+ * all of its addresses. Returns E_INVALID, with a message that names the offending part, if the text is malformed. */
 int address_pool_parse(struct str text, struct address_pool *out, struct error *err);
 void address_pool_free(struct address_pool *p);
 bool address_pool_holds(const struct address_pool *p, struct ip ip);
 
-/* Where a walk through the addresses of one family is; begins as {.ip_size = 4 or 16}. */
+/* The position of an iteration over the pool's addresses of one family. Initialize it with {.ip_size = 4} or {.ip_size
+ * = 16}. */
 struct pool_place {
     uint8_t ip_size;
     struct ip ip;
     unsigned span;
 };
-/* Goes to the next address. False: there are no more. Those that are in several spans come again. */
+/* Advances `at` to the next address, or returns false if there are no more. An address that is in several spans is
+ * visited once for each. */
 bool address_pool_next(const struct address_pool *p, struct pool_place *at);
 
 #endif

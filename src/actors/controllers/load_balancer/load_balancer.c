@@ -1,7 +1,9 @@
-/* Gives Services of type LoadBalancer an address of each of their IP families from the pool: the
- * ConfigMap load-balancer in kube-system, key `addresses`. Nodes announce them
- * (node/network/announce). Without this ConfigMap, and for Services with a spec.loadBalancerClass,
- * the status is left to others. */
+/* The load balancer controller assigns one address for each IP family to every Service of type LoadBalancer. The pool
+ * is the key `addresses` of the ConfigMap load-balancer in kube-system, and the nodes announce the assigned addresses
+ * (node/network/announce).
+ *
+ * If that ConfigMap does not exist, or if a Service has a spec.loadBalancerClass, the status is left to other
+ * controllers. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
@@ -13,21 +15,24 @@
 #define POOL_NAME      "load-balancer"
 #define POOL_NAMESPACE "kube-system"
 
-enum { RETRY_MS = 60 * 1000 }; /* or earlier, when an address becomes free */
+/* A failed allocation is retried after this time, or earlier if an address becomes free. */
+enum { RETRY_MS = 60 * 1000 };
 
 struct load_balancer {
     struct reconciler reconciler;
     struct recorder *recorder;
     struct address_pool pool;
-    struct error pool_error; /* why the ConfigMap cannot be used */
+    struct error pool_error; /* The reason why the ConfigMap could not be parsed, if any. */
     bool has_pool;
-    struct map owners; /* struct ip -> struct address_owner: who has an address of any status */
+    /* Maps a struct ip to its struct address_owner. It covers the addresses in the status of every Service, whoever
+     * assigned them. */
+    struct map owners;
 };
 struct address_owner {
     struct ip ip;
     struct uid service;
 };
-struct addresses { /* of one Service, one of each family */
+struct addresses { /* The addresses of one Service, at most one for each IP family. */
     struct ip ips[2];
     unsigned count;
 };
@@ -60,7 +65,7 @@ static bool is_wanted(const struct object *service)
            !mp_str(mp_get(spec, "loadBalancerClass")).n;
 }
 
-/* --- who has which address --- */
+/* --- address ownership --- */
 
 static void owner_remove(struct load_balancer *b, const struct object *service)
 {
@@ -90,7 +95,7 @@ static void owner_add_written(struct load_balancer *b, const struct object *serv
     owner_add(b, service, &a);
 }
 
-/* Also addresses that were taken for it, but not written. */
+/* Releases all addresses of the Service, including those that were reserved but never written to its status. */
 static void owner_forget(struct load_balancer *b, const struct uid *service)
 {
     struct address_owner *o;
@@ -114,7 +119,8 @@ static bool is_free(const struct load_balancer *b, const struct object *service,
     return !o || uid_equal(&o->service, &service->id->uid);
 }
 
-/* An address of another family than the cluster IPs would lead nowhere. */
+/* Returns the families of the Service's cluster IPs, because an external address of another family could not be
+ * forwarded anywhere. */
 static unsigned families_of(const struct object *service, uint8_t out[2])
 {
     struct mp all = doc_path(service->body, "spec.clusterIPs");
@@ -139,7 +145,7 @@ static void pool_read(struct load_balancer *b)
         address_pool_parse(mp_str(doc_path(map->body, "data.addresses")), &b->pool, &b->pool_error);
 }
 
-/* An address that the Service has or can get. */
+/* Chooses an address of this family, preferring one that the Service already has. Returns false if none is free. */
 static bool choose_one(const struct load_balancer *b, const struct object *service, uint8_t family,
                        struct ip *out)
 {
@@ -157,7 +163,8 @@ static bool choose_one(const struct load_balancer *b, const struct object *servi
     return false;
 }
 
-/* Why the Service gets no address, or NULL. A family of which the pool has none is left out. */
+/* Chooses the Service's addresses and returns NULL, or returns the reason why it gets none. A family for which the pool
+ * has no free address is skipped. */
 static const char *choose(const struct load_balancer *b, const struct object *service,
                           struct addresses *out)
 {
@@ -181,9 +188,9 @@ static const char *choose(const struct load_balancer *b, const struct object *se
     return out->count ? NULL : "no address of the pool is free, or none of the cluster IP's family";
 }
 
-/* --- services --- */
+/* --- Services --- */
 
-/* The condition tells nodes that they are to announce the addresses. */
+/* Returns the status with these addresses and with the condition that instructs the nodes to announce them. */
 static struct doc *status_with(const struct object *service, const struct addresses *a,
                                int64_t now_s)
 {
@@ -206,7 +213,8 @@ static void balancer_reconcile(struct reconciler *r, struct work_item *item)
     struct addresses now, wanted = {0};
     if (!o || !b->has_pool || !is_wanted(o)) return;
     const char *why = choose(b, o, &wanted);
-    if (why) { /* it keeps what it has: a mistake in the pool must not cut anybody off */
+    if (why) {
+        /* The Service keeps its current addresses, because a mistake in the pool must not cause an outage. */
         recorder_event(b->recorder, o, "Warning", "AllocationFailed",
                        "no address for this load balancer: %s (ConfigMap %s/%s)", why,
                        POOL_NAMESPACE, POOL_NAME);
@@ -217,7 +225,8 @@ static void balancer_reconcile(struct reconciler *r, struct work_item *item)
     if (addresses_equal(&now, &wanted) &&
         status_condition_is_true(o->status, LOAD_BALANCER_CONDITION))
         return;
-    owner_add(b, o, &wanted); /* at once: the next Service of this turn must not get them, too */
+    /* Reserve the addresses immediately, so that the next Service in this turn does not get them too. */
+    owner_add(b, o, &wanted);
     struct command *command = command_on_version(COMMAND_STATUS, o, r->queue.user, item->cause);
     command->status = status_with(o, &wanted, controller_wall_s(r->system));
     work_item_send(item, command);
@@ -234,7 +243,7 @@ static void balancer_changed(struct reconciler *r, const struct change *change)
         work_queue_add(&r->queue, kind_service, any->id->ns, object_name(any), change->revision);
         if (change->after) return;
         owner_forget(b, &any->id->uid);
-        work_queue_wake(&r->queue); /* somebody may wait for the address */
+        work_queue_wake(&r->queue); /* Another Service may be waiting for a free address. */
     } else if (any->id->kind == kind_configmap && str_is(object_name(any), POOL_NAME) &&
                str_is(istr_str(any->id->ns), POOL_NAMESPACE)) {
         pool_read(b);

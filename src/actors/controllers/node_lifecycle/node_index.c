@@ -1,4 +1,4 @@
-/* Which pods are on which node. */
+/* Tracks the nodes, their heartbeats, and the pods that are bound to each node. */
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"

@@ -1,4 +1,4 @@
-/* Keeps the beta labels of a node equal to the stable ones, because older manifests select them. Pure. */
+/* Keeps the beta labels of a node equal to the stable ones, because older manifests select on them. It does no I/O. */
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"

@@ -1,8 +1,8 @@
-/* The leases of nodes in kube-node-lease, for clients that look there for a node's last heartbeat.
+/* Maintains the Leases of nodes in kube-node-lease, for clients that read a node's last heartbeat from there.
  *
- * A heartbeat is no entry of the log, so a lease is written twice at most: when the node is first
- * heard, and when it falls silent. In between, whoever reads the lease gets the time of the last
- * heartbeat from the leader's memory (api/read/node_leases.h). */
+ * Heartbeats are not written to the log, so a Lease is written only on two occasions: at the node's first heartbeat,
+ * and when its heartbeats stop. In between, reads of the Lease get the time of the last heartbeat from the leader's
+ * memory (api/read/node_leases.h). */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "proto/object/object_fields.h"
@@ -34,7 +34,8 @@ void node_lease_make(const struct watched_node *n)
                                     istr_str(n->name), l->reconciler.queue.user);
     c->body = lease_body(n, controller_wall_s(l->reconciler.system) * 1000000);
     c->cause = n->object->revision;
-    system_send(l->reconciler.system, c); /* after a refusal the next heartbeat tries again */
+    /* If the command is rejected, the next heartbeat retries. */
+    system_send(l->reconciler.system, c);
 }
 
 void node_lease_end(const struct watched_node *n)

@@ -1,9 +1,9 @@
-/* The node lifecycle controller: a node without heartbeats becomes Unknown, gets taints, and loses
- * its pods, but not if all nodes are lost at once.
+/* The node lifecycle controller. A node that stops sending heartbeats becomes Unknown, is tainted, and has its pods
+ * evicted. Pods are not evicted if all nodes are lost at once.
  *
- * Heartbeats are not logged: only the leader knows them, in memory. A new leader grants every node
- * a full grace period. What follows from silence is logged: the condition Ready=Unknown, the
- * taints, the evictions. All times are of the leader's monotonic clock. */
+ * Heartbeats are not written to the log and are known only in the leader's memory, so a new leader grants every node a
+ * full grace period. The consequences of missing heartbeats are logged: the condition Ready=Unknown, the taints and the
+ * evictions. All times use the leader's monotonic clock. */
 #include "actors/controllers/node_lifecycle/node_lifecycle.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
@@ -42,15 +42,15 @@ size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names)
     return count;
 }
 
-/* Thousands of nodes may need longer than a grace period to connect to a new leader. While they still come in
- * numbers, those that are missing are likely to be next. */
+/* Returns whether nodes are still connecting to this leader at a high rate. Thousands of nodes may need longer than one
+ * grace period to connect to a new leader, and while they keep arriving, the missing ones are likely to follow. */
 static bool nodes_rush_in(const struct node_lifecycle *l)
 {
     return l->arrivals >= RUSH_NODES &&
            l->now_ms < l->arrived_ms[l->arrivals % RUSH_NODES] + l->times.node_grace_ms / 8;
 }
 
-/* Enqueues the nodes of the list whose last heartbeat is at least silence_ms old. */
+/* Queues the nodes in the list whose last heartbeat is at least `silence_ms` old. */
 static void find_silent_in(struct node_lifecycle *l, struct list *nodes, uint64_t silence_ms)
 {
     while (!list_empty(nodes)) {
@@ -69,7 +69,8 @@ static void find_silent_nodes(struct node_lifecycle *l)
     find_silent_in(l, &l->heard, grace_ms);
 }
 
-/* Writes the status of a silent node, or the taints that its status requires and its beta labels. */
+/* Writes the Unknown status if the node has gone silent. Otherwise, updates its taints to match its status, and its
+ * beta labels. */
 static void update_node(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
@@ -83,7 +84,7 @@ static void update_node(struct watched_node *n)
         c->status = status;
         work_item_send(n->item, c);
         node_lease_end(n);
-        return; /* the taints follow when the status is committed */
+        return; /* The taints are updated after the status has been committed. */
     }
     bool no_execute =
         node_lacks_no_execute(n->object) ? node_may_be_evicted(n) : !lifecycle_is_disrupted(l);
@@ -120,8 +121,8 @@ static uint64_t add_pause(uint64_t then_ms, uint64_t gap_ms, uint64_t now_ms)
     return then_ms + gap_ms < now_ms ? then_ms + gap_ms : now_ms;
 }
 
-/* This process or its machine was paused for `gap_ms`: heartbeats in that time were lost, so it
- * does not count. */
+/* Compensates for a pause of `gap_ms` of this process or its machine. Heartbeats during the pause were lost, so that
+ * time must not count against any node. */
 static void skip_pause(struct node_lifecycle *l, uint64_t gap_ms, uint64_t now_ms)
 {
     struct watched_node *n;
@@ -140,7 +141,8 @@ static int by_name(const void *left, const void *right)
     return strcmp(a->name, b->name);
 }
 
-/* All nodes by name: the order shows in the log, and that of a hash table is not repeatable. */
+/* Returns all nodes sorted by name. The processing order is visible in the log, and hash table order is not
+ * reproducible. */
 static struct watched_node **sorted_nodes(const struct node_lifecycle *l)
 {
     struct watched_node **all = mem_alloc((l->nodes.count + 1) * sizeof(struct watched_node *)), *n;
@@ -150,7 +152,8 @@ static struct watched_node **sorted_nodes(const struct node_lifecycle *l)
     return all;
 }
 
-/* The last ready node was lost, or the first one is back: the taints of all others change. */
+/* Queues all nodes that are not ready when the last ready node is lost or the first one returns, because their taints
+ * change then. */
 static void follow_disruption(struct node_lifecycle *l)
 {
     if (l->was_disrupted == lifecycle_is_disrupted(l)) return;
@@ -172,7 +175,7 @@ static void lifecycle_turn(struct reconciler *r, uint64_t now_ms)
     follow_disruption(l);
 }
 
-/* What the masters write about a node is no sign of its life. */
+/* Returns whether a controller made this change. Such writes do not show that the node is alive. */
 static bool is_own_write(const struct node_lifecycle *l, const struct change *c)
 {
     return str_eq(c->txn->user, istr_str(l->reconciler.queue.user)) ||
@@ -221,7 +224,7 @@ static void node_await(struct watched_node *n)
     n->awaited = true;
 }
 
-/* A new leader knows no heartbeats: all grace periods start now. */
+/* A new leader has seen no heartbeats, so all grace periods start now. */
 static void lifecycle_add_all(struct reconciler *r)
 {
     struct node_lifecycle *l = controller_of(r);

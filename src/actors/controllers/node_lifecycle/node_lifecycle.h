@@ -1,12 +1,15 @@
-/* The interface of the node lifecycle controller. */
+/* The interface of the node lifecycle controller, which detects nodes that have stopped sending heartbeats and evicts
+ * their pods. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_H
 #define LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_H
 
 #include "actors/objects/world/world.h"
 
-/* s: what node_lifecycle_controller.start returned. Ignored for a node that does not exist. */
+/* Records a heartbeat of a node, unless the node does not exist. `s` is the subscriber of the running
+ * node_lifecycle_controller. */
 void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms);
-/* See controllers_awaited_nodes. */
+/* Returns the number of ready nodes that have not sent a heartbeat to this leader yet, and appends the first few names
+ * to `names`. */
 size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names);
 
 #endif

@@ -1,5 +1,6 @@
-/* Inside the node lifecycle controller: it finds nodes that are silent, taints nodes by their
- * conditions, and removes pods from nodes that are unwell or gone. */
+/* Declarations that the files of the node lifecycle controller share. The controller detects nodes that have stopped
+ * sending heartbeats (silent nodes), taints nodes according to their conditions, and removes pods from nodes that are
+ * unhealthy or no longer exist. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_NODE_LIFECYCLE_NODE_LIFECYCLE_INTERNAL_H
 
@@ -8,26 +9,36 @@
 #include "base/rate_limit.h"
 
 struct node_zone {
-    istr name; /* "REGION/ZONE" */
+    istr name; /* The zone's name in the form "REGION/ZONE". */
     uint32_t nodes, ready;
-    uint64_t evicted_ms; /* when a node of the zone was last tainted NoExecute; 0: never */
+    /* The last time that a node in this zone was tainted NoExecute, or 0 if none was. */
+    uint64_t evicted_ms;
 };
 
 struct watched_node {
     struct node_lifecycle *controller;
     istr name;
-    struct object *object;    /* the world's version; NULL: only pods name it, it does not exist */
-    struct map pods;          /* uid -> struct object, the world's version */
-    struct list by_heartbeat; /* in heard or awaited; not linked: silent for too long */
-    struct work_item *item;   /* while it is being reconciled */
+    /* The current version of the Node, borrowed from the world. It is NULL if pods refer to a Node that does not
+     * exist. */
+    struct object *object;
+    /* Maps the UID of each pod on the node to its current struct object, which is borrowed from the world. */
+    struct map pods;
+    /* Links the node into the controller's `heard` or `awaited` list. A silent node is in neither. */
+    struct list by_heartbeat;
+    /* The node's work item. It is set only while the node is being reconciled. */
+    struct work_item *item;
     uint64_t heartbeat_ms;
-    uint64_t since_ms; /* when this leader first saw it tainted NoExecute, or missing; 0: never */
-    struct node_zone *zone; /* NULL: it is left out when lost nodes are counted */
+    /* The time since which this leader has seen the Node tainted NoExecute or missing, or 0 if it is neither. */
+    uint64_t since_ms;
+    /* The node's zone, or NULL if the node is excluded from the counts of ready and lost nodes. */
+    struct node_zone *zone;
     bool ready;
-    bool awaited;        /* it is in the list of that name */
-    bool may_be_evicted; /* its turn has come to be tainted NoExecute, as it is not ready */
-    bool marks_pods;     /* its pods have to be set to not ready */
-    bool is_marking;     /* the commands of its last attempt did that */
+    bool awaited; /* The node is in the controller's `awaited` list. */
+    /* The node is not ready, and the zone's rate limit has allowed it to be tainted NoExecute. */
+    bool may_be_evicted;
+    bool marks_pods; /* The node's pods still have to be marked as not ready. */
+    /* The last reconciliation sent commands that mark the pods as not ready. They are repeated if one fails. */
+    bool is_marking;
     uint64_t cause;
 };
 
@@ -37,22 +48,28 @@ struct node_lifecycle {
     struct reconciler reconciler;
     struct controller_times times;
     struct recorder *recorder;
-    struct map nodes;        /* name -> struct watched_node */
-    struct list heard;       /* nodes with a recent heartbeat, the oldest first */
-    struct list awaited;     /* nodes that this leader has not heard of yet, and still waits for */
-    struct map zones;        /* name -> struct node_zone */
-    uint32_t counted, ready; /* nodes of all zones */
+    struct map nodes; /* Maps a node name to its struct watched_node. */
+    /* The nodes with a recent heartbeat, ordered from the oldest heartbeat to the newest. */
+    struct list heard;
+    struct list awaited; /* The nodes whose first heartbeat this leader is still waiting for. */
+    struct map zones;    /* Maps a zone name to its struct node_zone. */
+    /* The number of nodes in all zones, and the number of those that are ready. */
+    uint32_t counted, ready;
     bool was_disrupted;
-    uint64_t arrived_ms[RUSH_NODES]; /* a ring: when the last awaited nodes were heard */
+    /* A ring buffer of the times at which the most recent awaited nodes sent their first heartbeat. */
+    uint64_t arrived_ms[RUSH_NODES];
     unsigned arrivals;
     uint64_t now_ms;
     struct rate_limit evictions;
 };
 
-/* node_index.c: nodes, and the pods on them. */
+/* --- node_index.c: nodes and the pods on them --- */
 struct watched_node *node_find_or_make(struct node_lifecycle *l, istr name);
-void node_release(struct watched_node *n); /* frees it if it has no object and no pods */
-void node_enqueue(struct watched_node *n, uint64_t revision); /* revision 0: no change caused it */
+/* Frees the index entry if its Node does not exist and it has no pods. */
+void node_release(struct watched_node *n);
+/* Queues the node. `revision` is the change that caused this, or 0 if no change did. */
+void node_enqueue(struct watched_node *n, uint64_t revision);
+/* Records a heartbeat of the node, and queues the node if it was silent. */
 void node_heard(struct watched_node *n, uint64_t now_ms);
 static inline bool node_is_silent(const struct watched_node *n)
 {
@@ -60,50 +77,61 @@ static inline bool node_is_silent(const struct watched_node *n)
 }
 void node_pod_changed(struct node_lifecycle *l, const struct object *before, struct object *after,
                       uint64_t revision);
-/* The caller calls node_release afterwards. */
+/* Updates the entry after a change of its Node. The caller must call node_release afterwards. */
 void node_object_changed(struct node_lifecycle *l, struct watched_node *n, bool existed,
                          struct object *after, uint64_t revision);
 void nodes_clear(struct node_lifecycle *l);
-/* The pods on the node, oldest first; freed by the caller. */
+/* Returns the pods on the node, oldest first. The caller frees the array with mem_free. */
 struct object **node_pods(const struct watched_node *n, size_t *count);
 
-/* node_zones.c */
-/* Counts the node as it is now, in place of what was counted for it before. */
+/* --- node_zones.c --- */
+/* Replaces the node's previous contribution to the zone counts with its current zone and readiness. */
 void node_count_in_zone(struct watched_node *n, bool ready);
 void zones_free(struct node_lifecycle *l);
-/* If no node is ready, the network of the masters is the likelier cause: the pods stay. */
+/* Returns whether no node at all is ready. The likelier cause is then the masters' own network, so pods are not
+ * evicted. */
 static inline bool lifecycle_is_disrupted(const struct node_lifecycle *l)
 {
     return l->counted && !l->ready;
 }
-/* Whether an unready node may be tainted NoExecute now. If not, it is put into the queue for the
- * time when it may. */
+/* Returns whether a node that is not ready may be tainted NoExecute now. If a rate limit delays that, the node is
+ * requeued for the time when it may. */
 bool node_may_be_evicted(struct watched_node *n);
 
-/* node_taints.c: from a node's conditions to its taints, and what taints mean for pods. */
-/* The status with all conditions Unknown; a new reference, or NULL if they are already. */
+/* --- node_taints.c: derives taints from conditions, and evaluates them for pods --- */
+/* Returns the node's status with Ready and the pressure conditions set to Unknown, or NULL if they already are. The
+ * caller releases the result with doc_unref. */
 struct doc *node_unknown_status(const struct object *node, int64_t now_s);
-/* The body with the taints that the conditions require; a new reference, or NULL if it has them.
- * no_execute: whether an unready node also gets the taint that evicts its pods. */
+/* Returns the node's body with the taints that its conditions require, or NULL if it already has exactly those.
+ * `no_execute` says whether a node that is not ready also gets the NoExecute taint that evicts its pods. The caller
+ * releases the result with doc_unref. */
 struct doc *node_tainted_body(const struct object *node, bool no_execute, int64_t now_s);
-bool node_lacks_no_execute(const struct object *node); /* it is unready, but not tainted so */
+/* Returns whether the node is not ready but does not have the corresponding NoExecute taint yet. */
+bool node_lacks_no_execute(const struct object *node);
 bool node_has_no_execute(const struct object *node);
-bool taint_is_by_readiness(struct mp taint); /* not-ready or unreachable */
-/* For how many seconds the pod tolerates the node's NoExecute taints; -1: forever. */
+/* Returns whether this is the not-ready or the unreachable taint. */
+bool taint_is_by_readiness(struct mp taint);
+/* Returns for how many seconds the pod tolerates the node's NoExecute taints, or -1 if it does so forever. */
 int64_t node_tolerated_s(const struct object *node, const struct object *pod);
 
-/* node_labels.c: the body with the beta labels that it should have. `changed` is a reference to a changed
- * body, which is taken over, or NULL for the node's own. NULL: nothing has to be written. */
+/* Returns the node's body with its beta labels updated, or NULL if nothing has to be written (node_labels.c). `changed`
+ * is an already modified body to start from, whose reference the function takes over, or NULL to start from the node's
+ * own body. */
 struct doc *node_labelled_body(const struct object *node, struct doc *changed);
 
-/* node_lease.c */
-void node_lease_make(const struct watched_node *n); /* unless the node has one */
-void node_lease_end(const struct watched_node *n);  /* writes down when it was last heard */
+/* --- node_lease.c --- */
+/* Creates the node's Lease unless it already exists. */
+void node_lease_make(const struct watched_node *n);
+/* Writes the time of the last heartbeat to the Lease of a node that has gone silent. */
+void node_lease_end(const struct watched_node *n);
 
-/* pod_eviction.c */
+/* --- pod_eviction.c --- */
+/* Sets the Ready condition of the node's pods to False. */
 void node_mark_pods(struct watched_node *n);
 void node_evict_pods(struct watched_node *n);
-void node_abandon_pods(struct watched_node *n); /* if it is out of service */
-void node_delete_pods(struct watched_node *n);  /* of a node that does not exist */
+/* Force-deletes the pods of a node that is not ready and has the out-of-service taint. */
+void node_abandon_pods(struct watched_node *n);
+/* Force-deletes the pods of a node that does not exist, once it has been missing for gone_node_ms. */
+void node_delete_pods(struct watched_node *n);
 
 #endif

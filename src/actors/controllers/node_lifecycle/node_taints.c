@@ -1,4 +1,5 @@
-/* From a node's conditions to its taints, and from its taints to how long pods may stay. Pure. */
+/* Derives a node's taints from its conditions, and computes how long pods may stay on a tainted node. It does no
+ * I/O. */
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "kube/selector/taints.h"
 #include "proto/object/condition.h"
@@ -6,15 +7,14 @@
 
 #define TAINT(name) "node.kubernetes.io/" name
 
-/* A node whose condition has this status gets this taint. */
+/* Each rule gives its taint to the nodes whose condition has the given status. */
 static const struct {
     const char *condition, *status, *key, *effect;
 } taint_rules[] = {
     {.condition = "Ready", .status = "False", .key = TAINT("not-ready"), .effect = "NoSchedule"},
     {.condition = "Ready", .status = "False", .key = TAINT("not-ready"), .effect = "NoExecute"},
-    {.condition = "Ready",
-     .key = TAINT("not-ready"),
-     .effect = "NoSchedule"}, /* the node has not reported yet */
+    /* The node has not reported a status yet. */
+    {.condition = "Ready", .key = TAINT("not-ready"), .effect = "NoSchedule"},
     {.condition = "Ready",
      .status = "Unknown",
      .key = TAINT("unreachable"),
@@ -36,13 +36,12 @@ static const struct {
      .status = "True",
      .key = TAINT("network-unavailable"),
      .effect = "NoSchedule"},
-    {.condition = NULL,
-     .key = TAINT("unschedulable"),
-     .effect = "NoSchedule"}, /* spec.unschedulable */
+    /* This rule applies if spec.unschedulable is set. */
+    {.condition = NULL, .key = TAINT("unschedulable"), .effect = "NoSchedule"},
 };
 enum { TAINT_RULES = COUNT_OF(taint_rules) };
 
-/* The condition's status, or empty. */
+/* Returns the status of the node's condition, or an empty string if the node lacks that condition. */
 static struct str node_condition(const struct object *node, const char *type)
 {
     return mp_str(mp_get(status_condition(node->status, type), "status"));
@@ -61,7 +60,8 @@ static bool rule_evicts(unsigned i)
     return !strcmp(taint_rules[i].effect, "NoExecute");
 }
 
-/* The rule for this taint, if possible one that applies; -1: the taint is not from here. */
+/* Returns the index of the rule for this taint, preferring one that applies to the node. Returns -1 if this controller
+ * does not manage the taint. */
 static int rule_of(struct mp taint, const struct object *node)
 {
     int found = -1;
@@ -157,7 +157,8 @@ bool node_has_no_execute(const struct object *node)
     return false;
 }
 
-/* In seconds; -1: forever; -2: not at all. The first toleration that matches counts. */
+/* Returns for how many seconds the taint is tolerated, -1 if it is tolerated forever, or -2 if it is not tolerated. The
+ * first matching toleration decides. */
 static int64_t toleration_s(struct mp tolerations, struct mp taint)
 {
     for (struct mp_iter it = mp_items(tolerations); mp_iter_next(&it);) {

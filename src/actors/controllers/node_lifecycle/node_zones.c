@@ -1,16 +1,19 @@
-/* How fast pods are evicted from unready nodes, by zone: when many nodes of a zone are lost, its
- * network is the likelier cause. The figures are those of kube-controller-manager. */
+/* Limits, for each zone, how fast pods are evicted from nodes that are not ready. When many nodes of one zone are lost,
+ * the likelier cause is the zone's network. The thresholds are those of kube-controller-manager. */
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "base/mem.h"
 
 enum {
-    LOST_SHARE = 55, /* in a hundred nodes: from here on, a zone is partially disrupted */
+    /* The percentage of lost nodes at which a zone counts as partially disrupted. */
+    LOST_SHARE = 55,
     LOST_LEAST = 3,
-    LARGE_ZONE = 50, /* in a smaller one evictions stop then; in a larger one they go slower */
+    /* A partial disruption stops evictions in a zone of up to this many nodes, and slows them in a larger one. */
+    LARGE_ZONE = 50,
     SLOWER = 10
 };
 
-/* As many periods as a node has heartbeats before it counts as silent: 10 s by default. */
+/* Returns the normal interval between tainting two nodes of a zone. It is a quarter of the grace period, which
+ * corresponds to one heartbeat interval and is 10 s by default. */
 static uint64_t eviction_pause_ms(const struct node_lifecycle *l)
 {
     return l->times.node_grace_ms / 4;
@@ -56,7 +59,7 @@ void zones_free(struct node_lifecycle *l)
     map_free(&l->zones);
 }
 
-/* How long after one node of the zone the next one may lose its pods; 0: none may. */
+/* Returns how long after one node of the zone the next may have its pods evicted, or 0 if evictions are stopped. */
 static uint64_t zone_pause_ms(const struct node_lifecycle *l, const struct node_zone *z)
 {
     uint32_t lost = z->nodes - z->ready;
@@ -65,8 +68,8 @@ static uint64_t zone_pause_ms(const struct node_lifecycle *l, const struct node_
     return z->nodes > LARGE_ZONE ? eviction_pause_ms(l) * SLOWER : 0;
 }
 
-/* Nodes that are lost together are found silent one after the other, within the time between two
- * heartbeats. Only then it shows whether any is left. */
+/* Returns the earliest time at which a silent node may be tainted NoExecute. Nodes that are lost together go silent one
+ * after another within one heartbeat interval, and only after that is it known whether any node is left. */
 static uint64_t silence_settled_ms(const struct watched_node *n)
 {
     const struct node_lifecycle *l = n->controller;

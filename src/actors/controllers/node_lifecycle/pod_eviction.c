@@ -1,4 +1,4 @@
-/* Removes pods from nodes that are unwell or do not exist. */
+/* Removes pods from nodes that are unhealthy or do not exist. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
@@ -9,7 +9,7 @@
 
 enum { RETRY_MS = 1000 };
 
-/* Replica sets and endpoints must not count pods whose state is unknown. */
+/* The pods are marked as not ready, because ReplicaSets and endpoints must not count pods whose state is unknown. */
 void node_mark_pods(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
@@ -26,8 +26,8 @@ void node_mark_pods(struct watched_node *n)
     n->is_marking = work_item_has_sent(n->item);
 }
 
-/* The taints of unready nodes are about to go, because no node is ready. A user's own NoExecute taint
- * counts in any case. */
+/* Returns whether evictions are suspended because no node is ready, in which case the readiness taints are about to be
+ * removed. A NoExecute taint that a user has set is always enforced. */
 static bool is_on_hold(const struct watched_node *n)
 {
     if (!lifecycle_is_disrupted(n->controller)) return false;
@@ -38,7 +38,8 @@ static bool is_on_hold(const struct watched_node *n)
     return true;
 }
 
-/* A Job can tell such an end from a failure of the pod's own, if its policy says so. */
+/* The deletion also sets the DisruptionTarget condition, which lets a Job's pod failure policy distinguish it from a
+ * failure of the pod itself. */
 static struct command *delete_command(const struct watched_node *n, const struct object *pod,
                                       const char *reason, const char *message)
 {
@@ -82,7 +83,8 @@ void node_evict_pods(struct watched_node *n)
     }
 }
 
-/* No agent will confirm that these pods have ended, and their volumes are needed elsewhere. */
+/* The pods are deleted without a grace period, because no agent will confirm their termination and their volumes are
+ * needed elsewhere. */
 void node_abandon_pods(struct watched_node *n)
 {
     if (status_condition_is_true(n->object->status, "Ready")) return;
@@ -91,8 +93,9 @@ void node_abandon_pods(struct watched_node *n)
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
     for (size_t i = 0; i < count; i++) {
+        /* A pod that is already deleted without a grace period is skipped, because only its finalizers keep it. */
         bool stays = pods[i]->deleted_s
-                         ? !pods[i]->grace_s /* only finalizers keep it */
+                         ? !pods[i]->grace_s
                          : taints_tolerated(doc_path(pods[i]->body, "spec.tolerations"), taint);
         if (stays) continue;
         struct command *c =
@@ -112,7 +115,8 @@ void node_delete_pods(struct watched_node *n)
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
     for (size_t i = 0; i < count; i++) {
-        if (pods[i]->deleted_s && !pods[i]->grace_s) continue; /* only finalizers keep it */
+        /* A pod that is already force-deleted is skipped, because only its finalizers keep it. */
+        if (pods[i]->deleted_s && !pods[i]->grace_s) continue;
         struct command *c =
             delete_command(n, pods[i], "DeletionByPodGC", "PodGC: node no longer exists");
         c->grace_s = 0;

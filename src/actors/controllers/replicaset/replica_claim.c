@@ -1,5 +1,5 @@
-/* Adopts pods without a controller that a set selects, and releases pods that it no longer selects.
- * Also sends all commands about single pods, of which each pod has one in flight at most. */
+/* Adopts orphaned pods that a ReplicaSet selects, and releases pods that it no longer selects. This file also sends all
+ * commands for existing pods, and tracks them so that each pod has at most one in flight. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
@@ -74,8 +74,8 @@ void replica_send(struct replica_set *s, const struct object *pod, struct comman
     system_send(s->controller->system, command);
 }
 
-/* The pods that the selector matches (or does not) and that have no command in flight, oldest
- * first. */
+/* Stores in `out` the pods whose selector match equals `matching` and that have no command in flight, oldest first.
+ * Returns their number. */
 static size_t choose_pods(struct replica_set *s, struct map *pods, bool matching,
                           struct object **out)
 {

@@ -1,4 +1,4 @@
-/* Which pods belong to which set, and their counts, updated with every change. */
+/* Tracks and counts the pods of each ReplicaSet and ReplicationController. The index is updated with every change. */
 #include "actors/controllers/replicaset/replicaset_internal.h"
 
 #include "actors/controllers/common/object_body.h"
@@ -62,7 +62,8 @@ static void set_enqueue(struct replica_set *s, uint64_t revision)
 
 /* --- pods --- */
 
-/* Finds the controller in the body; false: there is none. *ours: it is a set of this controller. */
+/* Looks up the controller reference in the body, and returns false if there is none. Sets *ours if the controller is a
+ * ReplicaSet or ReplicationController. */
 static bool find_controller(struct replica_controller *c, struct doc *body, struct uid *owner,
                             bool *ours)
 {
@@ -79,7 +80,7 @@ static bool find_controller(struct replica_controller *c, struct doc *body, stru
     return c->last_controlled;
 }
 
-/* Every label of `wanted` is in `labels`, with the same value. */
+/* Returns whether `labels` contains every label of `wanted` with the same value. */
 static bool has_labels(struct mp wanted, struct mp labels)
 {
     for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);)
@@ -87,7 +88,7 @@ static bool has_labels(struct mp wanted, struct mp labels)
     return true;
 }
 
-/* Fills in last_selected and last_labeled for the pod's body. */
+/* Computes last_selected and last_labeled for the pod's body, unless they are already cached. */
 static void set_examine(struct replica_set *s, const struct object *pod)
 {
     if (s->last_body == pod->body) return;
@@ -99,8 +100,8 @@ static void set_examine(struct replica_set *s, const struct object *pod)
         has_labels(doc_path(s->object->body, "spec.template.metadata.labels"), labels);
 }
 
-/* Adds a version of a pod to the set's counts (sign 1), or takes off exactly what was added for it
- * (-1). */
+/* Adds a version of a pod to the set's counts if `sign` is 1, or subtracts exactly what was added for it if `sign` is
+ * -1. */
 static void set_count(struct replica_set *s, const struct object *pod, int sign)
 {
     if (!s->object) return;
@@ -149,7 +150,7 @@ static void on_selector(void *ctx, struct selector_index_entry *entry)
     set_enqueue(s, offer->revision);
 }
 
-/* There is a new orphan, or its labels have changed: sets that select it may adopt it. */
+/* Queues the sets that select a new or relabeled orphan, so that one of them can adopt it. */
 static void offer_orphan(struct replica_controller *c, const struct object *pod, uint64_t revision)
 {
     struct replica_offer offer = {pod, revision};
@@ -169,7 +170,8 @@ static void index_orphan(struct replica_controller *c, const struct object *befo
     if (is && (!was || before->body != after->body)) offer_orphan(c, after, revision);
 }
 
-/* What no pod has any more may be erased. */
+/* Releases the cached body when the pod stops using it, because a value that no pod has any more may have to be
+ * erased. */
 static void forget_body(struct doc **last, const struct object *before, const struct object *after)
 {
     if (!before || before->body != *last || (after && after->body == *last)) return;
@@ -211,13 +213,15 @@ static void set_read_selector(struct replica_set *s)
     s->selector = NULL;
     int rc = replica_is_rc(s) ? selector_from_map(selector, &s->selector, NULL)
                               : selector_from_doc(selector, &s->selector, NULL);
-    if (rc) s->selector = NULL; /* validation refuses it; an older log may contain one */
+    /* Validation rejects invalid selectors, but an older log may contain one. */
+    if (rc) s->selector = NULL;
     selector_index_put(&s->controller->selectors, s->ns->name, s->selector, &s->selector_entry);
     s->selector_revision = s->object->revision;
     s->may_adopt = true;
 }
 
-/* Most changes are of the size: they leave the counts as they are. */
+/* The pods are recounted only if the selector or the template's labels have changed. Most changes only affect
+ * spec.replicas. */
 static void set_body_changed(struct replica_set *s, const struct object *before)
 {
     struct mp body = doc_root(s->object->body), old = doc_root(before ? before->body : NULL);
@@ -229,7 +233,7 @@ static void set_body_changed(struct replica_set *s, const struct object *before)
     doc_unref(s->template_of);
     doc_unref(s->pod_body);
     s->template_of = s->pod_body = NULL;
-    s->next_create_ms = 0; /* a create may succeed with this body */
+    s->next_create_ms = 0; /* Creating pods may succeed with the new body. */
 }
 
 static void index_set(struct replica_controller *c, const struct object *before,
@@ -261,7 +265,7 @@ void replica_index_changed(struct replica_controller *c, const struct object *be
         index_set(c, before, after, revision);
 }
 
-/* Sets with commands in flight stay, without object and pods, until the last answer. */
+/* A set with commands in flight is kept, without its object and pods, until the last command completes. */
 void replica_index_clear(struct replica_controller *c)
 {
     struct replica_set *s;

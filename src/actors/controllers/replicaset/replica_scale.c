@@ -1,4 +1,4 @@
-/* Creates missing pods and deletes surplus ones. */
+/* Scales a ReplicaSet or ReplicationController by creating missing pods and deleting surplus ones. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pod_template.h"
@@ -14,7 +14,7 @@ static int64_t wanted_replicas(const struct replica_set *s)
     return n < 0 ? 0 : n;
 }
 
-/* why NULL: pods can be created. */
+/* Records why pods cannot be created, or clears the failure if `why` is NULL. */
 static void set_failure(struct replica_set *s, const char *why)
 {
     mem_free(s->failure);
@@ -25,9 +25,11 @@ static void set_failure(struct replica_set *s, const char *why)
 static void create_failed(struct replica_set *s, const struct result *r)
 {
     struct replica_controller *c = s->controller;
-    if (r->http == 409 && !r->is_futile) return; /* the name was taken: the next one is another */
+    /* The generated name was taken, and the next attempt uses a different one. */
+    if (r->http == 409 && !r->is_futile) return;
     s->next_create_ms = c->now_ms + command_backoff_ms(s->failures);
-    if (r->http != 429 && r->http != 503 && r->http != 504) { /* those say nothing about the pod */
+    if (r->http != 429 && r->http != 503 && r->http != 504) {
+        /* The excluded errors are transient and say nothing about the pod. */
         s->failures++;
         set_failure(s, r->message);
         if (s->object)
@@ -51,7 +53,8 @@ static void create_done(struct command *command, const struct result *r)
                            "Created pod: %s", command->name);
         }
     }
-    /* A refusal may answer at once, during the set's turn: the next one must not follow in it. */
+    /* A rejection may arrive synchronously, while the set is being processed. The delay keeps the retry out of the same
+     * turn. */
     if (s->object && r->http >= 400)
         delay_queue_add_at(&s->controller->queue, &s->queue_item, s->controller->now_ms + 1);
     else if (s->object)
@@ -76,10 +79,10 @@ static void create_one(struct replica_set *s, struct str prefix)
     system_send(c->system, command);
 }
 
-/* The body that all pods of a set share. */
+/* Rebuilds s->pod_body, the body that all new pods of the set share, if it is out of date. */
 static void update_pod_body(struct replica_set *s)
 {
-    /* Not interned: the world was replaced, and with it all interned documents. */
+    /* The cached body is no longer interned if the world, and with it all interned documents, has been replaced. */
     if (s->template_of == s->object->body && s->pod_body->interned) return;
     doc_unref(s->template_of);
     doc_unref(s->pod_body);
@@ -97,7 +100,8 @@ static unsigned create_missing(struct replica_set *s, uint64_t missing, unsigned
         return 0;
     }
     unsigned n = missing < budget ? (unsigned)missing : budget;
-    if (s->failures && n > 1) n = 1; /* one attempt at a time until one succeeds */
+    /* After a failure, try one pod at a time until one succeeds. */
+    if (s->failures && n > 1) n = 1;
     update_pod_body(s);
     struct doc *body = doc_ref(s->pod_body);
     struct str prefix = mp_str(doc_path(body, "metadata.generateName"));
@@ -118,7 +122,7 @@ void replica_forget_victims(struct replica_set *s)
     s->victim_count = s->victim_at = 0;
 }
 
-/* Chooses all victims in one sort; they are then deleted over several turns. */
+/* Chooses all pods to delete with a single sort. They are then deleted over several turns. */
 static void choose_victims(struct replica_set *s, uint64_t extra)
 {
     mem_auto struct object **pods = mem_alloc((s->pods.count + 1) * sizeof(struct object *));
@@ -151,8 +155,8 @@ static unsigned delete_extra(struct replica_set *s, uint64_t extra, unsigned bud
     return sent;
 }
 
-/* Creates and deletes are never in flight at the same time. So every command without an answer
- * counts in the same direction as `active` will change, and no pod is created or deleted twice. */
+/* Creations and deletions are never in flight at the same time. All pending commands therefore move `active` in the
+ * same direction, and no pod is created or deleted twice. */
 unsigned replica_scale(struct replica_set *s, unsigned budget)
 {
     if (s->object->deleted_s || !s->selector || s->claiming) return 0;

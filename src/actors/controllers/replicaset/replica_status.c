@@ -1,4 +1,4 @@
-/* The status of a set. */
+/* Computes and writes the status of a ReplicaSet or ReplicationController. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/pods.h"
@@ -6,8 +6,8 @@
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
 
-/* Counts pods that have been ready for minReadySeconds, and puts the set into the queue for the
- * next one. The wall clock, to compare with logged times. */
+/* Counts the pods that have been ready for minReadySeconds, and requeues the set for the time when the next pod becomes
+ * available. It uses the wall clock, because the times in a pod's status come from the log. */
 static uint32_t count_available(struct replica_set *s)
 {
     struct replica_controller *c = s->controller;
@@ -29,8 +29,8 @@ static uint32_t count_available(struct replica_set *s)
     return available;
 }
 
-/* Keeps all conditions but ReplicaFailure: that exists while pods cannot be created, with the first
- * reason. */
+/* Copies all existing conditions except ReplicaFailure. That condition is present only while pods cannot be created,
+ * and keeps the message of the first failure. */
 static void list_conditions(const struct replica_set *s, struct record_list *list)
 {
     bool has_failure = false;

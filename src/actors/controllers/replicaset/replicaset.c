@@ -1,5 +1,5 @@
-/* The controller of ReplicaSets and ReplicationControllers, which differ only in the form of their
- * selector and in names. */
+/* The controller of ReplicaSets and ReplicationControllers. The two kinds differ only in the format of their selector
+ * and in their names. */
 #include "actors/controllers/replicaset/replicaset.h"
 
 #include "actors/controllers/common/controller.h"
@@ -30,7 +30,7 @@ static void replicaset_restored(struct subscriber *s)
             replica_index_changed(c, NULL, a->object, a->object->revision);
 }
 
-/* In the world's order, not in that of a hash table: it shows in the log. */
+/* The sets are queued in the world's order instead of hash table order, because the order is visible in the log. */
 static void enqueue_all(struct replica_controller *c, const struct kind *kind)
 {
     for (struct actor *a = world_first(c->world, kind, NULL); a; a = world_next(a, NULL)) {
@@ -91,7 +91,8 @@ static struct subscriber *replicaset_start(struct system *s, const struct contro
     return &c->subscriber;
 }
 
-/* Deployments need to know which sets have pods, whoever makes them. */
+/* The controller keeps its index even if its duties are disabled, because Deployments need to know which sets have
+ * pods, whoever creates them. */
 static void replicaset_leave(struct subscriber *s, unsigned duties)
 {
     controller_of(s)->left = duties;

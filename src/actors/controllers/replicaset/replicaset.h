@@ -1,11 +1,11 @@
-/* The interface of the controller of ReplicaSets and ReplicationControllers. */
+/* The interface that the controller of ReplicaSets and ReplicationControllers offers to other controllers. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_H
 #define LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_H
 
 #include "actors/objects/world/world.h"
 
-/* Whether containers of the set may still run: it has pods that have not finished, also those that
- * are being deleted, which its status does not count. */
+/* Returns whether containers of the set may still be running because it has unfinished pods. This includes terminating
+ * pods, which status.replicas does not count. */
 bool replicaset_has_pods(const struct world *w, const struct uid *set);
 
 #endif

@@ -1,8 +1,9 @@
-/* Inside the controller of ReplicaSets and ReplicationControllers.
+/* Declarations that the files of the controller of ReplicaSets and ReplicationControllers share. Both kinds are called
+ * sets here.
  *
- * replica_index.c counts the pods of each set as they change. A set with a change is put into the
- * queue; the controller's turn (replicaset.c) then adopts and releases pods (replica_claim.c),
- * creates and deletes them (replica_scale.c) and writes the set's status (replica_status.c). */
+ * replica_index.c counts the pods of each set as they change, and queues the affected set. In its turn, the controller
+ * (replicaset.c) then adopts and releases pods (replica_claim.c), creates and deletes pods (replica_scale.c), and
+ * writes the set's status (replica_status.c). */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_REPLICASET_REPLICASET_INTERNAL_H
 
@@ -12,62 +13,72 @@
 #include "actors/controllers/common/selector_index.h"
 #include "kube/selector/selector.h"
 
-/* A ReplicaSet or ReplicationController and the pods that name it as their controller. Without an
- * object only these pods are known: the set was deleted, and the garbage collector deletes them. */
+/* A ReplicaSet or ReplicationController together with the pods that name it as their controller. If `object` is NULL,
+ * the set has been deleted, and the entry only tracks its pods until the garbage collector deletes them. */
 struct replica_set {
     struct uid uid;
     struct replica_controller *controller;
     struct replica_namespace *ns;
     struct delay_queue_item queue_item;
-    struct object *object;      /* the world's version */
-    struct selector *selector;  /* NULL: it selects nothing */
-    uint64_t selector_revision; /* at which the selector came, or a restart found it */
+    struct object *object;     /* The current version of the set, borrowed from the world. */
+    struct selector *selector; /* The parsed selector, or NULL if the set selects nothing. */
+    /* The revision at which the selector was set, or the set's revision when the index was rebuilt. */
+    uint64_t selector_revision;
     struct selector_index_entry selector_entry;
-    uint64_t cause; /* the revision of the last change */
+    uint64_t cause; /* The revision of the last change of the set or one of its pods. */
 
-    /* Its pods. */
-    struct map pods;     /* uid -> struct object, the world's version */
-    uint32_t active;     /* neither finished nor being deleted */
-    uint32_t labeled;    /* active, with the labels of the template */
-    uint32_t ready;      /* active and ready */
-    uint32_t ending;     /* being deleted, and not finished yet */
-    uint32_t unselected; /* that the selector does not match: to be released */
-    bool may_adopt;      /* a pod without a controller may match */
-    /* Pods of one template share their body and come one after the other: what was found for the
-     * last body. */
+    /* --- the set's pods and their counts --- */
+    /* Maps a UID to the pod's current struct object, borrowed from the world. */
+    struct map pods;
+    uint32_t active;  /* The number of pods that have not finished and are not being deleted. */
+    uint32_t labeled; /* The number of active pods that have all labels of the template. */
+    uint32_t ready;   /* The number of active pods that are ready. */
+    uint32_t ending;  /* The number of pods that are being deleted and have not finished yet. */
+    /* The number of pods that no longer match the selector and must be released. */
+    uint32_t unselected;
+    bool may_adopt; /* A pod without a controller may match the selector. */
+    /* The last pod body that was examined, and whether it matched the selector and had the template's labels. The cache
+     * pays off because pods of one template share their body and arrive consecutively. */
     struct doc *last_body;
     bool last_selected, last_labeled;
 
-    /* Creating and deleting pods. */
-    uint32_t creating, deleting, claiming; /* commands in flight */
-    uint32_t events_left;    /* Events that may be recorded for this burst of creates or deletes */
-    uint64_t scale_cause;    /* the revision of the last change that required or forbade pods */
-    uint64_t next_create_ms; /* no create before it: the last one failed */
-    uint32_t failures;       /* creates in a row that failed */
-    bool tried;              /* a create was answered since this master leads: `failure` is valid */
-    char *failure;           /* why pods cannot be created, or NULL */
+    /* --- creating and deleting pods --- */
+    /* The numbers of commands in flight that create, delete, and adopt or release pods. */
+    uint32_t creating, deleting, claiming;
+    /* The number of Events that may still be recorded for the current burst of creations or deletions. */
+    uint32_t events_left;
+    /* The revision of the last change that may require scaling: a new body of the set, or the loss of an active pod. */
+    uint64_t scale_cause;
+    uint64_t next_create_ms; /* After a failed creation, no pod is created before this time. */
+    uint32_t failures;       /* The number of consecutive failed creations. */
+    /* `failure` is valid, because this leader has attempted a creation or has found that none is needed. */
+    bool tried;
+    char *failure; /* The reason why pods cannot be created, or NULL if there is no failure. */
     struct replica_backoff {
-        uint32_t refusals; /* attempts in a row in which admission has refused a command */
+        /* The number of consecutive attempts in which admission rejected a command. */
+        uint32_t refusals;
         uint64_t until_ms;
     } delete_backoff, claim_backoff;
-    struct uid *victims; /* pods chosen to be deleted, in this order */
+    /* The pods that have been chosen for deletion, in the order in which to delete them. */
+    struct uid *victims;
     size_t victim_count, victim_at;
-    struct doc *template_of; /* the set's body from which pod_body was made */
-    struct doc *pod_body;    /* of every new pod, before admission; interned */
-    istr pod_node;           /* spec.nodeName of the template, or NULL */
+    struct doc *template_of; /* The body of the set from which pod_body was built. */
+    struct doc *pod_body;    /* The interned body of every new pod, before admission. */
+    istr pod_node;           /* The template's spec.nodeName, or NULL if it has none. */
 
-    /* Writing the status. */
+    /* --- writing the status --- */
     bool status_in_flight;
-    uint32_t status_refusals; /* in a row */
-    uint64_t next_status_ms;  /* no status write before it */
+    uint32_t status_refusals; /* The number of consecutive rejected status writes. */
+    uint64_t next_status_ms;  /* The status is not written before this time. */
 };
 
 struct replica_namespace {
     istr name;
-    struct map orphans; /* uid -> struct object: active pods without a controller */
+    /* Maps a UID to its struct object, for each active pod without a controller. */
+    struct map orphans;
 };
 
-struct pod_command { /* in flight; a pod has one at most */
+struct pod_command { /* A command that is in flight. There is at most one for each pod. */
     struct uid pod;
     struct replica_set *set;
     bool deletes;
@@ -78,16 +89,20 @@ struct replica_controller {
     struct system *system;
     struct world *world;
     struct controller_times times;
-    unsigned left; /* duties: bit 0: ReplicaSets, bit 1: ReplicationControllers are only counted */
-    struct map sets;       /* uid -> struct replica_set */
-    struct map namespaces; /* name -> struct replica_namespace */
+    /* The duties that `--controllers` has disabled: bit 0 for ReplicaSets and bit 1 for ReplicationControllers. The
+     * pods of a disabled kind are counted but not managed. */
+    unsigned left;
+    struct map sets;       /* Maps a UID to its struct replica_set. */
+    struct map namespaces; /* Maps a namespace name to its struct replica_namespace. */
     struct selector_index selectors;
-    struct map commands; /* pod uid -> struct pod_command */
+    struct map commands; /* Maps the UID of a pod to its struct pod_command. */
     struct delay_queue queue;
     uint64_t now_ms;
-    struct recorder *recorders[2]; /* of ReplicaSets, of ReplicationControllers */
+    /* Index 0 is for ReplicaSets and index 1 for ReplicationControllers, here and in `users`. */
+    struct recorder *recorders[2];
     istr users[2];
-    /* What controls the pods with the last body that was examined (see replica_set.last_body). */
+    /* The last pod body that was examined, and the cached result of looking up its controller (see
+     * replica_set.last_body). */
     struct doc *last_body;
     struct uid last_owner;
     bool last_controlled, last_ours;
@@ -106,26 +121,28 @@ static inline struct recorder *replica_recorder(const struct replica_set *s)
     return s->controller->recorders[replica_is_rc(s)];
 }
 
-/* replica_index.c */
+/* --- replica_index.c --- */
 void replica_index_clear(struct replica_controller *c);
 void replica_index_changed(struct replica_controller *c, const struct object *before,
                            struct object *after, uint64_t revision);
-void replica_set_release(
-    struct replica_set *s); /* frees it if it has no object, pods or commands */
+/* Frees the index entry if it has no object, no pods and no commands in flight. */
+void replica_set_release(struct replica_set *s);
 
-/* replica_claim.c */
+/* Adopts the orphans that the set selects, and releases the pods that it no longer selects (replica_claim.c). */
 void replica_claim_pods(struct replica_set *s);
 bool replica_pod_is_busy(const struct replica_controller *c, const struct object *pod);
-/* Sends an update or a delete of one of the set's pods. */
+/* Sends a command that updates or deletes a pod on behalf of the set, and tracks it until it completes. */
 void replica_send(struct replica_set *s, const struct object *pod, struct command *command);
 
-/* replica_scale.c */
-unsigned replica_scale(struct replica_set *s, unsigned budget); /* returns how many were sent */
+/* --- replica_scale.c --- */
+/* Creates or deletes up to `budget` pods, and returns the number of commands sent. */
+unsigned replica_scale(struct replica_set *s, unsigned budget);
 void replica_forget_victims(struct replica_set *s);
 
-/* replica_status.c */
+/* Writes the set's status if it has changed, subject to a rate limit (replica_status.c). */
 void replica_write_status(struct replica_set *s);
-/* replica_claim.c. True: the set has to wait, and is queued for the end of that. */
+/* Returns true if the backoff is still running, and then requeues the set for the time when it ends
+ * (replica_claim.c). */
 bool replica_backs_off(struct replica_set *s, const struct replica_backoff *b);
 
 #endif

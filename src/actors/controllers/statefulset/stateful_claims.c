@@ -21,7 +21,8 @@ static struct object *find_claim(const struct stateful_set *s, struct mp templat
     return world_get(s->controller->reconciler.world, kind_pvc, s->item->ns, str_of(name));
 }
 
-/* The set deletes claims of pods that go when it shrinks, or all of them with itself. */
+/* Returns whether the set's retention policy deletes PersistentVolumeClaims in the case `when`, which is "whenScaled"
+ * or "whenDeleted". */
 static bool deletes(const struct object *set, const char *when)
 {
     struct mp policy = doc_path(set->body, "spec.persistentVolumeClaimRetentionPolicy");
@@ -30,8 +31,8 @@ static bool deletes(const struct object *set, const char *when)
 
 /* --- creating --- */
 
-/* Appends the claim in Kubernetes' form. It also gets the labels by which the set selects its
- * pods. */
+/* Appends the PersistentVolumeClaim as a complete Kubernetes object. It also gets the labels by which the set selects
+ * its pods. */
 static void put_claim(struct buf *out, const struct object *set, struct mp template,
                       const char *name)
 {
@@ -66,7 +67,7 @@ static void create_claim(struct stateful_set *s, struct mp template, int64_t ord
         stateful_pod_failed(s, pod, why.data);
 }
 
-/* It belongs to an earlier pod of this name, and is deleted with it. */
+/* Returns whether the claim is owned by an earlier pod of this name, and will therefore be garbage collected. */
 static bool is_left_over(const struct object *claim, const char *pod)
 {
     for (struct mp_iter it = mp_items(doc_path(claim->body, "metadata.ownerReferences"));
@@ -85,7 +86,7 @@ bool stateful_claims_prepare(struct stateful_set *s, int64_t ordinal)
     for (struct mp_iter it = mp_items(templates); mp_iter_next(&it);) {
         const struct object *claim = find_claim(s, it.value, ordinal);
         if (!claim) create_claim(s, it.value, ordinal);
-        /* One that goes is replaced: the set is reconciled when it is gone. */
+        /* A claim that is being deleted will be recreated, since its removal queues the set again. */
         ready &= claim && !claim->deleted_s &&
                  (!deletes(s->object, "whenScaled") || !is_left_over(claim, pod));
     }
@@ -94,7 +95,7 @@ bool stateful_claims_prepare(struct stateful_set *s, int64_t ordinal)
 
 /* --- owners --- */
 
-/* `owner` is the only one of set and pod that the claim is to have, or NULL. */
+/* Makes `owner`, which is the set, the pod or NULL, the only one of the two that owns the claim. */
 static void own_claim(struct stateful_set *s, const struct object *claim, const struct object *pod,
                       const struct object *owner)
 {
@@ -106,7 +107,7 @@ static void own_claim(struct stateful_set *s, const struct object *claim, const 
         doc_unref(body);
         body = less;
     }
-    /* Somebody else's claim stays theirs. */
+    /* A claim that has another controller is not taken over. */
     if (owner && !body_has_owner(claim->body, owner) && body_controller(body).type == MP_END) {
         struct doc *more = body_with_controller(body, owner);
         doc_unref(body);

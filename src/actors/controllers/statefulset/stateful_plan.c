@@ -20,14 +20,14 @@ static bool is_replica(const struct stateful_view *v, const struct stateful_pod 
     return pod->ordinal >= v->first && pod->ordinal < v->end;
 }
 
-/* In order, a pod with an old template that does not run would hold up its own replacement, if a
- * user corrects a template with which pods cannot start. */
+/* With OrderedReady, an outdated pod that is not running is deleted immediately. Otherwise it would block its own
+ * replacement after a user has corrected a template whose pods cannot start. */
 static bool must_go(const struct stateful_view *v, const struct stateful_pod *pod)
 {
     return pod->finished || (v->ordered && pod->outdated && pod->idle && !pod->available);
 }
 
-/* Each returns false if it has to wait before anything else is done. */
+/* plan_replicas and plan_surplus return false if the later stages have to wait. */
 
 static bool plan_replicas(const struct stateful_view *v, struct stateful_plan *out)
 {
@@ -47,7 +47,7 @@ static bool plan_replicas(const struct stateful_view *v, struct stateful_plan *o
     return !is_full(out);
 }
 
-/* The first pod that is not available, if there is any among the surplus ones. */
+/* Returns the surplus pod with the lowest ordinal that is unavailable or being deleted, or NULL if there is none. */
 static const struct stateful_pod *first_unavailable(const struct stateful_view *v)
 {
     for (size_t i = 0; i < v->count; i++)
@@ -81,7 +81,8 @@ static void plan_update(const struct stateful_view *v, struct stateful_plan *out
     int64_t left = v->max_unavailable - (v->end - v->first);
     for (size_t i = 0; i < v->count; i++)
         left += is_replica(v, &v->pods[i]) && v->pods[i].available && !v->pods[i].deleting;
-    /* Replacing what does not work costs nothing. In order, there is no such pod at this stage. */
+    /* Unavailable pods are replaced first, because that does not reduce availability. With OrderedReady, there are none
+     * at this stage. */
     for (size_t i = v->count; i-- > 0 && !is_full(out);)
         if (can_update(v, &v->pods[i]) && !v->pods[i].available) plan_delete(out, &v->pods[i]);
     for (size_t i = v->count; i-- > 0 && left > 0 && !is_full(out);) {

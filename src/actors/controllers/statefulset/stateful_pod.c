@@ -23,7 +23,8 @@ void stateful_pod_failed(struct stateful_set *s, const char *pod, const char *wh
 
 /* --- bodies --- */
 
-/* The labels with the pod's identity; `revision` is the field of that label, or FIELD_NONE. */
+/* Builds a record field with `labels` plus the labels for the pod's name and ordinal. `revision` is the field for the
+ * revision label, or FIELD_NONE. */
 #define FIELD_POD_LABELS(key, labels, name, ordinal, revision)                                     \
     FIELD_EDIT(key, labels, FIELD_TEXT(POD_NAME_LABEL, name),                                      \
                FIELD_DIGITS(POD_INDEX_LABEL, ordinal), revision)
@@ -35,7 +36,8 @@ static bool is_claim_template(struct mp templates, struct str volume)
     return false;
 }
 
-/* A volume for each claim; then those of the template, unless a claim has the same name. */
+/* Lists one volume for each claim template, followed by the pod template's volumes whose names no claim template
+ * uses. */
 static void list_volumes(struct record_list *list, const struct object *set, struct mp volumes,
                          int64_t ordinal)
 {
@@ -52,7 +54,7 @@ static void list_volumes(struct record_list *list, const struct object *set, str
             record_list_add(list, FIELD_VALUE(NULL, it.value));
 }
 
-/* Appends the pod in Kubernetes' form. */
+/* Appends the pod as a complete Kubernetes object. */
 static void put_pod(struct buf *out, const struct object *set, const struct doc *template,
                     const char *name, int64_t ordinal, struct str revision)
 {
@@ -82,7 +84,7 @@ void stateful_pod_create(struct stateful_set *s, int64_t ordinal)
     stateful_pod_name(s->object, ordinal, name);
     if (world_get(s->controller->reconciler.world, kind_pod, s->item->ns, str_of(name))) {
         stateful_pod_failed(s, name, "a pod that is not the set's has this name");
-        return; /* the set is reconciled when that pod goes */
+        return; /* The set is reconciled again when that pod is removed. */
     }
     if (!stateful_claims_prepare(s, ordinal)) return;
     const struct object *revision = revision_for(s, ordinal);
@@ -94,7 +96,7 @@ void stateful_pod_create(struct stateful_set *s, int64_t ordinal)
     struct command *c = checked_create(s->item, kind_pod, mp_read_buf(&whole), &why);
     if (!c) {
         stateful_pod_failed(s, name, why.data);
-        return; /* only another template can help */
+        return; /* Only a change of the template can fix this. */
     }
     c->node = node;
     work_item_send(s->item, c);

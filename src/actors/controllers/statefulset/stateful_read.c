@@ -22,7 +22,8 @@ static struct str label_of(const struct object *pod)
     return mp_str(mp_get(object_labels(pod), REVISION_LABEL));
 }
 
-/* Pending, or with a container or sidecar that waits, such as for its image or after a crash. */
+/* Returns whether the pod is Pending or has a waiting container or sidecar, for example during an image pull or after a
+ * crash. */
 static bool is_idle(const struct object *pod)
 {
     static const char *const lists[] = {"containerStatuses", "initContainerStatuses"};
@@ -50,8 +51,8 @@ static void read_strategy(struct stateful_set *s)
     s->current_end = v->first + mp_i64(partition, 0);
 }
 
-/* A pod that its node refuses is replaced every few seconds, not as fast as it can fail. Returns how
- * long the replacement waits. */
+/* Returns how many seconds the replacement of a finished pod has to wait. The delay makes a pod that its node rejects
+ * be replaced every few seconds instead of as fast as it can fail. */
 static int64_t rest_s(const struct object *pod, int64_t now_s)
 {
     enum { REST_S = 5 };
@@ -87,8 +88,8 @@ static int by_ordinal(const void *left, const void *right)
     return a->ordinal < b->ordinal ? -1 : a->ordinal > b->ordinal;
 }
 
-/* Without a partition, a rollout that is under way is not hastened by pods that are lost: below the
- * pods that it has reached, they come back as they were. */
+/* Determines current_end and which pods are outdated. Without a partition, losing pods does not speed up a running
+ * rollout: pods below the ordinal that the rollout has reached are recreated with their old revision. */
 static void read_progress(struct stateful_set *s)
 {
     struct mp strategy = doc_path(s->object->body, "spec.updateStrategy");

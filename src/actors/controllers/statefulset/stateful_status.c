@@ -26,7 +26,8 @@ struct doc *stateful_status(const struct stateful_set *s)
     struct stateful_counts n = count_pods(s);
     const struct object *current = s->current, *latest = s->revisions.latest;
     int64_t wanted = s->view.end - s->view.first;
-    if (n.updated == wanted && n.ready == wanted && n.replicas == wanted) { /* rolled out */
+    if (n.updated == wanted && n.ready == wanted && n.replicas == wanted) {
+        /* The rollout is complete. */
         current = latest;
         n.current = n.updated;
     }

@@ -1,4 +1,4 @@
-/* The controller of StatefulSets: pods with names, hosts and volumes that stay the same. */
+/* The StatefulSet controller runs pods that have stable names, hostnames and volumes. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/statefulset/statefulset_internal.h"
 
@@ -21,7 +21,7 @@ static bool is_used(void *ctx, struct str label)
     return false;
 }
 
-/* What an existing pod should have beside itself. False: something had to be mended. */
+/* Repairs the labels and PersistentVolumeClaims of the existing pods. Returns false if it had to send a command. */
 static bool keep_identities(struct stateful_set *s)
 {
     for (size_t i = 0; i < s->view.count; i++) {
@@ -62,21 +62,22 @@ static void statefulset_reconcile(struct reconciler *r, struct work_item *item)
 {
     struct stateful_sets *c = sets_of(r);
     const struct object *o = world_get(r->world, kind_statefulset, item->ns, work_item_name(item));
-    /* Its revisions go with it: they must not be made anew. */
+    /* The ControllerRevisions of a set that is being deleted are deleted with it, and must not be recreated. */
     if (!o || o->deleted_s) return;
     item->cause = dependents_cause(&c->pods, o);
     if (dependents_claim(&c->pods, item, o) + dependents_claim(&c->revisions, item, o)) return;
     stateful_auto s = {.controller = c, .item = item, .object = o};
     if (!revisions_read(&s.revisions, &c->revisions, item, o)) return;
     stateful_read(&s);
-    /* A claim must have its owner before the pod goes with which it is to be deleted. */
+    /* The plan waits for the repairs, because a claim that is to be deleted with its pod must be owned by that pod
+     * before the pod is deleted. */
     if (keep_identities(&s)) carry_out(&s);
     write_status(&s);
     revisions_trim(&s.revisions, item, o, is_used, &s);
     if (s.wait_s) work_item_requeue_at(item, r->queue.now_ms + (uint64_t)s.wait_s * 1000);
 }
 
-/* --- events --- */
+/* --- Events --- */
 
 static void report_claim(struct stateful_sets *c, const struct object *set,
                          const struct command *command, const struct result *result)
@@ -123,8 +124,8 @@ static void statefulset_answered(struct reconciler *r, struct work_item *item,
 
 /* --- the reconciler --- */
 
-/* A pod or claim is gone: the set that needs its name may go on. NAME-SET-ORDINAL: the set's name is
- * what follows one of the dashes, or all before the ordinal. */
+/* Queues the sets that may be waiting for the name of a removed pod or claim. A pod is named SET-ORDINAL. A claim is
+ * named TEMPLATE-SET-ORDINAL, so the set's name may start after any of its dashes. */
 static void name_is_free(struct reconciler *r, const struct object *gone, uint64_t revision)
 {
     struct str name = object_name(gone);

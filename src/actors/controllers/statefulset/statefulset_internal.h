@@ -1,11 +1,11 @@
-/* Inside the controller of StatefulSets.
+/* Declarations that the files of the StatefulSet controller share.
  *
- *   statefulset.c       takes the sets that need work from the queue, and carries out their plans
- *   stateful_read.c     reads a set and its pods as numbers
- *   stateful_plan.c     decides which pods are created and deleted
- *   stateful_pod.c      creates a pod with its identity, and restores the identity
- *   stateful_claims.c   the volume claims of a pod: made before it, kept or deleted after it
- *   stateful_status.c   the set's status */
+ *   statefulset.c       takes the sets that need work from the queue and executes their plans
+ *   stateful_read.c     summarizes a set and its pods for the planner
+ *   stateful_plan.c     decides which pods to create and delete
+ *   stateful_pod.c      creates a pod with its stable identity, and restores its identity labels
+ *   stateful_claims.c   creates a pod's PersistentVolumeClaims, and applies their retention policy
+ *   stateful_status.c   computes the set's status */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_STATEFULSET_STATEFULSET_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_STATEFULSET_STATEFULSET_INTERNAL_H
 
@@ -13,53 +13,59 @@
 #include "actors/controllers/common/revisions.h"
 #include "actors/controllers/statefulset/stateful_plan.h"
 
-struct stateful_sets { /* the controller */
+struct stateful_sets { /* The state of the StatefulSet controller. */
     struct reconciler reconciler;
     struct dependents pods, revisions;
     struct recorder *recorder;
 };
 
-/* One set, while it is being reconciled. */
+/* The state of one reconciliation of a StatefulSet. */
 struct stateful_set {
     struct stateful_sets *controller;
     struct work_item *item;
     const struct object *object;
     struct revisions revisions;
-    const struct object *current; /* the revision that was rolled out last */
-    int64_t current_end;          /* new pods below this ordinal get the current revision */
+    /* The ControllerRevision of the last completed rollout (status.currentRevision). */
+    const struct object *current;
+    /* New pods below this ordinal get the revision `current`, and all others get the latest one. */
+    int64_t current_end;
     struct stateful_view view;
-    int64_t wait_s; /* after so many seconds a pod may be available, or replaced; 0: none */
+    /* The number of seconds until a pod may become available or may be replaced, or 0 if no pod is waiting for
+     * either. */
+    int64_t wait_s;
 };
 
-/* stateful_read.c */
+/* --- stateful_read.c --- */
 
-/* The ordinal of a pod of this set, from its name; -1: it has no such name. */
+/* Returns the ordinal in the pod's name, or -1 if the name does not have the form SET-ORDINAL. */
 int64_t stateful_ordinal(const struct object *set, const struct object *pod);
-/* Fills in all that follows from the revisions. */
+/* Fills in the remaining fields of `s` from the set and its pods. s->revisions must already have been read. */
 void stateful_read(struct stateful_set *s);
 void stateful_free(struct stateful_set *s);
 #define stateful_auto __attribute__((cleanup(stateful_free))) struct stateful_set
 
-/* stateful_pod.c */
+/* --- stateful_pod.c --- */
 enum { STATEFUL_NAME = 253 + 12 };
 void stateful_pod_name(const struct object *set, int64_t ordinal, char out[STATEFUL_NAME]);
 void stateful_pod_create(struct stateful_set *s, int64_t ordinal);
-/* Puts back the label by which a Service selects this single pod. */
+/* Restores the pod-name label, with which a Service can select this individual pod, if it was changed or removed. */
 void stateful_pod_restore(struct stateful_set *s, const struct stateful_pod *pod);
-/* Tells users that a pod cannot be created. */
+/* Records a warning Event that says why the pod cannot be created. */
 void stateful_pod_failed(struct stateful_set *s, const char *pod, const char *why);
 
-/* stateful_claims.c */
+/* --- stateful_claims.c --- */
 
-/* Creates missing claims. False: the pod must wait for one of its claims. */
+/* Creates the missing PersistentVolumeClaims for an ordinal. Returns false if the pod has to wait for one of its
+ * claims. */
 bool stateful_claims_prepare(struct stateful_set *s, int64_t ordinal);
-/* Gives the claims of an existing pod the owners that delete them with it or with the set. */
+/* Sets the owner references of an existing pod's claims, so that they are deleted with the pod or with the set if the
+ * retention policy says so. */
 void stateful_claims_own(struct stateful_set *s, const struct stateful_pod *pod);
-/* The name of the claim that this template makes for an ordinal. */
+/* Writes the name of the claim that this claim template produces for an ordinal. */
 void stateful_claim_name(const struct object *set, struct mp template, int64_t ordinal,
                          char out[STATEFUL_NAME]);
 
-/* stateful_status.c: a new reference. */
+/* Returns the set's new status (stateful_status.c). The caller releases it with doc_unref. */
 struct doc *stateful_status(const struct stateful_set *s);
 
 #endif

@@ -1,5 +1,5 @@
-/* Binds PersistentVolumeClaims to PersistentVolumes, makes volumes on demand, and ends them: the
- * persistent volume controller of Kubernetes. */
+/* The equivalent of the persistent volume controller of Kubernetes. It binds PersistentVolumeClaims to
+ * PersistentVolumes, provisions volumes dynamically, and reclaims released ones. */
 #include "actors/controllers/volumes/binder.h"
 
 #include "base/mem.h"
@@ -12,7 +12,7 @@ static struct binder *binder_of(struct reconciler *r)
     return container_of(r, struct binder, reconciler);
 }
 
-/* --- what the files share --- */
+/* --- shared helpers --- */
 
 void binder_wait(const struct binder_work *w)
 {
@@ -92,7 +92,7 @@ static void claim_used(void *ctx, istr ns, struct str name)
     if (claim && !claim_is_bound(claim)) add_claim(c, ns, name);
 }
 
-/* The claim that a version of a volume names. */
+/* Queues the claim that this version of a volume refers to, if there is one. */
 static void add_claim_of(const struct binder_change *c, const struct object *volume)
 {
     struct mp ref = volume ? doc_path(volume->body, "spec.claimRef") : (struct mp){0};
@@ -162,7 +162,7 @@ static void free_values(struct map *m)
 
 static void binder_add_all(struct reconciler *r)
 {
-    free_values(&binder_of(r)->told); /* another leader may have acted meanwhile */
+    free_values(&binder_of(r)->told); /* Another leader may have acted in the meantime. */
     free_values(&binder_of(r)->gone);
     work_queue_add_all(&r->queue, kind_pv);
     work_queue_add_all(&r->queue, kind_pvc);
@@ -188,7 +188,7 @@ static void binder_reconcile(struct reconciler *r, struct work_item *item)
         volume_reconcile(&w);
 }
 
-/* A volume was made for a claim, or refused. */
+/* Records an Event when the creation of a volume for a claim has succeeded or failed. */
 static void binder_answered(struct reconciler *r, struct work_item *item,
                             const struct command *command, const struct result *result)
 {

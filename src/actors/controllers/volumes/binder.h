@@ -1,11 +1,10 @@
-/* Shared by the files of the controller that binds claims and volumes: binder.c has the indexes and
- * the queue, claim.c and volume.c compare one claim or one volume with what Kubernetes would make of
- * it, provision.c makes volumes, reclaim.c ends them.
+/* Declarations that the files of the volume binder share. The binder is the controller that binds
+ * PersistentVolumeClaims to PersistentVolumes. binder.c has the indexes and the queue, claim.c and volume.c reconcile
+ * one claim or one volume as Kubernetes would, provision.c creates volumes, and reclaim.c reclaims them.
  *
- * A claim and its volume name each other: the volume's claimRef, and the claim's volumeName. The
- * volume is written first, on the version that was read, so of two claims only one can get it. All
- * later steps follow from what the two objects say; a new leader goes on where the last one
- * stopped. */
+ * A claim and its volume refer to each other through the volume's claimRef and the claim's volumeName. The volume is
+ * written first, with a precondition on its version, so only one of two competing claims can get it. All later steps
+ * are derived from the two objects, which lets a new leader continue where the previous one stopped. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_VOLUMES_BINDER_H
 #define LOGSHIP_ACTORS_CONTROLLERS_VOLUMES_BINDER_H
 
@@ -20,41 +19,48 @@ struct binder {
     struct volume_index volumes;
     struct mounted_volumes mounted;
     struct recorder *recorder;
-    struct map told; /* uid of a claim that waits -> the last Event about it */
-    struct map gone; /* name of a node that does not exist -> since when volumes wait for it */
+    /* Maps the UID of a waiting claim or volume to the last Event that was recorded about it. */
+    struct map told;
+    /* Maps the name of a missing node to the time since which its volumes have been waiting for it. */
+    struct map gone;
     uint32_t gone_node_ms;
-    bool wakes; /* something changed that claims may wait for */
+    /* Something that waiting claims may depend on has changed, so they must be requeued. */
+    bool wakes;
     uint64_t woken_ms;
 };
 
-/* What is being reconciled. */
+/* The state of one reconciliation of a claim or a volume. */
 struct binder_work {
     struct binder *binder;
     struct work_item *item;
-    struct object *object; /* the claim or the volume */
+    struct object *object; /* The claim or volume that is being reconciled. */
 };
 
-/* Claims that wait are looked at this often, even if nothing changes, as in Kubernetes. */
+/* binder_wait requeues a waiting claim or volume after this interval, so that it is checked even if nothing changes, as
+ * in Kubernetes. */
 enum { RESYNC_MS = 15000 };
 void binder_wait(const struct binder_work *w);
-/* Replaces the object's body; takes the reference. Refused if it has changed since it was read. */
+/* Sends a command that replaces the body of `o`, and takes ownership of `body`. The command is rejected if `o` has
+ * changed since it was read. */
 void binder_update(const struct binder_work *w, const struct object *o, struct doc *body);
-/* Writes the status, unless the object has it already; takes the reference. */
+/* Writes the status of the object that is being reconciled, unless it is unchanged. Takes ownership of `status`. */
 void binder_set_status(const struct binder_work *w, struct doc *status);
-/* An Event about the object, once: it is repeated only when it differs, or after ten minutes. */
+/* Records an Event about the object that is being reconciled. A message that equals the previous one is suppressed for
+ * ten minutes. */
 void binder_tell(const struct binder_work *w, const char *type, const char *reason,
                  const char *format, ...) __attribute__((format(printf, 4, 5)));
 void binder_forget_told(struct binder *b, const struct object *o);
 
 void claim_reconcile(const struct binder_work *w);
 void volume_reconcile(const struct binder_work *w);
-/* Gives the volume this phase, from now on, unless it has it. message.n == 0: none. */
+/* Sets the volume's phase and its transition time, unless it is already in that phase. An empty `message` is
+ * omitted. */
 void volume_set_phase(const struct binder_work *w, const char *phase, struct str message);
-/* Makes a volume for the claim, or says who will, or why nobody does. class: NULL if there is none
- * of the name. */
+/* Provisions a volume for the claim, or reports which external provisioner will do so, or why none can. `class` is the
+ * claim's StorageClass, or NULL if that does not exist. */
 void claim_provision(const struct binder_work *w, const struct object *class);
 void claim_provision_failed(const struct binder_work *w, const char *why);
-/* Ends a released volume as its policy says. */
+/* Applies the reclaim policy to a released volume. */
 void volume_reclaim(const struct binder_work *w);
 
 #endif

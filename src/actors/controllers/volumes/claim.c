@@ -1,4 +1,4 @@
-/* One claim: finds its volume and completes the binding, step by step. */
+/* Reconciles one PersistentVolumeClaim by finding a volume for it and completing the binding, one step at a time. */
 #include "actors/controllers/volumes/binder.h"
 
 #include "actors/objects/volumes/drivers.h"
@@ -12,7 +12,8 @@ enum { HOLD_MS = 1000 };
 
 /* --- the claim's status --- */
 
-/* volume: what the claim shows as its own, or NULL. */
+/* Sets the claim's phase. The status also shows the access modes, capacity and attributes class of `volume`, which may
+ * be NULL. */
 static void set_phase(const struct binder_work *w, const char *phase, const struct object *volume)
 {
     struct mp spec = volume ? doc_path(volume->body, "spec") : (struct mp){0};
@@ -65,8 +66,8 @@ static int64_t bytes_of(struct mp quantity)
     return bytes;
 }
 
-/* The claim was made larger after it was bound. A directory needs no work for that: only its nominal
- * size changes. */
+/* Expands the volume if the claim's request has grown since it was bound. For a local directory, only the nominal size
+ * has to change. */
 static void claim_expand(const struct binder_work *w, const struct object *volume)
 {
     struct mp wanted = doc_path(w->object->body, "spec.resources.requests.storage");
@@ -83,7 +84,8 @@ static void claim_expand(const struct binder_work *w, const struct object *volum
     }
 }
 
-/* A driver's resizer changes the attributes of its volumes. Nobody does so for others. */
+/* Warns if the claim has a VolumeAttributesClass that cannot take effect. Only the resizer of a CSI driver modifies
+ * volume attributes. */
 static void claim_check_attributes(const struct binder_work *w, const struct object *volume)
 {
     if (attributes_class_of(w->object).n && !volume_driver(volume).n)
@@ -92,7 +94,8 @@ static void claim_check_attributes(const struct binder_work *w, const struct obj
                     "attributes");
 }
 
-/* The next step that is missing. After its answer the claim is looked at again. */
+/* Performs the next missing step of the binding. The claim is reconciled again when that step's command has
+ * completed. */
 static void claim_bind(const struct binder_work *w, const struct object *volume)
 {
     const struct object *claim = w->object;
@@ -135,7 +138,7 @@ static void bound_claim(const struct binder_work *w)
 
 /* --- claims without a volume --- */
 
-/* Its user, or an administrator, names the volume. */
+/* Handles an unbound claim in which a user or an administrator has named a specific volume. */
 static void claim_with_needs(const struct binder_work *w, struct str name)
 {
     const struct object *volume = world_get(w->binder->reconciler.world, kind_pv, NULL, name);
@@ -178,8 +181,8 @@ static void tell_who_is_awaited(const struct binder_work *w, struct object **pod
                     "waiting for first consumer to be created before binding");
 }
 
-/* The node of a pod that uses the claim already: its user named it, or it was placed by somebody who
- * does not look at claims. */
+/* Returns the node of a scheduled pod that already uses the claim, or NULL if there is none. Such a pod either had its
+ * node set by its user, or was placed by a scheduler that ignores claims. */
 static const struct object *node_of_users(const struct binder_work *w, struct object **pods,
                                           size_t count)
 {
@@ -192,8 +195,8 @@ static const struct object *node_of_users(const struct binder_work *w, struct ob
     return NULL;
 }
 
-/* Its class waits for the first pod, whose node decides where the volume is. The scheduler names the
- * node, or takes a volume for the claim. */
+/* Handles a claim whose StorageClass has the mode WaitForFirstConsumer, in which the node of the first pod determines
+ * where the volume is. Normally, the scheduler annotates the claim with that node or reserves a volume for it. */
 static void claim_for_consumer(const struct binder_work *w, const struct object *class)
 {
     size_t count;

@@ -1,5 +1,6 @@
-/* Volumes on demand. Those of logship.io/local-path are made here; for other provisioners the claim
- * says whom it waits for, and they do the rest through the API. */
+/* Provisions volumes dynamically. Volumes of the provisioner logship.io/local-path are created here. For other
+ * provisioners, the claim is annotated with the provisioner's name, and the provisioner does the rest through the
+ * API. */
 #include "actors/controllers/volumes/binder.h"
 
 #include "actors/controllers/common/object_body.h"
@@ -22,7 +23,7 @@ void claim_provision_failed(const struct binder_work *w, const char *why)
 
 /* --- external provisioners --- */
 
-/* They find their claims by this annotation, which has an older name, too. */
+/* External provisioners find their claims by an annotation, which is set under both its current and its beta name. */
 static void external_provision(const struct binder_work *w, struct str provisioner)
 {
     static const char *const names[] = {"volume.beta.kubernetes.io/storage-provisioner",
@@ -41,9 +42,9 @@ static void external_provision(const struct binder_work *w, struct str provision
                 (int)provisioner.n, provisioner.p);
 }
 
-/* --- directories of nodes --- */
+/* --- local directories on nodes --- */
 
-/* Why no directory can be what the claim or its class asks for; or NULL. */
+/* Returns the reason why a local directory cannot satisfy the claim or its StorageClass, or NULL if it can. */
 static const char *local_refusal(const struct object *claim, const struct object *class)
 {
     struct mp spec = doc_path(claim->body, "spec"),
@@ -112,7 +113,7 @@ static void local_provision(const struct binder_work *w, const struct object *cl
         claim_provision_failed(w, "the chosen node runs a kubelet, which makes no directories: use "
                                   "the class of a CSI driver, or a node with Logship's agent");
     if (!node || node->deleted_s || !storage_class_allows(class, node)) {
-        /* The scheduler chooses another one. */
+        /* Removing the annotation makes the scheduler choose another node. */
         struct doc *body = body_with_annotation(w->object->body, SELECTED_NODE, (struct str){0});
         binder_update(w, w->object, body);
         return;

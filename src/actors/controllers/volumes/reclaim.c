@@ -1,4 +1,4 @@
-/* What becomes of a volume when its claim is gone. */
+/* Applies the reclaim policy of a PersistentVolume after its claim has been deleted. */
 #include "actors/controllers/volumes/binder.h"
 
 #include "base/mem.h"
@@ -11,7 +11,7 @@ static void volume_fails(const struct binder_work *w, const char *reason, const 
     volume_set_phase(w, "Failed", str_of(why));
 }
 
-/* --- directories of nodes --- */
+/* --- local directories on nodes --- */
 
 /* Simulated nodes (node/sim) have no directories. */
 static bool is_simulated(const struct object *node)
@@ -25,7 +25,8 @@ struct gone_node {
     uint64_t since_ms;
 };
 
-/* Since when this leader has missed the node. It may come back: then it removes the directory. */
+/* Returns the time at which this leader first found the node missing. The volume is kept for a while after that,
+ * because a node that returns removes the directory itself. */
 static uint64_t gone_since(struct binder *b, istr name, uint64_t now_ms)
 {
     struct gone_node *g = map_get(&b->gone, &name, sizeof name);
@@ -64,7 +65,8 @@ static void volume_delete(const struct binder_work *w)
                                         "deletable volume plugin matched",
                                         w->object->id->name);
         volume_fails(w, "VolumeFailedDelete", why);
-    } /* else its provisioner deletes it */
+    }
+    /* Any other volume is deleted by its external provisioner. */
 }
 
 void volume_reclaim(const struct binder_work *w)

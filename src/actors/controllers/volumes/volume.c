@@ -1,4 +1,4 @@
-/* One volume: its phase follows from its claim. */
+/* Reconciles one PersistentVolume, whose phase is derived from the state of its claim. */
 #include "actors/controllers/volumes/binder.h"
 
 #include "actors/controllers/common/object_body.h"
@@ -19,8 +19,9 @@ void volume_set_phase(const struct binder_work *w, const char *phase, struct str
                                     FIELD_TEXT("phase", phase)));
 }
 
-/* A provisioner destroys a volume as soon as it is Released. The claim's protection does not cover a
- * pod that was removed without its node's confirmation: one that was deleted by force, or had finished. */
+/* Returns whether the volume must not be Released yet because a node still has it mounted. A provisioner destroys a
+ * volume as soon as it is Released. The claim's protection finalizer does not cover a pod that was removed without
+ * confirmation from its node, which happens if the pod was force-deleted or had finished. */
 static bool awaits_unmount(const struct binder_work *w)
 {
     if (!mp_is(doc_path(w->object->body, "spec.persistentVolumeReclaimPolicy"), "Delete"))
@@ -45,8 +46,8 @@ static void release(const struct binder_work *w)
         volume_set_phase(w, "Released", (struct str){0});
 }
 
-/* The claim has another volume: this one is free again. If an administrator had reserved it for the
- * claim's name, it stays reserved. */
+/* Unbinds a volume whose claim is bound to another volume. If an administrator had reserved the volume for the claim's
+ * name, that reservation is kept. */
 static void unbind(const struct binder_work *w)
 {
     struct doc *body;
@@ -88,10 +89,10 @@ void volume_reconcile(const struct binder_work *w)
     const struct object *claim = claim_of(w, ref);
     struct str bound = claim ? mp_str(doc_path(claim->body, "spec.volumeName")) : STR("");
     bool on_demand = object_annotation(w->object, "pv.kubernetes.io/provisioned-by").n > 0;
-    if (!claim)
-        release(w);
+    if (!claim) release(w);
+    /* The claim's reconciliation continues the binding. */
     else if (!bound.n)
-        tell_mismatch(w, claim); /* the claim goes on with the binding */
+        tell_mismatch(w, claim);
     else if (str_eq(bound, object_name(w->object)))
         volume_set_phase(w, "Bound", (struct str){0});
     else if (on_demand &&
