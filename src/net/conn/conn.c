@@ -1,12 +1,14 @@
-/* The states of a connection: deadlines, orderly closing, the end. */
+/* The life cycle of a connection: state changes, deadlines, graceful shutdown and cleanup. */
 #include "net/conn/conn_internal.h"
 
 #include <assert.h>
 #include <stdio.h>
 
 enum {
-    CONN_FINISH_MS = 30000, /* to send the queued bytes, from the last progress on */
-    CONN_LINGER_MS = 2000,  /* to wait for the peer's end of stream */
+    /* How long a closing connection may try to send its queued bytes without making progress. */
+    CONN_FINISH_MS = 30000,
+    /* How long a closing connection waits for the peer's end of stream. */
+    CONN_LINGER_MS = 2000,
 };
 
 static void conn_on_timer(uv_timer_t *timer);
@@ -55,7 +57,7 @@ const struct tls_peer *conn_peer(const struct conn *c)
     return c->peer ? c->peer : &anonymous;
 }
 
-/* Keepalive detects a peer that has disappeared. */
+/* TCP keepalive is enabled in order to detect a peer that has disappeared. */
 void conn_set_tcp_options(struct conn *c)
 {
     uv_tcp_nodelay(&c->tcp, 1);
@@ -97,8 +99,8 @@ void conn_flush_all(struct conn *c)
     conn_loop_flush(c->loop);
 }
 
-/* Restarts the timer only if it would fire too late: each request moves the deadline, and almost
- * none is ever reached. */
+/* Restarts the timer only if it would otherwise fire too late. Every request moves the deadline and almost none is ever
+ * reached, so it is cheaper to let the timer fire early and restart it then. */
 static void conn_start_timer(struct conn *c)
 {
     uint64_t now = uv_now(c->loop->uv);
@@ -115,7 +117,8 @@ void conn_set_state_deadline(struct conn *c, unsigned ms)
 
 void conn_set_deadline(struct conn *c, unsigned ms)
 {
-    if (c->state == CONN_OPEN) conn_set_state_deadline(c, ms); /* other states have their own */
+    /* The other states manage their own deadlines. */
+    if (c->state == CONN_OPEN) conn_set_state_deadline(c, ms);
 }
 
 static void conn_on_timer(uv_timer_t *timer)
@@ -154,11 +157,13 @@ static void conn_start_closing(struct conn *c)
         conn_close_handles(c);
         return;
     }
-    if (c->state == CONN_HANDSHAKE) conn_discard_output(c); /* the peer is not authenticated */
+    /* The peer is not authenticated yet, so it must not receive the queued data. */
+    if (c->state == CONN_HANDSHAKE) conn_discard_output(c);
     c->state = CONN_FINISHING;
     c->paused = c->resume = false;
     buf_free(&c->held);
-    conn_start_reading(c); /* to see the peer's end of stream; data is dropped */
+    /* Reading continues only to detect the peer's end of stream. Any data is dropped. */
+    conn_start_reading(c);
     conn_set_state_deadline(c, CONN_FINISH_MS);
     conn_schedule(c);
 }
@@ -195,7 +200,8 @@ void conn_on_eof(struct conn *c)
         conn_close(c, E_CLOSED, "%s: closed by the peer", c->address);
 }
 
-/* All queued bytes are sent: shut TLS down once, then wait for the peer's end of stream. */
+/* Called when a closing connection has sent all its queued bytes. It shuts down TLS once, and then waits for the peer's
+ * end of stream. */
 static void conn_on_all_sent(struct conn *c)
 {
     if (!c->shutdown_sent) {
@@ -261,7 +267,8 @@ void conn_close_handles(struct conn *c)
     if (c->pair) conn_pair_end(c);
     c->tcp.data = c->timer.data = c;
     uv_close((uv_handle_t *)&c->timer, conn_on_handle_closed);
-    if (uv_is_closing((uv_handle_t *)&c->tcp)) return; /* of an attempt to connect */
+    /* The socket of a failed connect attempt is already being closed. */
+    if (uv_is_closing((uv_handle_t *)&c->tcp)) return;
     if (!reset || uv_tcp_close_reset(&c->tcp, conn_on_handle_closed) != 0)
         uv_close((uv_handle_t *)&c->tcp, conn_on_handle_closed);
 }

@@ -1,10 +1,10 @@
-/* A byte stream over TCP, with or without TLS: the base of links, the HTTP server and its client.
- * Internal to src/net.
+/* A byte stream over TCP, with or without TLS. Links (net/link), the HTTP server and the HTTP client are built on it.
+ * This header is internal to src/net.
  *
- * All calls are made on the loop's thread. Events come from the loop, never from inside a call that
- * the owner makes. Writes are collected and passed to TLS and the kernel once per loop iteration,
- * so ten small writes cost one TLS record and one system call. What the kernel does not accept
- * waits as plain text (conn_queued); the owner has to limit it. */
+ * All functions must be called on the event loop's thread. Callbacks run from the loop, never from inside a call that
+ * the owner makes. Writes are buffered and passed to TLS and the kernel once per loop iteration, so ten small writes
+ * cost one TLS record and one system call. Data that the kernel does not accept stays queued as plaintext
+ * (conn_queued), and the owner must limit how much it queues. */
 #ifndef LOGSHIP_NET_CONN_CONN_H
 #define LOGSHIP_NET_CONN_CONN_H
 
@@ -18,88 +18,110 @@
 struct conn;
 struct uv_loop_s;
 
-/* All but `closed` may be NULL. */
+/* The callbacks of a connection's owner. All except `closed` may be NULL. */
 struct conn_events {
-    void (*open)(struct conn *c); /* connected, with TLS established: conn_peer is known */
-    void (*data)(struct conn *c, const char *bytes, size_t n); /* valid during the call */
-    void (*eof)(struct conn *c);     /* the peer sends no more; NULL: the connection is closed */
-    void (*sent)(struct conn *c);    /* the kernel accepted bytes: see conn_queued */
-    void (*timeout)(struct conn *c); /* the deadline has passed */
-    /* The last event; c is freed after it. */
+    /* Called when the connection and its TLS session are established. conn_peer is valid from then on. */
+    void (*open)(struct conn *c);
+    /* Called with received data. The bytes are valid only during the call. */
+    void (*data)(struct conn *c, const char *bytes, size_t n);
+    /* Called when the peer has stopped sending. If this callback is NULL, the connection is closed instead. */
+    void (*eof)(struct conn *c);
+    /* Called when the kernel has accepted output, so that conn_queued may have decreased. */
+    void (*sent)(struct conn *c);
+    /* Called when the deadline from conn_set_deadline has passed. */
+    void (*timeout)(struct conn *c);
+    /* The last callback. The connection is freed when it returns. */
     void (*closed)(struct conn *c, const struct error *reason);
 };
 
 struct conn_target {
-    const char *address;    /* host:port; the addresses of a name are tried in their order */
-    struct tls_config *tls; /* NULL: plain TCP */
-    bool check_name;        /* the certificate must name the host, as in HTTPS */
-    bool http2;             /* offer it beside HTTP/1.1, with TLS: see conn_speaks_http2 */
-    const char *tls_name;   /* the name to ask and check for instead of the host, or NULL */
-    unsigned handshake_ms;  /* for connect and TLS together */
-    unsigned connect_ms;    /* not 0: for connect alone; handshake_ms then starts after it */
-    unsigned unacked_ms; /* not 0: the connection ends if sent bytes stay unacknowledged so long */
+    /* The server as "host:port". If the host resolves to several addresses, they are tried in order. */
+    const char *address;
+    struct tls_config *tls; /* The TLS configuration, or NULL for plain TCP. */
+    /* If true, the server's certificate must match the host name, as in HTTPS. */
+    bool check_name;
+    /* If true, the TLS handshake offers HTTP/2 as well as HTTP/1.1. conn_speaks_http2 returns the outcome. */
+    bool http2;
+    /* The name to send in SNI and to verify in the certificate, or NULL to use the host in `address`. */
+    const char *tls_name;
+    /* The timeout for the TCP connect and the TLS handshake together, or 0 for the default. */
+    unsigned handshake_ms;
+    /* If nonzero, a separate timeout for the TCP connect. handshake_ms then starts when the socket is connected. */
+    unsigned connect_ms;
+    /* If nonzero, the connection fails when sent data stays unacknowledged for this long (TCP_USER_TIMEOUT). */
+    unsigned unacked_ms;
 };
 struct conn *conn_connect(struct uv_loop_s *loop, const struct conn_target *target,
                           const struct conn_events *events, void *owner);
 
-/* A connection with TLS whose encrypted bytes come out of *other_end, within this process: an open, plain
- * connection, for which the caller sets an owner at once, who passes them on. If that one ends during the
- * handshake, its reason is that of both. The address only names the server; target->tls must be set. */
+/* Creates a TLS client connection whose ciphertext stays in this process instead of going to the network, so that the
+ * caller can tunnel it. The ciphertext is read from and written to *other_end, an open plaintext connection on which
+ * the caller must set an owner immediately.
+ *
+ * If *other_end closes during the handshake, the TLS connection fails with the same reason. target->address serves only
+ * to name the server, and target->tls must be set. */
 struct conn *conn_connect_within(struct uv_loop_s *loop, const struct conn_target *target,
                                  const struct conn_events *events, void *owner,
                                  struct conn **other_end);
-/* Owns two open connections from now on, and copies each to the other until one of them ends. Whoever reads slowly
- * slows the other side down. */
+/* Takes ownership of two open connections and copies data in both directions until one of them closes. A slow reader
+ * applies backpressure to the other side. */
 void conn_join(struct conn *a, struct conn *b);
 
 void *conn_owner(const struct conn *c);
 const struct tls_peer *conn_peer(const struct conn *c);
-const char *conn_address(const struct conn *c);       /* of the peer */
-bool conn_speaks_http2(const struct conn *c);         /* both have agreed on that, with TLS */
-bool conn_own_ip(const struct conn *c, char out[46]); /* false: not connected */
+const char *conn_address(const struct conn *c); /* Returns the address of the peer. */
+/* Returns whether the TLS handshake negotiated HTTP/2. */
+bool conn_speaks_http2(const struct conn *c);
+/* Writes the local IP address of the socket to `out`. Returns false if the socket is not connected. */
+bool conn_own_ip(const struct conn *c, char out[46]);
 
-/* The buffer to append output to. It is valid until the owner returns to the loop, which flushes
+/* Returns the buffer to append output to. The buffer is valid until the owner returns to the event loop, which flushes
  * it. */
 struct buf *conn_output(struct conn *c);
 void conn_write(struct conn *c, const void *bytes, size_t n);
-/* Flushes all connections of this one's loop at once. For output to more connections than one
- * iteration should buffer. Not within an event of a connection. */
+/* Immediately flushes all connections on the same event loop as `c`. Use it when writing to so many connections that
+ * buffering all the output until the end of the iteration would take too much memory. It must not be called from a
+ * connection's callback. */
 void conn_flush_all(struct conn *c);
-size_t conn_queued(const struct conn *c); /* bytes written that the kernel has not accepted yet */
-/* Stops or resumes reading: back-pressure on the peer. */
+/* Returns the number of written bytes that the kernel has not accepted yet. */
+size_t conn_queued(const struct conn *c);
+/* Pauses or resumes reading, which applies backpressure to the peer. */
 void conn_pause(struct conn *c, bool paused);
-/* Calls `timeout` after so many milliseconds; 0: never. Replaces the last deadline. Has no effect
- * unless the connection is open. */
+/* Schedules the `timeout` callback in `ms` milliseconds, replacing any previous deadline. 0 cancels the deadline. The
+ * call has no effect unless the connection is open. */
 void conn_set_deadline(struct conn *c, unsigned ms);
-/* Calls `sent` in this loop iteration, even if nothing is left to write. */
+/* Requests a `sent` callback in this loop iteration, even if there is nothing to write. */
 void conn_request_sent_event(struct conn *c);
 
-/* Sends the queued bytes, shuts TLS down and closes; limited in time. No event but `closed`
- * follows, with this code and text. May be called again: the first reason counts. */
+/* Sends the queued bytes, shuts down TLS and closes the connection, subject to a timeout. The only callback that
+ * follows is `closed`, which receives this code and message. If the function is called again, the first reason is
+ * kept. */
 void conn_close(struct conn *c, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Closes at once: queued bytes are dropped and the peer gets a reset. */
+/* Closes the connection immediately. Queued bytes are dropped, and the peer gets a TCP reset. */
 void conn_abort(struct conn *c, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 struct conn_listener;
 struct conn_listener_options {
     struct uv_loop_s *loop;
-    const char *address; /* host:port; port 0: any */
+    /* The address to listen on, as "host:port". Port 0 selects any free port. */
+    const char *address;
     bool reuse_port;
     struct tls_config *tls;
     unsigned handshake_ms;
-    bool http2; /* offer it beside HTTP/1.1, with TLS */
-    /* Sets the owner of the new connection (conn_set_owner) and returns true, or false to drop
-     * it. */
+    bool http2; /* If true, the TLS handshake offers HTTP/2 as well as HTTP/1.1. */
+    /* Called for each new connection. It must either call conn_set_owner and return true, or return false to drop the
+     * connection. */
     bool (*accepted)(void *arg, struct conn *c);
     void *arg;
 };
 void conn_set_owner(struct conn *c, const struct conn_events *events, void *owner);
 int conn_listen(struct conn_listener **out, const struct conn_listener_options *options,
                 struct error *err);
-const char *conn_listener_address(const struct conn_listener *l); /* with the port in use */
-/* Accepted connections stay open. */
+/* Returns the address that the listener is bound to, with the actual port. */
+const char *conn_listener_address(const struct conn_listener *l);
+/* Stops listening, and later calls `closed` unless it is NULL. Connections that were already accepted stay open. */
 void conn_listener_close(struct conn_listener *l, void (*closed)(void *arg), void *arg);
 
 #endif

@@ -1,4 +1,4 @@
-/* Outgoing connections: looks the name up and tries its addresses in their order. */
+/* Opens outgoing connections by resolving the host name and trying its addresses in order. */
 #include "net/conn/conn_internal.h"
 #include "net/conn/connect_share.h"
 #include "net/tls/tls_internal.h"
@@ -7,22 +7,24 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-/* A request of libuv is running, or the socket of a failed attempt is being closed. */
+/* The state of an outgoing connection until its socket is connected. While it exists, either a libuv request is in
+ * flight or the socket of a failed attempt is being closed. */
 struct conn_connect {
     union {
         uv_getaddrinfo_t lookup;
         uv_connect_t connect;
     };
-    struct conn *c; /* NULL: cancelled */
-    bool running;   /* a request, whose end frees this if it was cancelled */
+    struct conn *c; /* The connection, or NULL if connecting was canceled. */
+    /* A libuv request is in flight. After a cancellation, its callback frees this struct. */
+    bool running;
     char host[256];
-    char *tls_name; /* or NULL: the host */
+    char *tls_name; /* The server name for TLS, or NULL to use `host`. */
     unsigned handshake_ms, unacked_ms;
-    uint64_t end;                /* of the time for all addresses */
-    struct addrinfo *found;      /* by the lookup, or NULL */
-    const struct addrinfo *next; /* to try */
-    unsigned count;              /* of those found */
-    int status;                  /* why the last one failed */
+    uint64_t end;                /* The deadline for trying all addresses, in loop time. */
+    struct addrinfo *found;      /* The result of the DNS lookup, or NULL. */
+    const struct addrinfo *next; /* The next address to try, or NULL if none is left. */
+    unsigned count;              /* The number of addresses in `found`. */
+    int status;                  /* The libuv error of the last failed attempt. */
 };
 
 static void connect_free(struct conn_connect *cc)
@@ -53,7 +55,7 @@ static void conn_limit_unacked(struct conn *c, unsigned ms)
         setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
 }
 
-/* --- one address after the other --- */
+/* --- trying each address in turn --- */
 
 static void connect_next(struct conn_connect *cc);
 
@@ -68,7 +70,8 @@ static void conn_on_attempt_closed(uv_handle_t *handle)
     connect_next(c->connecting);
 }
 
-/* A socket serves one attempt. */
+/* Ends a failed attempt. A socket cannot be reused for another connect, so it is closed before the next address is
+ * tried. */
 static void attempt_end(struct conn_connect *cc, int status)
 {
     cc->status = status;
@@ -83,7 +86,8 @@ static void conn_on_connected(uv_connect_t *req, int status)
     struct conn_connect *cc = container_of(req, struct conn_connect, connect);
     struct conn *c = cc->c;
     cc->running = false;
-    if (c && uv_is_closing((uv_handle_t *)&c->tcp)) return; /* it took too long */
+    /* This attempt has already timed out. */
+    if (c && uv_is_closing((uv_handle_t *)&c->tcp)) return;
     if (c && status < 0) {
         attempt_end(cc, status);
         return;

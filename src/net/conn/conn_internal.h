@@ -1,5 +1,5 @@
-/* Internal to src/net/conn: conn.c (states and deadlines), conn_connect.c, conn_listen.c,
- * conn_io.c (reading and writing), conn_tls.c, conn_pair.c (within this process), conn_address.c. */
+/* Declarations shared by the files in src/net/conn: conn.c (states and deadlines), conn_connect.c, conn_listen.c,
+ * conn_io.c (reading and writing), conn_tls.c, conn_pair.c (in-process connections) and conn_address.c. */
 #ifndef LOGSHIP_NET_CONN_CONN_INTERNAL_H
 #define LOGSHIP_NET_CONN_CONN_INTERNAL_H
 
@@ -8,15 +8,15 @@
 
 #include <openssl/ssl.h>
 
-/* States follow in this order; each may also go straight to CLOSED:
+/* A connection passes through these states in order, and may jump to CLOSED from any of them.
  *
- *   CONNECTING
- *   HANDSHAKE   TLS
- *   OPEN
- *   FINISHING   sends the queued bytes
- *   LINGERING   waits for the peer's end of stream: closing earlier could reset the connection and
- *               destroy our last bytes on their way
- *   CLOSED */
+ *   CONNECTING  The TCP connection is being established.
+ *   HANDSHAKE   The TLS handshake is in progress.
+ *   OPEN        Data flows in both directions.
+ *   FINISHING   The connection is closing, and sends its queued bytes.
+ *   LINGERING   The connection waits for the peer's end of stream. Closing earlier could cause a TCP reset,
+ *               which would discard the last bytes while they are still in transit.
+ *   CLOSED      The libuv handles are being closed. */
 enum conn_state {
     CONN_CONNECTING,
     CONN_HANDSHAKE,
@@ -27,7 +27,8 @@ enum conn_state {
 };
 
 enum {
-    CONN_HANDSHAKE_MS = 5000, /* the default for connect and TLS */
+    /* The default timeout for the TCP connect and the TLS handshake together. */
+    CONN_HANDSHAKE_MS = 5000,
 };
 
 struct conn_write_request;
@@ -37,65 +38,78 @@ struct conn {
     uv_tcp_t tcp;
     uv_timer_t timer;
     struct conn_loop *loop;
-    struct list dirty; /* in loop->dirty */
+    struct list dirty; /* Links the connection into loop->dirty while it has work pending. */
     const struct conn_events *events;
     void *owner;
-    SSL *ssl;              /* NULL: plain TCP */
-    struct tls_peer *peer; /* NULL: the peer showed no certificate */
+    SSL *ssl; /* The TLS session, or NULL for plain TCP. */
+    /* The peer's identity, or NULL if the peer presented no certificate. */
+    struct tls_peer *peer;
     char *address;
-    struct error *reason; /* of closing; NULL until then */
+    /* The reason for closing the connection, or NULL until closing starts. */
+    struct error *reason;
 
-    const char *in; /* ciphertext of the running read callback */
+    /* The ciphertext that OpenSSL has yet to consume during the current read callback. */
+    const char *in;
     size_t in_n;
-    struct buf held; /* input that arrived while paused */
+    struct buf held; /* Input that arrived while reading was paused. */
 
-    struct buf plain; /* written by the owner; from plain_at on not yet encrypted or sent */
+    /* The owner's output. The bytes from offset plain_at onward have not been encrypted or sent yet. */
+    struct buf plain;
     size_t plain_at;
-    struct buf out;                           /* ciphertext */
-    size_t out_plain;                         /* the owner's bytes that `out` holds encrypted */
-    struct conn_write_request *pending_write; /* what the kernel could not accept at once */
-    uint64_t deadline;                        /* loop time; 0: none */
+    struct buf out;   /* Ciphertext that is waiting to be written to the socket. */
+    size_t out_plain; /* The number of plaintext bytes that `out` holds in encrypted form. */
+    /* The asynchronous write of bytes that the kernel did not accept immediately, or NULL. */
+    struct conn_write_request *pending_write;
+    uint64_t deadline; /* The current deadline in loop time, or 0 if there is none. */
     struct conn_connect *connecting;
-    struct conn *pair; /* the other end, if that is in this process; both are open */
+    /* The other end of an in-process connection (conn_connect_within). It is NULL once either end has closed. */
+    struct conn *pair;
     unsigned short state, open_handles;
     bool paused, resume, sent_event, eof, shutdown_sent, check_name;
 };
 
 struct conn *conn_new(struct conn_loop *cl, struct tls_config *tls, bool server);
-void conn_set_open(struct conn *c); /* enters the state OPEN and notifies the owner */
+/* Enters the state CONN_OPEN and calls the owner's `open` callback. */
+void conn_set_open(struct conn *c);
 void conn_start_reading(struct conn *c);
-void conn_schedule(struct conn *c); /* asks for conn_run in this loop iteration */
-void conn_run(struct conn *c);      /* resumes input, flushes output, calls `sent` */
+/* Schedules a call of conn_run in the current loop iteration. */
+void conn_schedule(struct conn *c);
+/* Delivers input that was held during a pause, flushes the output, and calls the owner's `sent` callback. */
+void conn_run(struct conn *c);
 void conn_input(struct conn *c, const char *bytes, size_t n);
 void conn_on_eof(struct conn *c);
-void conn_set_state_deadline(struct conn *c, unsigned ms); /* of the present state; 0: none */
+/* Sets the deadline of the current state to `ms` from now. 0 removes the deadline. */
+void conn_set_state_deadline(struct conn *c, unsigned ms);
 void conn_set_tcp_options(struct conn *c);
 void conn_close_handles(struct conn *c);
-bool conn_flush(struct conn *c); /* true: the kernel accepted bytes of the owner */
+/* Writes queued output to the socket. Returns true if that included bytes from the owner. */
+bool conn_flush(struct conn *c);
 void conn_discard_output(struct conn *c);
 void conn_on_handle_closed(uv_handle_t *handle);
 void conn_connect_cancel(struct conn *c);
-/* The present address of the host took too long. False: there is no other one. */
+/* Gives up on an address that took too long and moves on to the host's next one. Returns false if no address or no time
+ * is left. */
 bool conn_connect_skip(struct conn *c);
 
-/* c is closing: so is its other end, if it still waits for the server. */
+/* Detaches the closing connection `c` from its in-process pair. If the other end is still in its TLS handshake, it is
+ * aborted with the same reason. */
 void conn_pair_end(struct conn *c);
 
-/* conn_tls.c */
+/* Creates the TLS session of the connection, as a server or as a client (conn_tls.c). */
 void conn_tls_start(struct conn *c, struct tls_config *tls, bool server);
-/* Starts the handshake of a client with the server `host`. */
+/* Starts the client side of the TLS handshake with the server named `host`. */
 void conn_tls_connect(struct conn *c, const char *host);
 void conn_tls_input(struct conn *c, const char *bytes, size_t n);
 void conn_tls_free(struct conn *c);
-/* Encrypts n bytes of `plain` into `out`. False: the connection failed. */
+/* Encrypts the next `n` bytes of c->plain into c->out. Returns false, after aborting the connection, if that fails. */
 bool conn_tls_encrypt(struct conn *c, size_t n);
 void conn_tls_shutdown(struct conn *c);
 
-/* conn_address.c: "host:port", "[v6]:port" */
+/* Splits "host:port" or "[IPv6]:port" into host and port. Returns 0 or E_INVALID (conn_address.c). */
 int conn_split_address(const char *address, char host[256], char port[8], struct error *err);
-/* False: the host is a name, not an IP address. */
+/* Builds a socket address from a literal IP address and a port. Returns false if `host` is a name. */
 bool address_from_ip(const char *host, const char *port, struct sockaddr_storage *out);
-/* uv_getaddrinfo for TCP. `done` may be NULL: then the call blocks. */
+/* Resolves a host name for TCP with uv_getaddrinfo. If `done` is NULL, the call blocks. */
 int address_lookup(uv_loop_t *loop, uv_getaddrinfo_t *request, uv_getaddrinfo_cb done,
                    const char *host, const char *port);
 void address_format(const struct sockaddr *sa, char out[64]);

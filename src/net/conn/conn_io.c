@@ -1,18 +1,21 @@
-/* Moves bytes between the socket, TLS and the owner. */
+/* Moves bytes between the socket, the TLS layer and the connection's owner. */
 #include "net/conn/conn_internal.h"
 
 #include <assert.h>
 
 enum {
-    CONN_PIECE = 256 * 1024, /* the most that is written at once, so that progress is visible */
-    CONN_PIECES = 4,         /* in one loop iteration, to be fair to other connections */
+    /* The maximum size of one write. Large output is split up so that its progress can be observed. */
+    CONN_PIECE = 256 * 1024,
+    /* The maximum number of writes in one flush, so that other connections get their turn. */
+    CONN_PIECES = 4,
 };
 
 struct conn_write_request {
     uv_write_t req;
     struct conn *c;
     struct buf bytes;
-    size_t plain; /* the owner's bytes in it */
+    /* The number of plaintext bytes that this write accounts for in conn_queued. */
+    size_t plain;
 };
 
 size_t conn_queued(const struct conn *c)
@@ -45,7 +48,8 @@ static void conn_on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *b)
     if (n > 0) {
         bool clear = !c->ssl;
         conn_input(c, b->base, (size_t)n);
-        if (clear) explicit_bzero(b->base, (size_t)n); /* see base/wipe.h */
+        /* The shared read buffer must not retain plaintext (see base/wipe.h). */
+        if (clear) explicit_bzero(b->base, (size_t)n);
     } else if (n == UV_EOF) {
         uv_read_stop(stream);
         conn_on_eof(c);
@@ -104,7 +108,8 @@ static void conn_write_async(struct conn *c, const char *bytes, size_t n, size_t
     conn_abort(c, E_IO, "%s: %s", c->address, uv_strerror(status));
 }
 
-/* Writes to the kernel, and the rest asynchronously. Returns what the kernel accepted, or < 0. */
+/* Writes as much as the kernel accepts immediately, and starts an asynchronous write for the rest. Returns the number
+ * of bytes accepted, or a negative libuv error. */
 static int conn_write_now(struct conn *c, const char *bytes, size_t n, size_t plain)
 {
     uv_buf_t b = uv_buf_init((char *)bytes, (unsigned)n);
@@ -151,7 +156,8 @@ static bool conn_flush_tls(struct conn *c, bool *progress)
     if (c->state == CONN_HANDSHAKE) n = 0;
     if (n) {
         if (!c->out.data) conn_loop_lend_buffer(c->loop, &c->out);
-        buf_reserve(&c->out, n + n / 256 + 64); /* with the headers of records: it grows once */
+        /* Reserve space for the TLS record headers too, so that the buffer grows only once. */
+        buf_reserve(&c->out, n + n / 256 + 64);
         if (!conn_tls_encrypt(c, n)) return false;
         conn_consume_output(c, n);
         c->out_plain += n;
@@ -161,7 +167,8 @@ static bool conn_flush_tls(struct conn *c, bool *progress)
     c->out_plain = 0;
     if (conn_write_now(c, c->out.data, c->out.len, plain) < 0) return false;
     *progress = *progress || plain;
-    buf_clear(&c->out); /* ciphertext need not be overwritten */
+    /* Ciphertext does not need to be wiped, so empty the buffer before it is reclaimed. */
+    buf_clear(&c->out);
     conn_loop_reclaim_buffer(c->loop, &c->out);
     return true;
 }

@@ -1,4 +1,4 @@
-/* Listening sockets: binds them and accepts connections. */
+/* Binds listening sockets and accepts connections on them. */
 #include "net/conn/conn_internal.h"
 
 #include "base/open_files.h"
@@ -10,7 +10,7 @@ struct conn_listener {
     struct conn_loop *loop;
     struct conn_listener_options options;
     char address[64];
-    uint64_t warned_ms; /* that there are too many connections */
+    uint64_t warned_ms; /* The time of the last warning about too many connections, or 0. */
     void (*closed)(void *arg);
     void *closed_arg;
 };
@@ -60,7 +60,8 @@ static bool listener_has_room(const struct conn *c)
 static void listener_on_connection(uv_stream_t *stream, int status)
 {
     struct conn_listener *l = container_of((uv_tcp_t *)stream, struct conn_listener, tcp);
-    if (status < 0) return; /* for example too many open files: the next one may succeed */
+    /* An error such as too many open files is temporary, so keep listening. */
+    if (status < 0) return;
     struct conn *c = conn_new(l->loop, l->options.tls, true);
     if (c->ssl && l->options.http2) tls_offer_http2(c->ssl);
     if (uv_accept(stream, (uv_stream_t *)&c->tcp) != 0)
@@ -115,7 +116,8 @@ int conn_listen(struct conn_listener **out, const struct conn_listener_options *
     if (result != 0) return result;
     struct conn_listener *l = mem_new(struct conn_listener);
     l->options = *options;
-    l->options.address = NULL; /* belongs to the caller; l->address replaces it */
+    /* The string belongs to the caller, so l->address is used instead. */
+    l->options.address = NULL;
     l->loop = conn_loop_get(options->loop);
     uv_tcp_init_ex(options->loop, &l->tcp, sa.ss_family);
     int status = listener_bind(l, (const struct sockaddr *)&sa);

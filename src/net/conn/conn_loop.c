@@ -1,4 +1,4 @@
-/* Runs the dirty connections of a loop at the end of each iteration. */
+/* Flushes the connections that have pending work at the end of each event loop iteration. */
 #include "net/conn/conn_loop.h"
 
 #include "base/wipe.h"
@@ -9,10 +9,12 @@
 #include <signal.h>
 
 enum {
-    CONN_LOOP_SPARE_MAX =
-        256 * 1024, /* holds a piece of a list; larger buffers go back to the allocator */
-    CONN_LOOP_SPARE_BYTES = 2 * 1024 * 1024, /* of all */
-    CONN_LOOP_PASSES = 4, /* rounds of connections before the loop polls the sockets again */
+    /* The largest buffer that is kept as a spare, which is enough for one chunk of a list response. Larger buffers are
+     * freed. */
+    CONN_LOOP_SPARE_MAX = 256 * 1024,
+    CONN_LOOP_SPARE_BYTES = 2 * 1024 * 1024, /* The maximum total size of all spare buffers. */
+    /* The maximum number of passes over the dirty connections before the loop polls the sockets again. */
+    CONN_LOOP_PASSES = 4,
 };
 
 static pthread_mutex_t conn_loops_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -28,7 +30,8 @@ void conn_loop_flush(struct conn_loop *cl)
     for (int pass = 0; pass < CONN_LOOP_PASSES && !list_empty(&cl->dirty); pass++) {
         struct list mark;
         list_init(&mark);
-        list_push(&cl->dirty, &mark); /* what becomes dirty from now on runs in the next pass */
+        /* Connections that become dirty after this mark run in the next pass. */
+        list_push(&cl->dirty, &mark);
         for (struct list *node; (node = list_shift(&cl->dirty)) != &mark;)
             conn_run(container_of(node, struct conn, dirty));
     }
@@ -66,7 +69,7 @@ static struct conn_loop *conn_loop_new(uv_loop_t *loop)
 
 struct conn_loop *conn_loop_get(uv_loop_t *loop)
 {
-    /* A write to a closed socket must fail this connection, not end the process. */
+    /* A write to a closed socket must fail only that connection, and not terminate the process. */
     signal(SIGPIPE, SIG_IGN);
     pthread_mutex_lock(&conn_loops_lock);
     struct conn_loop *found = NULL;

@@ -1,9 +1,9 @@
-/* What the connections of one event loop share: read buffers, spare write buffers, and the list of
- * connections with work for the end of this loop iteration. An idle connection therefore owns
- * almost no memory. Internal to src/net/conn.
+/* The state that all connections on one event loop share: read buffers, spare write buffers, and the list of "dirty"
+ * connections, which have work to do at the end of the current loop iteration. Because the buffers are shared, an idle
+ * connection owns almost no memory. This header is internal to src/net/conn.
  *
- * Created for the first user of a loop and freed with the last one. conn_loop_get may be called
- * from any thread, everything else only on the loop's own. */
+ * The state is created for the first user of a loop and freed after the last one. Any thread may call conn_loop_get.
+ * All other functions must be called on the loop's thread. */
 #ifndef LOGSHIP_NET_CONN_CONN_LOOP_H
 #define LOGSHIP_NET_CONN_CONN_LOOP_H
 
@@ -13,18 +13,19 @@
 #include <uv.h>
 
 enum {
-    CONN_LOOP_READ = 64 * 1024,  /* one read(2) */
-    CONN_LOOP_PLAIN = 16 * 1024, /* one TLS record */
+    CONN_LOOP_READ = 64 * 1024,  /* The buffer size for one read(2). */
+    CONN_LOOP_PLAIN = 16 * 1024, /* The maximum plaintext size of one TLS record. */
 };
 
 struct conn_loop {
     uv_loop_t *uv;
     unsigned users;
-    struct list link;  /* among all loops */
-    struct list dirty; /* connections to run */
+    struct list link;  /* Links this struct into the process-wide list of loops. */
+    struct list dirty; /* The connections that need a call of conn_run. */
     uv_prepare_t prepare;
     uv_check_t check;
-    uv_idle_t idle; /* keeps the loop from sleeping while connections are still dirty */
+    /* Keeps the loop from blocking in poll while connections are still dirty. */
+    uv_idle_t idle;
     unsigned open_handles;
     struct buf spare[64];
     unsigned spare_count;
@@ -33,14 +34,17 @@ struct conn_loop {
     char plain[CONN_LOOP_PLAIN];
 };
 
-struct conn_loop *conn_loop_get(uv_loop_t *loop); /* takes a reference */
+/* Returns the shared state of `loop`, creating it if necessary. The caller releases it with conn_loop_put. */
+struct conn_loop *conn_loop_get(uv_loop_t *loop);
 void conn_loop_ref(struct conn_loop *cl);
-void conn_loop_put(struct conn_loop *cl); /* drops a reference */
-/* Runs the dirty connections. */
+/* Releases a reference, and frees the state if it was the last one. */
+void conn_loop_put(struct conn_loop *cl);
+/* Calls conn_run for each dirty connection. */
 void conn_loop_flush(struct conn_loop *cl);
-/* Gives a spare buffer's memory to an empty buffer, if there is one. */
+/* Gives the memory of a spare buffer, if there is one, to `b`, which must not have any memory yet. */
 void conn_loop_lend_buffer(struct conn_loop *cl, struct buf *b);
-/* Empties the buffer and keeps its memory as a spare, unless it is too large. */
+/* Empties `b` and takes its memory. The memory is wiped and kept as a spare, or freed if it exceeds the limits for
+ * spares. */
 void conn_loop_reclaim_buffer(struct conn_loop *cl, struct buf *b);
 
 #endif

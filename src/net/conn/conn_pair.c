@@ -1,9 +1,9 @@
-/* A connection that ends within this process, and the copying between two connections. */
+/* Implements in-process connections (conn_connect_within) and copying between two connections (conn_join). */
 #include "net/conn/conn_internal.h"
 
 #include <assert.h>
 
-/* --- two ends --- */
+/* --- in-process connections --- */
 
 void conn_pair_end(struct conn *c)
 {
@@ -60,10 +60,12 @@ struct conn *conn_connect_within(struct uv_loop_s *loop, const struct conn_targe
 
 /* --- copying --- */
 
-enum { JOIN_AHEAD = 256 * 1024 }; /* may be buffered for a slow receiver */
+/* The number of bytes that may be queued for a slow receiver before the sender is paused. */
+enum { JOIN_AHEAD = 256 * 1024 };
 
 struct conn_join {
-    struct conn *ends[2]; /* NULL: closed */
+    /* The two joined connections. An entry becomes NULL when its connection closes. */
+    struct conn *ends[2];
 };
 
 static struct conn **join_other(struct conn *c)
@@ -91,8 +93,9 @@ static void join_on_closed(struct conn *c, const struct error *reason)
     struct conn_join *j = conn_owner(c);
     struct conn *other = *join_other(c);
     j->ends[j->ends[1] == c] = NULL;
+    /* A graceful close still delivers the queued bytes. */
     if (other)
-        conn_close(other, reason->code, "%s", reason->text); /* once it has got everything */
+        conn_close(other, reason->code, "%s", reason->text);
     else
         mem_free(j);
 }

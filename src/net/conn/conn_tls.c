@@ -1,6 +1,6 @@
-/* TLS inside a connection. OpenSSL reads and writes through a BIO of our own, which takes
- * ciphertext from the loop's read buffer and appends to the connection's output, so an idle
- * connection keeps no buffers. */
+/* The TLS layer of a connection. OpenSSL does its I/O through a custom BIO, which reads ciphertext from the loop's
+ * shared read buffer and appends ciphertext to the connection's output. An idle connection therefore holds no
+ * buffers. */
 #include "base/wipe.h"
 #include "net/conn/conn_internal.h"
 #include "net/tls/tls_internal.h"
@@ -104,10 +104,11 @@ static void conn_tls_failed(struct conn *c)
         conn_close(c, E_IO, "%s: TLS: broken connection", c->address);
     ERR_clear_error();
     conn_discard_output(c);
-    c->shutdown_sent = true; /* after a fatal error OpenSSL has sent an alert instead */
+    /* After a fatal error, OpenSSL has sent an alert, so no TLS shutdown must follow. */
+    c->shutdown_sent = true;
 }
 
-/* True: the handshake is complete. False: more input is needed, or it failed. */
+/* Advances the handshake. Returns true when it is complete, and false if it needs more input or has failed. */
 static bool conn_tls_handshake(struct conn *c)
 {
     ERR_clear_error();
@@ -125,7 +126,8 @@ static bool conn_tls_handshake(struct conn *c)
     return true;
 }
 
-/* For each record. To clear an empty queue of errors costs much more than to look at it. */
+/* This runs for every TLS record, and clearing an empty error queue costs much more than checking whether it is
+ * empty. */
 static void conn_tls_clear_errors(void)
 {
     if (ERR_peek_error()) ERR_clear_error();
@@ -138,7 +140,8 @@ static bool conn_tls_decrypt(struct conn *c)
     int result = SSL_read_ex(c->ssl, c->loop->plain, sizeof c->loop->plain, &n);
     if (result == 1) {
         c->events->data(c, c->loop->plain, n);
-        explicit_bzero(c->loop->plain, n); /* see base/wipe.h */
+        /* The shared buffer must not retain plaintext (see base/wipe.h). */
+        explicit_bzero(c->loop->plain, n);
         return true;
     }
     int problem = SSL_get_error(c->ssl, result);
@@ -156,7 +159,7 @@ void conn_tls_input(struct conn *c, const char *bytes, size_t n)
     if (c->state != CONN_HANDSHAKE || conn_tls_handshake(c))
         while (c->state == CONN_OPEN && !c->paused && conn_tls_decrypt(c)) {
         }
-    /* The owner has paused meanwhile: the rest is decrypted when it resumes. */
+    /* The owner paused the connection in its callback, so keep the remaining ciphertext until it resumes. */
     if (c->state == CONN_OPEN && c->paused && c->in_n) buf_append(&c->held, c->in, c->in_n);
     c->in = NULL;
     c->in_n = 0;
@@ -166,7 +169,9 @@ bool conn_tls_encrypt(struct conn *c, size_t n)
 {
     size_t written = 0;
     conn_tls_clear_errors();
-    wipe_paused = true; /* OpenSSL encrypts in place, in 16 KB that it frees after each write */
+    /* OpenSSL encrypts in place in a 16 KB buffer that it frees after each write. That buffer holds only ciphertext, so
+     * it does not need to be wiped. */
+    wipe_paused = true;
     int result = SSL_write_ex(c->ssl, c->plain.data + c->plain_at, n, &written);
     wipe_paused = false;
     if (result == 1) {

@@ -3,8 +3,8 @@
 
 #include <stdint.h>
 
-/* How long to wait for an answer of the next of several addresses of a host, so that one that is silent
- * leaves time for the others. `left_ms` is for all of them. */
+/* Returns the connect timeout for the next of a host's `addresses` untried addresses. It divides `left_ms`, the time
+ * that remains for all of them, so that an unresponsive address leaves time for the others. */
 static inline uint64_t connect_share_ms(uint64_t left_ms, unsigned addresses)
 {
     enum { LEAST_MS = 250 };

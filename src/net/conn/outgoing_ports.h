@@ -1,9 +1,10 @@
-/* The ports that the system gives to outgoing connections. */
+/* Reads the ephemeral port range, from which the kernel assigns local ports to outgoing connections. */
 #ifndef LOGSHIP_NET_CONN_OUTGOING_PORTS_H
 #define LOGSHIP_NET_CONN_OUTGOING_PORTS_H
 
 #include <stdbool.h>
 
-bool outgoing_ports(unsigned *first, unsigned *last); /* false: not known */
+/* Stores the first and last ephemeral port. Returns false if the range cannot be read. */
+bool outgoing_ports(unsigned *first, unsigned *last);
 
 #endif

@@ -12,13 +12,15 @@
 
 enum {
     HTTP2_CONNECT_MS = 30 * 1000,
-    /* What the server may send before it hears from us, so that a watch never waits for that. */
+    /* The flow control windows for one call and for the whole connection. They are large so that a watch never has to
+     * wait for a window update. */
     HTTP2_CALL_WINDOW = 4 << 20,
     HTTP2_CLIENT_WINDOW = 1 << 30,
 };
 
 struct http2_client {
-    struct conn *conn; /* NULL: it has ended, for `reason` */
+    /* The connection, or NULL after it has closed. `reason` then says why. */
+    struct conn *conn;
     struct error reason;
     nghttp2_session *frames;
     char *address;
@@ -42,7 +44,7 @@ static void http2_call_end(struct http2_call *call, const struct error *err)
     mem_free(call);
 }
 
-/* --- what nghttp2 has read; it checks the form and order of frames and headers --- */
+/* --- nghttp2 callbacks; nghttp2 has already validated the form and order of frames and headers --- */
 
 static int response_on_header(nghttp2_session *frames, const nghttp2_frame *frame,
                               const uint8_t *name, size_t name_n, const uint8_t *value,
@@ -51,7 +53,8 @@ static int response_on_header(nghttp2_session *frames, const nghttp2_frame *fram
     (void)value_n, (void)flags, (void)client;
     struct http2_call *call = nghttp2_session_get_stream_user_data(frames, frame->hd.stream_id);
     if (!call || !str_is((struct str){(const char *)name, name_n}, ":status")) return 0;
-    int status = (int)strtol((const char *)value, NULL, 10); /* three digits and a 0 byte */
+    /* nghttp2 guarantees three digits followed by a NUL byte. */
+    int status = (int)strtol((const char *)value, NULL, 10);
     if (status >= 200) call->events->status(call->data, status);
     return 0;
 }
@@ -95,7 +98,7 @@ static void http2_client_free(struct http2_client *h)
     mem_free(h);
 }
 
-/* Frames are made once in each turn of the loop. */
+/* Schedules connection_on_sent, so that outgoing frames are generated once per loop iteration. */
 static void http2_client_wake(struct http2_client *h)
 {
     if (h->open) conn_request_sent_event(h->conn);
@@ -146,7 +149,9 @@ static void connection_on_closed(struct conn *c, const struct error *reason)
     if (!h->reason.code) h->reason.code = E_CLOSED;
     while (!list_empty(&h->calls))
         http2_call_end(container_of(h->calls.next, struct http2_call, link), &h->reason);
-    h->conn = NULL; /* only now: `done` may close the client, which must not free it */
+    /* Clear this last, because a `done` callback may call http2_client_close, which frees the client if `conn` is
+     * NULL. */
+    h->conn = NULL;
     if (h->closing) http2_client_free(h);
 }
 
@@ -219,7 +224,7 @@ static ssize_t request_read_body(nghttp2_session *frames, int32_t id, uint8_t *o
     return (ssize_t)n;
 }
 
-/* nghttp2 copies the texts, and writes names in lower case. */
+/* Appends an nghttp2_nv to `head`. On submission, nghttp2 copies the strings and converts the names to lowercase. */
 static void request_add_header(struct buf *head, struct str name, struct str value)
 {
     const nghttp2_nv header = {(uint8_t *)name.p, (uint8_t *)value.p, name.n, value.n,

@@ -1,6 +1,6 @@
-/* An HTTP/2 client on a libuv loop: many calls at a time over one connection with TLS, as Kubernetes' own
- * clients make them. It is for benchmarks, whose figures a second attempt would spoil: it never falls back to
- * HTTP/1.1, repeats no call and opens no other connection. The caller limits the time of calls. */
+/* An HTTP/2 client on a libuv loop. Like the Kubernetes clients, it runs many concurrent calls over one TLS connection.
+ * It is meant for benchmarks, where retries would distort the results, so it never falls back to HTTP/1.1, retries a
+ * call or reconnects. Calls have no timeout unless the caller enforces one. */
 #ifndef LOGSHIP_NET_HTTP_CLIENT_HTTP2_CLIENT_H
 #define LOGSHIP_NET_HTTP_CLIENT_HTTP2_CLIENT_H
 
@@ -8,31 +8,35 @@
 
 struct uv_loop_s;
 
-/* They come from the loop, and may make further calls. */
+/* The callbacks of one call. They run from the event loop, and may start further calls. */
 struct http2_call_events {
     void (*status)(void *data, int status);
-    void (*body)(void *data, const void *bytes, size_t n); /* may be NULL */
-    /* Last event. err->code is 0 if the response was complete. */
+    /* Receives part of the response body. It may be NULL. */
+    void (*body)(void *data, const void *bytes, size_t n);
+    /* The last callback. err->code is 0 if the response was complete. */
     void (*done)(void *data, const struct error *err);
 };
 
 struct http2_call_request {
     const char *method, *target;
-    const char *headers; /* lines "Name: value\r\n", or NULL */
+    const char *headers; /* Additional header lines in the form "Name: value\r\n", or NULL. */
     struct str body;
 };
 
-/* Begins to connect. tls must outlive the client. tls_name: what the server's certificate must name instead of
- * the host of the address, or NULL. If the server does not speak HTTP/2, calls end with E_INVALID. */
 struct http2_client;
+/* Creates a client and starts connecting. `tls` must outlive the client. `tls_name` is the name that the server's
+ * certificate must have, or NULL to use the host in `address`. If the server does not support HTTP/2, calls fail with
+ * E_INVALID. */
 struct http2_client *http2_client_new(struct uv_loop_s *loop, const char *address,
                                       struct tls_config *tls, const char *tls_name);
-void http2_client_close(struct http2_client *h); /* running calls end later, with E_CLOSED */
-/* How many calls the server takes at a time; further ones wait. Known from the first `status` on. */
+/* Closes and frees the client. Calls in progress fail later with E_CLOSED. */
+void http2_client_close(struct http2_client *h);
+/* Returns the server's limit on concurrent calls. Calls beyond the limit wait. The value is valid after the first
+ * `status` callback. */
 uint32_t http2_client_calls_max(const struct http2_client *h);
 
-/* Copies the request; `events` must outlive the call. E_*: the connection takes no more calls, and no event
- * follows. */
+/* Starts a call. The request is copied, but `events` must outlive the call. Returns an E_* code if the connection
+ * accepts no more calls, in which case no callback follows. */
 int http2_call(struct http2_client *h, const struct http2_call_request *request,
                const struct http2_call_events *events, void *data, struct error *err);
 

@@ -1,4 +1,4 @@
-/* Calls: writing the request, pause and cancel. */
+/* Creates, pauses and cancels the calls of the HTTP/1.1 client, and formats their requests. */
 #include "net/conn/conn.h"
 #include "net/http_client/http_client_internal.h"
 
@@ -72,7 +72,7 @@ void http_call_on_upgrade(struct http_call *c,
 void http_call_cancel(struct http_call *c)
 {
     struct http_client *hc = c->client;
-    if (c->err.code) return; /* it has failed already */
+    if (c->err.code) return; /* The call has already failed. */
     if (c == hc->current) {
         http_client_take_call(hc);
         http_client_drop_conn(hc, false);

@@ -1,4 +1,5 @@
-/* The client's connection: opened for the first call, reused, and replaced when it is lost. */
+/* Manages the connection of the HTTP/1.1 client. It is opened for the first call, reused for later calls, and replaced
+ * when it is lost. */
 #include "net/http_client/http_client_internal.h"
 
 #include "net/conn/conn.h"
@@ -6,7 +7,8 @@
 
 #include <assert.h>
 
-enum { CLIENT_CONNECT_MS = 30 * 1000 }; /* the most for connecting, also of calls without a limit */
+/* The upper limit on the time to connect, whatever the timeout of the call. */
+enum { CLIENT_CONNECT_MS = 30 * 1000 };
 
 static void call_end(struct http_call *call, const struct error *err)
 {
@@ -76,15 +78,17 @@ void http_client_drop_conn(struct http_client *hc, bool gracefully)
         conn_abort(c, 0, "no longer needed");
 }
 
-/* The connection is lost: retries the running call or ends it. */
+/* Handles the loss of the connection by retrying or failing the running call. */
 static void client_on_conn_lost(struct http_client *hc, const struct error *reason)
 {
     struct http_call *call = http_client_take_call(hc);
     if (!call) return;
     if (hc->reused && call->idempotent && !call->response_begun && !call->retried &&
         reason->code != E_TIMEOUT) {
-        call->retried = true;                   /* the server has just closed the idle connection */
-        list_push(hc->queue.next, &call->link); /* back to the head of the queue */
+        /* The server closed the idle connection just as the call reused it. */
+        call->retried = true;
+        /* Put the call back at the head of the queue. */
+        list_push(hc->queue.next, &call->link);
         return;
     }
     struct error err = *reason;
@@ -117,7 +121,7 @@ static void client_finish_call(struct http_client *hc, bool keep)
     http_client_next(hc);
 }
 
-/* Gives the connection away: it speaks another protocol from now on. */
+/* Passes the connection to the call's `upgraded` callback after the server has switched protocols. */
 static void client_hand_over(struct http_client *hc, struct str rest)
 {
     static const struct error no_error;
@@ -134,13 +138,14 @@ static void client_on_data(struct conn *c, const char *bytes, size_t n)
 {
     struct http_client *hc = conn_owner(c);
     if (!hc->current) {
-        http_client_drop_conn(hc, false); /* a response without a request */
+        /* The server sent data although no request is outstanding. */
+        http_client_drop_conn(hc, false);
         return;
     }
     conn_set_deadline(c, hc->current->timeout_ms);
     size_t used;
     bool good = http_response_parse(&hc->response, bytes, n, &used);
-    if (hc->conn != c || !hc->current) return; /* a callback has cancelled the call */
+    if (hc->conn != c || !hc->current) return; /* A callback has canceled the call. */
     if (hc->response.complete && hc->response.parser.upgrade && hc->current->upgraded)
         client_hand_over(hc, (struct str){bytes + used, n - used});
     else if (hc->response.complete)

@@ -10,12 +10,13 @@ enum { DIAL_MS = 5000, DIAL_LEAST_MS = 250, DIAL_REFUSAL_MAX = 300 };
 struct http_dial {
     struct uv_loop_s *loop;
     char *address;
-    uint64_t end;        /* of the time for all tries */
-    struct conn *inner;  /* the client's encrypted bytes; NULL: it has gone */
-    struct buf early;    /* of them, until there is a way */
-    struct conn *direct; /* is being opened, or NULL */
+    uint64_t end; /* The deadline for all attempts together, in loop time. */
+    /* The in-process connection that carries the client's ciphertext, or NULL if the client has closed it. */
+    struct conn *inner;
+    struct buf early;    /* Ciphertext that the client sent before a route was open. */
+    struct conn *direct; /* The direct connection that is being opened, or NULL. */
     struct http_client *other;
-    struct http_call *call; /* of the other server, or NULL */
+    struct http_call *call; /* The upgrade request to the intermediate server, or NULL. */
     struct http_dial_result result;
     void (*then)(void *arg, const struct http_dial_result *result);
     void *arg;
@@ -53,7 +54,7 @@ void http_dial_fail(struct http_dial *d, int code, const char *text)
     dial_free(d);
 }
 
-/* --- the client's side, until there is a way --- */
+/* --- the client's connection, until a route is open --- */
 
 static void inner_on_data(struct conn *c, const char *bytes, size_t n)
 {
@@ -68,9 +69,9 @@ static void inner_on_closed(struct conn *c, const struct error *reason)
     if (d->call) http_call_cancel(d->call);
 }
 
-/* --- one try --- */
+/* --- one attempt --- */
 
-/* The dialer may try another way now. */
+/* Reports the result of an attempt to the dialer, which may then try another route. */
 static void dial_settle(struct http_dial *d)
 {
     const struct http_dial_result result = d->result;

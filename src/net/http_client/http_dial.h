@@ -1,8 +1,9 @@
-/* Connections of an HTTP client that lead to their server in another way than by its address: through another
- * server, which changes the protocol of a request to a plain byte stream. TLS runs inside, between client and server.
+/* Lets an HTTP client reach a server other than by connecting to its address, in particular through a tunnel. To open a
+ * tunnel, a request asks an intermediate server to upgrade its connection to a raw byte stream. TLS then runs end to
+ * end between the client and the real server.
  *
- * A dialer finds the ways. It tries one after the other, until one is open or it gives up. Everything happens on the
- * loop's thread. */
+ * A dialer chooses the routes (struct http_way). It tries them one at a time until one succeeds or it gives up.
+ * Everything runs on the event loop's thread. */
 #ifndef LOGSHIP_NET_HTTP_CLIENT_HTTP_DIAL_H
 #define LOGSHIP_NET_HTTP_CLIENT_HTTP_DIAL_H
 
@@ -10,34 +11,41 @@
 
 #include <stdbool.h>
 
-struct http_dial; /* a connection that is being opened */
+struct http_dial; /* The state of one connection that a dialer is opening. */
 
 struct http_dialer {
-    /* Calls http_dial_try or http_dial_fail, now or later. */
+    /* Called to open a connection. It must call http_dial_try or http_dial_fail, either immediately or later. */
     void (*dial)(void *ctx, struct http_dial *d);
     void *ctx;
 };
 
-const char *http_dial_address(const struct http_dial *d); /* of the server, as its client has it */
-bool http_dial_is_wanted(const struct http_dial *d);      /* false: nobody waits for it any more */
+/* Returns the server address that the HTTP client was created with. */
+const char *http_dial_address(const struct http_dial *d);
+/* Returns false if the client has stopped waiting for this connection. */
+bool http_dial_is_wanted(const struct http_dial *d);
 
+/* One route to the server, either direct or through an intermediate server. */
 struct http_way {
-    const char *address; /* host:port */
-    /* NULL: the address is the server's own. Else it is that of another server, which is asked to change the protocol
-     * of a GET for this path to "tcp". */
+    const char *address; /* The "host:port" to connect to. */
+    /* If NULL, `address` is the server itself. Otherwise `address` is an intermediate server, which is sent a GET
+     * request for this path with "Upgrade: tcp". */
     const char *through;
-    struct tls_config *tls; /* with that other server */
+    /* The TLS configuration for the connection to the intermediate server. */
+    struct tls_config *tls;
 };
-/* Where a way ended. */
+/* The outcome of one attempt by http_dial_try. */
 struct http_dial_result {
-    bool open;  /* the connection is the client's, and the dial is over */
-    int status; /* of the other server's refusal, or 0 */
+    /* The attempt succeeded. The client has its connection, and the http_dial has been freed. */
+    bool open;
+    /* The HTTP status with which the intermediate server rejected the request, or 0. */
+    int status;
     struct error err;
 };
-/* Only while the connection is wanted. Texts are copied. Each try gets half of the time that is left. */
+/* Tries one route and reports the outcome to `then`. Call it only while http_dial_is_wanted returns true. The strings
+ * in `way` are copied. Each attempt may use half of the remaining time. */
 void http_dial_try(struct http_dial *d, const struct http_way *way,
                    void (*then)(void *arg, const struct http_dial_result *result), void *arg);
-/* Gives up: the client's call ends with this error. */
+/* Gives up and frees `d`. The client's call fails with this error. */
 void http_dial_fail(struct http_dial *d, int code, const char *text);
 
 #endif

@@ -8,8 +8,8 @@
 
 struct http_fetcher {
     uv_loop_t loop;
-    int loop_error;             /* from uv_loop_init */
-    struct http_client *client; /* NULL if there is no loop */
+    int loop_error;             /* The result of uv_loop_init. */
+    struct http_client *client; /* The client, or NULL if the loop could not be initialized. */
 };
 
 struct http_fetched {

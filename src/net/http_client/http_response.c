@@ -1,4 +1,4 @@
-/* Parses responses and passes them to their call. */
+/* Parses HTTP/1.1 responses and delivers them to the callbacks of their call. */
 #include "net/http_client/http_client_internal.h"
 
 #include <strings.h>
@@ -8,7 +8,7 @@ static struct http_response *response_of(http_parser *p)
     return container_of(p, struct http_response, parser);
 }
 
-/* 100 Continue and the like: the final response follows. */
+/* Returns whether this is an interim response, such as 100 Continue, which is followed by the final response. */
 static bool response_is_interim(const http_parser *p)
 {
     return p->status_code < 200 && p->status_code != 101;
@@ -82,7 +82,7 @@ static int response_on_headers(http_parser *p)
     struct str type = http_headers_find(http_call_headers(call), "Content-Type");
     if (!type.p) type = STR("");
     if (call->events.status) call->events.status(call, (int)p->status_code, type);
-    if (!r->call) return -1; /* the callback has cancelled the call */
+    if (!r->call) return -1; /* The callback has canceled the call. */
     return call->is_head ? 1 : 0;
 }
 

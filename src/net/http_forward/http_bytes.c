@@ -1,4 +1,4 @@
-/* Connects a client with a port that speaks no HTTP. */
+/* Connects an HTTP client that requests an upgrade to a TCP port that does not speak HTTP. */
 #include "net/http_forward/http_forward_internal.h"
 
 #include "base/mem.h"
@@ -23,7 +23,7 @@ static void bytes_on_closed(struct conn *c, const struct error *reason)
     http_forward_check_end(f);
 }
 
-/* The client has got its response, or has gone. */
+/* Called when the exchange ends, because the client has received its response or has disconnected. */
 static void bytes_on_client_end(struct http_exchange *x, void *data)
 {
     (void)x;

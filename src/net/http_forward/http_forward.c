@@ -33,7 +33,7 @@ bool http_wants_upgrade(const struct http_exchange *x, struct str *to)
     return to->n && http_list_has(http_header(x, "Connection"), STR("upgrade"));
 }
 
-/* "X-Forwarded-For: ADDRESSES, ADDRESS": the proxies before this one have added theirs. */
+/* Writes X-Forwarded-For, with the client's IP address appended to the addresses that earlier proxies have listed. */
 static void put_forwarded_for(const struct http_exchange *x, struct buf *out)
 {
     struct str before = http_header(x, "X-Forwarded-For"), from = str_of(http_peer_address(x));
@@ -79,7 +79,8 @@ static void forward_begin_body(struct http_forward *f, struct buf *headers)
 
 static void forward_on_status(struct http_call *c, int status, struct str type)
 {
-    static const char *const without[] = {"content-length", "date", NULL}; /* the server adds its */
+    /* Our own HTTP server adds these headers itself. */
+    static const char *const without[] = {"content-length", "date", NULL};
     (void)type;
     struct http_forward *f = http_call_data(c);
     f->status = status;
@@ -99,7 +100,7 @@ static void forward_on_drained(struct http_exchange *x)
     if (f->call) http_call_pause(f->call, false);
 }
 
-/* Returns what is queued for the client. */
+/* Writes part of the body to the client. Returns the number of bytes that are queued for the client. */
 static size_t forward_write(struct http_forward *f, struct str bytes)
 {
     if (f->way == FORWARD_PASS) return http_stream_write(f->x, bytes.p, bytes.n);
@@ -149,7 +150,7 @@ static void forward_on_done(struct http_call *c, const struct error *err)
     http_forward_check_end(f);
 }
 
-/* The client has got its response, or has gone. */
+/* Called when the exchange ends, because the client has received its response or has disconnected. */
 static void forward_on_client_end(struct http_exchange *x, void *data)
 {
     (void)x;

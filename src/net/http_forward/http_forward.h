@@ -1,22 +1,23 @@
-/* A reverse proxy for single requests: passes a request on to another HTTP server, and the response
- * back as it comes. Masters reach nodes with it, and nodes reach containers.
+/* A reverse proxy for individual requests. It forwards a request to another HTTP server and streams the response back.
+ * Masters use it to reach nodes, and nodes use it to reach containers.
  *
- * If the server switches protocols (101), as for exec or a WebSocket, both connections become byte
- * streams that are copied to each other until one of them ends; what was received before is still
- * delivered. Whoever reads slowly slows the other side down: little is buffered.
+ * If the server switches protocols (101), as for exec or a WebSocket, bytes are copied between the two connections
+ * until one of them closes. Data that was already received is still delivered. A slow reader applies backpressure to
+ * the other side, so little is buffered.
  *
- * Headers that concern a single connection stay behind, and so do the client's credentials, which
- * were meant for this server. Runs on the loop's thread; events come from the loop. */
+ * Hop-by-hop headers are not forwarded. Neither are the client's credentials, which were meant for this server. All
+ * calls and callbacks run on the event loop's thread, and callbacks come from the loop. */
 #ifndef LOGSHIP_NET_HTTP_FORWARD_HTTP_FORWARD_H
 #define LOGSHIP_NET_HTTP_FORWARD_HTTP_FORWARD_H
 
 #include "net/http_server/http_server.h"
 
-/* What becomes of a response: the caller answers instead (`refused` follows); it is passed on; its body
- * goes through `change` on the way. */
+/* How to handle the server's response. FORWARD_REFUSE withholds it, and the caller responds in the `refused` callback.
+ * FORWARD_PASS forwards it unchanged. FORWARD_CHANGE forwards it, but passes the body through the `change` callback. */
 enum http_forward_way { FORWARD_REFUSE, FORWARD_PASS, FORWARD_CHANGE };
 
-/* Stands between a client that asks for a WebSocket and a server that gets another protocol. */
+/* The events for a struct http_translation, which converts between a client that requests a WebSocket and a server that
+ * speaks another streaming protocol. */
 enum http_translation_event {
     TRANSLATE_BEGIN,
     TRANSLATE_FROM_CLIENT,
@@ -27,53 +28,62 @@ struct http_translated {
     struct buf to_client, to_server;
 };
 struct http_translation {
-    const char *websocket_protocol; /* the client's offer that is accepted */
-    const char *server_upgrade;     /* the protocol that the server is asked for, with POST */
-    const char *server_headers;     /* further lines for the server */
-    /* Appends what both sides get. False: both connections end after that. */
+    /* The WebSocket subprotocol to accept, from those that the client offered. */
+    const char *websocket_protocol;
+    /* The protocol to request from the server, in the Upgrade header of a POST. */
+    const char *server_upgrade;
+    const char *server_headers; /* Additional header lines for the request to the server. */
+    /* Handles one event by appending the bytes for each side to `out`. If it returns false, both connections are closed
+     * after that output. */
     bool (*translate)(void *ctx, enum http_translation_event event, struct str bytes,
                       struct http_translated *out);
 };
 
 struct http_forward_options {
     struct uv_loop_s *loop;
-    /* Instead of the next four: a client without a call, which is the caller's again when all has ended. */
+    /* An idle client to use instead of `address`, `dialer`, `tls` and `tls_name`, or NULL. The caller may use it again
+     * after the `ended` callback. */
     struct http_client *client;
-    const char *address; /* host:port */
-    const struct http_dialer
-        *dialer;            /* finds the way to the address (http_client/http_dial.h), or NULL */
-    struct tls_config *tls; /* NULL: plain TCP */
-    const char *tls_name; /* the name in the server's certificate; NULL: the host of the address */
-    const char *target;   /* path?query */
-    const char *host;     /* for the Host header; NULL: the client's */
-    const char *headers;  /* further lines for the server, or NULL */
-    /* Headers of the client that the server does not get: NULL-terminated, or NULL. A name that ends in a dash
-     * stands for all that begin so. */
+    const char *address; /* The server as "host:port". */
+    /* The dialer that finds a route to `address` (net/http_client/http_dial.h), or NULL to connect directly. */
+    const struct http_dialer *dialer;
+    struct tls_config *tls; /* The TLS configuration, or NULL for plain TCP. */
+    /* The name to verify in the server's certificate, or NULL to use the host in `address`. */
+    const char *tls_name;
+    const char *target;  /* The request target for the server, as "path?query". */
+    const char *host;    /* The Host header for the server, or NULL to forward the client's. */
+    const char *headers; /* Additional header lines for the server, or NULL. */
+    /* A NULL-terminated list of client headers that must not be forwarded, or NULL. A name that ends in a dash matches
+     * every header with that prefix. */
     const char *const *without;
-    bool tell_client;                           /* name the client's address in X-Forwarded-For */
-    unsigned idle_ms;                           /* gives up when no byte moves for so long */
-    const struct http_translation *translation; /* NULL: none. It must outlive the forwarding. */
+    bool tell_client; /* If true, the client's address is appended to X-Forwarded-For. */
+    unsigned idle_ms; /* The forwarding is aborted if no data is transferred for this long. */
+    /* The protocol translation to apply, or NULL. It must outlive the forwarding. */
+    const struct http_translation *translation;
 
     void *ctx;
-    /* A response begins, other than 101. Its header lines may be changed. NULL: all are passed
-     * on. */
+    /* Called when a response other than 101 starts, to decide how it is handled. It may modify the header lines. If
+     * this callback is NULL, every response is forwarded. */
     enum http_forward_way (*response)(void *ctx, int status, struct buf *headers);
-    /* Appends what the client gets for these bytes of the body. May hold some back until the next
-     * call; bytes.p == NULL: there is none. */
+    /* With FORWARD_CHANGE, transforms part of the body and appends the result for the client to `out`. It may hold
+     * bytes back until the next call. The final call has bytes.p == NULL. */
     void (*change)(void *ctx, struct str bytes, struct buf *out);
-    /* The client has got nothing: the exchange is the caller's again, and has to be answered.
-     * status 0: no response, as err says; else `text` is the beginning of its body. */
+    /* Called when nothing has been sent to the client. The caller owns the exchange again and must respond to it. If
+     * `status` is 0, the server did not respond and `err` says why. Otherwise `text` is the start of the server's
+     * response body. */
     void (*refused)(void *ctx, struct http_exchange *x, int status, struct str text,
                     const struct error *err);
-    void (*ended)(void *ctx); /* the last event, always */
+    void (*ended)(void *ctx); /* The last callback, which is always called. */
 };
-/* Takes over the exchange, whose http_set_data it uses. Texts are copied. */
+/* Forwards the request. It takes over the exchange, including its http_set_data slot. The strings in `options` are
+ * copied. */
 void http_forward(struct http_exchange *x, const struct http_forward_options *options);
-/* The same for a client that asks for another protocol, which `address` speaks without HTTP: the response is 101, and
- * the bytes behind it are copied. Of the options only loop, address, idle_ms, ctx, refused and ended count. */
+/* Connects a client that requests a protocol upgrade to a TCP server that does not speak HTTP. It takes over the
+ * exchange like http_forward, responds with 101, and then copies bytes in both directions. It uses only the options
+ * loop, address, idle_ms, ctx, refused and ended. */
 void http_forward_bytes(struct http_exchange *x, const struct http_forward_options *options);
 
-/* True: the client asks for another protocol; *to is its name. */
+/* Returns whether the client requests a protocol upgrade, and stores the protocol's name in *to. */
 bool http_wants_upgrade(const struct http_exchange *x, struct str *to);
 
 #endif

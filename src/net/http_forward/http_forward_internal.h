@@ -1,9 +1,9 @@
-/* Internal to src/net/http_forward:
+/* Declarations shared by the files in src/net/http_forward.
  *
- *   http_forward.c    the request and its response
- *   http_join.c       the two connections after a change of protocol
- *   http_bytes.c      a client who speaks with a port that knows no HTTP
- *   http_headers.c    which headers are passed on */
+ *   http_forward.c    forwards the request and its response
+ *   http_join.c       copies between the two connections after a protocol upgrade
+ *   http_bytes.c      connects a client to a TCP port that does not speak HTTP
+ *   http_headers.c    decides which headers are forwarded */
 #ifndef LOGSHIP_NET_HTTP_FORWARD_HTTP_FORWARD_INTERNAL_H
 #define LOGSHIP_NET_HTTP_FORWARD_HTTP_FORWARD_INTERNAL_H
 
@@ -12,37 +12,44 @@
 #include "net/http_forward/http_forward.h"
 
 enum {
-    FORWARD_AHEAD = 256 * 1024, /* may be buffered for a slow receiver */
+    /* The number of bytes that may be queued for a slow receiver before the sender is paused. */
+    FORWARD_AHEAD = 256 * 1024,
     FORWARD_REFUSAL_MAX = 4096,
 };
 
-/* Freed when all four connections and calls are NULL. */
+/* The state of one forwarded request. It is freed when `x`, `call`, `raw` and `server` are all NULL. */
 struct http_forward {
-    struct http_forward_options options; /* without its texts */
+    /* A shallow copy of the caller's options. Its strings must not be used later. */
+    struct http_forward_options options;
     struct http_exchange *x;
     struct http_call *call;
-    struct http_raw *raw; /* the client's side after a change of protocol */
-    struct conn *server;  /* the server's side */
+    struct http_raw *raw; /* The connection to the client after a protocol upgrade. */
+    struct conn *server;  /* The connection to the server after a protocol upgrade. */
     struct http_client *client;
     int status;
     enum http_forward_way way;
-    struct buf refusal;                /* the beginning of a response that it does not get */
-    struct http_translated translated; /* kept, so that its memory is used again */
+    /* The start of the body of a response that is withheld from the client. */
+    struct buf refusal;
+    /* The output buffers of the translation, which are kept in order to reuse their memory. */
+    struct http_translated translated;
 };
 
-void http_forward_check_end(struct http_forward *f); /* may free f */
-/* The exchange is the caller's again. */
+/* Calls the `ended` callback and frees `f` if all its connections and calls have ended. */
+void http_forward_check_end(struct http_forward *f);
+/* Returns the exchange to the caller through the `refused` callback. */
 void http_forward_refuse(struct http_forward *f, const struct error *err);
 
-/* http_join.c: answers the client with 101 and these header lines, and copies from now on. `rest` came from the
- * server. */
+/* Responds to the client with 101 and the header `lines`, and then copies bytes between client and server. `rest` holds
+ * bytes that the server has already sent (http_join.c). */
 void http_join(struct http_forward *f, struct conn *server, struct str lines, struct str rest);
 
-/* http_headers.c. Pure. Names are NULL-terminated, or NULL; one that ends in a dash stands for all that begin so. */
+/* Returns whether a header name is in `names`, ignoring case. The list is NULL-terminated and may itself be NULL. An
+ * entry that ends in a dash matches every name with that prefix. It does no I/O (http_headers.c). */
 bool http_name_is_among(const char *const *names, struct str name);
-/* Appends the lines that may be passed on: all but those of a connection, malformed ones, and those in `without`. */
+/* Appends the header lines that may be forwarded. Hop-by-hop headers, malformed headers and those listed in `without`
+ * are dropped. */
 void http_headers_filter(struct str lines, const char *const *without, struct buf *out);
-/* Is the word in the comma-separated list? Ignores case. */
+/* Returns whether the comma-separated list contains the word, ignoring case. */
 bool http_list_has(struct str list, struct str word);
 
 #endif

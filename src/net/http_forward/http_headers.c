@@ -1,4 +1,4 @@
-/* Which headers a proxy passes on. */
+/* Decides which headers the proxy forwards. */
 #include "net/http_forward/http_forward_internal.h"
 
 #include <strings.h>
@@ -30,7 +30,8 @@ bool http_name_is_among(const char *const *names, struct str name)
     return false;
 }
 
-/* What a lenient parser let through could mean something else to the next one. */
+/* Malformed headers are dropped, because the next parser could interpret them differently from the lenient parser that
+ * accepted them. */
 static bool is_well_formed(struct str name, struct str value)
 {
     for (size_t i = 0; i < name.n; i++) {
@@ -49,7 +50,8 @@ void http_headers_filter(struct str lines, const char *const *without, struct bu
     static const char *const of_connection[] = {
         "connection", "keep-alive",        "proxy-", "te", "trailer",
         "upgrade",    "transfer-encoding", NULL};
-    buf_auto struct buf listed = BUF_INIT; /* what the Connection headers name */
+    /* The header names that the Connection headers declare as hop-by-hop. */
+    buf_auto struct buf listed = BUF_INIT;
     struct str rest = lines, name, value;
     while (http_header_next(&rest, &name, &value)) {
         if (!is_word(name, STR("connection"))) continue;

@@ -1,10 +1,10 @@
-/* Two connections that are copied to each other, or translated. */
+/* Copies or translates bytes between the client and the server after a protocol upgrade. */
 #include "net/http_forward/http_forward_internal.h"
 
 #include "net/http_server/http_websocket.h"
 
-/* Back-pressure keeps queues far below this size. Only answers to the pings of a side that does not read
- * could exceed it, and they are dropped. */
+/* Replies to pings are dropped when this many bytes are queued for the side that sent them. Backpressure keeps normal
+ * traffic far below this limit, so only a peer that sends pings without reading can reach it. */
 enum { ANSWERS_AHEAD = 4 * FORWARD_AHEAD };
 
 static void join_to_server(struct http_forward *f, struct str bytes)
@@ -37,7 +37,7 @@ static void join_translate(struct http_forward *f, enum http_translation_event e
     if (f->server) conn_close(f->server, 0, "the end of the session");
 }
 
-/* The client still gets everything that is queued for it. */
+/* Closes the client's connection after everything that is queued for it has been sent. */
 static void join_close_client(struct http_forward *f)
 {
     if (f->options.translation) join_translate(f, TRANSLATE_SERVER_ENDED, STR(""));
@@ -86,7 +86,7 @@ static void join_on_server_sent(struct conn *c)
     if (f->raw && conn_queued(c) <= FORWARD_AHEAD / 4) http_raw_pause(f->raw, false);
 }
 
-/* The end of the stream, or nothing has moved for too long. */
+/* Called when the server ends its stream or the idle timeout expires. */
 static void join_on_server_end(struct conn *c)
 {
     struct http_forward *f = conn_owner(c);

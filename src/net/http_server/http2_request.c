@@ -1,5 +1,5 @@
-/* Frames of HTTP/2 become requests. What they must have in common with HTTP/1.1 is checked here; nghttp2
- * has refused names, values and lengths that are malformed. */
+/* Turns HTTP/2 frames into requests, and applies the same checks and limits as for HTTP/1.1. nghttp2 has already
+ * rejected malformed names, values and lengths. */
 #include "net/http_server/http2.h"
 
 static struct http2_stream *stream_of(nghttp2_session *frames, int32_t id)
@@ -7,7 +7,8 @@ static struct http2_stream *stream_of(nghttp2_session *frames, int32_t id)
     return nghttp2_session_get_stream_user_data(frames, id);
 }
 
-/* The memory of incomplete requests is limited for all connections together. */
+/* Counts the request's memory toward the server-wide limit for incomplete requests. Returns 0, or the status with which
+ * to reject the request. */
 static int count_received(struct http2_stream *st)
 {
     struct http2 *h = st->connection;
@@ -17,7 +18,7 @@ static int count_received(struct http2_stream *st)
     return http_incomplete_set(h->session, h->received);
 }
 
-/* The request is complete, or refused. */
+/* Stops counting the memory of a request that is complete or has been rejected. */
 static void stop_counting(struct http2_stream *st)
 {
     struct http2 *h = st->connection;
@@ -48,7 +49,7 @@ int http2_on_begin_headers(nghttp2_session *frames, const nghttp2_frame *frame, 
 {
     struct http2 *h = user;
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
-    /* The GOAWAY, which may still be queued, tells the client that it can repeat this request elsewhere. */
+    /* The GOAWAY frame, which may still be queued, tells the client that it can retry this request elsewhere. */
     if (h->going_away) return 0;
     struct http2_stream *st = mem_new(struct http2_stream);
     st->connection = h;
@@ -84,7 +85,8 @@ int http2_on_header(nghttp2_session *frames, const nghttp2_frame *frame, const u
     (void)flags, (void)user;
     struct http2_stream *st = stream_of(frames, frame->hd.stream_id);
     struct str key = {(const char *)name, name_n}, text = {(const char *)value, value_n};
-    if (!st || st->refused || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0; /* a trailer */
+    /* Ignore trailers, and the headers of unknown or rejected streams. */
+    if (!st || st->refused || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
     int status =
         str_starts(key, ":") ? read_pseudo_header(st, key, text) : http_add_field(st->x, key, text);
     if (!status) status = count_received(st);
@@ -92,8 +94,8 @@ int http2_on_header(nghttp2_session *frames, const nghttp2_frame *frame, const u
     return 0;
 }
 
-/* Browsers send each cookie in a field of its own, which servers of HTTP/1.1 behind a proxy need not
- * understand. */
+/* Merges all cookie headers into one. Over HTTP/2, browsers send each cookie in a separate header, which an HTTP/1.1
+ * server behind the proxy might not understand. */
 static void join_cookies(struct http_exchange *x)
 {
     buf_auto struct buf all = BUF_INIT;
@@ -176,7 +178,8 @@ int http2_on_frame(nghttp2_session *frames, const nghttp2_frame *frame, void *us
     return 0;
 }
 
-/* A response may come before the end of its request, which nobody wants to read then. */
+/* If the response ends before the request does, the stream is reset, because the rest of the request is no longer
+ * needed. */
 int http2_on_frame_sent(nghttp2_session *frames, const nghttp2_frame *frame, void *user)
 {
     (void)user;

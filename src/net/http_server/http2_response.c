@@ -1,4 +1,4 @@
-/* Responses become frames of HTTP/2. */
+/* Turns responses into HTTP/2 frames. */
 #include "net/http_server/http2.h"
 
 #include "base/wipe.h"
@@ -8,7 +8,8 @@
 
 enum { SPARE_MAX = 16 * 1024 };
 
-/* The fields of a response's head. Their texts must stay until they are submitted. */
+/* The header fields of a response. Their strings are not copied, and must stay valid until the response is
+ * submitted. */
 struct fields {
     nghttp2_nv *items;
     size_t count, cap;
@@ -23,7 +24,8 @@ static void put(struct fields *f, struct str name, struct str value)
                                         .valuelen = value.n};
 }
 
-/* Lines "Name: value\r\n". Names are in lower case in HTTP/2, and the connection is not theirs. */
+/* Adds header lines of the form "Name: value\r\n". HTTP/2 requires lowercase names and forbids connection-specific
+ * headers, so names are converted in place and those headers are dropped. */
 static void put_lines(struct fields *f, char *lines)
 {
     for (char *end; (end = strstr(lines, "\r\n")); lines = end + 2) {
@@ -37,14 +39,15 @@ static void put_lines(struct fields *f, char *lines)
     }
 }
 
-/* A client that is always a little behind never takes all. */
+/* Discards the bytes that have already been sent. Otherwise the buffer would grow forever for a client that always lags
+ * slightly and never empties it. */
 static void drop_taken(struct http2_stream *st)
 {
     buf_consume(&st->out, st->out_at);
     st->out_at = 0;
 }
 
-/* What the client has not taken yet, as nghttp2 asks for it. */
+/* The callback through which nghttp2 fetches the unsent part of the response body. */
 static ssize_t read_body(nghttp2_session *frames, int32_t id, uint8_t *to, size_t most,
                          uint32_t *flags, nghttp2_data_source *source, void *user)
 {
@@ -70,7 +73,8 @@ static ssize_t read_body(nghttp2_session *frames, int32_t id, uint8_t *to, size_
         list_push(&h->due, &st->due);
     }
     if (n || st->ended) return (ssize_t)n;
-    if (st->broken) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; /* resets the stream */
+    /* This error makes nghttp2 reset the stream. */
+    if (st->broken) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
     st->paused = true;
     return NGHTTP2_ERR_DEFERRED;
 }

@@ -1,4 +1,4 @@
-/* One HTTP/2 connection. */
+/* Drives one HTTP/2 connection: it passes bytes to and from nghttp2, and handles timeouts and shutdown. */
 #include "net/http_server/http2.h"
 
 #include <uv.h>
@@ -61,7 +61,7 @@ void http2_set_moving(struct http2_stream *st, bool moving)
     st->moving = moving;
 }
 
-/* A connection with nothing but quiet watches has none. */
+/* Sets the connection's deadline. A connection whose streams are all quiet, such as idle watches, has no deadline. */
 static void set_deadline(struct http2 *h)
 {
     const struct http_server_options *o = &h->session->server->options;
@@ -74,8 +74,8 @@ static void fail(struct http2 *h, ssize_t code)
     conn_close(h->session->conn, E_INVALID, "HTTP/2: %s", nghttp2_strerror((int)code));
 }
 
-/* Frames go to the connection piece by piece: what waits there can no longer be divided between
- * streams. */
+/* Generates frames until HTTP2_QUEUED_MAX bytes are queued, and returns false on an error. The queue is kept short
+ * because nghttp2 cannot schedule bytes fairly between streams once they are queued. */
 static bool make_frames(struct http2 *h)
 {
     struct conn *c = h->session->conn;
@@ -85,15 +85,16 @@ static bool make_frames(struct http2 *h)
         if (n < 0) fail(h, n);
         if (n <= 0) return n == 0;
         conn_write(c, bytes, (size_t)n);
-        explicit_bzero((uint8_t *)bytes,
-                       (size_t)n); /* nghttp2 keeps this buffer, and is done with it */
+        /* nghttp2 has finished with these bytes but keeps the buffer, so wipe them. */
+        explicit_bzero((uint8_t *)bytes, (size_t)n);
     }
     return true;
 }
 
 static void tell_handlers(struct http2 *h)
 {
-    struct list end; /* what is due from now on comes next time */
+    /* Streams that become due after this marker are notified on the next call. */
+    struct list end;
     list_init(&end);
     list_push(&h->due, &end);
     for (struct list *node; (node = list_shift(&h->due)) != &end;) {
@@ -123,7 +124,7 @@ void http2_receive(struct http_session *s, const char *bytes, size_t n)
     struct http2 *h = s->http2;
     ssize_t used = nghttp2_session_mem_recv(h->frames, (const uint8_t *)bytes, n);
     if (used < 0) {
-        make_frames(h); /* says why */
+        make_frames(h); /* Send the frames that tell the client about the error. */
         fail(h, used);
         return;
     }

@@ -1,13 +1,14 @@
-/* Lets running requests finish before the process ends. */
+/* Implements graceful shutdown, which lets running requests finish before the process exits. */
 #include "net/http_server/http2.h"
 
 #include <uv.h>
 
 enum {
-    /* If a connection is closed while a request is on its way, the client cannot know that nothing was done. So one
-     * that was in use just now stays open for this long. */
+    /* A connection that was just in use stays open for this long. If it were closed while a request is in transit, the
+     * client could not know that the request was not executed. */
     NEXT_REQUEST_MS = 250,
-    /* The end of a response may be lost if the process ends before the client has read it and closed the connection. */
+    /* How long to wait after a connection's last response. The end of the response could be lost if the process exited
+     * before the client has read it and closed the connection. */
     LAST_RESPONSE_MS = 1000,
 };
 
@@ -36,7 +37,7 @@ static bool drain_has_request(const struct http_session *s)
     return false;
 }
 
-/* Returns true while the session has to be waited for. */
+/* Advances the shutdown of one connection. Returns true while the server still has to wait for it. */
 static bool drain_session(struct http_session *s)
 {
     if (drain_has_request(s)) {
@@ -44,7 +45,7 @@ static bool drain_session(struct http_session *s)
         return true;
     }
     bool waits = drain_now_ms(s->server) < s->wait_until_ms;
-    /* A new connection gets the chance to send its first request. */
+    /* Delay GOAWAY on a new connection, so that it has a chance to send its first request. */
     if (s->http2 && (!waits || nghttp2_session_get_last_proc_stream_id(s->http2->frames)))
         http2_go_away(s);
     if (!s->http2 && !s->x && !s->raw && !waits)
@@ -54,7 +55,8 @@ static bool drain_session(struct http_session *s)
 
 bool http_server_drain(struct http_server *s)
 {
-    /* The first call only queues GOAWAYs and the ends of streams, which the loop has yet to send. */
+    /* The first call never reports completion, because it only queues GOAWAY frames and stream ends that the loop has
+     * yet to send. */
     bool waits = !s->draining;
     s->draining = true;
     http_server_close_listener(s);

@@ -1,4 +1,4 @@
-/* A request as its handler sees it, with its memory. */
+/* Allocates and recycles exchanges, and implements the functions through which a handler reads the request. */
 #include "net/http_server/http_server_internal.h"
 
 #include "base/wipe.h"
@@ -6,7 +6,8 @@
 #include <strings.h>
 
 enum {
-    HTTP_REUSED_MAX = 8 * 1024, /* larger buffers are freed with their exchange */
+    /* The largest buffer that a recycled exchange keeps. Larger buffers are freed. */
+    HTTP_REUSED_MAX = 8 * 1024,
 };
 
 void *http_alloc(struct http_exchange *x, size_t n)

@@ -1,5 +1,5 @@
-/* Memory of incomplete requests, and the error responses of the server itself, which have the form
- * of the Kubernetes API. */
+/* Limits the memory of incomplete requests, and builds the error responses that the server generates itself, which are
+ * Kubernetes Status objects. */
 #include "net/http_server/http_server_internal.h"
 
 #include "base/mem.h"
@@ -39,8 +39,8 @@ void http_incomplete_end(struct http_session *s)
     list_remove(&s->incomplete);
 }
 
-/* Disconnects the oldest incomplete requests first: regular requests arrive quickly, so these are
- * the slowest. */
+/* When the memory limit is exceeded, the oldest incomplete requests are disconnected first. Normal requests arrive
+ * quickly, so the oldest ones come from the slowest clients. */
 int http_incomplete_set(struct http_session *s, size_t bytes)
 {
     struct http_server *server = s->server;

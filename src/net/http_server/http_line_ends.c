@@ -1,10 +1,9 @@
-/* Checks the line ends of a request.
+/* Validates the line endings of an HTTP/1.1 request.
  *
- * Debian builds http_parser in its lenient mode: any byte may follow CR, chunks need not end with
- * CRLF, and folded header lines are joined. If a proxy and this server disagree about these, a
- * request can be smuggled past the proxy. The parser reports where names, values and body bytes
- * are; the bytes between them are checked here. CR and LF must come as pairs, no line may begin
- * with white space, and CRLF must follow each chunk. */
+ * Debian builds http_parser in lenient mode, in which any byte may follow CR, chunks need not end with CRLF, and folded
+ * header lines are joined. If a proxy and this server interpret such input differently, a request can be smuggled past
+ * the proxy. The parser reports where the names, values and body bytes are, and this file checks the bytes between
+ * them. CR and LF must occur as a pair, no line may start with whitespace, and CRLF must follow each chunk. */
 #include "net/http_server/http_server_internal.h"
 
 bool http_line_ends_skip(struct http_line_ends *l, const char *to)

@@ -1,4 +1,5 @@
-/* Parses requests with http_parser, and rejects what it accepts but a strict server must not. */
+/* Parses HTTP/1.x requests with http_parser, and rejects input that this parser accepts but a strict server must
+ * not. */
 #include "net/http_server/http_server_internal.h"
 
 #include <assert.h>
@@ -10,7 +11,8 @@ static int http_reject(struct http_session *s, int status)
     return -1;
 }
 
-/* To be called after anything is kept: the memory of all incomplete requests is limited. */
+/* Enforces the server-wide memory limit for incomplete requests. It must be called whenever the request's buffers
+ * grow. */
 static int http_check_memory(struct http_session *s)
 {
     int status = http_incomplete_grow(s);
@@ -91,7 +93,7 @@ static int http_on_field(http_parser *p, const char *at, size_t n)
     struct http_exchange *x = s->x;
     if (!http_line_ends_content(&s->line_ends, at, n, HTTP_HEAD_PART) || !http_is_token(at, n))
         return http_reject(s, 400);
-    if (p->flags & F_TRAILING) return 0; /* trailers are ignored */
+    if (p->flags & F_TRAILING) return 0; /* Trailers are ignored. */
     if (x->head.len + n > HTTP_HEAD_MAX) return http_reject(s, 431);
     if (s->value_last && x->field_count == HTTP_FIELDS_MAX) return http_reject(s, 431);
     struct http_field *f = s->value_last ? http_field_new(x) : &x->fields[x->field_count - 1];
@@ -132,8 +134,8 @@ struct http_framing {
     uint64_t length;
 };
 
-/* Returns 0, or the status to refuse the request with. The headers must say exactly once where the
- * request ends, or a proxy could read it differently. */
+/* Reads the headers that determine where the request ends. Returns 0, or the status with which to reject the request.
+ * The length must be stated only once, because a proxy could otherwise interpret the request differently. */
 static int http_read_framing(const struct http_exchange *x, struct http_framing *f)
 {
     for (unsigned i = 0; i < x->field_count; i++) {
@@ -207,7 +209,8 @@ static int http_on_complete(http_parser *p)
 {
     struct http_session *s = http_session_of(p);
     s->complete = true;
-    http_parser_pause(p, 1); /* the next request waits until this one is answered */
+    /* A pipelined request must wait until this one has been answered. */
+    http_parser_pause(p, 1);
     return 0;
 }
 
@@ -220,7 +223,8 @@ static const http_parser_settings http_settings = {
     .on_message_complete = http_on_complete,
 };
 
-/* The parser's own limit is one for the whole process, and also counts separators and line ends. */
+/* Raises http_parser's own header size limit above ours. That limit is process-wide, and also counts separators and
+ * line endings. */
 static void http_raise_parser_limit(void)
 {
     http_parser_set_max_header_size(HTTP_HEAD_MAX + 8 * HTTP_FIELDS_MAX);
@@ -257,7 +261,8 @@ void http_replace_header(struct http_exchange *x, const char *name, struct str v
         if (!http_text_is(http_field_name(x, i), name)) x->fields[kept++] = x->fields[i];
     x->field_count = kept;
     if (value.n) {
-        buf_auto struct buf copy = BUF_INIT; /* the value may be a part of the head, which moves */
+        /* Copy the value, because it may point into x->head, which can be reallocated. */
+        buf_auto struct buf copy = BUF_INIT;
         buf_append(&copy, value.p, value.n);
         struct http_field *f = http_field_new(x);
         f->name_n = (uint32_t)strlen(name);
@@ -267,5 +272,6 @@ void http_replace_header(struct http_exchange *x, const char *name, struct str v
         buf_append(&x->head, copy.data, copy.len);
     }
     x->params_parsed = false;
-    (void)http_parse_target(x); /* its texts may have moved */
+    /* x->path and x->query may point into the old x->head, so compute them again. */
+    (void)http_parse_target(x);
 }

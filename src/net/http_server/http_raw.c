@@ -1,4 +1,4 @@
-/* Connections that a handler has taken over. */
+/* Raw connections, which a handler has taken over with http_hijack. */
 #include "net/http_server/http_server_internal.h"
 
 #include <assert.h>
@@ -39,7 +39,8 @@ size_t http_raw_write(struct http_raw *r, const void *bytes, size_t n)
 void http_raw_pause(struct http_raw *r, bool paused)
 {
     r->paused = paused;
-    if (!r->session->x) conn_pause(r->session->conn, paused); /* else once the 101 is sent */
+    /* If the 101 response is still being sent, the pause is applied afterward. */
+    if (!r->session->x) conn_pause(r->session->conn, paused);
 }
 
 void http_raw_close(struct http_raw *r)

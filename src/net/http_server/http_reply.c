@@ -1,4 +1,4 @@
-/* Responses, whole or streamed. */
+/* Writes whole and streamed responses. */
 #include "net/http_server/http2.h"
 
 #include "base/clock.h"
@@ -118,7 +118,7 @@ static void http_begin_body(struct http_exchange *x, const struct http_head *hea
     x->stage = HTTP_STREAMING;
     http_tell_begun(x);
     http_session_watch_reader(s);
-    if (s->eof) http_abort(x); /* the client has left */
+    if (s->eof) http_abort(x); /* The client has already disconnected. */
 }
 
 void http_stream_begin(struct http_exchange *x, int status, const char *content_type,
@@ -126,7 +126,8 @@ void http_stream_begin(struct http_exchange *x, int status, const char *content_
 {
     http_start_response(x);
     x->chunked = !x->http10 && !http_has_no_body(status);
-    if (x->http10) x->keep_alive = false; /* the end of the connection ends the stream */
+    /* HTTP/1.0 has no chunked encoding, so closing the connection ends the stream. */
+    if (x->http10) x->keep_alive = false;
     http_begin_body(x, &(struct http_head){status, content_type, headers, !x->keep_alive}, NULL);
 }
 
@@ -183,10 +184,11 @@ void http_stream_end(struct http_exchange *x)
 
 void http_stream_break(struct http_exchange *x)
 {
+    /* In HTTP/1.0, a graceful close would look like the normal end of the stream. */
     if (x->stream)
         http2_stream_break(x);
     else if (x->http10)
-        http_abort(x); /* an orderly end would look like the end of the stream */
+        http_abort(x);
     else
         conn_close(x->session->conn, E_CLOSED, "the stream broke off");
 }

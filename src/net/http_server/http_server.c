@@ -1,4 +1,4 @@
-/* Starts and stops a server; its connections are in http_session.c. */
+/* Starts and stops an HTTP server. http_session.c handles its connections. */
 #include "net/http_server/http_server_internal.h"
 
 #include <assert.h>
@@ -32,7 +32,8 @@ int http_server_start(struct http_server **out, const struct http_server_options
         .reuse_port = o->reuse_port,
         .tls = o->tls,
         .http2 = o->http2,
-        .handshake_ms = HTTP_REQUEST_MS, /* clients on busy machines need seconds */
+        /* Clients on busy machines can need several seconds for the handshake. */
+        .handshake_ms = HTTP_REQUEST_MS,
         .accepted = http_session_accepted,
         .arg = s,
     };

@@ -1,17 +1,17 @@
-/* Internal to src/net/http_server.
+/* Declarations shared by the files in src/net/http_server.
  *
- *   http_server.c      listens, counts connections, stops
- *   http_drain.c       lets running requests finish before the process ends
- *   http_session.c     one connection: its requests in order, and its deadlines
- *   http_parse.c       bytes -> exchange; rejects malformed requests
- *   http_line_ends.c   checks the line ends, which the parser does not
- *   http_target.c      path and query parameters
- *   http_limits.c      memory of incomplete requests; error responses of the server itself
- *   http_exchange.c    the request as its handler sees it
- *   http_reply.c       responses, whole or streamed
- *   http_websocket.c   responses that are WebSockets
- *   http_raw.c         connections that a handler has taken over
- *   http2_*.c          connections that speak HTTP/2 (http2.h) */
+ *   http_server.c      listens, counts connections, and stops the server
+ *   http_drain.c       lets running requests finish before the process exits
+ *   http_session.c     handles the requests and timeouts of one connection
+ *   http_parse.c       parses bytes into an exchange, and rejects malformed requests
+ *   http_line_ends.c   validates line endings, which the parser does not do
+ *   http_target.c      decodes the path and the query parameters
+ *   http_limits.c      limits the memory of incomplete requests, and builds the server's own error responses
+ *   http_exchange.c    gives the handler access to the request
+ *   http_reply.c       writes whole and streamed responses
+ *   http_websocket.c   streams responses over WebSockets
+ *   http_raw.c         handles connections that a handler has taken over
+ *   http2_*.c          handle HTTP/2 connections (http2.h) */
 #ifndef LOGSHIP_NET_HTTP_SERVER_HTTP_SERVER_INTERNAL_H
 #define LOGSHIP_NET_HTTP_SERVER_HTTP_SERVER_INTERNAL_H
 
@@ -24,31 +24,37 @@
 #include <time.h>
 
 enum {
-    HTTP_TARGET_MAX = 32 * 1024, /* `kubectl exec` puts whole scripts there */
+    /* The maximum length of a request target. It is large because `kubectl exec` puts whole scripts in the query. */
+    HTTP_TARGET_MAX = 32 * 1024,
     HTTP_HEAD_MAX = 256 * 1024,
-    HTTP_FIELDS_MAX = 2000,         /* impersonation takes one header for each group */
-    HTTP_PIPELINED_MAX = 64 * 1024, /* bytes of further requests kept while one is handled */
-    HTTP_OVER_LIMIT_MAX = 1024,     /* connections over the limit that still get a 503 response */
+    /* The maximum number of headers. It is large because impersonation uses one header for each group. */
+    HTTP_FIELDS_MAX = 2000,
+    /* Reading pauses when more than this many bytes of pipelined requests are buffered. */
+    HTTP_PIPELINED_MAX = 64 * 1024,
+    /* The number of connections beyond connections_max that still get a 503 response. Any further ones are dropped. */
+    HTTP_OVER_LIMIT_MAX = 1024,
     HTTP_SPARE_EXCHANGES = 64,
 };
 
 struct http_field {
-    uint32_t name_at, name_n, value_at, value_n; /* in exchange->head */
+    /* The offsets and lengths of a header's name and value in the exchange's `head` buffer. */
+    uint32_t name_at, name_n, value_at, value_n;
 };
 
 struct http_param {
     struct str name, value;
 };
 
-/* A stream goes through all stages, a whole response skips STREAMING. A request that the server
- * refuses stays in READING. */
+/* The stages of an exchange. A streamed response passes through all of them, and a whole response skips HTTP_STREAMING.
+ * An HTTP/1.1 request that the server rejects stays in HTTP_READING. */
 enum http_stage { HTTP_READING, HTTP_HANDLING, HTTP_STREAMING, HTTP_RESPONDED };
 
 struct http_exchange {
     struct http_session *session;
-    struct http2_stream *stream; /* NULL: HTTP/1.1 */
-    struct http_exchange *next;  /* among the server's spare ones */
-    struct buf head;             /* the target, then all names and values in order */
+    struct http2_stream *stream; /* The HTTP/2 stream, or NULL for HTTP/1.1. */
+    struct http_exchange *next;  /* The next exchange in the server's list of spares. */
+    /* The request target, followed by the names and values of all headers in order. */
+    struct buf head;
     uint32_t target_n;
     struct http_field *fields;
     unsigned field_count, field_cap;
@@ -56,43 +62,52 @@ struct http_exchange {
     struct str path, query;
     struct http_param *params;
     unsigned param_count;
-    struct arena *arena; /* NULL until it is needed */
+    struct arena *arena; /* The memory for http_alloc. It is NULL until the first allocation. */
     void *data;
     void (*destroy)(struct http_exchange *x, void *data);
     void (*drained)(struct http_exchange *x);
-    struct http_websocket *websocket; /* the response is one; or NULL */
-    struct http_observer *observer;   /* or NULL */
+    /* The WebSocket state, or NULL if the response is not a WebSocket. */
+    struct http_websocket *websocket;
+    struct http_observer *observer; /* The observer from http_observe, or NULL. */
     enum http_stage stage;
     enum http_method method;
-    int status;        /* of the response; 0: none has begun */
-    unsigned stall_ms; /* 0: the server's */
+    int status;        /* The status code of the response, or 0 if no response has started. */
+    unsigned stall_ms; /* The stall timeout of this exchange, or 0 to use the server's. */
     bool keep_alive, http10, is_head, chunked, params_parsed;
-    bool ends_with_client; /* also before it has its response */
-    bool endless;          /* see http_mark_endless */
+    /* The exchange ends when the client closes its sending side, even before a response has started. */
+    bool ends_with_client;
+    /* http_server_drain does not wait for this exchange (see http_mark_endless). */
+    bool endless;
 };
 
 enum http_part { HTTP_HEAD_PART, HTTP_BODY, HTTP_CHUNK };
-/* The state of the checks in http_line_ends.c. */
+/* The state of the line ending validation in http_line_ends.c. */
 struct http_line_ends {
-    const char *cursor; /* the bytes before it are checked */
-    char last;          /* the byte before the cursor, if it separates parts */
+    const char *cursor; /* The first input byte that has not been checked yet. */
+    /* The byte before the cursor if that was a separator, or 'x' if it was content. */
+    char last;
     bool after_chunk;
 };
 
 struct http_session {
     struct http_server *server;
     struct list link;
-    struct list incomplete;  /* in the server's list while the request is incomplete */
-    size_t incomplete_bytes; /* memory of the incomplete request */
+    /* Links the session into the server's `incomplete` list while a request is being received. */
+    struct list incomplete;
+    size_t incomplete_bytes; /* The memory that the session's incomplete requests use. */
     struct conn *conn;
-    struct http2 *http2; /* NULL: HTTP/1.1, whose state the following is */
+    /* The HTTP/2 state, or NULL for HTTP/1.1, which uses `parser`, `x` and the related fields instead. */
+    struct http2 *http2;
     http_parser parser;
     struct http_line_ends line_ends;
-    struct http_exchange *x; /* NULL: idle */
+    /* The current HTTP/1.1 exchange, or NULL if the connection is idle. */
+    struct http_exchange *x;
     struct http_raw *raw;
-    struct buf pipelined;   /* bytes after the present request */
-    uint64_t wait_until_ms; /* A draining server waits so long for it, even without a request. */
-    unsigned short reject_with; /* the status to refuse the request with; 0: none */
+    /* The bytes that were received after the end of the current request. */
+    struct buf pipelined;
+    /* A draining server waits for this connection until this time, even if it has no request. */
+    uint64_t wait_until_ms;
+    unsigned short reject_with; /* The status with which to reject the current request, or 0. */
     bool value_last, complete, over_limit, eof;
 };
 
@@ -100,17 +115,20 @@ struct http_raw {
     struct http_session *session;
     struct http_raw_events events;
     void *data;
-    struct http_observer *observer; /* of the exchange that it was, or NULL */
+    /* The observer of the exchange that was hijacked, or NULL. */
+    struct http_observer *observer;
     bool closing, paused;
 };
 
 struct http_server {
     struct http_server_options options;
-    struct conn_listener *listener; /* NULL: it accepts no more connections */
+    /* The listener, or NULL once the server has stopped accepting connections. */
+    struct conn_listener *listener;
     char *address;
     struct list sessions;
     unsigned session_count;
-    struct list incomplete; /* sessions with an incomplete request, the oldest request first */
+    /* The sessions that have an incomplete request, with the oldest request first. */
+    struct list incomplete;
     size_t incomplete_bytes;
     struct http_exchange *spare;
     unsigned spare_count;
@@ -121,51 +139,61 @@ struct http_server {
     void *stopped_arg;
 };
 
-/* http_session.c */
+/* The listener's `accepted` callback, which creates a session for a new connection (http_session.c). */
 bool http_session_accepted(void *server, struct conn *c);
-void http_session_end_response(struct http_session *s); /* the whole response is written */
-/* From now on the client must read something every stall_ms. */
+/* Marks the response as completely written. The exchange ends when the kernel has accepted all of it. */
+void http_session_end_response(struct http_session *s);
+/* Starts or restarts the stall timeout, within which the client must read some of the response. */
 void http_session_watch_reader(struct http_session *s);
 void http_session_stop(struct http_session *s);
 
-/* http_server.c */
+/* Records that a connection has closed, and frees a stopping server after its last one (http_server.c). */
 void http_server_session_closed(struct http_server *s);
-void http_server_close_listener(struct http_server *s); /* may be called again */
+/* Stops accepting connections. It may be called more than once. */
+void http_server_close_listener(struct http_server *s);
 
-/* http_drain.c. The connection is new (`ended` is NULL) or has just had a response, so its client
- * may be about to send a request. */
+/* Records that the client may be about to send a request, so that a draining server keeps the connection open a little
+ * longer. `ended` is the exchange that has just ended, or NULL for a new connection (http_drain.c). */
 void http_drain_note_activity(struct http_session *s, const struct http_exchange *ended);
 
-/* http_parse.c. http_parse returns 0 if more bytes are needed, 1 if s->x is complete, else the
- * status to refuse the request with. */
+/* Converts a method name to its enum value. Returns false if the method is unknown (http_parse.c). */
 bool http_method_parse(struct str text, enum http_method *out);
-/* Append to the head of a request, and return 0 or the status to refuse it with. */
+/* These two functions append part of the target, or one header, to the request. They return 0, or the status with which
+ * to reject the request. */
 int http_add_target(struct http_exchange *x, const char *at, size_t n);
 int http_add_field(struct http_exchange *x, struct str name, struct str value);
-/* 100: the client waits for that status before it sends its body. 417: it expects something unknown. Otherwise 0. */
+/* Evaluates the Expect header. Returns 100 if the client waits for 100 Continue before it sends the body, 417 for an
+ * unknown expectation, and 0 otherwise. */
 int http_expectation(const struct http_exchange *x, bool has_body);
 void http_parse_begin(struct http_session *s);
+/* Parses request bytes, and stores the number that it consumed in *used. Returns 0 if more bytes are needed, 1 if s->x
+ * is complete, or the status with which to reject the request. */
 int http_parse(struct http_session *s, const char *bytes, size_t n, size_t *used);
 
-/* http_line_ends.c. Check the bytes before `to`; or those before a part of the request, and step
- * over the part. False: malformed. */
+/* Validates the separator bytes from the cursor up to `to`. Returns false if they are malformed (http_line_ends.c). */
 bool http_line_ends_skip(struct http_line_ends *l, const char *to);
+/* Validates the separator bytes up to `at`, and then moves the cursor past the `n` content bytes there. Returns false
+ * if the request is malformed. */
 bool http_line_ends_content(struct http_line_ends *l, const char *at, size_t n,
                             enum http_part part);
 
-/* http_exchange.c */
+/* Returns an empty exchange for the session, reusing a spare one if possible (http_exchange.c). */
 struct http_exchange *http_exchange_new(struct http_session *s);
-void http_exchange_free(struct http_exchange *x); /* calls `destroy` */
+/* Notifies the observer, calls the handler's `destroy` callback, and recycles or frees the exchange. */
+void http_exchange_free(struct http_exchange *x);
 void http_exchange_free_spare(struct http_server *server);
-void http_tell_begun(struct http_exchange *x); /* tells the observer */
+/* Calls the `begun` callback of the exchange's observer, if it has one. */
+void http_tell_begun(struct http_exchange *x);
 struct str http_field_name(const struct http_exchange *x, unsigned i);
 struct str http_field_value(const struct http_exchange *x, unsigned i);
-bool http_text_is(struct str text, const char *word); /* ignores case */
+/* Returns whether `text` equals `word`, ignoring case. */
+bool http_text_is(struct str text, const char *word);
 
-/* http_target.c. Returns 0 or the status to refuse the request with. */
+/* Splits the request target into x->path and x->query. Returns 0, or the status with which to reject the request
+ * (http_target.c). */
 int http_parse_target(struct http_exchange *x);
 
-/* http_reply.c */
+/* The status and headers of a response (http_reply.c). */
 struct http_head {
     int status;
     const char *content_type, *headers;
@@ -175,23 +203,27 @@ struct buf *http_write_head(struct http_session *s, const struct http_head *head
 bool http_has_no_body(int status);
 const char *http_date(struct http_server *s);
 
-/* http_websocket.c. Append one message, or say that the connection ends as it should. */
+/* Sends one WebSocket message (http_websocket.c). */
 void http_websocket_put(const struct http_exchange *x, const void *bytes, size_t n);
+/* Sends a WebSocket close frame with the code for a normal closure. */
 void http_websocket_put_end(const struct http_exchange *x);
 void http_websocket_receive(const struct http_exchange *x, const char *bytes, size_t n);
 
-/* http_raw.c */
+/* Notifies the handler and the observer that a raw connection has closed, and frees `r` (http_raw.c). */
 void http_raw_closed(struct http_raw *r);
 
-/* http_limits.c. http_refuse sends an error response and closes the connection. */
+/* Sends an error response with this status and closes the connection (http_limits.c). */
 void http_refuse(struct http_session *s, int status);
-/* The body of that response. Changes a status that has none of its own. */
+/* Returns the JSON body of the server's own error response for *status, which the caller frees. A status that has no
+ * predefined message is replaced with 505. */
 char *http_refusal_body(int *status);
 void http_incomplete_begin(struct http_session *s);
-/* Counts what the request has grown by. Returns 0, or the status to refuse it with if incomplete
- * requests take too much memory. */
+/* Updates the memory accounting after the session's request has grown. Returns 0, or the status with which to reject
+ * the request if incomplete requests use too much memory. */
 int http_incomplete_grow(struct http_session *s);
-int http_incomplete_set(struct http_session *s, size_t bytes); /* likewise, of this size */
-void http_incomplete_end(struct http_session *s);              /* may be called again */
+/* Works like http_incomplete_grow, but takes the session's memory use as an argument. */
+int http_incomplete_set(struct http_session *s, size_t bytes);
+/* Removes the session from the accounting of incomplete requests. It may be called more than once. */
+void http_incomplete_end(struct http_session *s);
 
 #endif

@@ -1,8 +1,8 @@
-/* One connection of the HTTP server: its requests in order, and its deadlines.
+/* Handles one connection of the HTTP server: it processes the requests in order and enforces the timeouts.
  *
- * Every exchange ends in session_on_sent, called by the loop when the kernel has accepted the
- * whole response. So a handler may respond at any time, and its exchange is never freed during
- * its calls. */
+ * An exchange that gets its response ends in session_on_sent, which the loop calls when the kernel has accepted the
+ * whole response. A handler may therefore respond at any time, and its exchange is never freed inside a call that it
+ * makes. */
 #include "net/http_server/http2.h"
 
 #include <assert.h>
@@ -72,7 +72,7 @@ void http_session_end_response(struct http_session *s)
     conn_request_sent_event(s->conn);
 }
 
-/* After an exchange: passes the pipelined bytes on, to the next request or to the raw
+/* Resumes the connection after an exchange has ended, and passes any pipelined bytes to the next request or to the raw
  * connection. */
 static void session_continue(struct http_session *s)
 {
@@ -137,7 +137,7 @@ static void session_on_open(struct conn *c)
 {
     struct http_session *s = conn_owner(c);
     const struct http_server_options *o = &s->server->options;
-    /* The time for the first byte of a request. */
+    /* Limit the wait for the first byte of the first request. */
     conn_set_deadline(c, o->request_ms < o->idle_ms ? o->request_ms : o->idle_ms);
     if (o->http2 && (!o->tls || conn_speaks_http2(c)))
         http2_start(s);

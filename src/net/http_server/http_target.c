@@ -1,4 +1,4 @@
-/* Path and query parameters of a request. */
+/* Decodes the path and the query parameters of a request. */
 #include "net/http_server/http_server_internal.h"
 
 #include <assert.h>
@@ -31,7 +31,7 @@ static bool http_percent_decode(struct str in, bool plus, char *out, size_t *n)
     return true;
 }
 
-/* Origin form ("/path?query"), or absolute form, whose scheme and authority are dropped. */
+/* The target may be in origin form ("/path?query") or in absolute form, whose scheme and authority are ignored. */
 int http_parse_target(struct http_exchange *x)
 {
     struct str rest = http_target(x);
@@ -54,7 +54,8 @@ int http_parse_target(struct http_exchange *x)
     return good ? 0 : 400;
 }
 
-/* A badly encoded name or value is used as it is, as browsers and Go do. */
+/* Percent-decodes the name or value of a parameter. Badly encoded input is returned unchanged, as browsers and Go
+ * do. */
 static struct str http_decode_param(struct http_exchange *x, struct str raw)
 {
     struct str out = {http_alloc(x, raw.n + 1), 0};

@@ -1,5 +1,5 @@
-/* WebSockets on which only the server speaks (RFC 6455): the messages of the server, and the control frames
- * of the client. Whatever else a client sends is skipped. */
+/* Implements WebSockets (RFC 6455) on which only the server sends messages. The client's control frames are handled,
+ * and everything else that it sends is skipped. */
 #include "net/http_server/http_server_internal.h"
 
 #include "net/http_server/http_websocket.h"
@@ -9,14 +9,15 @@
 #include <assert.h>
 #include <openssl/evp.h>
 
-enum { PONGS_AHEAD = 64 * 1024 }; /* a client that does not read gets no more of them */
+/* Pings get no reply while this many bytes are queued, which happens if the client does not read. */
+enum { PONGS_AHEAD = 64 * 1024 };
 
 struct http_websocket {
     bool text, closed;
     struct websocket_reader reader;
 };
 
-/* --- the beginning --- */
+/* --- handshake --- */
 
 bool http_wants_websocket(const struct http_exchange *x)
 {
@@ -38,7 +39,8 @@ struct str http_websocket_offer(const struct http_exchange *x, unsigned index)
     return (struct str){0};
 }
 
-/* What proves that the server speaks the protocol: RFC 6455, 4.2.2. */
+/* Appends the value of Sec-WebSocket-Accept, which proves that the server speaks the protocol (RFC 6455, section
+ * 4.2.2). */
 static void put_proof(struct str key, struct buf *out)
 {
     static const char known[] = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
@@ -81,7 +83,7 @@ void http_stream_begin_websocket(struct http_exchange *x, struct str protocol, b
     conn_pause(s->conn, false);
     if (early.len) http_websocket_receive(x, early.data, early.len);
     buf_free(&early);
-    if (s->eof) http_abort(x); /* the client has left */
+    if (s->eof) http_abort(x); /* The client has already disconnected. */
 }
 
 /* --- the server's frames --- */

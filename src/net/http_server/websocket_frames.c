@@ -1,11 +1,12 @@
 #include "net/http_server/websocket_frames.h"
 
 enum {
-    FINAL = 0x80, /* bits of the first byte */
+    /* FINAL, RESERVED, OPCODE and CONTROL are bit masks for the first byte of a frame. */
+    FINAL = 0x80,
     RESERVED = 0x70,
     OPCODE = 0x0f,
     CONTROL = 0x08,
-    MASKED = 0x80, /* a bit of the second byte */
+    MASKED = 0x80, /* The bit in the second byte that marks a masked payload. */
     MASK_BYTES = 4,
     LENGTH_IN_TWO_BYTES = 126,
     LENGTH_IN_EIGHT_BYTES = 127,
@@ -36,7 +37,7 @@ void websocket_put_close(int code, struct buf *out)
 
 /* --- reading --- */
 
-/* How many bytes of length follow the first two bytes. */
+/* Returns the size of the extended length field that follows the first two header bytes. */
 static unsigned length_size(const struct websocket_reader *r)
 {
     unsigned length = r->header[1] & ~MASKED;
@@ -49,7 +50,7 @@ static bool has_header(const struct websocket_reader *r)
            r->header_n == 2 + length_size(r) + (r->header[1] & MASKED ? MASK_BYTES : 0);
 }
 
-/* Checks a header that has just become complete. */
+/* Decodes a frame header that has just become complete. Returns false if it violates the protocol. */
 static bool begin_frame(struct websocket_reader *r)
 {
     unsigned size = length_size(r), opcode = r->header[0] & OPCODE;
@@ -65,8 +66,7 @@ static bool begin_frame(struct websocket_reader *r)
     return opcode <= WEBSOCKET_BINARY && in_order;
 }
 
-/* Consumes as much of the frame's payload as the input has, and unmasks it to `to` unless that is
- * NULL. */
+/* Consumes `n` payload bytes from the input, and unmasks them into `to` unless that is NULL. */
 static void take_payload(struct websocket_reader *r, struct str *input, size_t n, char *to)
 {
     const unsigned char *mask = r->header + r->header_n - MASK_BYTES;
@@ -89,7 +89,7 @@ static struct websocket_event read_data(struct websocket_reader *r, struct str *
                                     .ends_message = !r->header_n && !r->in_message};
 }
 
-/* A pong and an incomplete frame give no event. */
+/* Reads the payload of a control frame. A pong or an incomplete frame produces no event. */
 static struct websocket_event read_control(struct websocket_reader *r, struct str *input, size_t n)
 {
     unsigned opcode = r->header[0] & OPCODE;

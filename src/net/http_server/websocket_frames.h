@@ -1,5 +1,5 @@
-/* The frames of a WebSocket (RFC 6455) as a server reads and writes them. The reader hands out the
- * payload of messages as it arrives, so it needs no memory for them, however long they are. Pure. */
+/* Reads and writes WebSocket frames (RFC 6455) on the server side. The reader returns the payload of a message in
+ * pieces as it arrives, so it does not have to buffer messages, however long they are. This code does no I/O. */
 #ifndef LOGSHIP_NET_HTTP_SERVER_WEBSOCKET_FRAMES_H
 #define LOGSHIP_NET_HTTP_SERVER_WEBSOCKET_FRAMES_H
 
@@ -17,31 +17,35 @@ enum websocket_opcode {
 enum { WEBSOCKET_CLOSE_NORMAL = 1000, WEBSOCKET_CLOSE_PROTOCOL_ERROR = 1002 };
 enum { WEBSOCKET_HEADER_MAX = 14, WEBSOCKET_CONTROL_MAX = 125 };
 
-/* A reader starts zeroed. */
+/* The state of a frame parser. Initialize it with zeros. */
 struct websocket_reader {
-    unsigned char header[WEBSOCKET_HEADER_MAX]; /* of the current frame */
+    unsigned char header[WEBSOCKET_HEADER_MAX]; /* The header bytes of the current frame. */
     unsigned header_n;
-    uint64_t length, offset; /* of the frame's payload; how much of it was read */
-    bool in_message;         /* a message has begun, and its last frame has not */
+    /* The length of the current frame's payload, and the number of payload bytes read so far. */
+    uint64_t length, offset;
+    /* A fragmented message has started, and its final frame has not started yet. */
+    bool in_message;
     char control[WEBSOCKET_CONTROL_MAX];
 };
 
 enum websocket_event_type {
-    WEBSOCKET_NEEDS_MORE, /* the input is used up */
-    WEBSOCKET_GOT_DATA,   /* a part of a message, which may be empty */
+    WEBSOCKET_NEEDS_MORE, /* All input has been consumed without producing an event. */
+    WEBSOCKET_GOT_DATA,   /* The payload is part of a message, and may be empty. */
     WEBSOCKET_GOT_PING,
     WEBSOCKET_GOT_CLOSE,
-    WEBSOCKET_MALFORMED, /* the reader must not be used again */
+    /* The input violates the protocol, and the reader must not be used again. */
+    WEBSOCKET_MALFORMED,
 };
 struct websocket_event {
     enum websocket_event_type type;
-    struct str payload; /* valid until the next call */
+    /* The unmasked payload, which is valid until the next call of websocket_read. */
+    struct str payload;
     bool ends_message;
     int close_code;
 };
 
-/* Consumes bytes of *input up to the next event. The payload of messages is unmasked into `scratch`,
- * or skipped if that is NULL. */
+/* Consumes bytes from *input until the next event. Message payload is unmasked into `scratch`, or skipped if `scratch`
+ * is NULL. */
 struct websocket_event websocket_read(struct websocket_reader *r, struct str *input,
                                       struct buf *scratch);
 

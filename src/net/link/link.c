@@ -7,12 +7,13 @@
 enum {
     LINK_FRAME_MAX = 16 * 1024 * 1024,
     LINK_HEAD = 4,
-    LINK_ASSEMBLY_KEPT = 64 * 1024, /* a larger assembly buffer is freed after its frame */
+    /* The largest buffer for reassembling frames that is kept for reuse. A larger one is freed after its frame. */
+    LINK_ASSEMBLY_KEPT = 64 * 1024,
 };
 
 struct link_done {
     struct link_done *next;
-    uint64_t end; /* of the frame, in bytes written to this link */
+    uint64_t end; /* The value of the link's `written` counter at the end of the frame. */
     void (*done)(void *arg, int status);
     void *arg;
 };
@@ -32,7 +33,7 @@ static bool link_accepts(struct link *l, size_t n)
     return false;
 }
 
-/* The first frame may say that the connection carries many links. */
+/* Delivers a frame to the link's owner, unless it is a first frame that switches the connection to multiplexing. */
 static void link_deliver(struct link *l, const char *bytes, size_t n)
 {
     struct link_listener *from = l->accepted_by;
@@ -44,8 +45,8 @@ static void link_deliver(struct link *l, const char *bytes, size_t n)
     if (from) link_listener_put(from);
 }
 
-/* Adds bytes to the incomplete frame and delivers it once it is complete. Returns how many it
- * used. */
+/* Appends bytes to the partially received frame, and delivers the frame once it is complete. Returns the number of
+ * bytes consumed. */
 static size_t link_assemble(struct link *l, const char *bytes, size_t n)
 {
     size_t used = 0;
@@ -57,7 +58,8 @@ static size_t link_assemble(struct link *l, const char *bytes, size_t n)
     size_t take = n - used < missing ? n - used : missing;
     buf_append(&l->in, bytes + used, take);
     if (take == missing) {
-        struct buf whole = l->in; /* the callback may close the link */
+        /* Detach the buffer first, because the callback may close the link. */
+        struct buf whole = l->in;
         l->in = BUF_INIT;
         link_deliver(l, whole.data + LINK_HEAD, size);
         if (whole.cap <= LINK_ASSEMBLY_KEPT && !l->in.data) {
@@ -77,7 +79,8 @@ static void link_on_data(struct conn *c, const char *bytes, size_t n)
         size_t size = n >= LINK_HEAD ? link_size(bytes) : 0;
         size_t used;
         if (!l->in.len && n >= LINK_HEAD && size <= l->frame_max && n - LINK_HEAD >= size) {
-            link_deliver(l, bytes + LINK_HEAD, size); /* complete: no copy is needed */
+            /* The input holds the whole frame, so it is delivered without a copy. */
+            link_deliver(l, bytes + LINK_HEAD, size);
             used = LINK_HEAD + size;
         } else {
             used = link_assemble(l, bytes, n);

@@ -1,13 +1,15 @@
-/* Many links on one connection, as link.h describes it. The connection belongs to a link of its own,
- * the carrier, whose frames hold those of the others. */
+/* Multiplexes many links over one connection, using the protocol described in link.h. Such a set of links is called a
+ * bundle. The connection belongs to a separate link, the carrier, whose frames wrap the frames of the others. */
 #include "net/link/link_internal.h"
 
 #include <assert.h>
 
 enum {
     NUMBER = 4,
-    IDLE_MS = 10 * 1000, /* an accepted connection without links is closed after that time */
-    /* A peer that sends but does not read must not fill the memory with answers. */
+    /* An accepted connection that has no links is closed after this time. */
+    IDLE_MS = 10 * 1000,
+    /* Reading pauses when this many bytes of replies are unsent, so that a peer that sends without reading cannot
+     * exhaust memory. */
     ANSWERS_MAX = 4 * 1024 * 1024,
 };
 
@@ -48,7 +50,8 @@ void bundle_send(struct link *l, const void *bytes, size_t n)
     bundle_write(l, (struct str){bytes, n});
 }
 
-/* At most what this link has sent since the last time when nothing was queued. */
+/* Estimates the queued bytes of a multiplexed link. The result is the connection's queue length, capped at what this
+ * link has written since that queue was last empty. */
 size_t bundle_queued(const struct link *l)
 {
     size_t all = conn_queued(l->conn);
@@ -68,14 +71,15 @@ static void bundle_part(struct link *l, int code, const char *why)
     conn_request_sent_event(l->conn);
 }
 
-/* A silent peer may be broken: new links try another connection to it. */
+/* Closes one multiplexed link. After a timeout the connection itself may be broken, so new links to this peer use a
+ * different connection. */
 void bundle_close(struct link *l, int code, const char *why)
 {
     struct link_bundle *b = l->bundle;
     if (l->number) bundle_write(l, (struct str){0});
     if (code == E_TIMEOUT) b->worn = true;
     bundle_part(l, code, why);
-    /* No event will close this connection: it is still being made, and its last link is gone. */
+    /* The connection is still being established and its last link is gone, so no later event would close it. */
     if (!b->greeted && list_empty(&b->opening)) bundle_end_if_unused(b);
 }
 
@@ -103,7 +107,8 @@ static void bundle_finish_ended(struct link_bundle *b, const struct error *why)
         bundle_finish(b, container_of(it, struct link, place), why);
 }
 
-/* Events come from the loop, never from inside a call: here is where they wait for it. */
+/* Runs the pending `open` and `closed` callbacks of the bundle's links. They are deferred to this point because
+ * callbacks must run from the event loop, never from inside a call that the owner makes. */
 void bundle_on_sent(struct link_bundle *b)
 {
     struct list *it;
@@ -128,7 +133,8 @@ void bundle_hold(struct link_bundle *b, bool hold)
     link_write(b->carrier, (struct str){number, NUMBER}, hold ? STR("\1") : STR("\0"));
 }
 
-/* The link for which a frame is. NULL: this side has closed it, or the peer breaks the rules. */
+/* Returns the link that a frame is addressed to, and accepts a new link if the frame is its first. Returns NULL if this
+ * side has closed the link or the peer has violated the protocol. */
 static struct link *bundle_receiver(struct link_bundle *b, uint32_t number, size_t n)
 {
     struct link *l = map_get(&b->by_number, &number, sizeof number);
@@ -194,7 +200,7 @@ static void bundle_on_closed(struct link *carrier, const struct error *why)
 {
     struct link_bundle *b = carrier->carries;
     struct list *it;
-    list_remove(&b->all); /* it gets no new links */
+    list_remove(&b->all); /* Unlink the bundle first, so that it gets no new links. */
     while ((it = list_shift(&b->opening)) || (it = list_shift(&b->open))) list_push(&b->ended, it);
     bundle_finish_ended(b, why);
     if (b->server) link_listener_put(b->server);

@@ -1,4 +1,4 @@
-/* Chooses a connection for each outgoing link that may share one. */
+/* Assigns outgoing links to shared connections. */
 #include "net/link/link_internal.h"
 
 #include "base/trace.h"
@@ -6,14 +6,16 @@
 #include <assert.h>
 #include <uv.h>
 
-/* A peer that does not know shared connections may be replaced by a newer one. */
+/* Multiplexing is offered again after ASK_AGAIN_MS, because a peer that did not support it may have been upgraded.
+ * link_pool_may_send returns false once QUEUED_MAX bytes are queued. */
 enum { ASK_AGAIN_MS = 60 * 1000, QUEUED_MAX = 4 * 1024 * 1024 };
 
 struct link_pool {
     uv_loop_t *loop;
     unsigned links_each;
     struct list bundles;
-    char *without; /* address of the last peer that did not know shared connections, or NULL */
+    /* The address of the last peer that did not support multiplexing, or NULL. */
+    char *without;
     uint64_t until_ms;
     bool shares;
 };

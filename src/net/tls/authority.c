@@ -10,7 +10,8 @@
 
 enum { CROSS_CERTIFICATES_MAX = 4, SECONDS_A_DAY = 24 * 3600, LAST_DAYS = 45 };
 
-/* Puts the certificate of the first key first. False: there is none. */
+/* Moves the certificate of the signing key to the front of the trusted list. Returns false if there is no such
+ * certificate. */
 static bool order_trusted(struct authority *a)
 {
     int at = key_list_find_certificate(&a->trusted, a->signing.keys[0]);
@@ -34,7 +35,8 @@ int authority_load(struct authority *a, const char *cert_file, const char *key_f
     return rc;
 }
 
-/* A certificate is never in its file without its key in the other one: retiring would not find it. */
+/* The write order ensures that a certificate is never on disk without its key, because authority_retire finds
+ * certificates through their keys. */
 int authority_save(const struct authority *a, const char *cert_file, const char *key_file,
                    struct error *err)
 {
@@ -55,7 +57,7 @@ void authority_make(struct buf *pem)
     char id[KEY_ID_TEXT], name[32];
     key_list_make_key(&made, KEY_EC);
     key_list_id(made.keys[0], id);
-    /* Some clients choose between CAs by their names alone. */
+    /* The name includes the key ID, because some clients choose between CAs by name alone. */
     snprintf(name, sizeof name, "logship-ca-%.8s", id);
     X509_NAME *subject = pki_name_new(name, NULL);
     X509 *certificate = pki_ca_new(subject, made.keys[0], NULL, made.keys[0]);
@@ -113,12 +115,13 @@ static bool is_near_its_end(const X509 *certificate, int64_t now_s)
     int days = 0, seconds = 0;
     ASN1_TIME_diff(&days, &seconds, X509_get0_notBefore(certificate),
                    X509_get0_notAfter(certificate));
-    if (days > PKI_CA_DAYS) days = PKI_CA_DAYS; /* renewal keeps a CA's notBefore */
+    /* Renewal keeps a CA's notBefore, which makes its lifetime appear longer. */
+    if (days > PKI_CA_DAYS) days = PKI_CA_DAYS;
     int64_t left_days = (tls_expires(certificate) - now_s) / SECONDS_A_DAY;
     return left_days < days / 3 || left_days < LAST_DAYS;
 }
 
-/* Not valid yet, as when it was issued while a clock was ahead. */
+/* Returns whether the certificate is not valid yet, which happens if it was issued while a clock was ahead. */
 static bool begins_later(const X509 *certificate, int64_t now_s)
 {
     time_t now = (time_t)now_s;
@@ -132,7 +135,8 @@ bool authority_renew(struct authority *a, int64_t now_s)
     time_t now = (time_t)now_s;
     bool ends = is_near_its_end(old, now_s), early = begins_later(old, now_s);
     if (!(ends || early) || !(X509_get_extension_flags(old) & EXFLAG_SS)) return false;
-    /* A copy keeps what others have put into it, such as the id by which its certificates name it. */
+    /* Copying the certificate preserves extensions that other tools have put into it, such as the key ID by which
+     * issued certificates refer to the CA. */
     X509 *fresh = X509_dup(old);
     assert(fresh);
     /* The validity period is only ever extended, so a renewal under a wrong clock stays valid on other machines. */

@@ -1,11 +1,12 @@
-/* A cluster's CA that can be changed while the cluster runs, and the certificates that it keeps fresh.
+/* The cluster's CA, which can be rotated while the cluster runs, and the renewal of the certificates that it issues.
  *
- * A change has three steps: the new CA is added, and is trusted from then on; it is put first, and signs; the old one
- * is retired. At the second step the old CA signs a certificate for the new one, a cross-certificate. Servers show it
- * behind their own. So a client that only knows the old CA still trusts them, even after the third step, and can fetch
- * the new one. The other way round nothing is gained: who trusts only the new CA refuses what the old one has signed.
+ * A rotation has three steps. First the new CA is added, and is trusted from then on. Then it is moved to the first
+ * position, and starts signing. Finally the old CA is retired. In the second step, the old CA signs a cross-certificate
+ * for the new one, which servers send after their own certificate. A client that knows only the old CA therefore still
+ * trusts the servers, even after the third step, and can fetch the new CA. The reverse does not hold: a client that
+ * trusts only the new CA rejects certificates that the old CA signed.
  *
- * One thread at a time. */
+ * Only one thread at a time may use a struct authority. */
 #ifndef LOGSHIP_NET_TLS_AUTHORITY_H
 #define LOGSHIP_NET_TLS_AUTHORITY_H
 
@@ -17,35 +18,46 @@
 enum { AUTHORITY_ISSUES_DAYS = 365 };
 
 struct authority {
-    struct key_list trusted; /* the file of certificates; the first is that of the first key */
-    struct key_list signing; /* the file of keys, with the cross-certificates, the newest first */
+    /* The contents of the CA certificate file. The first certificate belongs to the first key in `signing`. */
+    struct key_list trusted;
+    /* The contents of the CA key file: the private keys, and the cross-certificates with the newest first. */
+    struct key_list signing;
 };
 int authority_load(struct authority *a, const char *cert_file, const char *key_file,
                    struct error *err);
-/* A crash in between leaves files that can be loaded. */
+/* Writes both files, in an order that leaves them loadable if the process crashes partway through. */
 int authority_save(const struct authority *a, const char *cert_file, const char *key_file,
                    struct error *err);
 void authority_free(struct authority *a);
 #define authority_auto __attribute__((cleanup(authority_free)))
 
-/* Appends the certificate and the key of a new CA, which lasts ten years. */
+/* Creates a CA that is valid for ten years, and appends its certificate and key in PEM format. */
 void authority_make(struct buf *pem);
-int authority_add(struct authority *a, struct str pem, struct error *err); /* may be repeated */
+/* Adds a CA, given as a certificate and key in PEM format, to the trusted CAs. Adding the same CA again has no
+ * effect. */
+int authority_add(struct authority *a, struct str pem, struct error *err);
+/* Makes the CA whose key has this index the signing CA, and has the previous one sign a cross-certificate for it. */
 int authority_put_first(struct authority *a, unsigned key, struct error *err);
-void authority_retire(struct authority *a); /* all but the first */
-/* Gives a self-signed CA ten more years, with its name and key, if it is due. True: it has changed. */
+/* Removes every CA that has a key here, except the first. */
+void authority_retire(struct authority *a);
+/* Extends a self-signed CA by ten years if it is due for renewal, keeping its name and key. Returns true if the
+ * certificate has changed. */
 bool authority_renew(struct authority *a, int64_t now_s);
 
-/* Makes `holder` a new key with its certificate, and the cross-certificates behind that. The alternative names of
- * its present certificate stay. */
+/* Replaces the contents of `holder` with a new key and its certificate, followed by the cross-certificates. The subject
+ * alternative names of the holder's current certificate are kept. */
 int authority_issue(const struct authority *a, const struct pki_request *request,
                     struct key_list *holder, struct error *err);
-/* The same, for the names of its present certificate and for `another`, if that is not NULL. */
+/* Works like authority_issue, but takes the subject and the alternative names from the holder's current certificate.
+ * `another` is an additional alternative name, or NULL. */
 int authority_issue_again(const struct authority *a, struct key_list *holder, const char *another,
                           struct error *err);
-/* Does the holder need a new certificate? It has none for its key; or the first of the trusted CAs has not signed it;
- * or it is not valid yet; or it is in the last third of its life, or in its last 45 days, and a new one would last
- * longer. */
+/* Returns whether `holder` needs a new certificate, which is the case if any of the following is true:
+ *
+ *   - It has no certificate for its key.
+ *   - Its certificate was not signed by the first trusted CA.
+ *   - Its certificate is not valid yet.
+ *   - Its certificate is in the last third of its lifetime or in its last 45 days, and the CA expires later. */
 bool authority_finds_due(const struct key_list *trusted, const struct key_list *holder,
                          int64_t now_s);
 

@@ -11,12 +11,13 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-/* Checking a signature takes longer with a larger key. */
+/* Limits on the size of a CSR and of its key. The key size is limited because verifying a signature takes longer with a
+ * larger key. */
 enum { PEM_MAX = 64 * 1024, KEY_BITS_MAX = 8192 };
 
 struct csr {
     X509_REQ *request;
-    GENERAL_NAMES *names; /* subject alternative names, or NULL */
+    GENERAL_NAMES *names; /* The subject alternative names, or NULL if there are none. */
     struct csr_info info;
 };
 
@@ -39,7 +40,7 @@ const struct csr_info *csr_info(const struct csr *c)
     return &c->info;
 }
 
-/* Without it, an encrypted block would make OpenSSL ask for a password on the terminal. */
+/* Without this callback, an encrypted PEM block would make OpenSSL prompt for a password on the terminal. */
 static int no_password(char *out, int size, int writes, void *ctx)
 {
     (void)out, (void)size, (void)writes, (void)ctx;
@@ -55,7 +56,8 @@ static X509_REQ *parse(struct str pem)
     return request;
 }
 
-/* Programs differ in which of several names they take. */
+/* Reads the subject of the CSR. Multiple common names are rejected, because programs disagree about which one to
+ * use. */
 static int read_subject(struct csr *c, struct error *err)
 {
     X509_NAME *name = X509_REQ_get_subject_name(c->request);
@@ -83,7 +85,7 @@ static void read_alternative_names(struct csr *c)
     }
 }
 
-/* The caller frees *out. */
+/* Parses a CSR and verifies its signature. The caller frees *out with X509_REQ_free. */
 static int parse_verified(struct str pem, X509_REQ **out, struct error *err)
 {
     if (pem.n > PEM_MAX) return error_set(err, E_INVALID, "the request is too large");
@@ -169,7 +171,8 @@ int csr_ca_load(struct csr_ca **out, const char *cert_file, const char *key_file
     key_list_auto struct key_list trusted = {0};
     int rc = pem_read(cert_file, &ca->cert, NULL, err);
     if (!rc) rc = pem_read(key_file, NULL, &ca->key, err);
-    if (!rc && X509_check_private_key(ca->cert, ca->key) != 1) { /* the file may list several */
+    if (!rc && X509_check_private_key(ca->cert, ca->key) != 1) {
+        /* The file may hold several certificates, so search for the one that matches the key. */
         key_list_load(&trusted, cert_file, NULL);
         int at = key_list_find_certificate(&trusted, ca->key);
         X509_free(ca->cert);

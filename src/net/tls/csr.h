@@ -1,4 +1,4 @@
-/* Requests for certificates (PKCS #10 in PEM), and the certificates that a CA makes of them. */
+/* Reads, creates and signs certificate signing requests (CSRs, PKCS #10 in PEM format). */
 #ifndef LOGSHIP_NET_TLS_CSR_H
 #define LOGSHIP_NET_TLS_CSR_H
 
@@ -6,39 +6,45 @@
 #include "net/tls/key_list.h"
 #include "net/tls/tls.h"
 
-/* What a request asks for. */
+/* The identity that a CSR requests. */
 struct csr_info {
     struct tls_peer subject;
-    /* Subject alternative names; `others` are email addresses, URIs and the like. */
+    /* The number of subject alternative names of each type. `others` counts email addresses, URIs and all remaining
+     * types. */
     unsigned dns_names, ip_addresses, others;
     char key_id[KEY_ID_TEXT];
 };
 
 struct csr;
-/* E_INVALID: it is damaged, too large, ambiguous, or not signed with the key that it has. */
+/* Parses and verifies a CSR. The caller frees *out with csr_free. Returns E_INVALID if the CSR is malformed, too large,
+ * ambiguous, or not signed with its own key. */
 int csr_read(struct str pem, struct csr **out, struct error *err);
-/* Checks only that the request can be read, and is signed with its own key. */
+/* Checks only that the CSR can be parsed and is signed with its own key. */
 int csr_verify(struct str pem, struct error *err);
 void csr_free(struct csr *c);
 const struct csr_info *csr_info(const struct csr *c);
-/* Appends a request for these names, signed with the first key. */
+/* Appends a PEM CSR for this subject, signed with the first key of `holder`. */
 int csr_make(const struct key_list *holder, const char *common_name, const char *organization,
              struct buf *pem, struct error *err);
 
-/* A CA's certificate with its key: immutable, for all threads. */
+/* A CA certificate with its private key. It is immutable, so any thread may use it. */
 struct csr_ca;
 int csr_ca_load(struct csr_ca **out, const char *cert_file, const char *key_file,
                 struct error *err);
 struct authority;
-struct csr_ca *csr_ca_of(const struct authority *a); /* the one that signs now */
+/* Returns the CA of `a` that currently signs. The caller frees it with csr_ca_free. */
+struct csr_ca *csr_ca_of(const struct authority *a);
 void csr_ca_free(struct csr_ca *ca);
 
 struct csr_grant {
-    bool server;     /* for authentication as a server, else as a client */
-    bool enciphers;  /* the key may also encipher keys, which RSA needs in old versions of TLS */
-    int64_t valid_s; /* from now on, but not longer than the CA */
+    /* If true, the certificate is for server authentication. Otherwise it is for client authentication. */
+    bool server;
+    /* Adds the keyEncipherment usage, which RSA keys need in older TLS versions. */
+    bool enciphers;
+    /* The lifetime in seconds from now. It is cut off at the expiry of the CA. */
+    int64_t valid_s;
 };
-/* Appends the certificate in PEM, with the subject and the alternative names of the request. */
+/* Issues a certificate with the subject and alternative names of the CSR, and appends it in PEM format. */
 int csr_sign(const struct csr_ca *ca, const struct csr *c, const struct csr_grant *grant,
              struct buf *pem, struct error *err);
 

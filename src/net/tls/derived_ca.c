@@ -30,7 +30,8 @@ static EVP_PKEY *derived_key(struct str secret, const char *name)
     return key;
 }
 
-/* issuer NULL: it is the authority. RFC 5280 has the last time for certificates without an end. */
+/* Creates the CA certificate if `issuer` is NULL, and a client certificate otherwise. The notAfter value is the one
+ * that RFC 5280 specifies for certificates that do not expire. */
 static X509 *derived_certificate(const char *name, EVP_PKEY *key, X509 *issuer, EVP_PKEY *signer)
 {
     X509 *cert = pki_cert_new(key, 1);

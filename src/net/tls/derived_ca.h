@@ -1,17 +1,19 @@
-/* A certificate authority that follows from a secret, and a client's certificate of it. Whoever has the secret makes
- * the same authority, byte for byte (Ed25519 signs without randomness), so it needs no file and no distribution.
+/* A CA that is derived from a secret, together with a client certificate that it issues. Everyone who has the secret
+ * derives a byte-identical CA, because Ed25519 signatures are deterministic. The CA therefore does not need to be
+ * stored or distributed.
  *
- * Nothing here expires: the client's key is new each time, and exists only in memory. */
+ * Neither certificate expires. The client key is generated each time and exists only in memory. */
 #ifndef LOGSHIP_NET_TLS_DERIVED_CA_H
 #define LOGSHIP_NET_TLS_DERIVED_CA_H
 
 #include "base/buf.h"
 #include "base/error.h"
 
-/* In PEM. */
+/* The CA certificate, the client certificate and the client key, all in PEM format. */
 struct derived_ca {
     struct buf authority, certificate, key;
-    /* Set once, when the secret was changed; other threads may still use this one. It is freed with it. */
+    /* The CA that replaces this one after the secret has changed, or NULL. It is set only once, and other threads may
+     * still be using the old CA. derived_ca_free also frees the successor. */
     struct derived_ca *_Atomic successor;
 };
 static inline const struct derived_ca *derived_ca_latest(const struct derived_ca *ca)
@@ -19,7 +21,8 @@ static inline const struct derived_ca *derived_ca_latest(const struct derived_ca
     while (ca->successor) ca = ca->successor;
     return ca;
 }
-/* `name`: of the authority; another name gives another key. Neither tells anything about the secret. */
+/* Derives the CA called `name` from the secret, and issues a certificate for the common name `client`. Different names
+ * give different CA keys, and none of those keys reveals anything about the secret. */
 int derived_ca_make(struct derived_ca *out, struct str secret, const char *name, const char *client,
                     struct error *err);
 void derived_ca_free(struct derived_ca *ca);

@@ -27,8 +27,10 @@ enum {
 
 struct jwt_pair {
     EVP_PKEY *pair;
-    struct buf id;     /* a digest of the public key; verifiers choose between keys by it ("kid") */
-    struct buf header; /* the encoded header of all tokens */
+    /* The key ID ("kid"), a digest of the public key that verifiers use to select the key. */
+    struct buf id;
+    /* The encoded JWT header, which is the same for all tokens of this key. */
+    struct buf header;
 };
 
 struct jwt_key {
@@ -36,7 +38,8 @@ struct jwt_key {
     unsigned count;
 };
 
-/* One for all keys: only jwt_key_reload writes, a few times in a cluster's life. */
+/* One lock protects all keys, because the only writer is jwt_key_reload, which runs a few times in the life of a
+ * cluster. */
 static pthread_rwlock_t jwt_lock = PTHREAD_RWLOCK_INITIALIZER;
 
 static void base64url_encode(const void *bytes, size_t n, struct buf *out)
@@ -86,7 +89,8 @@ static int read_pairs(struct jwt_key *k, const char *file, struct error *err)
     key_list_auto struct key_list list = {0};
     int rc = key_list_load(&list, file, err);
     if (rc == E_FULL) return rc;
-    if (rc || !list.key_count) { /* pem_read says best what is wrong with a file */
+    if (rc || !list.key_count) {
+        /* Read the file again with pem_read, which gives the most precise error message. */
         key_list_free(&list);
         rc = pem_read(file, NULL, &list.keys[0], err);
         if (rc) return rc;
@@ -137,7 +141,8 @@ void jwt_key_free(struct jwt_key *k)
 
 static void put_key_parameter(const struct jwt_pair *k, const char *which, struct buf *json)
 {
-    unsigned char bytes[SIGNATURE_MAX]; /* big-endian; at most as long as a signature */
+    /* The number is big-endian, and is never longer than a signature. */
+    unsigned char bytes[SIGNATURE_MAX];
     BIGNUM *number = NULL;
     int found = EVP_PKEY_get_bn_param(k->pair, which, &number);
     assert(found && BN_num_bytes(number) <= SIGNATURE_MAX);
@@ -178,7 +183,7 @@ static bool pair_verify(const struct jwt_pair *k, struct str token, struct buf *
     if (token.n > TOKEN_MAX || !str_split(&rest, '.', &header) || !rest.p ||
         !str_split(&rest, '.', &payload) || !rest.p || !str_split(&rest, '.', &last) || rest.p)
         return false;
-    /* Only this exact header is valid, so a token cannot choose another algorithm. */
+    /* Only this exact header is accepted, so a token cannot select another algorithm. */
     if (!str_eq(header, buf_str(&k->header))) return false;
     buf_auto struct buf signature = BUF_INIT;
     if (!base64url_decode(last, &signature)) return false;

@@ -1,7 +1,7 @@
-/* JSON Web Tokens signed with RSA and SHA-256 (RS256), the form of service accounts' tokens.
+/* Signs and verifies JSON Web Tokens with RSA and SHA-256 (RS256), the format of service account tokens.
  *
- * A key file may list several keys: the first one signs, and the tokens of all are valid. All threads may use a
- * jwt_key, also while one of them loads it again. */
+ * A key file may hold several keys. The first one signs, and tokens signed by any of them are valid. Any thread may use
+ * a jwt_key, even while another thread reloads it. */
 #ifndef LOGSHIP_NET_TLS_JWT_H
 #define LOGSHIP_NET_TLS_JWT_H
 
@@ -13,22 +13,24 @@
 
 struct jwt_key;
 
-/* Writes a new RSA key of 2048 bits to a file (PEM, mode 0600), which must not exist. */
+/* Generates a 2048-bit RSA key and writes it to `file` in PEM format with mode 0600. The file must not exist yet. */
 int jwt_key_make(const char *file, struct error *err);
 int jwt_key_load(struct jwt_key **out, const char *file, struct error *err);
-/* On a failure the keys stay as they were. */
+/* Replaces the keys with those in `file`. On failure, the keys are left unchanged. */
 int jwt_key_reload(struct jwt_key *k, const char *file, struct error *err);
 void jwt_key_free(struct jwt_key *k);
 
-/* Appends the public keys as JSON Web Keys, with commas between them. */
+/* Appends all public keys as comma-separated JSON Web Keys. */
 void jwt_put_public(const struct jwt_key *k, struct buf *json);
-bool jwt_put_public_at(const struct jwt_key *k, unsigned i, struct buf *json); /* false: no more */
-/* Appends the token for these claims (a JSON object). The same claims give the same token. */
+/* Appends the public key at index `i` as a JSON Web Key. Returns false if there is no such key. */
+bool jwt_put_public_at(const struct jwt_key *k, unsigned i, struct buf *json);
+/* Appends a signed token for `claims`, which is a JSON object. Signing is deterministic, so the same claims give the
+ * same token. */
 void jwt_sign(const struct jwt_key *k, struct str claims, struct buf *out);
-/* Appends the claims. False: this key has not signed the token. The caller checks the claims
- * themselves, such as the time of expiry. */
+/* Verifies the token's signature and appends its claims. Returns false if none of the keys signed the token. The caller
+ * must check the claims themselves, such as the expiry time. */
 bool jwt_verify(const struct jwt_key *k, struct str token, struct buf *claims);
-/* The place in the list of the key that the token names, or -1. The token is not verified. */
+/* Returns the index of the key that the token's header names, or -1 if there is none. It does not verify the token. */
 int jwt_key_place(const struct jwt_key *k, struct str token);
 
 #endif

@@ -15,7 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Such as the pipe that a shell makes for <(program). */
+/* Returns whether the path is not a regular file and so may be readable only once, like the pipe that a shell creates
+ * for <(program). */
 static bool is_read_once(const char *path)
 {
     struct stat st;
@@ -31,7 +32,8 @@ int pem_file_open(struct pem_file *f, const char *path, struct error *err)
     if (rc) return rc == E_TOOBIG ? error_set(err, rc, "%s", why.text) : 0;
     size_t length = text.len;
     text_decode(&text);
-    if (text.len == length && !is_read_once(path)) return 0; /* OpenSSL reads it as it is */
+    /* OpenSSL can read the original file. */
+    if (text.len == length && !is_read_once(path)) return 0;
     int fd = memfd_create("pem", MFD_CLOEXEC);
     if (fd < 0) return 0;
     if (files_write_at(fd, text.data, text.len, 0)) {

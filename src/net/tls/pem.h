@@ -1,4 +1,4 @@
-/* Certificates and private keys in PEM files. Internal to src/net/tls. */
+/* Reads and writes certificates and private keys in PEM files. This header is internal to src/net/tls. */
 #ifndef LOGSHIP_NET_TLS_PEM_H
 #define LOGSHIP_NET_TLS_PEM_H
 
@@ -8,23 +8,25 @@
 #include <openssl/x509.h>
 #include <stdbool.h>
 
-/* OpenSSL does not read PEM files with a byte-order mark or in UTF-16. This has a path to a copy without either, if the
- * file needs one or is a pipe, else the file's own. */
+/* A path from which OpenSSL can read a PEM file. OpenSSL cannot read files that have a byte-order mark or are in
+ * UTF-16. For such a file, and for a pipe, `path` refers to a converted copy in memory. Otherwise it is the original
+ * path. */
 struct pem_file {
     const char *path;
-    int fd; /* of the copy, or -1 */
+    int fd; /* The file descriptor of the in-memory copy, or -1 if there is none. */
     char copy[32];
 };
-/* E_TOOBIG: the file must not be read. Other failures show when OpenSSL opens the path. */
+/* Prepares a PEM file for OpenSSL. Returns E_TOOBIG if the file is too large and must not be read. Other errors are not
+ * reported here, but appear when OpenSSL opens f->path. */
 int pem_file_open(struct pem_file *f, const char *path, struct error *err);
 void pem_file_close(struct pem_file *f);
-/* Reads a certificate and a private key; either may be NULL. */
+/* Reads a certificate and a private key from a file. Pass NULL for `cert` or `key` to skip that part. */
 int pem_read(const char *path, X509 **cert, EVP_PKEY **key, struct error *err);
-/* Writes the key, or the certificate if it is NULL, and syncs and closes the file. */
+/* Writes `key`, or `cert` if `key` is NULL, and then syncs and closes the file. Returns false on failure. */
 bool pem_write(int fd, X509 *cert, EVP_PKEY *key);
 
-/* Appends the DNS names and the common names of the first certificate in a text, in lower case and
- * separated by blanks. */
+/* Appends the DNS names and common names of the first certificate in the PEM text, in lowercase and separated by
+ * spaces. */
 void pem_put_host_names(struct str certificate, struct buf *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* Issues certificates. */
+/* Creates CA certificates and leaf certificates. */
 #include "net/tls/pki.h"
 
 #include "base/clock.h"
@@ -20,8 +20,9 @@
 #include <unistd.h>
 
 enum {
-    PKI_BACKDATE_S = 300, /* since clocks of other machines may be behind */
-    PKI_NAME_MAX = 255,   /* the size in struct tls_peer */
+    /* Certificates are backdated by this much, because the clocks of other machines may be behind. */
+    PKI_BACKDATE_S = 300,
+    PKI_NAME_MAX = 255, /* The longest name that fits in struct tls_peer. */
     DAY_S = 24 * 3600,
 };
 
@@ -57,13 +58,14 @@ static void pki_key_drop(EVP_PKEY **k)
 #define pki_cert_auto __attribute__((cleanup(pki_cert_drop)))
 #define pki_key_auto  __attribute__((cleanup(pki_key_drop)))
 
-/* Writes a new file and renames it to `path`, so that no reader sees half a key. */
+/* Writes a temporary file and renames it to `path`, so that readers never see a partly written key or certificate. */
 static int pki_write(const char *path, X509 *cert, EVP_PKEY *key, struct error *err)
 {
     mem_auto char *fresh = mem_printf("%s.new", path);
     int fd = files_create_locked(fresh, key ? 0600 : 0644);
     if (fd < 0) return error_set(err, E_IO, "%s: %s", fresh, strerror(errno));
-    int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* pem_write closes it, and the lock has to stay */
+    /* pem_write closes its descriptor, but the file must stay locked until the rename. */
+    int copy = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     bool written = copy >= 0 && pem_write(copy, cert, key) && rename(fresh, path) == 0;
     if (!written) unlink(fresh);
     close(fd);
@@ -75,7 +77,8 @@ static void pki_set_serial(X509 *cert)
     unsigned char serial[16];
     int filled = RAND_bytes(serial, sizeof serial);
     assert(filled == 1);
-    serial[0] = (serial[0] & 0x7f) | 0x40; /* positive, and always 16 bytes long */
+    /* Make the serial number positive and always 16 bytes long. */
+    serial[0] = (serial[0] & 0x7f) | 0x40;
     BIGNUM *number = BN_bin2bn(serial, sizeof serial, NULL);
     BN_to_ASN1_INTEGER(number, X509_get_serialNumber(cert));
     BN_free(number);
@@ -83,8 +86,8 @@ static void pki_set_serial(X509 *cert)
 
 static bool pki_add_name(X509_NAME *name, int nid, const char *text)
 {
-    /* V_ASN1_UTF8STRING is a final type, for which OpenSSL does not enforce X.520's limit of 64
-     * characters. "system:node:" with a node's name may be longer, and readers accept it. */
+    /* With the explicit type V_ASN1_UTF8STRING, OpenSSL does not enforce the X.520 limit of 64 characters.
+     * "system:node:" plus a node name can exceed that limit, and readers accept such names. */
     return strlen(text) <= PKI_NAME_MAX &&
            X509_NAME_add_entry_by_NID(name, nid, V_ASN1_UTF8STRING, (const unsigned char *)text, -1,
                                       -1, 0) == 1;
@@ -195,7 +198,7 @@ int pki_make_ca(const char *cert_file, const char *key_file, const char *common_
     return pki_write_pair(cert_file, cert, key_file, key, err);
 }
 
-/* ca == NULL: the certificate is self-signed. */
+/* Creates a key and a leaf certificate, and writes both files. If `ca` is NULL, the certificate is self-signed. */
 static int pki_make_leaf(X509 *ca, EVP_PKEY *ca_key, const struct pki_request *request,
                          const char *cert_file, const char *key_file, struct error *err)
 {

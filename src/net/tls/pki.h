@@ -1,5 +1,5 @@
-/* The cluster's own CA and the certificates that it issues (EC P-256, X.509 v3, files in PEM). They
- * are valid for both server and client authentication. */
+/* Creates the cluster's CA and issues certificates from it (EC P-256, X.509 v3, in PEM files). Issued certificates are
+ * valid for both server and client authentication. */
 #ifndef LOGSHIP_NET_TLS_PKI_H
 #define LOGSHIP_NET_TLS_PKI_H
 
@@ -8,38 +8,42 @@
 
 #include <stdbool.h>
 
-/* Writes cert_file and key_file (mode 0600), valid for ten years. */
+/* Creates a CA that is valid for ten years, and writes it to `cert_file` and `key_file`. The key file gets mode
+ * 0600. */
 int pki_make_ca(const char *cert_file, const char *key_file, const char *common_name,
                 struct error *err);
 
 struct pki_request {
     const char *common_name;
-    const char *const *organizations; /* NULL-terminated, may be NULL */
-    /* Subject alternative names: DNS names and IP addresses; NULL-terminated, may be NULL. */
+    /* A NULL-terminated list of organizations for the subject, or NULL. */
+    const char *const *organizations;
+    /* A NULL-terminated list of subject alternative names (DNS names and IP addresses), or NULL. */
     const char *const *names;
-    unsigned days; /* of validity */
+    unsigned days; /* The lifetime of the certificate in days. */
 };
 int pki_issue(const char *ca_cert, const char *ca_key, const struct pki_request *request,
               const char *cert_file, const char *key_file, struct error *err);
-/* Self-signed, for a node's own listener. */
+/* Creates a key and a self-signed certificate, which a node uses for its own listener. */
 int pki_self_sign(const struct pki_request *request, const char *cert_file, const char *key_file,
                   struct error *err);
 
-/* Is this a self-signed certificate of names[0] that is not valid for all of these names, or ends within a month?
- * One that cannot be read, or comes from elsewhere, is none. */
+/* Returns whether the file holds a self-signed certificate with the common name names[0] that needs replacing, because
+ * it does not cover all of `names` or expires within 30 days. Returns false if the file is unreadable or holds any
+ * other certificate. */
 bool pki_self_signed_lacks(const char *cert_file, const char *const *names);
 
-/* Does the certificate in this file name the IP address? */
+/* Returns whether the certificate in the file is valid for this IP address. */
 bool pki_names_ip(const char *cert_file, const char *ip);
 
-/* Do these texts hold a certificate and its private key? Both in PEM; a chain may follow the
- * certificate. */
+/* Checks that two PEM texts hold a certificate and its matching private key. A chain may follow the certificate.
+ * Returns 0 or E_INVALID. */
 int pki_check_pair(struct str certificate, struct str key, struct error *err);
-/* Of the first certificate in such a text: the Unix time at which it ends (0: there is none), and whether clients
- * accept it for this host. */
+/* Returns the Unix time at which the first certificate in the PEM text expires, or 0 if there is no certificate. */
 int64_t pki_expires(struct str certificate);
+/* Returns whether the first certificate in the PEM text matches this host name, as a client would check it. */
 bool pki_is_for_host(struct str certificate, struct str host);
-/* Are both certificates, and signed by different keys, as far as they tell? */
+/* Returns true if both PEM texts hold a certificate and the certificates show that different keys signed them. Returns
+ * false if that cannot be determined. */
 bool pki_issuers_differ(struct str one, struct str other);
 
 #endif

@@ -1,4 +1,4 @@
-/* Parts of new certificates, shared by pki.c, csr.c and authority.c. */
+/* Helpers for building certificates, shared by pki.c, csr.c, authority.c and derived_ca.c. */
 #ifndef LOGSHIP_NET_TLS_PKI_INTERNAL_H
 #define LOGSHIP_NET_TLS_PKI_INTERNAL_H
 
@@ -13,14 +13,19 @@ struct pki_extension {
     const char *value;
 };
 
-/* With a random serial number, the key, and this validity from now on; a little in the past. */
+/* Creates an unsigned certificate for `key` with a random serial number. It is slightly backdated, and expires `days`
+ * from now. */
 X509 *pki_cert_new(EVP_PKEY *key, unsigned days);
 bool pki_add_extensions(X509 *cert, X509 *issuer, const struct pki_extension *table, size_t n);
 bool pki_add_alternative_name(GENERAL_NAMES *all, const char *name);
 
-/* These return NULL on a failure. `organizations` as in a pki_request. issuer NULL: self-signed. */
+/* Builds a subject name, with `organizations` as in struct pki_request. Returns NULL on failure. */
 X509_NAME *pki_name_new(const char *common_name, const char *const *organizations);
+/* Creates a CA certificate signed with `issuer_key`, which is self-signed if `issuer` is NULL. Returns NULL on
+ * failure. */
 X509 *pki_ca_new(const X509_NAME *subject, EVP_PKEY *key, X509 *issuer, EVP_PKEY *issuer_key);
+/* Creates a leaf certificate signed with `issuer_key`, which is self-signed if `issuer` is NULL. Returns NULL on
+ * failure. */
 X509 *pki_leaf_new(const X509_NAME *subject, GENERAL_NAMES *names, EVP_PKEY *key, unsigned days,
                    X509 *issuer, EVP_PKEY *issuer_key);
 

@@ -50,7 +50,7 @@ void signature_key_free(struct signature_key *k)
     mem_free(k);
 }
 
-/* Without a named digest OpenSSL takes the one that belongs to the kind of key. */
+/* No digest is specified, so that OpenSSL uses the default digest for the key type. */
 int signature_make(const struct signature_key *k, struct str text, struct buf *out,
                    struct error *err)
 {

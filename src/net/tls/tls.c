@@ -1,4 +1,4 @@
-/* Loads TLS configurations. */
+/* Loads and reloads TLS configurations, and creates TLS sessions from them. */
 #include "net/tls/tls_internal.h"
 
 #include "base/files.h"
@@ -16,9 +16,9 @@
 
 enum { DER_SEQUENCE = 0x30 };
 
-/* As it was when it was read. */
+/* A file of a configuration, with its inode and ctime when it was last read. */
 struct tls_file {
-    char *path; /* or NULL */
+    char *path; /* The path, or NULL if the configuration has no such file. */
     uint64_t inode;
     struct timespec changed;
 };
@@ -28,8 +28,8 @@ struct tls_config {
     _Atomic(SSL_CTX *) ctx;
     enum tls_verify verify;
     struct tls_file files[TLS_FILES];
-    /* What the files held before. Kept, because another thread may just begin a session with it; certificates are
-     * renewed rarely. */
+    /* The contexts that refreshes have replaced. They are freed only with the configuration, because another thread may
+     * be starting a session with one of them. Certificates are renewed rarely, so few accumulate. */
     struct former_context {
         SSL_CTX *ctx;
     } * former;
@@ -46,8 +46,8 @@ int tls_error(struct error *err, int code, const char *what)
 int tls_file_error(struct error *err, const char *path, const char *wanted)
 {
     unsigned long code = ERR_peek_last_error();
-    if (ERR_GET_REASON(code) == ERR_R_PEM_LIB)
-        code = ERR_peek_error(); /* the last one only repeats it */
+    /* The last error only wraps the first one, which has the real cause. */
+    if (ERR_GET_REASON(code) == ERR_R_PEM_LIB) code = ERR_peek_error();
     bool no_pem =
         (ERR_GET_LIB(code) == ERR_LIB_PEM && ERR_GET_REASON(code) == PEM_R_NO_START_LINE) ||
         (ERR_GET_LIB(code) == ERR_LIB_OSSL_DECODER && ERR_GET_REASON(code) == ERR_R_UNSUPPORTED) ||
@@ -89,7 +89,7 @@ bool tls_speaks_http2(const SSL *ssl)
     return n == 2 && memcmp(chosen, "h2", 2) == 0;
 }
 
-/* Selects HTTP/2, if it is offered, or HTTP/1.1 for clients that name protocols (ALPN). */
+/* The ALPN callback of a server. It selects HTTP/2 if both sides offer it, and HTTP/1.1 otherwise. */
 static int tls_on_alpn(SSL *ssl, const unsigned char **out, unsigned char *n,
                        const unsigned char *offered, unsigned offered_n, void *arg)
 {
@@ -111,12 +111,12 @@ SSL_CTX *tls_context(void)
                                  SSL_OP_CIPHER_SERVER_PREFERENCE);
     SSL_CTX_set_ciphersuites(ctx, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:"
                                   "TLS_CHACHA20_POLY1305_SHA256");
-    /* Without NO_AUTO_CHAIN each handshake would also send the CA's own certificate, which the peer
-     * then keeps for every connection (5 KB). */
+    /* Without NO_AUTO_CHAIN, each handshake would also send the CA certificate, and the peer would keep a 5 KB copy of
+     * it for every connection. */
     SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                               SSL_MODE_NO_AUTO_CHAIN);
-    /* Sessions are resumed from tickets, so the server stores none. The id context binds a ticket
-     * to this configuration: it is not valid at another listener of the process. */
+    /* Sessions are resumed from tickets, so the server needs no session cache. The random ID context binds a ticket to
+     * this configuration, so that it is not valid at another listener of the process. */
     SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(ctx, 1);
     unsigned char id[SSL_MAX_SSL_SESSION_ID_LENGTH];
@@ -124,7 +124,7 @@ SSL_CTX *tls_context(void)
     assert(filled == 1);
     SSL_CTX_set_session_id_context(ctx, id, sizeof id);
     SSL_CTX_set_alpn_select_cb(ctx, tls_on_alpn, NULL);
-    /* A CA that another one has signed is trusted without that one. */
+    /* Trust an intermediate CA even if the CA that signed it is not available. */
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ctx), X509_V_FLAG_PARTIAL_CHAIN);
     return ctx;
 }
@@ -143,7 +143,8 @@ static int tls_load_pair(SSL_CTX *ctx, const char *cert_file, const char *key_fi
         rc = ERR_GET_REASON(ERR_peek_last_error()) == X509_R_KEY_VALUES_MISMATCH
                  ? error_set(err, E_INVALID, "%s is not the key of %s", key_file, cert_file)
                  : tls_file_error(err, key_file, "private key");
-    ERR_clear_error(); /* else the next connection of this thread would take it for its own */
+    /* Otherwise the next connection on this thread would mistake the error for its own. */
+    ERR_clear_error();
     pem_file_close(&cert);
     pem_file_close(&key);
     return rc;
@@ -157,7 +158,8 @@ static int tls_load_ca(SSL_CTX *ctx, const char *ca_file, struct error *err)
     STACK_OF(X509_NAME) *names = loaded ? SSL_load_client_CA_file(ca.path) : NULL;
     pem_file_close(&ca);
     if (!names) return tls_file_error(err, ca_file, "certificate");
-    SSL_CTX_set_client_CA_list(ctx, names); /* so that clients can choose a certificate */
+    /* The server announces these CA names so that clients can choose a certificate. */
+    SSL_CTX_set_client_CA_list(ctx, names);
     return 0;
 }
 
@@ -169,8 +171,8 @@ static int tls_load_files(SSL_CTX *ctx, const char *cert_file, const char *key_f
     return rc || !ca_file ? rc : tls_load_ca(ctx, ca_file, err);
 }
 
-/* Notes how the files are now. Returns whether one has changed. Those that are missing for a moment, or were pipes,
- * count as unchanged. */
+/* Records the current inode and ctime of each file, and returns whether any file has changed. A file that is
+ * temporarily missing, or is a pipe, counts as unchanged. */
 static bool tls_files_look(struct tls_file files[TLS_FILES])
 {
     bool changed = false;
@@ -186,8 +188,8 @@ static bool tls_files_look(struct tls_file files[TLS_FILES])
     return changed;
 }
 
-/* Lets the handshake go on whatever the verdict is. The session keeps the verdict, also in its tickets, and
- * tls_read_peer looks at it. */
+/* Verifies the certificate chain, but lets the handshake continue whatever the result is. OpenSSL stores the result in
+ * the session and its tickets, and tls_read_peer checks it. */
 static int tls_verify_without_refusal(X509_STORE_CTX *chain, void *arg)
 {
     (void)arg;
@@ -301,7 +303,8 @@ SSL *tls_new_session(struct tls_config *c, bool server)
         SSL_set_accept_state(ssl);
         SSL_set_verify(ssl, server_modes[c->verify], NULL);
     } else {
-        assert(c->verify != TLS_PEER_REQUESTED); /* it would accept any server */
+        /* On a client, this mode would accept any server. */
+        assert(c->verify != TLS_PEER_REQUESTED);
         SSL_set_connect_state(ssl);
         if (tls_checks_server(c))
             SSL_set_verify(ssl, SSL_VERIFY_PEER, tls_verify_by_signer);

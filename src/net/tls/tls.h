@@ -1,7 +1,7 @@
-/* TLS configurations (1.2 and later) for links, the HTTP server and its client.
+/* TLS configurations (TLS 1.2 and later) for links, the HTTP server and the HTTP client.
  *
- * A tls_config is a certificate, its key, and the CA to verify peers with, which need not be a root. All threads may
- * use it, also while one of them refreshes it. pki.h issues the certificates. */
+ * A tls_config holds a certificate, its key, and the CA that peers are verified against, which need not be a root CA.
+ * Any thread may use it, even while another thread refreshes it. pki.h issues the certificates. */
 #ifndef LOGSHIP_NET_TLS_TLS_H
 #define LOGSHIP_NET_TLS_TLS_H
 
@@ -14,55 +14,72 @@
 struct tls_config;
 
 enum tls_verify {
-    TLS_PEER_REQUIRED, /* the peer must have a certificate of the CA: between masters */
-    TLS_PEER_OPTIONAL, /* clients may have one, which must then be valid: between masters and nodes */
-    TLS_PEER_REQUESTED, /* a client with an invalid one counts as having none: the API, which also accepts tokens */
-    TLS_PEER_NONE, /* outgoing only: accept any server, such as nodes' self-signed certificates */
+    /* The peer must present a certificate from the CA. This mode is used between masters. */
+    TLS_PEER_REQUIRED,
+    /* A client may present a certificate, which must then be valid. This mode is used between masters and nodes. */
+    TLS_PEER_OPTIONAL,
+    /* A client with an invalid certificate is treated as having none. The API server uses this mode, because it also
+     * accepts tokens. */
+    TLS_PEER_REQUESTED,
+    /* Any server is accepted, such as a node with a self-signed certificate. This mode is only for outgoing
+     * connections. */
+    TLS_PEER_NONE,
 };
 
-/* ca_file may be NULL when verify is TLS_PEER_NONE. */
+/* Loads a configuration from PEM files. `ca_file` may be NULL if `verify` is TLS_PEER_NONE. */
 int tls_config_load(struct tls_config **out, const char *cert_file, const char *key_file,
                     const char *ca_file, enum tls_verify verify, struct error *err);
-/* For a client without a certificate of its own, which trusts ca_file. */
+/* Loads a configuration for a client that has no certificate and trusts the CA in `ca_file`. */
 int tls_config_client(struct tls_config **out, const char *ca_file, struct error *err);
-/* The same from PEM texts in memory, as kubeconfigs hold them. */
+/* A client's TLS settings as PEM texts in memory, the form in which a kubeconfig holds them. */
 struct tls_client_texts {
-    struct str ca;        /* p == NULL: the system's certificates */
-    struct str cert, key; /* p == NULL: none */
-    bool insecure;        /* accept any server */
+    struct str ca; /* The trusted CAs. If p is NULL, the system's CAs are used. */
+    /* The client certificate and its key. If cert.p is NULL, the client has no certificate. */
+    struct str cert, key;
+    bool insecure; /* If true, the server's certificate is not verified. */
 };
 int tls_config_from_texts(struct tls_config **out, const struct tls_client_texts *texts,
                           struct error *err);
 void tls_config_free(struct tls_config *c);
-/* If the files of tls_config_load have changed, reads them again, for the connections from now on. One thread at a
- * time; cheap enough for every few seconds. 1: they had changed; 0: they had not. E_*: they cannot be used, as when the
- * key does not belong to the certificate yet: all stays as it was, and the next call tries again. */
+/* Reloads the files given to tls_config_load if they have changed. Only new connections are affected. The call is cheap
+ * enough to make every few seconds, but only one thread at a time may make it.
+ *
+ * Returns 1 if the files were reloaded and 0 if they were unchanged. Returns an E_* code if they are unusable, for
+ * example because the key does not match the certificate yet. The configuration then stays unchanged, and the next call
+ * tries again. */
 int tls_config_refresh(struct tls_config *c, struct error *err);
 
-/* When the configuration's own certificate expires, and the authority that signed it, as Unix times. 0: it has none,
- * or the authority is not known. For the thread that refreshes it. */
+/* The Unix times at which a configuration's certificate and the CA that signed it expire. A value is 0 if there is no
+ * certificate or the CA is unknown. Only the thread that refreshes the configuration may call tls_config_expiry. */
 struct tls_expiry {
     int64_t certificate_s, authority_s;
 };
 struct tls_expiry tls_config_expiry(const struct tls_config *c);
 
-/* The peer's identity from its certificate, as Kubernetes reads it; empty without one. */
+/* The peer's identity, read from its certificate in the same way as Kubernetes reads it. It is empty if the peer has no
+ * certificate. */
 struct tls_peer {
-    char common_name[256]; /* the last one of the subject */
-    char *uid;             /* Kubernetes' attribute for the user's UID, or NULL */
-    char **organizations;  /* Kubernetes groups */
+    char common_name[256]; /* The last common name in the subject. */
+    /* The user's UID from the subject attribute that Kubernetes defines for it, or NULL. */
+    char *uid;
+    /* The organizations in the subject, which Kubernetes treats as groups. */
+    char **organizations;
     unsigned organization_count;
-    int64_t expires_s;    /* Unix time; 0: unknown */
-    char fingerprint[65]; /* SHA-256 of the certificate, in hexadecimal digits */
-    /* With TLS_PEER_REQUESTED: why the certificate that the client showed does not count; otherwise NULL. */
+    /* The Unix time at which the certificate expires, or 0 if it is unknown. */
+    int64_t expires_s;
+    char fingerprint[65]; /* The SHA-256 of the certificate in hexadecimal. */
+    /* With TLS_PEER_REQUESTED, the reason why the client's certificate was ignored. It is NULL in all other cases. */
     const char *rejection;
 };
-/* Does the certificate name a user at this time? A connection may outlive the certificate that it began with. */
+/* Returns whether the peer's certificate names a user and has not expired at `now_s`. The time matters because a
+ * connection can outlive its certificate. */
 bool tls_peer_is_user(const struct tls_peer *peer, int64_t now_s);
 bool tls_peer_is_in(const struct tls_peer *peer, const char *group, int64_t now_s);
 #define TLS_REJECTION_EXPIRED "has expired: get a new one"
-enum { TLS_ORGANIZATIONS_MAX = 1000 }; /* a certificate with more is refused */
-/* Of the first certificate in this text, which is not verified. tls_peer_clear, also after a failure. */
+/* A certificate with more organizations than this is rejected. */
+enum { TLS_ORGANIZATIONS_MAX = 1000 };
+/* Reads the identity from the first certificate in the PEM text, without verifying the certificate. The caller must
+ * call tls_peer_clear on *out, even after a failure. */
 int tls_peer_of_pem(struct str pem, struct tls_peer *out, struct error *err);
 void tls_peer_clear(struct tls_peer *peer);
 

@@ -1,4 +1,4 @@
-/* When certificates expire. */
+/* Determines when a certificate and the CAs in its chain expire. */
 #include "net/tls/tls_internal.h"
 
 #include <openssl/x509v3.h>
@@ -12,7 +12,8 @@ int64_t tls_expires(const X509 *cert)
     return ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end) == 1 ? timegm(&end) : 0;
 }
 
-/* Of several certificates of one authority, as while it is renewed, the one that is good for longest. */
+/* Returns the better issuer of the certificate `of`, out of the current choice `a` and the candidate `b`. A CA can have
+ * several certificates, for example during renewal, and the one that expires last wins. */
 static X509 *better_issuer(X509 *a, X509 *b, X509 *of)
 {
     if (!b || X509_check_issued(b, of) != X509_V_OK) return a;
@@ -43,7 +44,8 @@ struct tls_expiry tls_context_expiry(SSL_CTX *ctx)
     struct tls_expiry e = {0};
     X509 *cert = SSL_CTX_get0_certificate(ctx);
     if (cert) e.certificate_s = tls_expires(cert);
-    for (unsigned i = 0; cert && i < CHAIN_MAX; i++) { /* up to one that is trusted */
+    /* Follow the chain up to the first trusted CA. */
+    for (unsigned i = 0; cert && i < CHAIN_MAX; i++) {
         X509 *trusted = find_trusted(ctx, cert), *issuer = trusted ? trusted : find_sent(ctx, cert);
         if (!issuer || issuer == cert) break;
         int64_t expires = tls_expires(issuer);

@@ -1,4 +1,4 @@
-/* TLS sessions for connections, and OpenSSL's errors. Internal to src/net. */
+/* Creates TLS sessions for connections, and converts OpenSSL errors. This header is internal to src/net. */
 #ifndef LOGSHIP_NET_TLS_TLS_INTERNAL_H
 #define LOGSHIP_NET_TLS_TLS_INTERNAL_H
 
@@ -6,29 +6,40 @@
 
 #include <openssl/ssl.h>
 
-SSL_CTX *tls_context(void); /* with the options that all configurations have */
-struct tls_config *tls_config_of(SSL_CTX *ctx, enum tls_verify verify); /* takes ctx */
+/* Creates an OpenSSL context with the options that all configurations share. */
+SSL_CTX *tls_context(void);
+/* Creates a configuration that takes ownership of `ctx`. */
+struct tls_config *tls_config_of(SSL_CTX *ctx, enum tls_verify verify);
 SSL *tls_new_session(struct tls_config *c, bool server);
-/* A client's verify callback. It accepts a server whose certificate a trusted authority has signed, even if OpenSSL
- * does not find that authority. OpenSSL then goes on to check the certificate's names, purpose and time. */
+/* The certificate verification callback for clients. It accepts a server certificate that a trusted CA has signed, even
+ * if OpenSSL's issuer lookup does not find that CA. OpenSSL then goes on to check the certificate's names, purpose and
+ * validity period. */
 int tls_verify_by_signer(int good, X509_STORE_CTX *chain);
-int64_t tls_expires(const X509 *cert); /* Unix time; 0: unknown */
+/* Returns the Unix time at which the certificate expires, or 0 if it is unknown. */
+int64_t tls_expires(const X509 *cert);
 struct tls_expiry tls_context_expiry(SSL_CTX *ctx);
-void tls_offer_http2(SSL *ssl);   /* to clients of this connection, beside HTTP/1.1 */
-void tls_ask_for_http2(SSL *ssl); /* the same as a client */
+/* Makes a server session offer HTTP/2 as well as HTTP/1.1 through ALPN. */
+void tls_offer_http2(SSL *ssl);
+/* Makes a client session offer HTTP/2 as well as HTTP/1.1 through ALPN. */
+void tls_ask_for_http2(SSL *ssl);
 bool tls_speaks_http2(const SSL *ssl);
-/* Reads the peer's identity. *out is freed with tls_peer_clear and mem_free, and stays NULL without a verified
- * certificate. A name that is too long is an error, because cut off it could be another peer's. */
+/* Reads the peer's identity after the handshake. The caller frees *out with tls_peer_clear and mem_free. Without a
+ * verified certificate, *out stays NULL, except that TLS_PEER_REQUESTED gives an empty identity with `rejection` set
+ * for an invalid certificate. A name that is too long is an error, because a truncated name could be another peer's. */
 int tls_read_peer(SSL *ssl, struct tls_peer **out, struct error *err);
-bool tls_admits_invalid_peers(const SSL *ssl); /* its configuration has TLS_PEER_REQUESTED */
-/* The last common name, or an empty text. */
+/* Returns whether the session's configuration uses TLS_PEER_REQUESTED. */
+bool tls_admits_invalid_peers(const SSL *ssl);
+/* Writes the last common name in `name` to `out`, or an empty string if there is none. */
 int tls_read_common_name(X509_NAME *name, char out[256], struct error *err);
-/* The common name, the UID and the organizations; tls_peer_clear, also after a failure. */
+/* Reads the common name, the UID and the organizations into `peer`. The caller must call tls_peer_clear, even after a
+ * failure. */
 int tls_read_names(X509_NAME *name, struct tls_peer *peer, struct error *err);
-bool tls_checks_server(const struct tls_config *c);           /* false: TLS_PEER_NONE */
-int tls_error(struct error *err, int code, const char *what); /* appends OpenSSL's last error */
-/* After OpenSSL could not read a file: says whether it is missing, unreadable or without `wanted`
- * ("certificate", "private key"). */
+/* Returns whether clients verify the server, which they do in every mode except TLS_PEER_NONE. */
+bool tls_checks_server(const struct tls_config *c);
+/* Sets `err` to `what` followed by OpenSSL's last error, and returns `code`. */
+int tls_error(struct error *err, int code, const char *what);
+/* Sets `err` after OpenSSL has failed to read a file. The message says whether the file is missing, is unreadable, or
+ * does not contain `wanted`, such as "certificate" or "private key". */
 int tls_file_error(struct error *err, const char *path, const char *wanted);
 
 #endif

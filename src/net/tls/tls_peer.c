@@ -1,5 +1,5 @@
-/* Reads who a peer is from its certificate. Where a subject can be read in several ways, the way of Go's crypto/x509
- * counts, because Kubernetes uses that. */
+/* Reads a peer's identity from its certificate. Where a subject is ambiguous, this code interprets it as Go's
+ * crypto/x509 does, because Kubernetes uses that library. */
 #include "net/tls/tls_internal.h"
 
 #include "base/mem.h"
@@ -14,7 +14,7 @@ static int tls_name_text(X509_NAME *name, int at, char out[256], struct error *e
     ASN1_STRING *value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at));
     unsigned char *utf8 = NULL;
     int n = ASN1_STRING_to_UTF8(&utf8, value);
-    /* Go takes a zero at the end of a BMPString for a terminator. */
+    /* Go treats a trailing NUL in a BMPString as a terminator. */
     if (n > 0 && ASN1_STRING_type(value) == V_ASN1_BMPSTRING && !utf8[n - 1]) n--;
     bool fits = n >= 0 && n < 256 && memchr(utf8, 0, (size_t)n) == NULL;
     if (fits) {

@@ -1,14 +1,18 @@
-/* OpenSSL finds the issuer of a certificate by names and key ids, and only then looks at the signature. So it takes a
- * certificate for self-signed if it has its authority's subject and no key id, as those of Knative do, and of several
- * authorities with one subject it tries only one. Go tries the signature with each, and servers rely on that. */
+/* Makes clients find the issuer of a server certificate in the same way as Go.
+ *
+ * OpenSSL looks up the issuer by name and key ID, and only then checks the signature. It therefore treats a certificate
+ * as self-signed if it has the same subject as its CA and no key ID, as Knative's certificates do. If several CAs have
+ * the same subject, it tries only one of them. Go checks the signature against each candidate, and some servers rely on
+ * that. */
 #include "net/tls/tls_internal.h"
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-enum { SIGNATURE_BITS_MIN = 112 }; /* Go refuses MD5 and SHA-1 too. */
+/* The minimum security strength of a signature. It excludes MD5 and SHA-1, which Go also rejects. */
+enum { SIGNATURE_BITS_MIN = 112 };
 
-/* Checks the trusted certificate by itself, above all its time. */
+/* Verifies the trusted CA certificate on its own, mainly to check its validity period. */
 static int signer_check_alone(X509_STORE_CTX *chain, X509 *signer)
 {
     X509_STORE_CTX *own = X509_STORE_CTX_new();
@@ -40,7 +44,7 @@ static int signer_check_names(X509 *signer, X509 *cert)
     return verdict;
 }
 
-/* Makes the checks that OpenSSL would have made if it had put the signer into the chain. */
+/* Performs the checks that OpenSSL would have performed if it had put `signer` into the chain. */
 static int signer_check(X509_STORE_CTX *chain, X509 *signer, X509 *cert)
 {
     int bits = 0;
@@ -67,7 +71,8 @@ int tls_verify_by_signer(int good, X509_STORE_CTX *chain)
         if (key && X509_verify(cert, key) == 1) verdict = signer_check(chain, signer, cert);
     }
     sk_X509_pop_free(trusted, X509_free);
-    ERR_clear_error(); /* Signatures that did not fit would count as errors of the connection. */
+    /* Errors from signatures that did not match would otherwise be mistaken for connection errors. */
+    ERR_clear_error();
     X509_STORE_CTX_set_error(chain, verdict);
     return verdict == X509_V_OK;
 }

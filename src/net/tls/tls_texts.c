@@ -1,4 +1,4 @@
-/* A client's TLS configuration from PEM texts in memory. */
+/* Builds a client's TLS configuration from PEM texts in memory. */
 #include "net/tls/tls_internal.h"
 
 #include <limits.h>
@@ -7,8 +7,8 @@
 
 static BIO *texts_open(struct str text)
 {
-    static const char mark[] =
-        "\xef\xbb\xbf"; /* of a file that was put into a kubeconfig as it was */
+    /* A byte-order mark is present if a file that had one was embedded in a kubeconfig unchanged. */
+    static const char mark[] = "\xef\xbb\xbf";
     if (str_starts(text, mark)) text.p += sizeof mark - 1, text.n -= sizeof mark - 1;
     return BIO_new_mem_buf(text.p ? text.p : "", text.n < INT_MAX ? (int)text.n : INT_MAX);
 }
@@ -20,7 +20,8 @@ static int texts_use_ca(SSL_CTX *ctx, struct str text, struct error *err)
     for (X509 *cert; (cert = PEM_read_bio_X509(bio, NULL, NULL, "")); X509_free(cert))
         count += X509_STORE_add_cert(SSL_CTX_get_cert_store(ctx), cert) == 1;
     BIO_free(bio);
-    ERR_clear_error(); /* the end of the text is an error, too */
+    /* Reaching the end of the text also leaves an error in OpenSSL's queue. */
+    ERR_clear_error();
     return count ? 0
                  : error_set(err, E_INVALID,
                              "the certificate authority is no certificate in PEM "
@@ -44,7 +45,7 @@ static int texts_use_cert(SSL_CTX *ctx, struct str text, struct error *err)
 static int texts_use_key(SSL_CTX *ctx, struct str text, struct error *err)
 {
     BIO *bio = texts_open(text);
-    /* The empty password: without it OpenSSL would ask at the terminal. */
+    /* Pass an empty password, because OpenSSL would otherwise prompt for one on the terminal. */
     EVP_PKEY *key = PEM_read_bio_PrivateKey(bio, NULL, NULL, "");
     BIO_free(bio);
     ERR_clear_error();

@@ -1,4 +1,4 @@
-/* Roles, their bindings, and priority classes. */
+/* Validation rules for Roles, ClusterRoles, their bindings, and PriorityClasses. */
 #include "kube/validation/checker.h"
 
 #define ACCESS_GROUP "rbac.authorization.k8s.io"

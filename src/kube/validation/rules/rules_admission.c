@@ -1,4 +1,5 @@
-/* Expressions in the configuration of admission. Their variables are those of kube/admission/policy/expression.h. */
+/* Validates the CEL expressions in admission webhooks and admission policies. The variables that these expressions may
+ * use are described in kube/admission/policy/expression.h. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_internal.h"
 
@@ -12,7 +13,8 @@ bool expression_is_blank(struct mp text)
     return true;
 }
 
-/* A type that is only known when the expression runs is no mistake. */
+/* Checks that an expression has the result type `wanted`. A dynamic type is accepted, because the actual type is known
+ * only when the expression runs. */
 static void check_type(struct checker *c, const char *sub, struct mp text,
                        const struct cel_type *made, const char *wanted)
 {
@@ -48,7 +50,8 @@ void check_expression(struct checker *c, const char *sub, struct mp text,
     }
 }
 
-/* matchConditions of a webhook, or of the spec of a policy. Those beyond the limit are not looked at. */
+/* Checks the matchConditions of a webhook or of an admission policy. Expressions beyond the first CONDITIONS_MAX are
+ * not compiled. */
 check_fn check_match_conditions;
 void check_match_conditions(struct checker *c, const struct check_scope *at)
 {

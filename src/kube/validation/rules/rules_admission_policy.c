@@ -1,4 +1,4 @@
-/* ValidatingAdmissionPolicies, MutatingAdmissionPolicies and their bindings. */
+/* Validation rules for ValidatingAdmissionPolicies, MutatingAdmissionPolicies and their bindings. */
 #include "base/mem.h"
 #include "kube/admission/policy/variables.h"
 #include "kube/cel/lexer.h"
@@ -6,7 +6,7 @@
 
 #include <ctype.h>
 
-/* --- expressions: where they stand, and what they give --- */
+/* --- expressions and their result types --- */
 
 struct expressions {
     struct checker *c;
@@ -38,7 +38,8 @@ static void check_variables(struct expressions *e, struct arena *memory, struct 
     }
 }
 
-/* Together, since variables are known to those behind them. */
+/* Checks the variables and the other expressions of a policy in one pass, because an expression may refer to the
+ * variables that are declared before it. */
 static void check_expressions(struct checker *c, const struct check_scope *spec)
 {
     struct arena *memory = arena_new();
@@ -146,7 +147,7 @@ void check_policy_validation(struct checker *c, const struct check_scope *at)
         check_invalid(c, "messageExpression", text, "must be non-empty if specified");
 }
 
-/* In audits the key stands behind the name of the policy. */
+/* Audit events show the key as "POLICY/KEY", so that whole string must be a qualified name. */
 check_fn check_audit_annotation;
 void check_audit_annotation(struct checker *c, const struct check_scope *at)
 {

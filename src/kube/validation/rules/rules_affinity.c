@@ -1,4 +1,4 @@
-/* Node affinity, pod affinity and topology spread constraints. */
+/* Validation rules for node affinity, pod affinity and topology spread constraints. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -66,9 +66,9 @@ static bool affinity_is_pod_label(struct checker *c, struct str key)
     return map_get(&c->labels, key.p, key.n) != NULL;
 }
 
-/* matchLabelKeys and mismatchLabelKeys narrow the label selector by labels of the pod itself.
- * Kubernetes adds these labels to the selector of a new pod, and then refuses a key of
- * matchLabelKeys that the selector has twice. */
+/* Checks matchLabelKeys and mismatchLabelKeys, which narrow the label selector by labels of the pod itself. Kubernetes
+ * adds those labels to the selector of a new pod, and then rejects any key in matchLabelKeys that occurs twice in the
+ * selector. */
 static void affinity_keys(struct checker *c, const struct check_scope *at, struct mp mismatch)
 {
     struct mp match = check_get(at, "matchLabelKeys"), selector = check_get(at, "labelSelector");
@@ -123,12 +123,13 @@ void check_spread_constraint(struct checker *c, const struct check_scope *at)
     check_invalid(c, "minDomains", domains, why);
 }
 
-/* The pair of topologyKey and whenUnsatisfiable must be unique. Of several equal pairs, all but the
- * last are reported. */
+/* Checks that each pair of topologyKey and whenUnsatisfiable is unique. If several constraints have the same pair, all
+ * but the last are reported. */
 check_fn check_topology_spread;
 void check_topology_spread(struct checker *c, const struct check_scope *at)
 {
-    struct map last[2] = {0}; /* by topologyKey, for DoNotSchedule and ScheduleAnyway */
+    /* The last constraint for each topologyKey. Index 0 is for DoNotSchedule, and index 1 for ScheduleAnyway. */
+    struct map last[2] = {0};
     for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
         struct str key = mp_str(mp_get(it.value, "topologyKey"));
         bool prefers = mp_is(mp_get(it.value, "whenUnsatisfiable"), "ScheduleAnyway");

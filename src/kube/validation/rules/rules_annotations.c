@@ -1,5 +1,5 @@
-/* Annotations of pods and pod templates that change how a node runs the pod: seccomp, AppArmor and
- * mirror pods. */
+/* Validation rules for the annotations of pods and pod templates that have a special meaning: seccomp and AppArmor
+ * profiles, mirror pods, the deletion cost and tolerations. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -54,7 +54,7 @@ void check_pod_specific_annotations(struct checker *c, const char *where, struct
     struct mp spec = mp_get(pod, "spec");
     for (struct mp_iter it = mp_items(mp_path(pod, "metadata.annotations")); mp_iter_next(&it);) {
         struct str key = it.key, value = mp_str(it.value);
-        if (!key.p) continue; /* an array has no keys */
+        if (!key.p) continue; /* Skip the items of an array, which have no keys. */
         mem_auto char *item = mem_printf("%s[%.*s]", where, STR_ARGS(key));
         if (str_is(key, MIRROR) && check_empty(mp_get(spec, "nodeName"))) {
             check_invalid(c, item, it.value,
@@ -70,11 +70,15 @@ void check_pod_specific_annotations(struct checker *c, const char *where, struct
     }
 }
 
-/* A profile that is set both as an annotation and as a field must be the same in both. */
+/* The context for checking that a seccomp or AppArmor profile that is set both in an annotation and in a field is the
+ * same in both. */
 struct profile_check {
-    const char *field, *name, *prefix; /* in a security context, in messages, of annotations */
+    /* The profile's field in a securityContext, its name in error messages, and the key prefix of its per-container
+     * annotations. */
+    const char *field, *name, *prefix;
     struct mp annotations;
-    struct mp of_pod; /* the profile of containers without one */
+    /* The pod-level profile, which applies to containers that do not set one. */
+    struct mp of_pod;
 };
 
 static void check_profile_match(struct checker *c, const struct profile_check *p, const char *where,
@@ -119,8 +123,8 @@ static void check_profiles_match(struct checker *c, struct mp annotations, struc
     check_each_container(c, spec, check_container_profile, &apparmor);
 }
 
-/* Admission repeats the AppArmor profile of a container's field as an annotation. A client that
- * replaces the pod does not know that, and may leave it out. */
+/* Returns whether an annotation only repeats the AppArmor profile that a securityContext field sets for the container.
+ * Admission adds such annotations, so a client that replaces the pod does not know about them and may omit them. */
 static bool repeats_field(struct mp spec, struct str key, struct mp annotation)
 {
     static const char field[] = "securityContext.appArmorProfile";
@@ -171,7 +175,7 @@ void check_template_profiles(struct checker *c, const struct check_scope *at)
     if (annotations.count) check_profiles_match(c, annotations, check_get(at, "spec"));
 }
 
-/* A number without a plus sign or leading zeros. */
+/* Returns whether the text is a 32-bit integer without a plus sign or leading zeros. */
 static bool is_deletion_cost(struct str text)
 {
     int64_t cost = 0;
@@ -179,7 +183,7 @@ static bool is_deletion_cost(struct str text)
            (text.p[0] != '0' || text.n == 1);
 }
 
-/* Tolerations as JSON, from the time before they had a field. */
+/* Checks the legacy annotation that holds tolerations as JSON. It predates the spec.tolerations field. */
 static void check_annotated_tolerations(struct checker *c, const struct check_scope *at,
                                         const char *where, struct str text)
 {
@@ -200,7 +204,8 @@ static void check_annotated_tolerations(struct checker *c, const struct check_sc
     if (rc) check_invalid_str(c, where, STR(TOLERATIONS), err.text);
 }
 
-/* The annotations of a pod or a template that have a syntax of their own. */
+/* Checks the annotations of a pod or pod template whose values have a special syntax: the tolerations and the deletion
+ * cost. */
 check_fn check_annotation_values;
 void check_annotation_values(struct checker *c, const struct check_scope *at)
 {

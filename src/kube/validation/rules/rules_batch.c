@@ -1,4 +1,4 @@
-/* Jobs, cron jobs and their schedules. */
+/* Validation rules for Jobs, CronJobs and their schedules. */
 #include "kube/selector/selector.h"
 #include "kube/validation/checker.h"
 #include "proto/scalar/cron.h"
@@ -6,12 +6,12 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
-/* The labels with a job's name and uid exist twice. */
+/* The labels that hold a Job's name and UID each exist under two keys, one with each of these prefixes. */
 static const char *const prefixes[] = {"", "batch.kubernetes.io/"};
 enum { PREFIXES = COUNT_OF(prefixes) };
 
-/* The cluster labels the pods of a job with its name and its uid. A client cannot know the uid
- * yet. */
+/* Checks the template labels that the cluster sets to the Job's name and UID. A client may set the name label to the
+ * correct value, but not the UID label, because it cannot know the UID before the Job exists. */
 static void job_check_labels(struct checker *c, struct str name, struct mp labels)
 {
     mem_auto char *must = mem_printf("must be '%.*s'", STR_ARGS(name));
@@ -64,7 +64,7 @@ static void job_check_manual_selector(struct checker *c, struct mp selector_doc,
     selector_free(selector);
 }
 
-/* Each job of a cron job gets a selector of its own, so the template has none. */
+/* Each Job that a CronJob creates gets its own generated selector, so the job template must not specify one. */
 static void job_template_check_selector(struct checker *c, struct mp selector_doc, bool manual)
 {
     static const char *const choices[] = {"nil", "false", NULL};
@@ -107,7 +107,7 @@ void check_job_template(struct checker *c, const struct check_scope *at)
     job_selector(c, at, labels);
 }
 
-/* The name of each job has eleven more characters. */
+/* The name of each Job is the CronJob's name plus eleven characters, so the limit is 52 instead of 63. */
 check_fn check_cronjob_name;
 void check_cronjob_name(struct checker *c, const struct check_scope *at)
 {
@@ -122,7 +122,7 @@ static bool names_zone(struct str schedule)
     return schedule.n && memmem(schedule.p, schedule.n, "TZ", 2) != NULL;
 }
 
-/* Refuses what the controller of cron jobs cannot run. */
+/* Rejects schedules that the CronJob controller cannot run. */
 check_fn check_cronjob_schedule;
 void check_cronjob_schedule(struct checker *c, const struct check_scope *at)
 {

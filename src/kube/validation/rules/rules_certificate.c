@@ -1,11 +1,13 @@
-/* Certificate signing requests. Their approval, denial or failure cannot be taken back. */
+/* Validation rules for CertificateSigningRequests. An Approved, Denied or Failed condition cannot be removed once it is
+ * set. */
 #include "kube/validation/checker.h"
 
 #include "base/mem.h"
 #include "proto/codec/base64.h"
 #include "proto/object/condition.h"
 
-/* The text must be a PEM block of the right type. The API checks its content (signer.c). */
+/* Checks only that spec.request holds a PEM block of type CERTIFICATE REQUEST. The API server verifies the content of
+ * the block (api/write/signer.c). */
 check_fn check_signing_request;
 void check_signing_request(struct checker *c, const struct check_scope *at)
 {
@@ -39,7 +41,8 @@ void check_signing_status(struct checker *c, const struct check_scope *at)
 {
     static const char *const final[] = {"Approved", "Denied", "Failed", NULL};
     struct mp given = at->value;
-    const char *second = NULL; /* the one of Approved and Denied that came last */
+    /* If Approved or Denied has been seen, this is the opposite of the one seen last. */
+    const char *second = NULL;
     unsigned i = 0;
     for (struct mp_iter it = mp_items(mp_get(given, "conditions")); mp_iter_next(&it); i++) {
         struct str type = mp_str(mp_get(it.value, "type"));
@@ -63,7 +66,8 @@ void check_signing_status(struct checker *c, const struct check_scope *at)
     }
 }
 
-/* The text has PEM blocks, and all of them are certificates. */
+/* Returns an error message, or NULL if the base64 value holds at least one PEM block and all its blocks are
+ * certificates. */
 static const char *certificate_wrong(struct mp certificate)
 {
     static const char begin[] = "-----BEGIN ", wanted[] = "CERTIFICATE-----";
@@ -80,8 +84,8 @@ static const char *certificate_wrong(struct mp certificate)
     return wrong;
 }
 
-/* A certificate is issued once. The decision has a subresource of its own, with permissions of its
- * own, so a signer cannot approve through the status. */
+/* Checks a write to the status subresource. A certificate cannot be changed once it is issued. Approval and denial have
+ * a separate subresource with separate permissions, so a signer must not add those conditions through the status. */
 check_fn check_signing_roles;
 void check_signing_roles(struct checker *c, const struct check_scope *at)
 {

@@ -1,4 +1,4 @@
-/* Nodes, namespaces, events and API services. */
+/* Validation rules for Nodes, Namespaces, Events and APIServices. */
 #include "kube/admission/pod_security/pod_security.h"
 #include "kube/validation/rules/rules_internal.h"
 
@@ -54,7 +54,8 @@ void check_node_taints(struct checker *c, const struct check_scope *at)
     map_free(&seen);
 }
 
-/* Labels of Pod Security. An earlier build accepted any: such a namespace can still be changed. */
+/* Checks the Pod Security labels of a namespace. Older versions of Logship accepted any value, so an update is allowed
+ * if it leaves the errors in these labels unchanged. */
 check_fn check_namespace_labels;
 void check_namespace_labels(struct checker *c, const struct check_scope *at)
 {
@@ -87,7 +88,8 @@ void check_legacy_behavior(struct checker *c, const struct check_scope *at)
                       "must be " LEGACY_BEHAVIOR_ENABLED " or " LEGACY_BEHAVIOR_DISABLED);
 }
 
-/* After the creation, only the subresource `finalize` changes them. */
+/* Once a namespace exists, only the `finalize` subresource changes spec.finalizers, so other updates skip this
+ * check. */
 check_fn check_namespace_finalizers;
 void check_namespace_finalizers(struct checker *c, const struct check_scope *at)
 {
@@ -149,7 +151,8 @@ void check_node(struct checker *c, const struct check_scope *at)
     struct mp spec = check_get(at, "spec"), old = mp_get(at->old, "spec");
     struct mp id = mp_get(old, "providerID"), ranges = mp_get(old, "podCIDRs");
     struct mp given = mp_get(spec, "podCIDRs"), first = mp_get(spec, "podCIDR");
-    if (check_empty(first)) first = mp_at(given, 0); /* old clients send only podCIDR */
+    /* Prefer podCIDR, because old clients send only that field. */
+    if (check_empty(first)) first = mp_at(given, 0);
     bool moved = !mp_same(first, mp_at(ranges, 0)) || (given.count && given.count != ranges.count);
     if (!check_empty(ranges) && moved)
         check_forbidden(c, "spec.podCIDRs",
@@ -162,7 +165,7 @@ void check_node(struct checker *c, const struct check_scope *at)
         check_forbidden(c, "spec.externalID", "may not be updated");
 }
 
-/* An API service is named after its version and group. */
+/* Among other rules, an APIService must be named "VERSION.GROUP". */
 check_fn check_api_service;
 void check_api_service(struct checker *c, const struct check_scope *at)
 {
@@ -187,8 +190,9 @@ void check_api_service(struct checker *c, const struct check_scope *at)
                       "may not be true if caBundle is present");
 }
 
-/* An event is in the namespace of the object that it is about. For an object without a namespace it
- * is in `default`, or in kube-system if it has an eventTime. */
+/* An Event must be in the namespace of its involved object. If that object is cluster-scoped, the Event must be in
+ * `default`. An Event with an eventTime has a looser rule: it may be in any namespace if the object is namespaced, and
+ * in `default` or `kube-system` otherwise. */
 check_fn check_event;
 void check_event(struct checker *c, const struct check_scope *at)
 {
@@ -202,7 +206,7 @@ void check_event(struct checker *c, const struct check_scope *at)
         check_invalid(c, "involvedObject.namespace", involved_ns, "does not match event.namespace");
 }
 
-/* Events of the new form, which have an eventTime, need some more fields. */
+/* Checks the additional fields that are required in new-style Events, which are those with an eventTime. */
 check_fn check_new_event;
 void check_new_event(struct checker *c, const struct check_scope *at)
 {

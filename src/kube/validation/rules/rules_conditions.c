@@ -1,4 +1,4 @@
-/* Lists of the standard conditions (metav1.Condition), in the statuses for which Kubernetes checks them. */
+/* Validates lists of standard conditions (metav1.Condition), in those statuses where Kubernetes validates them. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"

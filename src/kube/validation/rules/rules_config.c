@@ -1,4 +1,4 @@
-/* Secrets and config maps. */
+/* Validation rules for Secrets and ConfigMaps. */
 #include "kube/validation/checker.h"
 
 #include "base/mem.h"
@@ -33,7 +33,7 @@ static void config_keys(struct checker *c, const char *field, struct mp map, str
     }
 }
 
-/* When `immutable` is true, neither it nor the data can change. */
+/* Once `immutable` is true, neither that field nor the data can change. */
 static void config_immutable(struct checker *c, const struct check_scope *at)
 {
     static const char *const fields[] = {"data", "binaryData"};
@@ -60,7 +60,7 @@ void check_configmap(struct checker *c, const struct check_scope *at)
     config_immutable(c, at);
 }
 
-/* The keys that a type of secret needs. `any`: one of the two is enough. */
+/* The keys that each type of Secret requires. If `any` is set, one of the two keys is enough. */
 static const struct secret_type {
     const char *type, *keys[2];
     bool any, json;
@@ -76,7 +76,8 @@ static void secret_json(struct checker *c, const char *at, struct mp value)
 {
     struct buf text buf_auto = BUF_INIT, doc buf_auto = BUF_INIT;
     struct error err;
-    if (!base64_decode(mp_str(value), &text)) return; /* schema_prune has refused it before */
+    /* schema_prune has already rejected invalid base64. */
+    if (!base64_decode(mp_str(value), &text)) return;
     int rc = json_parse(text.data, text.len, &doc, &err);
     if (!rc && mp_read_buf(&doc).type != MP_MAP && mp_read_buf(&doc).type != MP_NIL)
         rc = error_set(&err, E_INVALID, "must be a JSON object");
@@ -88,8 +89,8 @@ static void secret_json(struct checker *c, const char *at, struct mp value)
 static void secret_keys(struct checker *c, const struct secret_type *t, struct mp data)
 {
     bool has[2];
-    bool needs_content =
-        !strcmp(t->type, "kubernetes.io/ssh-auth"); /* an empty value counts as missing */
+    /* For an SSH key, an empty value counts as missing. */
+    bool needs_content = !strcmp(t->type, "kubernetes.io/ssh-auth");
     for (int i = 0; i < 2; i++) {
         struct mp value = t->keys[i] ? mp_get(data, t->keys[i]) : (struct mp){0};
         has[i] = needs_content ? mp_str(value).n > 0 : value.type != MP_END;

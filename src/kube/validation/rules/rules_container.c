@@ -1,4 +1,4 @@
-/* The rules within one container. */
+/* Validation rules for the fields of a single container. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -50,7 +50,7 @@ static void container_propagation(struct checker *c, struct mp mount, bool privi
                         "containers");
 }
 
-/* Whether mounts inside of the volume are read-only, too. */
+/* Checks recursiveReadOnly, which says whether mounts nested inside the volume are also read-only. */
 static void container_depth(struct checker *c, struct mp mount)
 {
     static const char *const modes[] = {"Disabled", "Enabled", "IfPossible", NULL};
@@ -109,8 +109,8 @@ static void container_collect(struct map *names, struct mp list, const char *key
     }
 }
 
-/* The names and the paths of raw devices must be unique, also among the volume mounts
- * (`mounted`). */
+/* Checks that the name or path of a raw block device is unique, both among the devices (`seen`) and among the volume
+ * mounts (`mounted`). */
 static void container_device(struct checker *c, const char *sub, struct mp value,
                              const struct map *mounted, struct map *seen,
                              const char *already_mounted)
@@ -145,7 +145,8 @@ static void container_devices(struct checker *c, struct mp devices, struct mp mo
     map_free(&mounted_paths);
 }
 
-/* Templates may have a placeholder in place of the image, so only pods are checked. */
+/* Returns whether the container belongs to a Pod and not to a template. The image is checked for whitespace only in
+ * Pods, because a template may have a placeholder there. */
 static bool container_in_pod(const struct check_scope *at)
 {
     const struct check_scope *pod = at->outer ? at->outer->outer : NULL;

@@ -1,4 +1,4 @@
-/* CustomResourceDefinitions: names, group, scope, and immutable fields. */
+/* Validation rules for CustomResourceDefinitions: names, group, scope and immutable fields. */
 #include "base/mem.h"
 #include "kube/crd/definition.h"
 #include "kube/validation/checker.h"
@@ -69,7 +69,7 @@ static void crd_group(struct checker *c, struct mp root, struct mp spec)
 
 enum approval { APPROVAL_MISSING, APPROVAL_WRONG, APPROVAL_VALID };
 
-/* The annotation must be a URL, or begin with "unapproved". */
+/* Classifies the api-approved.kubernetes.io annotation. A valid value is a URL or starts with "unapproved". */
 static enum approval crd_approval(struct mp root)
 {
     struct str given = mp_str(mp_get(mp_path(root, "metadata.annotations"), APPROVAL));
@@ -79,8 +79,8 @@ static enum approval crd_approval(struct mp root)
     return url || str_starts(given, "unapproved") ? APPROVAL_VALID : APPROVAL_WRONG;
 }
 
-/* CRDs in Kubernetes' own groups need an approval. v1beta1 does not require it, and an update may
- * keep a missing or wrong one. */
+/* A CRD in a k8s.io or kubernetes.io group needs an approval annotation. v1beta1 does not require the annotation, and
+ * an update may leave it missing or invalid if it already was. */
 static void crd_approved(struct checker *c, struct mp root, struct str group)
 {
     bool is_protected = str_ends(group, ".k8s.io") || str_ends(group, ".kubernetes.io") ||
@@ -120,8 +120,8 @@ static void crd_scope_and_conversion(struct checker *c, struct mp spec)
                       "spec.versions[*].schema instead");
 }
 
-/* The kind and the scope are immutable only after the CRD is established: then it can have
- * objects. */
+/* Checks the immutable fields. The kind and the scope become immutable only when the CRD is established, because custom
+ * resources can exist from then on. */
 static void crd_immutable(struct checker *c, struct mp spec, struct mp old)
 {
     static const struct {
@@ -141,7 +141,8 @@ static void crd_immutable(struct checker *c, struct mp spec, struct mp old)
     }
 }
 
-/* A version in storedVersions cannot be removed: objects may still be stored in it. */
+/* A version that is listed in status.storedVersions cannot be removed from the spec, because objects may still be
+ * stored in that version. */
 static void crd_stored_versions(struct checker *c, struct mp spec)
 {
     unsigned i = 0;

@@ -1,5 +1,5 @@
-/* Checks of x-kubernetes-validations: everything about a rule but its expressions, which
- * kube/cel/rules compiles. */
+/* Validates the x-kubernetes-validations rules in a CRD schema, except for their CEL expressions, which kube/cel/rules
+ * compiles. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_crd_schema.h"
 #include "proto/schema/field_path.h"

@@ -1,5 +1,5 @@
-/* Checks that the schema of a custom kind is structural: every value has a type, and all keywords
- * can be applied field by field. */
+/* Checks that the schema of a CRD is structural: every value has a type, and all keywords can be applied field by
+ * field. */
 #include "kube/validation/rules/rules_crd_schema.h"
 
 #include "base/mem.h"
@@ -48,7 +48,7 @@ void crd_schema_unsupported(struct crd_schema_walk *w, const char *field, struct
     crd_schema_add(w, "FieldValueNotSupported", field, text.data);
 }
 
-/* Fields that are not allowed at any level. */
+/* Rejects the schema keywords that are not allowed at any level. */
 static void check_forbidden_fields(struct crd_schema_walk *w, struct mp schema)
 {
     static const struct {
@@ -139,7 +139,8 @@ static void check_embedded(struct crd_schema_walk *w, struct mp schema)
                             "x-kubernetes-preserve-unknown-fields");
 }
 
-/* Metadata has the same fields in every object; a schema can only restrict the names. */
+/* Metadata has the same fields in every object, so a schema may restrict only metadata.name and
+ * metadata.generateName. */
 static void check_metadata_field(struct crd_schema_walk *w, struct mp schema)
 {
     struct mp metadata = mp_path(schema, "properties.metadata");

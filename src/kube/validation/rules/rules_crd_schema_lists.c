@@ -1,4 +1,5 @@
-/* Checks of x-kubernetes-list-type, -list-map-keys and -map-type, and of defaults. */
+/* Validates x-kubernetes-list-type, x-kubernetes-list-map-keys, x-kubernetes-map-type and default values in a CRD
+ * schema. */
 #include "kube/validation/rules/rules_crd_schema.h"
 #include "kube/validation/structural_validate.h"
 #include "proto/codec/lookup.h"

@@ -1,10 +1,10 @@
-/* Checks of the schemas within allOf, anyOf, oneOf and not. They may restrict values, but not set
- * anything that matters to pruning or defaulting. */
+/* Validates the schemas nested in allOf, anyOf, oneOf and not. They may restrict values, but must not set anything that
+ * affects pruning or defaulting. The "skeleton" is the enclosing schema without these four keywords. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_crd_schema.h"
 #include "proto/schema/field_path.h"
 
-/* Keywords that are allowed only in the skeleton. */
+/* The keywords that are not allowed inside allOf, anyOf, oneOf or not. */
 static const struct {
     const char *field, *why;
 } skeleton_only[] = {
@@ -30,8 +30,8 @@ static bool is_set(struct mp v)
     return v.type > MP_NIL;
 }
 
-/* {type: integer} or {type: string}. Schemas with x-kubernetes-int-or-string may have these two in
- * anyOf, for tools that do not know the keyword. */
+/* Returns whether the schema is exactly {type: TYPE}. A schema with x-kubernetes-int-or-string may list {type: integer}
+ * and {type: string} in anyOf, for tools that do not know that extension. */
 static bool is_type_only(struct mp schema, const char *type)
 {
     return schema.count == 1 && mp_is(mp_get(schema, "type"), type);
@@ -46,7 +46,8 @@ static bool is_int_or_string(struct mp subschemas)
 
 static void nested_schema(struct crd_schema_walk *w, struct mp nested, struct mp skeleton);
 
-/* Every restricted field must be in the skeleton. */
+/* Every property that a nested schema restricts must also be defined in the skeleton, that is, outside of allOf, anyOf,
+ * oneOf and not. */
 static void nested_properties(struct crd_schema_walk *w, struct mp nested, struct mp skeleton)
 {
     size_t mark = path_field(&w->path, STR("properties"));
@@ -92,8 +93,8 @@ static void nested_subschemas(struct crd_schema_walk *w, struct mp schema, struc
     path_cut(&w->path, mark);
 }
 
-/* Each nested schema searches the skeleton for its fields, so a large schema could take very
- * long. */
+/* Returns false once the search budget is used up. Each nested schema searches the skeleton for its fields, so
+ * validating a large schema could otherwise take very long. */
 static bool nested_is_affordable(struct crd_schema_walk *w, struct mp skeleton)
 {
     enum { BYTES_MAX = 64 * 1024 * 1024 };

@@ -1,4 +1,4 @@
-/* The versions of a CustomResourceDefinition: schemas, subresources and printer columns. */
+/* Validation rules for the versions of a CustomResourceDefinition: schemas, subresources and printer columns. */
 #include "base/arena.h"
 #include "base/mem.h"
 #include "kube/cel/rules/rules.h"
@@ -72,7 +72,7 @@ static void version_columns(struct checker *c, const char *at, struct mp list)
     if (i > COLUMNS_MAX) check_forbidden(c, field, "must not have more than 200 columns");
 }
 
-/* The schema of this version before the update, or MP_END. */
+/* Returns the schema that the named version had before the update, or MP_END if there was none. */
 static struct mp version_old_schema(struct mp old_versions, struct str name)
 {
     for (struct mp_iter it = mp_items(old_versions); mp_iter_next(&it);)
@@ -81,8 +81,8 @@ static struct mp version_old_schema(struct mp old_versions, struct str name)
     return (struct mp){0};
 }
 
-/* Expressions that are stored already may use more than new ones: a definition stays valid when the
- * server gets stricter. */
+/* Compiles the CEL rules of a schema. Expressions that the stored CRD already has are exempt from the restrictions on
+ * new ones, so that a CRD stays valid when the server becomes stricter. */
 static void version_rules(struct checker *c, const char *field, struct mp schema,
                           struct mp old_versions)
 {
@@ -116,8 +116,8 @@ static void version_schema(struct checker *c, const char *at, struct mp version,
         version_rules(c, field, schema, old_versions);
 }
 
-/* With a status subresource, Kubernetes validates the status by its part of the schema. So the root
- * of the schema cannot have keywords that apply to the whole object. */
+/* With a status subresource, Kubernetes validates the status against the status part of the schema alone. The root of
+ * the schema therefore cannot have keywords that apply to the whole object. */
 static void version_check_root(struct checker *c, const char *at, struct mp schema)
 {
     static const char *const keywords[] = {"additionalProperties",
@@ -157,7 +157,7 @@ static void version_warning(struct checker *c, const char *at, struct mp version
         check_invalid(c, field, text, "must be between 1 and 256 bytes long");
 }
 
-/* The schema of the field at a path such as .spec.color; MP_END: there is no such field. */
+/* Returns the schema of the field at a path such as ".spec.color", or MP_END if there is no such field. */
 static struct mp version_field_schema(struct mp schema, struct str path)
 {
     struct str name;

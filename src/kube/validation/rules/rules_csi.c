@@ -1,4 +1,4 @@
-/* Storage drivers, their registration on nodes, and volume attachments. */
+/* Validation rules for CSIDrivers, CSINodes, CSIStorageCapacities and VolumeAttachments. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -28,7 +28,8 @@ void check_driver_tokens(struct checker *c, const struct check_scope *at)
                       "serviceAccountTokenInSecrets is set but no tokenRequests are specified");
 }
 
-/* These names are checked only for new objects, and not in v1beta1. */
+/* Checks the attacher and volume names of a VolumeAttachment. The check applies only on creation, and not in
+ * v1beta1. */
 check_fn check_attachment;
 void check_attachment(struct checker *c, const struct check_scope *at)
 {
@@ -58,7 +59,8 @@ static bool driver_is_same(struct mp old, struct mp now)
            ((!was.count && !is.count) || mp_same(was, is));
 }
 
-/* The entry of a registered driver is immutable but for its limit; it can be removed. */
+/* In a CSINode, the nodeID and topologyKeys of a registered driver are immutable. The driver's volume limit may change,
+ * and its entry may be removed. */
 static void drivers_immutable(struct checker *c, struct mp old, struct mp now)
 {
     struct map names = {0};

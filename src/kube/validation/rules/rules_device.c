@@ -1,4 +1,5 @@
-/* Devices of dynamic resource allocation: what claims ask for, and what drivers offer. */
+/* Validation rules for dynamic resource allocation: the devices that ResourceClaims request and that drivers publish in
+ * ResourceSlices. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_internal.h"
 #include "proto/codec/json.h"
@@ -7,7 +8,8 @@
 
 enum { LIST_MAX = 32, CHOICES_MAX = 8, TEXT_MAX = 10 * 1024 };
 
-/* The name of a request, or "request/choice" for one of several that would do. */
+/* Returns whether `name` refers to one of the requests. It is either a request name, or "request/subrequest" for an
+ * alternative in firstAvailable. */
 static bool names_request(struct mp requests, struct str name)
 {
     struct str choice = name, request;
@@ -50,7 +52,8 @@ void check_allocated_requests(struct checker *c, const struct check_scope *at)
 {
     struct mp requests = mp_path(c->root, "spec.devices.requests");
     unsigned i = 0;
-    if (requests.count > LIST_MAX) return; /* that is a mistake of its own */
+    /* Too many requests are reported by a separate check. */
+    if (requests.count > LIST_MAX) return;
     for (struct mp_iter it = mp_items(check_get(at, "results")); mp_iter_next(&it); i++) {
         mem_auto char *sub = mem_printf("results[%u].request", i);
         struct mp name = mp_get(it.value, "request");
@@ -100,7 +103,8 @@ void check_device_claim(struct checker *c, const struct check_scope *at)
     static const char *const lists[] = {"requests", "constraints", "config"};
     for (int i = 0; i < 3; i++) check_max_items(c, lists[i], check_get(at, lists[i]), LIST_MAX);
     check_unique(c, "requests", check_get(at, "requests"), "name");
-    if (check_get(at, "requests").count > LIST_MAX) return; /* looking for each name takes long */
+    /* The list is already reported as too long, and searching it for each name would be slow. */
+    if (check_get(at, "requests").count > LIST_MAX) return;
     check_request_names(c, at, "constraints", check_get(at, "requests"));
     check_request_names(c, at, "config", check_get(at, "requests"));
 }
@@ -179,7 +183,7 @@ void check_device_selector(struct checker *c, const struct check_scope *at)
         check_device_expression(c, text);
 }
 
-/* An allocation never changes, and only what is allocated is reserved. */
+/* An allocation cannot be modified, and a claim can be reserved only while it is allocated. */
 check_fn check_claim_status;
 void check_claim_status(struct checker *c, const struct check_scope *at)
 {
@@ -190,9 +194,10 @@ void check_claim_status(struct checker *c, const struct check_scope *at)
         check_forbidden(c, "reservedFor", "may not be specified when `allocated` is not set");
 }
 
-/* --- what drivers offer --- */
+/* --- ResourceSlices --- */
 
-/* `nodeName`, `nodeSelector` and the like: how many say which nodes reach the devices. */
+/* Counts how many of the given fields are set. They are the alternative ways to say which nodes can access a device,
+ * such as `nodeName` and `nodeSelector`. */
 static unsigned count_places(const struct check_scope *at, const char *const *fields, unsigned n)
 {
     unsigned given = 0;

@@ -1,4 +1,4 @@
-/* The names and values in the objects of dynamic resource allocation. */
+/* Validates the syntax of names and values in the objects of dynamic resource allocation. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -18,7 +18,7 @@ void check_device_driver(struct checker *c, const struct check_scope *at)
         check_driver_name(c, "driver", at->value);
 }
 
-/* DNS subdomains with slashes between them. */
+/* A pool name consists of DNS subdomains separated by slashes. */
 const char *name_check_device_pool(struct str s)
 {
     struct str part;
@@ -30,7 +30,8 @@ const char *name_check_device_pool(struct str s)
     return NULL;
 }
 
-/* The name of an attribute or a capacity: "model" or "example.com/model". */
+/* Checks the name of a device attribute or capacity, such as "model" or "example.com/model". Returns an error message,
+ * or NULL if the name is valid. */
 static const char *device_key_wrong(struct str s, bool needs_domain)
 {
     struct str id = s, domain = {0};
@@ -80,7 +81,7 @@ void check_device_values(struct checker *c, const struct check_scope *at)
                       "must be a string compatible with semver.org spec 2.0.0");
 }
 
-/* The conditions of success and those of failure come together. */
+/* bindingConditions and bindingFailureConditions must be either both set or both empty. */
 check_fn check_binding_conditions;
 void check_binding_conditions(struct checker *c, const struct check_scope *at)
 {
@@ -102,7 +103,7 @@ const char *name_check_extended_resource(struct str s)
     return good ? NULL : "must be a valid extended resource name";
 }
 
-/* An address with the length of its network's prefix. */
+/* An interface address is an IP address with a prefix length, such as 10.9.8.7/24. */
 const char *name_check_interface_address(struct str s)
 {
     struct str bits = s, address = {0};

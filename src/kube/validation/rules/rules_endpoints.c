@@ -1,4 +1,4 @@
-/* Endpoints and endpoint slices. */
+/* Validation rules for Endpoints and EndpointSlices. */
 #include "kube/validation/checker.h"
 
 #include "base/mem.h"

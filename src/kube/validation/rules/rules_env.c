@@ -1,4 +1,4 @@
-/* Environment variables, and references to fields and resources of the pod. */
+/* Validation rules for environment variables, and for downward API references to a pod's fields and resources. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -40,8 +40,8 @@ void check_env_from(struct checker *c, const struct check_scope *at)
     }
 }
 
-/* Variables come only from files in emptyDir volumes. `ctx` has "empty" or "" under each volume's
- * name. */
+/* A fileKeyRef may refer only to an emptyDir volume. `ctx` maps each volume name to "empty" for an emptyDir, and to ""
+ * for any other type. */
 static void file_variables(struct checker *c, const char *where, struct mp container, void *ctx)
 {
     unsigned i = 0;
@@ -98,7 +98,7 @@ static const char *const field_env[] = {"metadata.name",
 static const char *const field_file[] = {"metadata.annotations", "metadata.labels", "metadata.name",
                                          "metadata.namespace",   "metadata.uid",    NULL};
 
-/* Splits metadata.labels['key'] into path and key. False: the path has no key. */
+/* Splits "metadata.labels['key']" into the path and the key. Returns false if the path has no subscript. */
 static bool split_subscript(struct str *path, struct str *key)
 {
     const char *open = memchr(path->p, '[', path->n);
@@ -124,7 +124,8 @@ void check_field_selector(struct checker *c, const struct check_scope *at)
         check_invalid(c, "fieldPath", field, why);
     } else if (split_subscript(&path, &key)) {
         bool map = str_is(path, "metadata.annotations") || str_is(path, "metadata.labels");
-        name_fn *check_key = /* the key of an annotation may have upper-case letters anywhere */
+        /* Unlike a label key, an annotation key may have uppercase letters anywhere. */
+        name_fn *check_key =
             str_is(path, "metadata.labels") ? name_check_qualified : name_check_provisioner;
         const char *wrong = map ? check_key(key) : "does not support subscript";
         if (wrong) check_invalid_str(c, "fieldPath", map ? key : path, wrong);
@@ -137,8 +138,8 @@ void check_field_selector(struct checker *c, const struct check_scope *at)
     }
 }
 
-/* "hugepages" for all sizes of them, else the kind of resource as messages name it; NULL: the divisor
- * may be anything. */
+/* Returns the name that error messages use for a resource that is measured in bytes, or NULL for any other resource.
+ * All huge page sizes give "hugepages". */
 static const char *divided_resource(struct str resource)
 {
     if (str_starts(resource, "limits.hugepages-") || str_starts(resource, "requests.hugepages-"))
@@ -147,7 +148,7 @@ static const char *divided_resource(struct str resource)
     return str_ends(resource, ".ephemeral-storage") ? "local ephemeral storage" : NULL;
 }
 
-/* The divisor must be a unit that fits the resource. */
+/* Checks a resourceFieldRef. Its divisor must be a unit that suits the resource. */
 check_fn check_resource_selector;
 void check_resource_selector(struct checker *c, const struct check_scope *at)
 {

@@ -1,5 +1,6 @@
-/* Ephemeral containers: added to a running pod to look into it, through a path of their own. They
- * are never changed or removed, and do nothing that others rely on. */
+/* Validation rules for ephemeral containers, which are added to a running pod for debugging through the
+ * ephemeralcontainers subresource. They can never be changed or removed, and cannot have ports, probes or other
+ * features that the workload could depend on. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -36,7 +37,8 @@ static void ephemeral_collect(struct map *names, struct mp containers)
     }
 }
 
-/* Their names are unique in the pod, and they look into its other containers. */
+/* The name of an ephemeral container must be unique in the pod, and its targetContainerName must name a regular or init
+ * container. */
 static void ephemeral_names(struct checker *c, struct mp spec, struct mp added)
 {
     struct map lasting = {0}, all = {0};
@@ -73,7 +75,8 @@ void check_ephemeral_containers(struct checker *c, const struct check_scope *at)
         ephemeral_names(c, at->object, added);
 }
 
-/* Earlier releases stored these containers without the default of `resources`. */
+/* Compares two ephemeral containers. Older versions of Logship stored them without the default (empty) `resources`, so
+ * that difference is ignored. */
 static bool ephemeral_is_same(struct mp now, struct mp old)
 {
     buf_auto struct buf bare = BUF_INIT;

@@ -1,9 +1,10 @@
-/* The stricter rules for events that are written through events.k8s.io/v1. */
+/* The stricter validation rules for Events that are written through events.k8s.io/v1. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
 
-/* Whether a field is unset; the default of `source` is an empty object. */
+/* Returns whether a field is unset. An object without values counts as unset, because `source` defaults to an empty
+ * object. */
 static bool event_lacks(struct mp value)
 {
     for (struct mp_iter it = mp_items(value); mp_iter_next(&it);)
@@ -36,7 +37,8 @@ static void event_created(struct checker *c, const struct check_scope *at)
             check_invalid_str(c, deprecated[i], STR(""), "needs to be unset");
 }
 
-/* Only the series and the metadata can change. Kubernetes 1.20 let clients change the rest too. */
+/* An update may change only the series and the metadata. With legacy behavior the other fields may change too, as in
+ * Kubernetes 1.20. */
 static void event_updated(struct checker *c, const struct check_scope *at)
 {
     static const char *const fixed[] = {

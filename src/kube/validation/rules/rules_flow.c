@@ -1,4 +1,4 @@
-/* Flow schemas and priority levels of API priority and fairness. */
+/* Validation rules for the FlowSchemas and PriorityLevelConfigurations of API Priority and Fairness. */
 #include "kube/validation/checker.h"
 
 #include "base/mem.h"
@@ -107,8 +107,8 @@ void check_flow_response(struct checker *c, const struct check_scope *at)
         check_forbidden(c, "queuing", "must be nil if limited.limitResponse.type is not Limited");
 }
 
-/* Shuffle sharding picks a hand of queues by one hash value. The number of possible hands is
- * limited by the bits of the hash. */
+/* Shuffle sharding derives a hand of `handSize` queues from one hash value, so the number of possible hands must fit in
+ * the bits of that hash. */
 check_fn check_flow_queuing;
 void check_flow_queuing(struct checker *c, const struct check_scope *at)
 {

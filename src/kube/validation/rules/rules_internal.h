@@ -1,66 +1,80 @@
-/* Checks that several files of rules share. Private to rules_*.c.
+/* Helpers that several files of validation rules share. This header is private to rules_*.c.
  *
- * Each check_fn is called for the objects that name it in rules.tsv; tools/schemagen.py declares
- * them. */
+ * A check_fn is called for each type or field for which proto/schema/rules.tsv names it. tools/schemagen.py generates
+ * the declarations of those functions. */
 #ifndef LOGSHIP_KUBE_VALIDATION_RULES_RULES_INTERNAL_H
 #define LOGSHIP_KUBE_VALIDATION_RULES_RULES_INTERNAL_H
 
 #include "kube/admission/policy/expression.h"
 #include "kube/validation/checker.h"
 
-/* rules_selector.c: the items of matchExpressions. of_nodes: Gt and Lt are allowed, too. */
+/* Checks the items of a matchExpressions list. If `of_nodes` is set, the operators Gt and Lt are also allowed. It is
+ * defined in rules_selector.c. */
 void check_requirements(struct checker *c, struct mp list, bool of_nodes);
-/* rules_device_names.c */
+/* Syntax checks for names in dynamic resource allocation (rules_device_names.c). Each returns an error message, or NULL
+ * if the name is valid. */
 name_fn name_check_device_pool, name_check_device_attribute, name_check_extended_resource,
     name_check_interface_address;
 
-/* rules_service_addresses.c: clusterIP, clusterIPs, ipFamilies and ipFamilyPolicy */
+/* Checks clusterIP, clusterIPs, ipFamilies and ipFamilyPolicy in the spec of a Service (rules_service_addresses.c). */
 void check_service_addresses(struct checker *c, const struct check_scope *at);
 
-/* rules_annotations.c, rules_pod_parts.c, rules_quota.c */
-void check_pod_specific_annotations(struct checker *c, const char *where,
-                                    struct mp pod);                  /* or template */
-void check_pod_dns(struct checker *c, const struct check_scope *at); /* at: the spec of the pod */
-bool resource_is_extended(struct str name);                          /* such as example.com/gpu */
-bool resource_is_counted(struct str name);   /* its amounts cannot be fractions */
-bool resource_is_exclusive(struct str name); /* it cannot be overcommitted */
+/* Checks the mirror pod, seccomp and AppArmor annotations of `pod`, which may also be a pod template. `where` is the
+ * field path of the annotations (rules_annotations.c). */
+void check_pod_specific_annotations(struct checker *c, const char *where, struct mp pod);
+/* Checks that a pod with dnsPolicy None lists a nameserver. `at` is the pod's spec (rules_pod_parts.c). */
+void check_pod_dns(struct checker *c, const struct check_scope *at);
+/* Returns whether the name is that of an extended resource, such as example.com/gpu. */
+bool resource_is_extended(struct str name);
+/* Returns whether quantities of the resource must be whole numbers. */
+bool resource_is_counted(struct str name);
+/* Returns whether the resource cannot be overcommitted, so that its request must equal its limit. */
+bool resource_is_exclusive(struct str name);
 void check_container_resources(struct checker *c, struct mp resources);
 void check_resource_name(struct checker *c, const char *sub, struct str name);
 void check_container_resource(struct checker *c, const char *sub, struct str name);
 
-/* rules_container.c: whether the path is that of an init container. */
+/* Returns whether the checker's current field path is that of an init container (rules_container.c). */
 bool container_is_init(const struct checker *c);
 
-/* rules_pod_host.c: calls `visit` for every container of a pod's spec; `where`: "containers[0]". */
+/* The callback that check_each_container (rules_pod_host.c) calls for every init, regular and ephemeral container in a
+ * pod spec. `where` is the container's path, such as "containers[0]". */
 typedef void container_visit(struct checker *c, const char *where, struct mp container, void *ctx);
 void check_each_container(struct checker *c, struct mp spec, container_visit *visit, void *ctx);
 
-/* rules_ephemeral.c: now, old: pod specs */
+/* Checks a write to the ephemeralcontainers subresource. `now` and `old` are the new and old pod specs
+ * (rules_ephemeral.c). */
 void check_ephemeral_update(struct checker *c, struct mp now, struct mp old);
 
-/* rules_pod_update.c: whether only the named fields differ; the list ends with NULL. */
+/* Returns whether two maps are equal apart from the fields in `mutable_fields`, a NULL-terminated list
+ * (rules_pod_update.c). */
 bool pod_same_except(struct mp now, struct mp old, const char *const *mutable_fields);
-bool pod_same_containers(struct mp now, struct mp old, const char *may_change); /* lists of them */
-bool pod_same_but_node_affinity(struct mp now, struct mp old); /* the affinity of two pod specs */
-bool pod_keeps_tolerations(struct mp now, struct mp old);      /* two lists of them */
-/* rules_pod_resize.c: checks the spec that a write to pods/resize leaves. */
+/* Returns whether two lists of containers are equal apart from the container field `may_change`. */
+bool pod_same_containers(struct mp now, struct mp old, const char *may_change);
+/* Returns whether two pod specs have the same `affinity`, apart from nodeAffinity. */
+bool pod_same_but_node_affinity(struct mp now, struct mp old);
+/* Returns whether every toleration in the list `old` is still in the list `now`, ignoring tolerationSeconds. */
+bool pod_keeps_tolerations(struct mp now, struct mp old);
+/* Checks the pod spec that results from a write to pods/resize (rules_pod_resize.c). */
 void check_pod_resize(struct checker *c, struct mp spec, struct mp old_pod);
-/* rules_pod_gates.c: now, old: pod specs */
+/* Checks how an update changes the scheduling gates and, for a gated pod, the node selector and node affinity. `now`
+ * and `old` are pod specs (rules_pod_gates.c). */
 void check_gates_update(struct checker *c, struct mp now, struct mp old);
 
-/* rules_job.c: a domain and a path, such as "example.com/controller". */
+/* Checks that the value is a domain-prefixed path, such as "example.com/controller" (rules_job.c). */
 void check_domain_path(struct checker *c, const char *sub, struct mp value);
-/* rules_job_policy.c: whether `text` is a valid list of indexes, such as "1,3-5". */
+/* Checks that `text` is a list of Job indexes, such as "1,3-5". Adds a cause and returns false if the list is invalid
+ * (rules_job_policy.c). */
 bool check_index_list(struct checker *c, const char *field, struct mp text, int64_t completions);
 
-/* rules_volume.c */
+/* Checks that `name` is a valid name for a CSI or device driver (rules_volume.c). */
 void check_driver_name(struct checker *c, const char *sub, struct mp name);
 
-/* rules_admission.c: an expression of a webhook or policy, which must give a value of the type `wanted`, as
- * messages show it ("": any). */
+/* Checks that a CEL expression of a webhook or admission policy compiles and has the result type `wanted`. The type is
+ * spelled as in error messages, and "" accepts any type (rules_admission.c). */
 void check_expression(struct checker *c, const char *sub, struct mp text,
                       const struct expression_terms *terms, const char *wanted);
-/* Reports why an expression does not compile. */
+/* Reports that the expression `text` does not compile. `wrong` is the compiler's error message. */
 void check_compiled(struct checker *c, const char *sub, struct mp text, const char *wrong);
 bool expression_is_blank(struct mp text);
 

@@ -1,4 +1,4 @@
-/* iSCSI volumes of pods and persistent volumes: names of targets and initiators. */
+/* Validates the target and initiator names of iSCSI volumes in pods and PersistentVolumes. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "kube/structural/regex.h"
@@ -26,7 +26,7 @@ static void check_iscsi_name(struct checker *c, const char *sub, struct mp name,
         check_invalid(c, sub, name, "must be valid format");
 }
 
-/* The node joins the volume's name and the portal into one name. */
+/* The node joins the volume name and the target portal into one name, so their combined length is limited. */
 static void check_total_length(struct checker *c, struct mp portal)
 {
     enum { TOTAL_MAX = 64 };

@@ -1,4 +1,4 @@
-/* How a job counts: completion modes, limits by index, and who runs it. */
+/* Validation rules for a Job's completion mode, its per-index limits and its managedBy field. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -6,7 +6,8 @@
 enum {
     INDEXED_PARALLELISM_MAX = 100000,
     FAILED_INDEXES_MAX = 100000,
-    /* With more completions than this, a backoff limit by index allows less of the rest. */
+    /* A Job that has more completions than this and sets backoffLimitPerIndex gets lower limits for parallelism and
+     * maxFailedIndexes. */
     MANY_COMPLETIONS = 100000,
     MANY_PARALLELISM_MAX = 10000,
     MANY_FAILED_INDEXES_MAX = 10000,
@@ -62,7 +63,8 @@ void check_job_indexes(struct checker *c, const struct check_scope *at)
     }
 }
 
-/* The pod of an index has the host name "JOB-INDEX". */
+/* The pods of an indexed Job have the hostname "JOB-INDEX", which must be a valid DNS label even for the highest
+ * index. */
 check_fn check_job_name;
 void check_job_name(struct checker *c, const struct check_scope *at)
 {

@@ -1,4 +1,4 @@
-/* The policies of a job: what a failed pod means, and when the job has succeeded. */
+/* Validation rules for a Job's podFailurePolicy, podReplacementPolicy and successPolicy. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -7,7 +7,7 @@
 
 enum { POLICY_RULES_MAX = 20, EXIT_CODES_MAX = 255, INDEXES_TEXT_MAX = 64 * 1024 };
 
-/* The spec of the job around the object. */
+/* Returns the scope of the JobSpec that encloses `at`. */
 static const struct check_scope *policy_job(const struct check_scope *at)
 {
     while (strcmp(at->type->name, "batch.v1.JobSpec") != 0) at = at->outer;
@@ -80,7 +80,7 @@ void check_exit_codes(struct checker *c, const struct check_scope *at)
     struct mp name = check_get(at, "containerName"), values = check_get(at, "values");
     struct mp pod = mp_get(check_get(policy_job(at), "template"), "spec");
     const struct check_scope *policy = at->outer->outer;
-    /* Too many rules are an error already; looking for each one's container would take long. */
+    /* Too many rules are already reported as an error, and looking up the container of each one would be slow. */
     bool few = check_get(policy, "rules").count <= POLICY_RULES_MAX;
     if (name.type != MP_END && few && !policy_has_container(pod, mp_str(name)))
         check_invalid(c, "containerName", name,
@@ -92,11 +92,12 @@ void check_exit_codes(struct checker *c, const struct check_scope *at)
     policy_codes(c, values, mp_is(check_get(at, "operator"), "In"));
 }
 
-/* ---- lists of indexes: "1,3-5" */
+/* --- lists of indexes, such as "1,3-5" --- */
 
 struct index_list {
     int64_t completions, count, last;
-    char *wrong; /* NULL while the list is good; the caller frees it */
+    /* The first parse error, or NULL while the list is valid. The caller frees it. */
+    char *wrong;
 };
 
 static int64_t policy_index(struct index_list *list, struct str text)
@@ -165,7 +166,8 @@ void check_success_rule(struct checker *c, const struct check_scope *at)
     if (indexes.type == MP_END && count.type == MP_END)
         check_required(c, "",
                        "at least one of succeededCount or succeededIndexes must be specified");
-    if (completions.type == MP_END) return; /* that is an error of its own */
+    /* A separate check reports the missing `completions`. */
+    if (completions.type == MP_END) return;
     if (mp_str(indexes).n > INDEXES_TEXT_MAX)
         check_add(c, "FieldValueTooLong", "succeededIndexes",
                   "Too long: may not be more than %d bytes", INDEXES_TEXT_MAX);

@@ -1,5 +1,5 @@
-/* The status of a job, as a client or another controller (spec.managedBy) writes it: others rely on
- * its conditions and counters as on those of the built-in controller. */
+/* Validates a Job status that a client or an external controller (spec.managedBy) writes. Its conditions and counters
+ * must be as consistent as those of the built-in controller, because other components rely on them. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -21,7 +21,8 @@ static void status_conditions(struct checker *c, struct mp now, struct mp old)
 {
     static const struct {
         const char *is, *other;
-        bool together; /* they need each other, or exclude each other */
+        /* If true, the condition `is` requires the condition `other`. If false, it excludes it. */
+        bool together;
         const char *why;
     } pairs[] = {
         {.is = "Complete",
@@ -60,13 +61,15 @@ static void status_conditions(struct checker *c, struct mp now, struct mp old)
 
 static void status_never_less(struct checker *c, const struct check_scope *at, const char *field)
 {
-    int64_t count = mp_i64(check_get(at, field), 0); /* a zero may be missing */
+    /* A counter that is zero may be omitted. */
+    int64_t count = mp_i64(check_get(at, field), 0);
     if (count < mp_i64(mp_get(at->old, field), 0))
         check_add(c, "FieldValueInvalid", field,
                   "Invalid value: %lld: cannot decrease the %s counter", (long long)count, field);
 }
 
-/* An indexed job with as many pods as indexes can be scaled down, and then loses successes. */
+/* The failed and succeeded counters must not decrease. The exception is an indexed Job whose parallelism equals its
+ * completions, which can be scaled down and then loses succeeded indexes. */
 static void status_counters(struct checker *c, const struct check_scope *at, struct mp spec)
 {
     struct mp ready = check_get(at, "ready");
@@ -78,7 +81,7 @@ static void status_counters(struct checker *c, const struct check_scope *at, str
         check_invalid(c, "ready", ready, "cannot set more ready pods than active");
 }
 
-/* Cuts the first interval off a valid list of indexes. */
+/* Removes the first interval from a valid list of indexes and stores its bounds. Returns false if the list is empty. */
 static bool status_next_interval(struct str *list, uint64_t *from, uint64_t *to)
 {
     struct str last, first;
@@ -117,7 +120,8 @@ static void status_indexes(struct checker *c, const struct check_scope *at, stru
     if (readable) status_overlap(c, mp_str(completed), failed);
 }
 
-/* The start of a job changes only while it is suspended, or when it is resumed. */
+/* Checks startTime and completionTime. Once set, startTime may change only while the Job is suspended or when it is
+ * resumed. */
 static void status_times(struct checker *c, const struct check_scope *at, struct mp spec)
 {
     struct mp started = check_get(at, "startTime"), ended = check_get(at, "completionTime");
@@ -167,7 +171,7 @@ void check_job_status(struct checker *c, const struct check_scope *at)
         status_of_finished(c, at->object);
 }
 
-/* Each pod is in one of the lists, once. */
+/* Each pod UID may appear only once across the `succeeded` and `failed` lists. */
 check_fn check_uncounted_pods;
 void check_uncounted_pods(struct checker *c, const struct check_scope *at)
 {

@@ -1,10 +1,10 @@
-/* What may change in a job after its creation. */
+/* Validation rules for updates to a Job, which define the fields that may change after creation. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
 #include "proto/object/condition.h"
 
-/* Suspended, and none of its pods is left: new ones may be made from another template. */
+/* Returns whether the Job is suspended and has no pods left. Only then may its pod template change. */
 static bool job_rests(struct mp job)
 {
     struct mp status = mp_get(job, "status");
@@ -14,7 +14,8 @@ static bool job_rests(struct mp job)
             condition_is_true(mp_get(status, "conditions"), STR("Suspended")));
 }
 
-/* But for where the pods may go, and what their containers request. */
+/* Returns whether two pod specs are equal apart from their scheduling constraints and the resources of their
+ * containers. */
 static bool job_same_pods(struct mp now, struct mp old)
 {
     static const char *const mutable_fields[] = {
@@ -37,7 +38,7 @@ static void job_template(struct checker *c, struct mp job, struct mp old)
         check_invalid(c, "spec.template.spec", mp_get(now, "spec"), "field is immutable");
 }
 
-/* The number of indexes may change, together with that of the pods. */
+/* `completions` may change only in an indexed Job, and the new value must equal `parallelism`. */
 static void job_completions(struct checker *c, struct mp now, struct mp old)
 {
     struct mp completions = mp_get(now, "completions"), before = mp_get(old, "completions");
@@ -50,7 +51,7 @@ static void job_completions(struct checker *c, struct mp now, struct mp old)
                       "can only be modified in tandem with spec.parallelism");
 }
 
-/* The template of a job; that of a cron job has no such rules. */
+/* Checks an update of a Job. These restrictions do not apply to the job template of a CronJob. */
 check_fn check_job_update;
 void check_job_update(struct checker *c, const struct check_scope *at)
 {

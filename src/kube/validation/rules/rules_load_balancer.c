@@ -1,4 +1,4 @@
-/* Services of the type LoadBalancer, and the addresses of load balancers in statuses. */
+/* Validation rules for Services of type LoadBalancer, and for the load balancer addresses in a status. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -13,7 +13,7 @@ static bool is_balancer(struct mp spec)
     return mp_is(mp_get(spec, "type"), "LoadBalancer");
 }
 
-/* Spaces around a range are allowed. */
+/* Checks one source range, which is a CIDR that may be surrounded by spaces. */
 static void balancer_range(struct checker *c, const char *sub, struct str range)
 {
     const char *wrong = name_check_cidr(text_trim(range));
@@ -30,7 +30,7 @@ static void balancer_ranges(struct checker *c, struct mp spec, struct mp ranges)
     }
 }
 
-/* The older form of the ranges, which only counts without the field. */
+/* Checks the legacy annotation for source ranges, which applies only if spec.loadBalancerSourceRanges is empty. */
 static void balancer_annotated_ranges(struct checker *c, struct mp spec, struct mp annotation)
 {
     static const char sub[] = "metadata.annotations[" RANGES_ANNOTATION "]";
@@ -75,7 +75,7 @@ void check_load_balancer(struct checker *c, const struct check_scope *at)
                         "may only be used when `spec.type` is 'LoadBalancer'");
 }
 
-/* Of a Service or an Ingress. */
+/* Checks one entry of status.loadBalancer.ingress in a Service or an Ingress. */
 check_fn check_load_balancer_address;
 void check_load_balancer_address(struct checker *c, const struct check_scope *at)
 {

@@ -1,11 +1,11 @@
-/* The metrics of an autoscaler. */
+/* Validation rules for the metrics of a HorizontalPodAutoscaler. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
 #include "proto/scalar/quantity.h"
 
-/* The sources of a metric, in the order in which Kubernetes checks them. One of `targets` is
- * required. `both` is the message if both are set; NULL: that is allowed. */
+/* The sources of a metric, in the order in which Kubernetes checks them. One of the two `targets` fields is required.
+ * `both` is the error message for setting both, or NULL if that is allowed. */
 static const struct metric_source {
     const char *type, *field, *targets[2], *missing, *both;
 } metric_sources[] = {
@@ -98,8 +98,8 @@ void check_metric_resource(struct checker *c, const struct check_scope *at)
     if (!check_empty(at->value)) check_container_resource(c, "name", mp_str(at->value));
 }
 
-/* The only kind of the core group that can be scaled is the ReplicationController. The beta versions
- * were removed before Kubernetes got this rule. */
+/* A scale target must name its API group unless it is a ReplicationController, the only scalable kind in the core
+ * group. The v2beta versions are exempt, because Kubernetes removed them before it added this rule. */
 check_fn check_reference_version;
 void check_reference_version(struct checker *c, const struct check_scope *at)
 {

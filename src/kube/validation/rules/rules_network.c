@@ -1,4 +1,4 @@
-/* Ingresses, ingress classes and network policies. */
+/* Validation rules for Ingresses, IngressClasses and NetworkPolicies. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -13,7 +13,8 @@ void check_ingress(struct checker *c, const struct check_scope *at)
         check_invalid(c, "", at->object, "either `defaultBackend` or `rules` must be specified");
 }
 
-/* The annotation is the older way to name the class. */
+/* The kubernetes.io/ingress.class annotation is the legacy way to name the class. If a new Ingress also sets
+ * ingressClassName, the two must match. */
 check_fn check_ingress_class;
 void check_ingress_class(struct checker *c, const struct check_scope *at)
 {
@@ -79,7 +80,7 @@ void check_ingress_tls(struct checker *c, const struct check_scope *at)
     if (wrong) check_invalid(c, "secretName", secret, wrong);
 }
 
-/* Refuses paths that proxies may interpret in different ways. */
+/* Rejects paths that different proxies could interpret differently. */
 static void ingress_strict_path(struct checker *c, struct str path)
 {
     static const char *const parts[] = {"//", "/./", "/../", "%2f", "%2F"};
@@ -98,7 +99,8 @@ static void ingress_strict_path(struct checker *c, struct str path)
     }
 }
 
-/* The beta versions do not check the paths of a host with a wildcard. */
+/* Returns whether `at` is inside an Ingress rule with a wildcard host that was written through a beta version. The beta
+ * versions do not validate the paths of such rules. */
 static bool ingress_is_unchecked(const struct checker *c, const struct check_scope *at)
 {
     while (at && strcmp(at->type->name, "networking.v1.IngressRule") != 0) at = at->outer;
@@ -154,7 +156,7 @@ void check_ingress_backend(struct checker *c, const struct check_scope *at)
         check_invalid(c, "service.port.number", number, "must be between 1 and 65535, inclusive");
 }
 
-/* ---- network policies */
+/* --- network policies --- */
 
 check_fn check_ip_block;
 void check_ip_block(struct checker *c, const struct check_scope *at)

@@ -1,11 +1,12 @@
-/* The rules between different parts of a pod's spec. */
+/* Validation rules that relate different parts of a pod spec to each other. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/arena.h"
 #include "base/map.h"
 #include "base/mem.h"
 
-/* Raw devices must be claims. `volumes` has "claim" or "" under each volume's name. */
+/* A raw block device must refer to a volume that is backed by a PersistentVolumeClaim. `volumes` maps each volume name
+ * to "claim" for such a volume, and to "" for any other. */
 static void pod_devices(struct checker *c, const struct map *volumes, struct mp devices,
                         const char *container)
 {
@@ -60,8 +61,9 @@ static void pod_init_names(struct checker *c, struct mp containers, struct mp in
     map_free(&names);
 }
 
-/* Host ports must be unique among those in `seen`, which owns its keys. A pod in the host's network
- * uses each container port as a host port. `where` is the container's path with a dot, or "". */
+/* Checks that a container's host ports are not in `seen` yet, and adds them. `seen` owns its keys. If `host` is set,
+ * the pod uses the host network and each hostPort must equal its containerPort. `where` is the container's path
+ * followed by a dot, or "". */
 static void pod_ports_of(struct checker *c, const char *where, struct mp ports, bool host,
                          struct map *seen)
 {
@@ -152,7 +154,8 @@ void check_toleration(struct checker *c, const struct check_scope *at)
         check_unsupported(c, "operator", mp_str(op), operators);
 }
 
-/* The claim of an ephemeral volume is called POD-VOLUME, and no other volume may use it. */
+/* The PersistentVolumeClaim of an ephemeral volume is named "POD-VOLUME". That name must be valid, and no other volume
+ * of the pod may refer to it. */
 check_fn check_ephemeral_claims;
 void check_ephemeral_claims(struct checker *c, const struct check_scope *at)
 {
@@ -184,7 +187,7 @@ void check_ephemeral_claims(struct checker *c, const struct check_scope *at)
     map_free(&ephemeral);
 }
 
-/* Init containers run one after the other, so only the host ports within each must differ. */
+/* Init containers run one at a time, so their host ports need to be unique only within each container. */
 check_fn check_init_host_ports;
 void check_init_host_ports(struct checker *c, const struct check_scope *at)
 {
@@ -194,7 +197,7 @@ void check_init_host_ports(struct checker *c, const struct check_scope *at)
     pod_ports_free(&seen);
 }
 
-/* Tolerations that differ only in their seconds count as the same. */
+/* Rejects duplicate tolerations. Two tolerations that differ only in tolerationSeconds count as duplicates. */
 check_fn check_distinct_tolerations;
 void check_distinct_tolerations(struct checker *c, const struct check_scope *at)
 {

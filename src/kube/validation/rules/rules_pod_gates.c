@@ -1,5 +1,5 @@
-/* Scheduling gates: a pod waits until others have removed them. Until then, its node selector and
- * its required node affinity may only become stricter. */
+/* Validation rules for scheduling gates. A pod is not scheduled until clients have removed all its gates. While it is
+ * gated, its node selector and required node affinity may change, but only to become stricter. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -52,7 +52,7 @@ static void gates_only_deleted(struct checker *c, struct mp now, struct mp old)
     map_free(&before);
 }
 
-/* The new list is the old one, perhaps with more items at its end. */
+/* Returns whether the list `old` is a prefix of the list `now`. */
 static bool gate_extends(struct mp now, struct mp old)
 {
     struct mp_iter a = mp_items(now), b = mp_items(old);
@@ -66,7 +66,7 @@ static bool gate_extends_term(struct mp now, struct mp old)
     struct mp expressions = mp_get(old, "matchExpressions"), fields = mp_get(old, "matchFields");
     struct mp new_expressions = mp_get(now, "matchExpressions"),
               new_fields = mp_get(now, "matchFields");
-    /* An empty term matches no node. */
+    /* An empty term matches no node, so adding a requirement to it would make it less strict. */
     if (!expressions.count && !fields.count) return !new_expressions.count && !new_fields.count;
     return gate_extends(new_expressions, expressions) && gate_extends(new_fields, fields);
 }

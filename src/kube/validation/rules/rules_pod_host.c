@@ -1,4 +1,4 @@
-/* What a pod shares with its node, and the operating system that it is for. */
+/* Validation rules for a pod's hostUsers, hostnameOverride and os fields. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -15,7 +15,7 @@ void check_each_container(struct checker *c, struct mp spec, container_visit *vi
     }
 }
 
-/* ---- users of the node */
+/* --- hostUsers --- */
 
 static void host_no_devices(struct checker *c, const char *where, struct mp container, void *ctx)
 {
@@ -36,7 +36,7 @@ static void host_users(struct checker *c, struct mp spec)
     check_each_container(c, spec, host_no_devices, NULL);
 }
 
-/* ---- its host name */
+/* --- hostnameOverride --- */
 
 static void host_name(struct checker *c, struct mp spec)
 {
@@ -62,7 +62,7 @@ void check_pod_host(struct checker *c, const struct check_scope *at)
     host_name(c, at->object);
 }
 
-/* ---- its operating system */
+/* --- operating system --- */
 
 static void os_no_windows_options(struct checker *c, const char *where, struct mp container,
                                   void *ctx)
@@ -73,14 +73,15 @@ static void os_no_windows_options(struct checker *c, const char *where, struct m
         check_forbidden(c, sub, "windows options cannot be set for a linux pod");
 }
 
-/* For these two, false is the same as nothing. */
+/* Returns whether a field is unset. For hostPID and hostIPC, false counts as unset. */
 static bool os_is_unset(const char *field, struct mp v)
 {
     bool plain = !strcmp(field, "hostPID") || !strcmp(field, "hostIPC");
     return v.type == MP_END || (plain && !mp_bool(v, true));
 }
 
-/* Reports the fields that `object` has; `where` is its path, with a dot behind it. */
+/* Reports each of `fields` that is set in `object` as forbidden in a Windows pod. `where` is the object's path followed
+ * by a dot, or "". */
 static void os_not_windows(struct checker *c, const char *where, struct mp object,
                            const char *const *fields)
 {

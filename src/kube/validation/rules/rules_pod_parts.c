@@ -1,4 +1,4 @@
-/* The rules within smaller parts of a pod: DNS, security context and resources. */
+/* Validation rules for the DNS settings, security contexts and resources of a pod. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -31,7 +31,8 @@ void check_supplemental_groups(struct checker *c, const struct check_scope *at)
     }
 }
 
-/* "DOMAIN\user" or "user". */
+/* Checks a runAsUserName, which has the form "DOMAIN\user" or "user". Returns an error message, or NULL if the name is
+ * valid. */
 static const char *windows_user(struct str name)
 {
     enum { DOMAIN_MAX = 255, USER_MAX = 104 };
@@ -106,7 +107,8 @@ void check_apparmor_profile(struct checker *c, const struct check_scope *at)
                   "Too long: may not be more than %d bytes", PROFILE_MAX);
 }
 
-/* A search path may have underscores, and be the root alone. */
+/* Checks a DNS search domain, which may contain underscores and may be just ".". Returns an error message, or NULL if
+ * the domain is valid. */
 static const char *dns_search_wrong(struct str name)
 {
     if (str_is(name, ".")) return NULL;
@@ -208,7 +210,7 @@ static void resource_names(struct checker *c, struct mp amounts, const char *fie
     }
 }
 
-/* Extended resources need whole numbers, and huge pages need cpu or memory beside them. */
+/* Extended resources must be whole numbers, and a container that uses huge pages must also specify cpu or memory. */
 static void resource_amounts(struct checker *c, struct mp resources)
 {
     static const char *const fields[] = {"limits", "requests"};
@@ -249,7 +251,7 @@ static void huge_page_amounts(struct checker *c, struct mp amounts, const char *
     }
 }
 
-/* Huge pages come whole. */
+/* A quantity of huge pages must be a multiple of the page size. */
 check_fn check_huge_pages;
 void check_huge_pages(struct checker *c, const struct check_scope *at)
 {
@@ -257,7 +259,7 @@ void check_huge_pages(struct checker *c, const struct check_scope *at)
     huge_page_amounts(c, check_get(at, "requests"), "requests");
 }
 
-/* The overhead of a pod or a RuntimeClass names resources as a container does. */
+/* The overhead of a pod or RuntimeClass follows the same rules for resource names as a container. */
 check_fn check_overhead;
 void check_overhead(struct checker *c, const struct check_scope *at)
 {

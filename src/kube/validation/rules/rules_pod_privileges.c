@@ -1,10 +1,11 @@
-/* Settings of a pod's security contexts that depend on the namespaces which it shares with its node. */
+/* Validation rules for the security context settings that depend on which Linux namespaces a pod shares with its
+ * node. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
 
-/* The field that shares the namespace of a sysctl with the node; NULL if there is none. Slashes may
- * stand for dots. */
+/* Returns the pod field ("hostNetwork" or "hostIPC") that would share this sysctl's Linux namespace with the node, or
+ * NULL if there is none. The name may use slashes instead of dots. */
 static const char *sysctl_shared_by(struct str name)
 {
     static const char *const of_ipc[] = {
@@ -52,7 +53,7 @@ static void count_host_process(struct checker *c, const char *where, struct mp c
     check_invalid(c, sub, own, why);
 }
 
-/* On Windows, either all containers of a pod are processes of the host, or none is. */
+/* On Windows, either all containers of a pod are HostProcess containers, or none is. */
 static void privileges_host_processes(struct checker *c, const struct check_scope *at)
 {
     struct host_processes h = {
@@ -73,14 +74,15 @@ check_fn check_pod_privileges;
 void check_pod_privileges(struct checker *c, const struct check_scope *at)
 {
     privileges_sysctls(c, at);
-    /* Other pods cannot have these options at all, or are refused because nodes run Linux. */
+    /* Only templates need this check. A Pod with Windows options is rejected anyway, because nodes run only Linux. */
     if (!check_is_in(at, "core.v1.Pod")) privileges_host_processes(c, at);
 }
 
 check_fn check_proc_mount;
 void check_proc_mount(struct checker *c, const struct check_scope *at)
 {
-    const struct check_scope *spec = at->outer->outer; /* around the container */
+    /* The pod spec that encloses the container. */
+    const struct check_scope *spec = at->outer->outer;
     if (mp_is(at->value, "Unmasked") && mp_bool(check_get(spec, "hostUsers"), true))
         check_invalid(c, "procMount", at->value, "`hostUsers` must be false to use `Unmasked`");
 }

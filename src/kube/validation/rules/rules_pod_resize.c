@@ -1,4 +1,5 @@
-/* Writes to pods/resize: only the CPU and memory of a pod and of its containers can change. */
+/* Validates writes to the pods/resize subresource, which may change only the CPU and memory of a pod and its
+ * containers. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_internal.h"
 #include "proto/object/pod.h"
@@ -6,7 +7,8 @@
 
 #define ONLY_CPU_AND_MEMORY "only cpu and memory resources are mutable"
 
-/* A node that can resize reports the resources of each running container. */
+/* Returns whether the pod's node supports resizing, which shows in the resources that it reports for a running
+ * container. Returns true if no container is running. */
 static bool node_reports_resources(struct mp status)
 {
     for (struct mp_iter it = mp_items(mp_get(status, "containerStatuses")); mp_iter_next(&it);)
@@ -24,7 +26,8 @@ static void resize_check_qos(struct checker *c, struct mp spec, struct mp old_po
                           "Pod QOS Class may not change as a result of resizing");
 }
 
-/* Other resources than CPU and memory are compared as a whole later. */
+/* Returns whether `now` has lost the CPU or memory entry of `old`, or has fewer entries. Other resources are compared
+ * in full by a later check. */
 static bool amount_is_removed(struct mp now, struct mp old)
 {
     for (unsigned i = 0; i < RESIZABLE_COUNT; i++)
@@ -34,7 +37,8 @@ static bool amount_is_removed(struct mp now, struct mp old)
     return mp_items(now).left < mp_items(old).left;
 }
 
-/* `now` and `old` are containers or pod specs, and `level` begins the message. */
+/* Rejects the removal of a request or limit. `now` and `old` are both containers or both pod specs, and `level` is a
+ * prefix for the error message. */
 static void resize_check_removal(struct checker *c, const char *where, const char *level,
                                  struct mp now, struct mp old)
 {
@@ -129,8 +133,8 @@ void check_pod_resize(struct checker *c, struct mp spec, struct mp old_pod)
     resize_check_removals(c, spec, old, "containers");
     resize_check_other_resources(c, spec, old, false);
     resize_check_other_resources(c, spec, old, true);
-    /* The client's other changes were dropped, so only a mutating webhook or policy gets here. The
-     * server itself adds default tolerations that a stored pod lacks. */
+    /* The client's other changes have already been dropped, so only a mutating webhook or policy can fail this check.
+     * Tolerations may be added, because the server itself adds any default tolerations that a stored pod lacks. */
     static const char *const checked[] = {"containers", "initContainers", "resources",
                                           "tolerations", NULL};
     if (!pod_same_except(spec, old, checked) ||

@@ -1,11 +1,12 @@
-/* The resources of a pod as a whole (spec.resources) against those of its containers, and its claims
- * for devices. */
+/* Validates pod-level resources (spec.resources) against those of the containers, and the pod's resource claims for
+ * devices. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_internal.h"
 #include "proto/object/pod_resources.h"
 #include "proto/scalar/quantity.h"
 
-/* There are fewer sizes of huge pages; a longer list has causes already, and is not compared. */
+/* The maximum number of pod-level requests or limits. No valid list is this long, because there are fewer huge page
+ * sizes. A longer list is reported as an error and is not compared with the containers. */
 enum { RESOURCES_MAX = 32 };
 
 static void pod_resource_names(struct checker *c, struct mp resources, const char *which)
@@ -29,7 +30,7 @@ static void pod_resource_count(struct checker *c, struct mp resources, const cha
                   RESOURCES_MAX);
 }
 
-/* The pod must have at least as much as its containers together. */
+/* Pod-level requests, and pod-level limits for huge pages, must be at least the aggregate of the containers. */
 static void pod_has_enough(struct checker *c, struct mp spec, const char *which)
 {
     bool requests = strcmp(which, "requests") == 0;
@@ -129,12 +130,13 @@ static void container_claims(struct checker *c, const char *where, struct mp con
     }
 }
 
-/* Containers use only claims of their pod. */
+/* A container may refer only to claims that are listed in the pod's spec.resourceClaims. */
 check_fn check_used_claims;
 void check_used_claims(struct checker *c, const struct check_scope *at)
 {
     struct map of_pod = {0};
-    if (check_is_in(at, "core.v1.Pod")) return; /* nodes refuse all claims, and say why */
+    /* A Pod with claims is already rejected as unsupported, with an explanation. */
+    if (check_is_in(at, "core.v1.Pod")) return;
     for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
         if (name.n) map_put(&of_pod, name.p, name.n, &of_pod);

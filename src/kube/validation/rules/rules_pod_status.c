@@ -1,4 +1,4 @@
-/* The status of a pod, as a kubelet or another client writes it. */
+/* Validates a pod status that a kubelet or another client writes. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -22,7 +22,7 @@ static void status_addresses(struct checker *c, const struct check_scope *at, co
         check_invalid(c, field, list, "may specify no more than one IP for each IP family");
 }
 
-/* Whether a container that has ended with this code may run again. */
+/* Returns whether a container that has terminated with this exit code may be restarted. */
 static bool status_may_restart(struct mp container, struct mp pod_policy, int64_t exit_code)
 {
     struct mp policy = mp_get(container, "restartPolicy");
@@ -39,14 +39,15 @@ static void status_index(struct mp list, struct map *by_name)
     }
 }
 
-/* The element of `list` with this name, from an index that status_index has made. */
+/* Returns the element of `list` that has this name, or MP_END. `by_name` is the index that status_index built for the
+ * list. */
 static struct mp status_find(struct mp list, const struct map *by_name, struct str name)
 {
     const char *at = name.n ? map_get(by_name, name.p, name.n) : NULL;
     return at ? mp_read(at, (size_t)(list.raw.p + list.raw.n - at)) : (struct mp){0};
 }
 
-/* A container that has ended for good stays terminated. */
+/* A terminated container that cannot be restarted must stay in the terminated state. */
 static void status_transitions(struct checker *c, const struct check_scope *at, const char *field,
                                struct mp containers, struct mp pod_policy)
 {

@@ -1,4 +1,4 @@
-/* Updates of pods: only a few fields of the spec can change. */
+/* Validation rules for pod updates, which may change only a few fields of the spec. */
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
 #include "kube/validation/rules/rules_internal.h"
@@ -45,7 +45,7 @@ bool pod_keeps_tolerations(struct mp now, struct mp old)
     for (struct mp_iter was = mp_items(old); mp_iter_next(&was);) {
         bool kept = false;
         for (struct mp_iter is = mp_items(now); !kept && mp_iter_next(&is);) {
-            /* With any other change it is a different toleration. */
+            /* A change to any other field makes it a different toleration. */
             static const char *const mutable_fields[] = {"tolerationSeconds", NULL};
             kept = pod_same_except(is.value, was.value, mutable_fields);
         }
@@ -60,7 +60,8 @@ bool pod_same_but_node_affinity(struct mp now, struct mp old)
     return pod_same_except(mp_get(now, "affinity"), mp_get(old, "affinity"), mutable_fields);
 }
 
-/* With scheduling gates, where the pod may go can change, too: check_gates_update says how. */
+/* Returns whether two pod specs differ only in mutable fields. While a pod has scheduling gates, its node selector and
+ * node affinity are mutable too, within the limits that check_gates_update enforces. */
 static bool pod_same_spec(struct mp now, struct mp old)
 {
 #define MUTABLE "containers", "initContainers", "activeDeadlineSeconds", "tolerations"
@@ -93,7 +94,8 @@ void check_pod_update(struct checker *c, const struct check_scope *at)
     if (!check_is_update(c)) return;
     struct mp now = check_get(at, "spec"), old = mp_get(at->old, "spec");
     if (c->subresource && strcmp(c->subresource, "ephemeralcontainers") == 0) {
-        check_ephemeral_update(c, now, old); /* this path changes nothing else */
+        /* This subresource cannot change any other field. */
+        check_ephemeral_update(c, now, old);
         return;
     }
     if (c->subresource && strcmp(c->subresource, "resize") == 0) {
@@ -113,7 +115,7 @@ void check_pod_update(struct checker *c, const struct check_scope *at)
                         "existing toleration can not be modified except its tolerationSeconds");
     check_gates_update(c, now, old);
     if (pod_same_spec(now, old)) return;
-    /* The old pod may have been stored before a default existed. */
+    /* The old pod may have been stored before some default existed, so apply the defaults to it and compare again. */
     struct buf filled buf_auto = BUF_INIT;
     defaults_apply(c->kind, c->old_root, &filled);
     if (!pod_same_spec(now, mp_get(mp_read_buf(&filled), "spec")))

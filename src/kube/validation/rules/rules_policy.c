@@ -1,4 +1,4 @@
-/* Pod security policies. */
+/* Validation rules for PodSecurityPolicies. */
 #include "kube/validation/checker.h"
 
 #include "base/mem.h"

@@ -1,4 +1,4 @@
-/* Projected volumes: files from several sources in one directory. */
+/* Validation rules for projected volumes, which combine files from several sources in one directory. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -14,7 +14,7 @@ static void volume_collect_paths(struct checker *c, struct map *paths, struct mp
     }
 }
 
-/* The sources that write single files. */
+/* Adds the file paths of a clusterTrustBundle or podCertificate source to `paths`, and reports duplicates. */
 static void volume_collect_files(struct checker *c, struct map *paths, struct mp source)
 {
     static const char *const files[] = {

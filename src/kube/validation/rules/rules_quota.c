@@ -1,4 +1,4 @@
-/* Resource quotas and limit ranges. */
+/* Validation rules for ResourceQuotas and LimitRanges. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -62,7 +62,8 @@ static void quota_check_amounts(struct checker *c, const char *field, struct mp 
     }
 }
 
-/* Scopes for pods. Of BestEffort pods only the number can be limited. */
+/* Returns whether a scope that selects pods can limit all the resources in `hard`. The BestEffort scope can limit only
+ * the number of pods. */
 static bool quota_scope_fits(bool best_effort, struct mp hard)
 {
     for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
@@ -73,7 +74,8 @@ static bool quota_scope_fits(bool best_effort, struct mp hard)
     return true;
 }
 
-/* The one scope for claims. */
+/* Returns whether VolumeAttributesClass, the only scope that selects PersistentVolumeClaims, can limit all the
+ * resources in `hard`. */
 static bool quota_claim_scope_fits(struct mp hard)
 {
     for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);)
@@ -90,7 +92,7 @@ static bool quota_has(struct mp scopes, const char *scope)
     return false;
 }
 
-/* Which kinds of scopes can limit all the resources of a quota. */
+/* Records, for each type of scope, whether it can limit all the resources of a quota. */
 struct quota_fit {
     bool pods, best_effort, claims;
 };
@@ -159,7 +161,7 @@ void check_quota_status(struct checker *c, const struct check_scope *at)
     quota_check_amounts(c, "used", check_get(at, "used"));
 }
 
-/* Compares as sets. */
+/* Compares two lists of scopes as sets, ignoring order and duplicates. */
 static bool quota_same_scopes(struct mp a, struct mp b)
 {
     for (size_t i = 0; quota_scopes[i]; i++)
@@ -189,7 +191,8 @@ void check_quota_spec(struct checker *c, const struct check_scope *at)
     quota_check_selector(c, mp_get(check_get(at, "scopeSelector"), "matchExpressions"), &fit);
 }
 
-/* Pairs of fields of which `low` cannot be greater than `high`. The cause names one of the two. */
+/* The pairs of LimitRange fields in which `low` must not exceed `high`. The error is reported on `high` if
+ * `reports_high` is set, and on `low` otherwise. */
 static const struct range_order {
     const char *low, *low_name, *high, *high_name;
     bool reports_high;
@@ -230,7 +233,7 @@ static void range_check(struct checker *c, const struct check_scope *at,
     }
 }
 
-/* The ratio of limit to request is at least 1, and at most max/min. */
+/* maxLimitRequestRatio must be at least 1 and at most max/min. */
 static void range_check_ratio(struct checker *c, const struct check_scope *at)
 {
     struct mp lows = check_get(at, "min"), highs = check_get(at, "max");
@@ -269,7 +272,8 @@ static void range_check_exclusive(struct checker *c, const struct check_scope *a
     }
 }
 
-/* Without this check, a misspelt resource would silently have no limit. */
+/* Checks the resource names in a LimitRange item. Without this check, a misspelled resource would silently have no
+ * limit. */
 static void range_check_names(struct checker *c, const struct check_scope *at)
 {
     static const char *const fields[] = {"max", "min", "default", "defaultRequest",
@@ -277,8 +281,8 @@ static void range_check_names(struct checker *c, const struct check_scope *at)
     struct mp type = check_get(at, "type");
     bool pod = mp_is(type, "Pod"), runs = pod || mp_is(type, "Container");
     for (size_t i = 0; i < COUNT_OF(fields); i++) {
-        if (pod && str_starts(str_of(fields[i]), "default"))
-            continue; /* not allowed, and reported elsewhere */
+        /* Defaults are forbidden for the type Pod, which check_limit_range_item reports. */
+        if (pod && str_starts(str_of(fields[i]), "default")) continue;
         for (struct mp_iter it = mp_items(check_get(at, fields[i])); mp_iter_next(&it);) {
             mem_auto char *sub = mem_printf("%s[%.*s]", fields[i], STR_ARGS(it.key));
             (runs ? check_container_resource : check_resource_name)(c, sub, it.key);

@@ -1,5 +1,5 @@
-/* How containers end and start again: their own restart policies, what a change of resources does,
- * and the signals and pauses at their end. */
+/* Validation rules for how containers stop and restart: container-level restart policies, resize policies, stop signals
+ * and sleep hooks. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -43,7 +43,7 @@ static void restart_rules(struct checker *c, struct mp policy, struct mp rules)
     path_cut(&c->path, mark);
 }
 
-/* As in Kubernetes, these causes name the list and not its item. */
+/* Checks a value in a resizePolicy item. As in Kubernetes, the error names the list and not the item. */
 static void resize_choice(struct checker *c, struct str choice, const char *const *choices)
 {
     if (!choice.n)
@@ -86,7 +86,8 @@ void check_container_restarts(struct checker *c, const struct check_scope *at)
     resize_policy(c, at);
 }
 
-/* Sidecars apart, a container can only say what its pod says, too. */
+/* Logship does not support per-container restart policies. Except in a sidecar, a container's restartPolicy must be the
+ * one that it would get from the pod anyway. */
 check_fn check_own_restarts;
 void check_own_restarts(struct checker *c, const struct check_scope *at)
 {
@@ -111,17 +112,19 @@ void check_stop_signal(struct checker *c, const struct check_scope *at)
         check_forbidden(c, "stopSignal", "may not be set for containers with empty `spec.os.name`");
 }
 
-/* A pause before the end must fit into the pod's grace period. */
+/* The sleep action of a lifecycle hook must fit within the pod's termination grace period. */
 check_fn check_sleep;
 void check_sleep(struct checker *c, const struct check_scope *at)
 {
-    enum { GRACE_S = 30, LEVELS = 3 }; /* lifecycle, container, spec of the pod */
+    /* The pod spec is LEVELS scopes up: the lifecycle, the container, and then the spec. */
+    enum { GRACE_S = 30, LEVELS = 3 };
     const struct check_scope *spec = at;
     for (int i = 0; spec && i < LEVELS; i++) spec = spec->outer;
     if (!spec || at->value.type == MP_END) return;
     int64_t seconds = mp_i64(mp_get(at->value, "seconds"), 0);
     int64_t grace = mp_i64(check_get(spec, "terminationGracePeriodSeconds"), GRACE_S);
-    if (grace < 0 && c->kind == kind_pod) grace = 1; /* as Kubernetes reads a negative period */
+    /* Kubernetes treats a negative grace period as one second. */
+    if (grace < 0 && c->kind == kind_pod) grace = 1;
     if (seconds >= 0 && seconds <= grace) return;
     check_add(c, "FieldValueInvalid", "sleep",
               "Invalid value: %lld: must be non-negative and less than "

@@ -1,9 +1,11 @@
-/* Rollouts of deployments, daemon sets and stateful sets; disruption budgets and autoscalers. */
+/* Validation rules for the update strategies of Deployments, DaemonSets and StatefulSets, and for PodDisruptionBudgets
+ * and HorizontalPodAutoscalers. */
 #include "kube/validation/checker.h"
 
 #include "base/mem.h"
 
-/* The value of a number or a percentage; -1 and a cause if it is neither. */
+/* Returns the numeric value of a non-negative integer or a percentage. If `v` is neither, it adds a cause and returns
+ * -1. */
 static int64_t rollout_number(struct checker *c, const char *sub, struct mp v,
                               bool percent_at_most_100)
 {
@@ -92,7 +94,7 @@ void check_statefulset_policies(struct checker *c, const struct check_scope *at)
         check_invalid(c, "updateStrategy.rollingUpdate.maxUnavailable", missing, "cannot be 0");
 }
 
-/* The host names of its pods begin with the name. */
+/* The name of a new StatefulSet must be a DNS label, because the hostnames of its pods start with it. */
 check_fn check_statefulset_name;
 void check_statefulset_name(struct checker *c, const struct check_scope *at)
 {
@@ -101,7 +103,7 @@ void check_statefulset_name(struct checker *c, const struct check_scope *at)
     if (wrong && !check_is_update(c)) check_invalid(c, "metadata.name", name, wrong);
 }
 
-/* Clients may send a status in the templates of claims; it does not count. */
+/* Compares two lists of volumeClaimTemplates. Clients may send a status in these templates, which is ignored. */
 static bool rollout_same_claims(struct mp old, struct mp now)
 {
     struct mp_iter a = mp_items(old), b = mp_items(now);

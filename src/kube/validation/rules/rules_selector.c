@@ -1,4 +1,4 @@
-/* Label selectors, and the requirements that node selectors share with them. */
+/* Validation rules for label selectors, and for the matchExpressions that node selectors share with them. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -44,8 +44,8 @@ void check_label_selector(struct checker *c, const struct check_scope *at)
     check_requirements(c, check_get(at, "matchExpressions"), false);
 }
 
-/* The values in matchExpressions must be ones that a label can have. Kubernetes does not ask that
- * of a preferred node affinity. */
+/* The values in matchExpressions must be valid label values. Kubernetes does not require this in a preferred node
+ * affinity. */
 check_fn check_selector_values;
 void check_selector_values(struct checker *c, const struct check_scope *at)
 {
@@ -62,7 +62,8 @@ void check_selector_values(struct checker *c, const struct check_scope *at)
     }
 }
 
-/* This is a rule of its own, because it is newer than the rules of other selectors. */
+/* Checks the label selector of a topology spread constraint. It is a separate rule so that rules.tsv can mark it as
+ * newer than the rules for other selectors. */
 check_fn check_spread_selector;
 void check_spread_selector(struct checker *c, const struct check_scope *at)
 {

@@ -78,7 +78,7 @@ static void service_headless(struct checker *c, const struct check_scope *at)
     check_invalid_str(c, "clusterIPs[0]", STR("None"), why);
 }
 
-/* Only services with external traffic have this field. */
+/* Only a Service that is reachable from outside the cluster may set externalTrafficPolicy. */
 static void service_traffic_policy(struct checker *c, const struct check_scope *at)
 {
     static const char *const policies[] = {"Cluster", "Local", NULL};
@@ -112,7 +112,7 @@ static void service_health_port(struct checker *c, const struct check_scope *at)
     if (wrong) check_invalid(c, "healthCheckNodePort", port, wrong);
 }
 
-/* Two annotations ask for routing by topology, and must agree. */
+/* Two different annotations enable topology-aware routing. If both are set, they must have the same value. */
 check_fn check_service;
 void check_service(struct checker *c, const struct check_scope *at)
 {
@@ -137,7 +137,7 @@ void check_service_spec(struct checker *c, const struct check_scope *at)
     service_health_port(c, at);
     service_headless(c, at);
     if (!mp_is(check_get(at, "type"), "ExternalName")) return;
-    if (str_ends(name, ".")) name.n--; /* a fully qualified name may end with the root */
+    if (str_ends(name, ".")) name.n--; /* A fully qualified DNS name may end with a dot. */
     const char *wrong = name_check_dns_subdomain(name);
     if (!name.n)
         check_required(c, "externalName", NULL);

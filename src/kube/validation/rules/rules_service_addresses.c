@@ -1,5 +1,5 @@
-/* Checks the address fields of a service alone. Admission checks what depends on the cluster's IP
- * families and on the earlier version (actors/admission/addresses/service_families.h). */
+/* Validates the address fields of a Service in isolation. Admission performs the checks that depend on the cluster's IP
+ * families and on the previous version of the Service (actors/admission/addresses/service_families.h). */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
@@ -41,7 +41,7 @@ static void families(struct checker *c, struct mp list)
     }
 }
 
-/* The second address. The first one is also in clusterIP, where it was checked. */
+/* Checks the second entry of clusterIPs. The first entry equals clusterIP, which first_address has already checked. */
 static void second_address(struct checker *c, struct mp all)
 {
     struct ip first, second;

@@ -1,9 +1,9 @@
-/* Ranges of addresses for Services. */
+/* Validation rules for ServiceCIDRs. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_internal.h"
 #include "proto/scalar/address.h"
 
-/* Ranges stay as they are; one of the other family may be added. */
+/* Existing CIDRs are immutable, but an update may add a CIDR of the other IP family. */
 static void ranges_update(struct checker *c, struct mp old, struct mp now)
 {
     bool adds = old.count == 1 && now.count == 2;

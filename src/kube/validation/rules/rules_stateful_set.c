@@ -1,4 +1,4 @@
-/* The pod template of a StatefulSet, which is validated as the controller will complete it. */
+/* Validates the pod template of a StatefulSet in the form that it has after the controller has completed it. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/map.h"
@@ -6,8 +6,8 @@
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
 
-/* Each claim template becomes a volume, and replaces a volume of the same name. As in Kubernetes,
- * these volumes come first, which shifts the indexes in the causes. */
+/* Lists the volumes that the pods will have. Each claim template becomes a volume and replaces any volume of the same
+ * name. As in Kubernetes, these volumes come first, which shifts the indexes in error messages. */
 static void stateful_list_volumes(struct mp claims, struct mp volumes, struct record_list *out)
 {
     struct map names = {0};
@@ -27,7 +27,8 @@ static void stateful_list_volumes(struct mp claims, struct mp volumes, struct re
     map_free(&names);
 }
 
-/* The controller also sets the hostname and the subdomain, so those of the template do not count. */
+/* The controller overwrites the hostname and subdomain of each pod, so their values in the template are not
+ * validated. */
 check_fn check_statefulset_template;
 void check_statefulset_template(struct checker *c, const struct check_scope *at)
 {

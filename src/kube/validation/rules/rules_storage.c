@@ -1,4 +1,4 @@
-/* Persistent volumes, claims and volume attachments. */
+/* Validation rules for PersistentVolumes, PersistentVolumeClaims and VolumeAttachments. */
 #include "base/mem.h"
 #include "kube/validation/rules/rules_internal.h"
 #include "proto/scalar/quantity.h"
@@ -22,7 +22,7 @@ static void storage_check_modes(struct checker *c, struct mp modes)
         check_forbidden(c, "accessModes", "may not use ReadWriteOncePod with other access modes");
 }
 
-/* Whether this field of a volume's spec is the source of the volume. */
+/* Returns whether this field of a PersistentVolume spec is a volume source, such as `nfs` or `csi`. */
 static bool storage_is_source(struct str field)
 {
     static const char *const other_fields[] = {"accessModes",      "capacity",
@@ -35,7 +35,7 @@ static bool storage_is_source(struct str field)
     return true;
 }
 
-/* Whether `now` is the label that has replaced the beta label `before`. */
+/* Returns whether `now` is the label that has replaced the beta label `before`. */
 static bool storage_is_successor(struct mp before, struct mp now)
 {
     static const char *const labels[][2] = {
@@ -49,7 +49,8 @@ static bool storage_is_successor(struct mp before, struct mp now)
     return false;
 }
 
-/* Compares node affinities, or their parts. Keys may move from beta labels to their successors. */
+/* Compares two node affinities recursively. A key that changes from a beta label to its replacement counts as
+ * unchanged. */
 static bool storage_same_affinity(struct mp before, struct mp now)
 {
     if (before.type != MP_MAP && before.type != MP_ARRAY) return mp_same(before, now);
@@ -63,7 +64,7 @@ static bool storage_same_affinity(struct mp before, struct mp now)
     return true;
 }
 
-/* These fields cannot change once they are set. */
+/* volumeMode and nodeAffinity cannot change once they are set, and volumeAttributesClassName cannot be removed. */
 static void storage_check_usage_immutable(struct checker *c, const struct check_scope *at)
 {
     static const char *const fields[] = {"volumeMode", "nodeAffinity"};
@@ -89,7 +90,8 @@ static void storage_check_attributes_class(struct checker *c, const struct check
         check_required(c, "csi", "has to be specified when using volumeAttributesClassName");
 }
 
-/* A CSI volume may get the secret for its expansion later. */
+/* Returns whether the only change to a CSI source is the addition of controllerExpandSecretRef, which is allowed after
+ * creation. */
 static bool storage_gains_secret(struct mp before, struct mp now)
 {
     static const char *const secret[] = {"controllerExpandSecretRef", NULL};
@@ -123,7 +125,8 @@ static void storage_check_capacity(struct checker *c, struct mp capacity)
                       "must be greater than zero");
 }
 
-/* The spec inside a VolumeAttachment describes a CSI volume that no claim can have. */
+/* The inline volume spec of a VolumeAttachment must describe a CSI volume, and cannot have the fields that bind a
+ * volume to a claim. */
 static void storage_check_inline(struct checker *c, const struct check_scope *at)
 {
     static const char *const fields[] = {"claimRef", "capacity", "nodeAffinity",
@@ -187,7 +190,8 @@ static void claim_check_amount(struct checker *c, const struct check_scope *at)
     int64_t least = 0, amount = 0;
     if (!quantity_milli(mp_str(before), &least)) return;
     if (quantity_milli(mp_str(now), &amount) && amount >= least) return;
-    /* A request that could not be met may be taken back in part. */
+    /* An expansion that could not be fulfilled may be partly reverted, as long as the request stays above the current
+     * capacity. */
     if (!quantity_milli(mp_str(mp_path(c->old_root, "status.capacity.storage")), &least))
         check_forbidden(c, "resources.requests.storage",
                         "field can not be less than previous value");
@@ -206,8 +210,8 @@ static void claim_check_attributes_class(struct checker *c, const struct check_s
                         "status.currentVolumeAttributesClassName is not nil");
 }
 
-/* The old value of a claim's field. Claims of earlier releases, and those that controllers made,
- * have only one of the two fields for what they are filled from. */
+/* Returns the old value of a field in a claim's spec. dataSource and dataSourceRef substitute for each other, because
+ * claims that older versions stored or that controllers created have only one of the two. */
 static struct mp claim_before(struct mp old, const char *field)
 {
     struct mp before = mp_get(old, field);
@@ -221,7 +225,8 @@ static struct mp claim_annotated_class(struct mp claim)
     return mp_get(mp_path(claim, "metadata.annotations"), CLASS_ANNOTATION);
 }
 
-/* A claim without a storage class can get one, which must be that of its annotation if it has one. */
+/* Returns whether the update validly sets storageClassName on a claim that had none. If the claim had the legacy
+ * storage class annotation, the new value must match it. */
 static bool claim_gains_class(const struct checker *c, const struct check_scope *at)
 {
     struct mp class = check_get(at, "storageClassName");
@@ -237,8 +242,8 @@ static bool claim_only_resized(struct mp now, struct mp before)
            pod_same_except(mp_get(now, "requests"), mp_get(before, "requests"), storage);
 }
 
-/* The spec of a claim is immutable, with these exceptions: volumeName and storageClassName can be
- * set once, and a bound claim can request another size or other attributes. */
+/* The spec of a claim is immutable, with these exceptions: volumeName and storageClassName can be set once, and a bound
+ * claim can change its storage request and its volumeAttributesClassName. */
 static bool claim_may_change(const struct checker *c, const struct check_scope *at,
                              const char *field, struct mp before, struct mp now)
 {
@@ -249,7 +254,8 @@ static bool claim_may_change(const struct checker *c, const struct check_scope *
     return bound && !strcmp(field, "volumeAttributesClassName");
 }
 
-/* The annotation may only go when the field takes its place. */
+/* The legacy storage class annotation is immutable. It may be removed only by the update that sets storageClassName in
+ * its place. */
 static void claim_check_annotated_class(struct checker *c, const struct check_scope *at)
 {
     struct mp now = claim_annotated_class(c->root);
@@ -342,7 +348,7 @@ void check_resize_statuses(struct checker *c, const struct check_scope *at)
             check_unsupported(c, "allocatedResourceStatuses", mp_str(it.value), statuses);
 }
 
-/* Of a StorageClass or a VolumeAttributesClass. */
+/* Checks the parameters of a StorageClass or a VolumeAttributesClass. */
 check_fn check_class_parameters;
 void check_class_parameters(struct checker *c, const struct check_scope *at)
 {
@@ -356,7 +362,7 @@ void check_class_parameters(struct checker *c, const struct check_scope *at)
     check_max_length(c, "parameters", total, BYTES_MAX);
 }
 
-/* The source is a persistent volume, or the spec of a volume that has no such object. */
+/* The source of a VolumeAttachment is either the name of a PersistentVolume or an inline volume spec, but not both. */
 check_fn check_attachment_source;
 void check_attachment_source(struct checker *c, const struct check_scope *at)
 {

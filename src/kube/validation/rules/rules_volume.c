@@ -1,11 +1,11 @@
-/* The rules of the types of volumes, beyond required fields. */
+/* Validation rules for the individual volume types, apart from their required fields. */
 #include "kube/validation/rules/rules_internal.h"
 
 #include "base/mem.h"
 
 #include <ctype.h>
 
-/* The node joins the volume's name and the portal into one name. */
+/* The node joins the volume name and the iSCSI target portal into one name, so their combined length is limited. */
 static void volume_check_total_length(struct checker *c, struct mp name, struct mp iscsi)
 {
     enum { TOTAL_MAX = 64 };
@@ -39,7 +39,7 @@ static void volume_secret(struct checker *c, const char *field, struct mp secret
     }
 }
 
-/* A reference to a secret needs a name. In persistent volumes it needs a namespace, too. */
+/* A reference to a Secret needs a name. In a PersistentVolume, it also needs a namespace. */
 check_fn check_secret_ref, check_namespaced_secret_ref;
 void check_secret_ref(struct checker *c, const struct check_scope *at)
 {
@@ -182,7 +182,7 @@ void check_quobyte(struct checker *c, const struct check_scope *at)
                 check_invalid(c, "registry", registry, rule);
 }
 
-/* Templates may leave the reference to who makes the pods. */
+/* Only a Pod must set the image reference. A template may leave it to be filled in when the pods are created. */
 check_fn check_image_volume;
 void check_image_volume(struct checker *c, const struct check_scope *at)
 {
@@ -192,7 +192,7 @@ void check_image_volume(struct checker *c, const struct check_scope *at)
         check_required(c, "image.reference", NULL);
 }
 
-/* The metadata in the template of a claim has only labels and annotations. */
+/* The metadata of a volume claim template may contain only labels and annotations. */
 check_fn check_claim_template_metadata;
 void check_claim_template_metadata(struct checker *c, const struct check_scope *at)
 {

@@ -1,10 +1,10 @@
-/* Webhooks: those of admission, and those that convert custom objects. */
+/* Validation rules for admission webhooks and for the conversion webhooks of CRDs. */
 #include "kube/validation/checker.h"
 
 #include "base/map.h"
 #include "base/mem.h"
 
-/* The beta version allows more values. */
+/* v1beta1 also allows the sideEffects values Some and Unknown. */
 check_fn check_webhook_side_effects;
 void check_webhook_side_effects(struct checker *c, const struct check_scope *at)
 {
@@ -47,7 +47,7 @@ void check_conversion_review_versions(struct checker *c, const struct check_scop
     webhook_versions(c, "conversionReviewVersions", at->value);
 }
 
-/* The beta version allows repeated names. */
+/* Webhook names must be unique, except in v1beta1. */
 check_fn check_webhook_names;
 void check_webhook_names(struct checker *c, const struct check_scope *at)
 {
@@ -111,8 +111,8 @@ static void rule_covered(struct checker *c, unsigned i, struct mp entry, struct 
     check_invalid(c, sub, entry, why);
 }
 
-/* No resource of a rule may follow a wildcard that covers it. As in Kubernetes, only the last
- * resource without a subresource counts against "*". */
+/* A rule must not list a resource after a wildcard that already covers it. As in Kubernetes, only the last entry
+ * without a subresource is checked for a conflict with "*". */
 check_fn check_rule_resources;
 void check_rule_resources(struct checker *c, const struct check_scope *at)
 {

@@ -1,12 +1,15 @@
-/* Workloads: the selector must match the pod template, and the pods must restart always. */
+/* Validation rules that workload kinds share: the selector must match the pod template, and the restart policy must be
+ * Always. */
 #include "base/mem.h"
 #include "kube/selector/selector.h"
 #include "kube/validation/rules/rules_internal.h"
 
-/* Messages by type. As in Kubernetes, those about replica sets speak of deployments. */
+/* The error messages for each workload type. As in Kubernetes, the message about a ReplicaSet's empty selector says
+ * "deployment". */
 static const struct {
     const char *type, *empty, *deadline;
-    bool optional; /* the selector may be missing; then the template does not match */
+    /* If true, a missing selector is reported only as a mismatch with the template, and not as a required field. */
+    bool optional;
 } workload_texts[] = {
     {.type = "apps.v1.DaemonSetSpec",
      .empty = "empty selector is invalid for daemonset",
@@ -27,7 +30,7 @@ static size_t workload_texts_of(const struct check_scope *at)
     return i;
 }
 
-/* Without a selector, the template does not match. */
+/* Checks the pod template of a workload. A NULL `selector` is reported as not matching the template's labels. */
 static void workload_template(struct checker *c, const struct selector *selector,
                               const struct check_scope *at)
 {
@@ -73,8 +76,8 @@ void check_replicationcontroller_spec(struct checker *c, const struct check_scop
     struct mp map = check_get(at, "selector");
     struct selector *selector = NULL;
     if (check_empty(map) || check_get(at, "template").type == MP_END) return;
-    if (selector_from_map(map, &selector, NULL))
-        selector = NULL; /* an invalid selector matches no labels */
+    /* An invalid selector matches no labels. */
+    if (selector_from_map(map, &selector, NULL)) selector = NULL;
     workload_template(c, selector, at);
     selector_free(selector);
 }
@@ -87,14 +90,15 @@ static void counts_within(struct checker *c, const struct check_scope *at, const
     if (mp_i64(part, 0) > mp_i64(check_get(at, most), 0)) check_invalid(c, field, part, why);
 }
 
-/* The counts in a status cannot be negative, and those of a part cannot exceed the total. */
+/* The replica counts in a status cannot be negative, and a partial count such as readyReplicas cannot exceed the
+ * total. */
 check_fn check_replica_counts;
 void check_replica_counts(struct checker *c, const struct check_scope *at)
 {
     static const char *const parts[] = {"currentReplicas", "updatedReplicas",
                                         "fullyLabeledReplicas", "readyReplicas",
                                         "availableReplicas"};
-    if (!check_writes_status(c)) return; /* other writes do not change the status */
+    if (!check_writes_status(c)) return; /* Other writes do not change the status. */
     int64_t collisions = mp_i64(mp_get(at->object, "collisionCount"), 0);
     if (collisions < mp_i64(mp_get(at->old, "collisionCount"), 0))
         check_add(c, "FieldValueInvalid", "collisionCount",
@@ -109,7 +113,8 @@ void check_replica_counts(struct checker *c, const struct check_scope *at)
                   "cannot be greater than readyReplicas");
 }
 
-/* As in Kubernetes, the causes name these fields without "metadata". */
+/* Checks the labels and annotations of a pod template. As in Kubernetes, the field paths in the errors omit
+ * "metadata". */
 check_fn check_template_metadata;
 void check_template_metadata(struct checker *c, const struct check_scope *at)
 {
