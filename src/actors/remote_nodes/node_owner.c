@@ -16,7 +16,8 @@ void node_agent_set(struct node_agent *a, struct str id, struct str boot, struct
     copy(a->address, sizeof a->address, address);
 }
 
-/* Agents of earlier releases, and simulated ones, repeat the machine's id as the system's. */
+/* The agent's ID is stored in systemUUID. Older and simulated agents repeat machineID there, which means that they have
+ * no ID. */
 void node_agent_recorded(const struct object *node, struct node_agent *out)
 {
     struct mp info = status_path(node->status, "nodeInfo");
@@ -39,13 +40,13 @@ bool node_agents_share_host(const struct node_agent *a, const struct node_agent 
     return str_eq(host_of(a), host_of(b));
 }
 
-/* An agent that does not say something may be any. */
+/* An empty ID is unknown, so it matches any other ID. */
 static bool matches(const char *a, const char *b)
 {
     return !*a || !*b || strcmp(a, b) == 0;
 }
 
-/* The masters have heard from the node within the grace period, or are still waiting for it. */
+/* Returns whether the masters have heard from the node within the grace period, or are still waiting for it. */
 static bool counts_as_alive(const struct object *node)
 {
     struct mp ready = status_condition(node->status, "Ready");

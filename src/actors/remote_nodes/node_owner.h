@@ -1,40 +1,46 @@
-/* Which agent runs a node. Two agents with one node's name would each run its pods, so the masters
- * obey one and refuse the other. Pure.
+/* Decides which agent owns a node. Two agents with the same node name would both run the node's pods, so the masters
+ * accept one and reject the other. This code does no I/O.
  *
- * An agent is known by its directory, and by the boot id of its machine. It comes back after a
- * restart under both, and after a reboot under a new boot id; then its old connection may look alive
- * for a while. The Node object's status names the last owner, so a new leader knows it too. A copy of
- * a running machine has both ids, and shows only by the owner's connection being alive (remotes_rival.c). */
+ * An agent is identified by the ID of its directory and the boot ID of its machine. After a restart, it has the same
+ * two IDs. After a reboot, it has a new boot ID, and its old connection may appear alive for a while. The Node's status
+ * records the last owner, so a new leader knows the owner too. A clone of a running machine has the same two IDs, and
+ * can be detected only because the owner's connection is still alive (remotes_rival.c). */
 #ifndef LOGSHIP_ACTORS_REMOTE_NODES_NODE_OWNER_H
 #define LOGSHIP_ACTORS_REMOTE_NODES_NODE_OWNER_H
 
 #include "proto/object/object.h"
 
 struct node_agent {
-    char id[40];      /* of its directory, or of its process; empty: it does not say */
-    char boot[40];    /* boot id of its machine; empty likewise */
-    char address[64]; /* from which it connects */
+    /* The ID of the agent's directory or process, or empty if the agent did not send one. */
+    char id[40];
+    /* The boot ID of the agent's machine, or empty if the agent did not send one. */
+    char boot[40];
+    char address[64]; /* The address from which the agent connects. */
 };
 
 void node_agent_set(struct node_agent *a, struct str id, struct str boot, struct str address);
-/* The agent that the Node's status names; empty texts where it names none. */
+/* Fills in `out` with the agent that the Node's status records. Values that the status lacks are left empty. */
 void node_agent_recorded(const struct object *node, struct node_agent *out);
 
-/* Whether they connect from the same IP address. */
+/* Returns whether the two agents connect from the same IP address. */
 bool node_agents_share_host(const struct node_agent *a, const struct node_agent *b);
 
 enum node_claim {
-    CLAIM_TAKES,   /* it may run the node */
-    CLAIM_REBOOTS, /* probably the same agent on a rebooted machine, or else a copy of it: ask whether
-                      the old connection is alive, and let the agent try again at once */
-    CLAIM_REFUSED, /* another agent runs the node */
+    CLAIM_TAKES, /* The new agent may run the node. */
+    /* The new agent is probably the owner after a reboot, but it could be a clone. The leader checks whether the old
+     * connection is alive, and tells the new agent to retry shortly. */
+    CLAIM_REBOOTS,
+    CLAIM_REFUSED, /* Another agent runs the node, so the new agent is rejected. */
 };
+/* What the leader knows about the current owner of a node. */
 struct node_claimed {
-    const struct node_agent *connected; /* the agent that is connected, or NULL */
-    bool heard;                         /* it has spoken lately */
-    bool contested; /* it has lately displaced a live connection, or a copy of it is known */
-    bool left;      /* this leader has seen the end of the recorded agent's last connection */
-    const struct object *node; /* NULL: there is no Node object */
+    /* The agent that is currently connected for the node, or NULL. */
+    const struct node_agent *connected;
+    bool heard; /* The connected agent has sent a message recently. */
+    /* The connected agent recently displaced a live connection, or a clone of it is known to exist. */
+    bool contested;
+    bool left; /* This leader has seen the last connection of the recorded agent close. */
+    const struct object *node; /* The Node object, or NULL if there is none. */
 };
 enum node_claim node_claim(const struct node_agent *new, const struct node_claimed *by);
 

@@ -17,7 +17,8 @@ struct node_problems {
     size_t unready;
 };
 
-/* Conditions that are "True" when something is wrong. Others may mean anything. */
+/* Returns whether this condition type is known to indicate a problem when it is "True". Other types could mean
+ * anything. */
 static bool is_shortage(struct mp type)
 {
     static const char *const types[] = {"MemoryPressure",        "DiskPressure",
@@ -30,7 +31,8 @@ static bool is_shortage(struct mp type)
     return false;
 }
 
-/* *shortage: the first condition that names one, or MP_END. */
+/* Returns whether the node is Ready. Sets *shortage to the first condition that reports a problem, or to an MP_END
+ * value if there is none. */
 static bool node_is_ready(const struct object *node, struct mp *shortage)
 {
     bool ready = false;
@@ -118,7 +120,8 @@ void node_problems_free(struct node_problems *t)
 static void problems_add(struct gate_status *status, struct gate_node *node, struct str type,
                          struct mp condition)
 {
-    if (node->condition_count == GATE_CONDITIONS_MAX) return; /* only duplicates can be so many */
+    /* Only duplicate conditions can exceed the limit. */
+    if (node->condition_count == GATE_CONDITIONS_MAX) return;
     struct mp value = mp_get(condition, "status");
     node->conditions[node->condition_count++] = (struct gate_condition){
         .type = gate_status_keep(status, type),
@@ -136,7 +139,8 @@ static void problems_describe(const struct node_problems *t, istr name, struct g
     if (!node) return;
     if (!node_is_ready(node, &shortage)) {
         problems_add(status, out, STR("Ready"), status_condition(node->status, "Ready"));
-        if (out->conditions[0].is_unknown) return; /* its other conditions are outdated */
+        /* The node is not reporting, so its other conditions are stale. */
+        if (out->conditions[0].is_unknown) return;
     }
     for (struct mp_iter it = mp_items(status_path(node->status, "conditions"));
          mp_iter_next(&it);) {
@@ -154,7 +158,8 @@ void node_problems_report(const struct node_problems *t, struct gate_status *sta
     size_t kept = 0, all = world_count(t->world, kind_node);
     *out =
         (struct gate_nodes){.count = all, .ready = all - t->unready, .troubled = t->by_name.count};
-    for (size_t i = 0; (one = map_next(&t->by_name, &i));) { /* the map has no order */
+    for (size_t i = 0; (one = map_next(&t->by_name, &i));) {
+        /* The map is unordered, so select the alphabetically first names by insertion sort. */
         size_t at = kept;
         while (at && strcmp(one->name, first[at - 1]) < 0) at--;
         if (at == GATE_NODES_MAX) continue;

@@ -1,7 +1,8 @@
-/* Nodes that are not ready or report a shortage, for the status of every master.
+/* Tracks the nodes that are not ready or that report a problem such as memory pressure, for the status report of every
+ * master.
  *
- * A subscriber that keeps the names of these nodes only, so that asking for them costs nothing in a
- * cluster with 100,000 healthy ones. Core thread only. */
+ * This subscriber stores only the names of those nodes, so a query is cheap even in a cluster with 100,000 healthy
+ * nodes. Only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_REMOTE_NODES_NODE_PROBLEMS_H
 #define LOGSHIP_ACTORS_REMOTE_NODES_NODE_PROBLEMS_H
 
@@ -10,7 +11,8 @@
 struct node_problems;
 struct world;
 
-struct node_problems *node_problems_new(struct world *w); /* subscribes to the world */
+/* Creates the tracker and subscribes it to the world. */
+struct node_problems *node_problems_new(struct world *w);
 void node_problems_free(struct node_problems *t);
 /* Fills in status->nodes. */
 void node_problems_report(const struct node_problems *t, struct gate_status *status);

@@ -43,7 +43,7 @@ static bool node_is_ready(const struct object *node)
     return node && status_condition_is_true(node->status, "Ready");
 }
 
-/* The lifecycle controller declared the pod unready because its node was silent. */
+/* Returns whether the node lifecycle controller marked the pod as not ready because its node was silent. */
 static bool marked_unready(const struct object *pod)
 {
     struct mp ready = status_condition(pod->status, "Ready");
@@ -56,8 +56,8 @@ static void request_report(struct remote *remote, const struct object *pod)
     remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS)->uid = pod->id->uid;
 }
 
-/* The pod may be marked unready after its node came back. The node does not know, and would never
- * report the pod again: request a report. */
+/* A pod can be marked as not ready after its node has already recovered. The node does not know this and would never
+ * report the pod again, so a new report is requested. */
 static void remotes_refresh_marked(struct remotes *r, struct remote *remote, const struct change *c)
 {
     if (c->type != EVENT_CONDITION || !marked_unready(c->after)) return;
@@ -100,7 +100,8 @@ uint64_t remotes_forget_revision(const struct object *node)
     return str_to_u64(mp_str(mp_get(notes, NODE_FORGET_REVISION)), &revision) ? revision : 0;
 }
 
-/* The node learns of it with the next welcome. */
+/* Disconnects the node and returns true if its NODE_FORGET_REVISION annotation has a new value. The node receives that
+ * value only in a welcome message. */
 static bool remotes_forget_changed(struct remotes *r, struct remote *remote, const struct change *c)
 {
     if (!c->before || c->before->body == c->after->body) return false;
@@ -112,8 +113,8 @@ static bool remotes_forget_changed(struct remotes *r, struct remote *remote, con
     return true;
 }
 
-/* Somebody else created the object of a connected node again: its token for the API was one for the
- * earlier object, and its status is missing. */
+/* Handles the case that someone else recreated the Node object of a connected node. The node's API token was issued for
+ * the previous object, and the new object has no status. */
 static void remotes_node_created(struct remotes *r, const struct change *c)
 {
     struct remote *remote = remote_of(r, istr_get(object_name(c->after)));
@@ -122,9 +123,9 @@ static void remotes_node_created(struct remotes *r, const struct change *c)
     remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
 }
 
-/* The lifecycle controller may declare a connected node not ready after a silence: request a new
- * report from it. When the node is ready again, request reports on the pods that were marked
- * unready meanwhile. */
+/* The node lifecycle controller may mark a connected node as not ready after a period of silence, so a new status is
+ * requested from the node. Once the node is ready again, new reports are also requested for the pods that were marked
+ * as not ready in the meantime. */
 static void remotes_node_changed(struct remotes *r, const struct change *c)
 {
     if (!c->after || r->connected == 0) return;

@@ -1,14 +1,14 @@
-/* Remotes: the connections of the core to the agents of nodes.
+/* The core thread's side of the connections to node agents.
  *
- * A subscriber with one index, node -> pods, which is up to date on every master; only the leader
- * talks to nodes. It turns committed changes into messages for the node that they concern, and
- * reports of nodes into commands. Nodes connect to edges (an edge is one thread's listener,
- * src/master/nodes/node_gateway.h); the core and an edge exchange batches: at most one each way per
- * turn, for any number of pods.
+ * This subscriber keeps one index, from each node to its pods. The index is up to date on every master, but only the
+ * leader talks to nodes. The subscriber turns committed changes into messages for the affected node, and turns the
+ * nodes' reports into commands. Nodes connect to edges, each of which is the listener of one edge thread
+ * (src/master/nodes/node_gateway.h). The core thread and an edge exchange batches, at most one in each direction per
+ * turn, regardless of the number of pods.
  *
- * Heartbeats go to the node lifecycle controller, and the use of CPU and memory that they carry to
- * system_usage; neither goes into the log. A closed link means nothing by itself: the node
- * reconnects, or its heartbeats stay away. Core thread only, except remote_batch_free. */
+ * Heartbeats go to the node lifecycle controller, and the CPU and memory usage that they carry goes to system_usage.
+ * Neither is written to the log. A closed connection has no effect by itself: either the node reconnects, or its
+ * heartbeats stop arriving. Only the core thread may call these functions, unless a comment says otherwise. */
 #ifndef LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_H
 #define LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_H
 
@@ -17,89 +17,110 @@
 #include "proto/node/node_message.h"
 #include "proto/node/usage.h"
 
-/* An annotation of Nodes, by which an operator lets a node obey masters that know less than it has
- * seen, up to this revision (node/link/masters_seen.h). */
+/* An operator sets this annotation on a Node to let it trust masters that are behind the revision that the node has
+ * already seen. It applies only if the node has seen no revision above the annotation's value
+ * (node/link/masters_seen.h). */
 #define NODE_FORGET_REVISION "node.logship/forget-revision"
 
 struct remotes;
 
 struct remotes_options {
     struct system *system;
-    unsigned heartbeat_ms; /* the interval that nodes are given; 0: 10,000 */
-    /* The address of the leader for nodes ("host:port"); NULL: unknown. */
+    /* The heartbeat interval that nodes are told to use. 0 selects the default of 10 seconds. */
+    unsigned heartbeat_ms;
+    /* Returns the "host:port" at which nodes can reach the leader, or NULL if it is unknown. */
     const char *(*leader)(void *ctx);
     void *ctx;
-    void (*beat)(void *beats, istr node, uint64_t now_ms); /* a heartbeat of a node's agent */
+    /* Called for each heartbeat from a node's agent. */
+    void (*beat)(void *beats, istr node, uint64_t now_ms);
     void *beats;
 };
-struct remotes *
-remotes_new(const struct remotes_options *options); /* subscribes to the system's world */
+/* Creates the subscriber and subscribes it to the actor system's world. */
+struct remotes *remotes_new(const struct remotes_options *options);
 void remotes_free(struct remotes *r);
 
-/* Messages from the core to an edge. A reference: a config map or secret that the pod uses. */
+/* A ConfigMap or Secret that a pod uses, which is sent to the node together with the pod. */
 struct remote_reference {
     const struct kind *kind;
-    struct str name;       /* points into the pod's body */
-    struct object *object; /* a reference, or NULL: there is none */
+    struct str name;       /* The name, which points into the pod's body. */
+    struct object *object; /* A reference to the object, or NULL if it does not exist. */
 };
+/* A message from the core thread to a node, which an edge sends on the connection `link`. */
 struct remote_message {
     enum node_message_type type;
     uint64_t link;
-    bool closes; /* close the link after this one */
+    bool closes; /* The edge closes the connection after sending this message. */
     unsigned heartbeat_ms, retry_ms;
-    uint64_t revision, forget; /* welcome */
-    struct uid uid;            /* welcome: of the namespace kube-system, or zero */
-    struct object *pod;        /* a reference, or NULL */
-    struct doc *node;          /* welcome: the body of the Node; a reference, or NULL */
-    char *services, *pods;     /* welcome: the ranges of Services and of pods; owned, or NULL */
+    /* In a welcome message, the leader's revision and the value of the node's NODE_FORGET_REVISION annotation. */
+    uint64_t revision, forget;
+    /* The pod's UID in a message about a pod. In a welcome message, the UID of the kube-system namespace, or zero. */
+    struct uid uid;
+    struct object *pod; /* A reference to the pod to send, or NULL. */
+    /* In a welcome message, a reference to the body of the Node object, or NULL. */
+    struct doc *node;
+    /* In a welcome message, the cluster's Service and pod CIDR ranges. The message owns both strings, and either may be
+     * NULL. */
+    char *services, *pods;
     struct remote_reference *references;
     size_t reference_count;
-    char *address, *text; /* owned, or NULL */
+    /* The leader's address in a redirect, and a human-readable explanation. The message owns both strings, and either
+     * may be NULL. */
+    char *address, *text;
 };
 struct remote_batch {
     struct inbox_task task;
     struct remote_edge *edge;
     struct remote_message *items;
     size_t count, cap;
-    bool crowded; /* too many reports wait to be recorded: the edge should read fewer */
+    /* Too many reports are waiting to be written to the log, so the edge should read fewer. */
+    bool crowded;
 };
-void remote_batch_free(struct remote_batch *b); /* any thread */
+void remote_batch_free(struct remote_batch *b); /* Any thread may call this function. */
 
-/* An edge, embedded in the gateway. */
+/* The core thread's view of one edge. It is embedded in the node gateway. */
 struct remote_edge {
     struct list link;
     struct inbox *home;
-    void (*deliver)(struct remote_edge *e,
-                    struct remote_batch *b); /* home thread; takes the batch */
-    struct remote_batch *open;               /* the core's: messages for the next flush */
-    bool crowded;                            /* the core's: as the edge was last told */
+    /* Called on the thread that owns `home`. It takes ownership of the batch. */
+    void (*deliver)(struct remote_edge *e, struct remote_batch *b);
+    /* The messages that are queued for the next flush. Only the core thread uses this field. */
+    struct remote_batch *open;
+    /* The value of `crowded` that was last sent to the edge. Only the core thread uses this field. */
+    bool crowded;
 };
 void remotes_attach(struct remotes *r, struct remote_edge *e);
-void remotes_detach(struct remotes *r, struct remote_edge *e); /* its nodes count as disconnected */
+/* Removes the edge. All nodes that were connected to it count as disconnected. */
+void remotes_detach(struct remotes *r, struct remote_edge *e);
 
-/* Edge to core. `type` is one of the node-to-master messages, or REPORT_CLOSED. */
+/* An edge sends the core thread a remote_report for each message from a node. Its `type` is the message type, or
+ * REPORT_CLOSED if the connection was closed. */
 enum { REPORT_CLOSED = 0 };
 struct remote_report {
     int type;
     uint64_t link;
     istr node, ns;
-    char *name; /* owned */
+    char *name; /* The name of the pod or Event. The report owns the string. */
     struct uid uid;
     uint64_t revision;
-    struct doc *body, *status; /* references, or NULL */
-    bool wants_ranges;         /* hello: the node needs pod ranges */
-    char *flaw;                /* hello: why no node can be created from the body; owned, or NULL */
-    struct node_agent *agent;  /* hello: who connects; owned, or NULL */
-    struct usage_report *usage; /* heartbeat: a reference without its times, or NULL */
+    struct doc *body, *status; /* References to the reported documents. Either may be NULL. */
+    bool wants_ranges;         /* In a hello, the node requests pod CIDR ranges. */
+    /* In a hello, the reason why no Node can be created from the body, or NULL. The report owns the string. */
+    char *flaw;
+    /* In a hello, the identity of the connecting agent, or NULL. The report owns it. */
+    struct node_agent *agent;
+    /* In a heartbeat, a reference to the node's resource usage, or NULL. Its timestamps are not set yet. */
+    struct usage_report *usage;
 };
-/* Takes over what the reports own, but not the array. */
+/* Processes a batch of reports from an edge. Takes ownership of the contents of the reports, but not of the array. */
 void remotes_report(struct remotes *r, struct remote_edge *e, struct remote_report *reports,
                     size_t count);
-void remote_report_free(struct remote_report *report); /* any thread: drops what it owns */
+/* Releases everything that the report owns. Any thread may call it. */
+void remote_report_free(struct remote_report *report);
 
-/* Nodes wait to be told of their pods: the next turn should come at once. */
+/* Returns whether newly connected nodes are still waiting for their pods, in which case the next turn should run
+ * immediately. */
 bool remotes_have_work(const struct remotes *r);
-/* The number of connected nodes. */
+/* Returns the number of connected nodes. */
 size_t remotes_connected(const struct remotes *r);
 
 #endif

@@ -1,9 +1,11 @@
-/* An agent says hello: it is sent to the leader, refused, or welcomed and told its pods. */
+/* Handles the hello message of a connecting agent. The agent is redirected to the leader, rejected, or welcomed and
+ * sent its pods. */
 #include "actors/remote_nodes/remotes_internal.h"
 
 enum {
     REBOOTED_RETRY_MS = 1000,
-    CONTESTED_MS = 60 * 1000, /* a displaced agent that is alive connects again within this time */
+    /* A displaced agent that is still alive reconnects within this time. */
+    CONTESTED_MS = 60 * 1000,
 };
 
 static void hello_elsewhere(struct remotes *r, struct remote_edge *e,
@@ -16,14 +18,14 @@ static void hello_elsewhere(struct remotes *r, struct remote_edge *e,
     m->closes = true;
 }
 
-/* Closes the link to a node whose object could not be created (the disk is nearly full, the masters
- * are overloaded): the object is created only at a hello, and the node says hello again when it
+/* Closes the connection if the Node object could not be created, for example because the disk is nearly full or the
+ * masters are overloaded. The object is created only in response to a hello, and the node sends a new hello when it
  * reconnects. */
 static void hello_decided(struct command *c, const struct result *result)
 {
     struct remotes *r = c->data;
     struct remote *remote = remote_of(r, istr_of(c->name));
-    /* The node's first status has overtaken a creation that waited for admission, and has found no object. */
+    /* If the creation waited for admission, the node's first status overtook it and found no object. */
     if (result->http < 400 && c->review && remote->edge)
         remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
     if (result->http < 400 || result->http == 409 || !remote->edge) return;
@@ -41,7 +43,7 @@ static void hello_make_node(struct remotes *r, struct remote *remote, struct rem
     system_send(r->options.system, c);
 }
 
-/* A new node whose object could not be stored. */
+/* Rejects a new node because the Node object that it sent is invalid. */
 static void hello_refuse_flaw(struct remote_edge *e, const struct remote_report *report)
 {
     struct remote_message *m = remotes_queue(e, report->link, NODE_MESSAGE_REFUSE);
@@ -49,7 +51,8 @@ static void hello_refuse_flaw(struct remote_edge *e, const struct remote_report 
     m->closes = true;
 }
 
-/* An agent that may be tried again soon, as the node's owner may be gone by then. */
+/* Rejects an agent because another one owns the node. The agent is told to retry soon, because the owner may be gone by
+ * then. */
 static void hello_refuse_claim(struct remotes *r, const struct remote *remote,
                                struct remote_edge *e, const struct remote_report *report,
                                enum node_claim claim)
@@ -69,7 +72,7 @@ static void hello_refuse_claim(struct remotes *r, const struct remote *remote,
         owner.address[0] ? owner.address : "an unknown address");
 }
 
-/* May this agent run the node? If not, it is refused, and the node's agent goes on undisturbed. */
+/* Returns whether this agent may run the node. If not, it is rejected, and the current owner continues undisturbed. */
 static bool hello_claims(struct remotes *r, struct remote *remote, struct remote_edge *e,
                          const struct remote_report *report, uint64_t now_ms)
 {
@@ -91,7 +94,8 @@ static bool hello_claims(struct remotes *r, struct remote *remote, struct remote
     return false;
 }
 
-/* What the node needs to know whether it can trust these masters (node/link/masters_seen.h). */
+/* Adds the cluster's details to a welcome message. The node needs them to decide whether it can trust these masters
+ * (node/link/masters_seen.h). */
 static void hello_put_cluster(struct remotes *r, const struct remote *remote,
                               struct remote_message *welcome)
 {
@@ -117,7 +121,7 @@ static void hello_welcome(struct remotes *r, struct remote *remote, struct remot
         remotes_disconnect(r, remote, NODE_MESSAGE_REFUSE,
                            "another connection of this node took over");
     }
-    rival_forget(remote); /* if it still asks, it is found again */
+    rival_forget(remote); /* If the rival is still connecting, it will be detected again. */
     remote->edge = e;
     remote->link = report->link;
     remote->agent = report->agent;
@@ -150,12 +154,13 @@ void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_repor
     hello_welcome(r, remote, e, report, now_ms);
     if (!node) hello_make_node(r, remote, report);
     if (!remote->edge) return;
-    list_push(&r->joining, &remote->joining); /* until it is told, or disconnected */
+    /* The node stays in this list until it has been sent its pods or disconnects. */
+    list_push(&r->joining, &remote->joining);
     remotes_report_node(r, remote, report);
 }
 
-/* After a change of the leader all nodes join at once. Telling them of a million pods in one go would
- * take so long that the masters elect another leader. */
+/* After a leader change, all nodes join at once. Sending them a million pods in one go would take so long that the
+ * masters would elect another leader. */
 void remotes_tell_joined(struct remotes *r)
 {
     enum { PODS_AT_ONCE = 4000 };

@@ -1,103 +1,121 @@
-/* Shared by remotes.c (the index), remotes_messages.c (messages to nodes), remotes_hello.c (nodes
- * that connect) and remotes_report.c (their other reports). Core thread only. */
+/* Internals shared by remotes.c (the index), remotes_messages.c (messages to nodes), remotes_hello.c (connecting
+ * nodes), remotes_report.c (their other reports) and the other remotes_*.c files. Only the core thread may use them. */
 #ifndef LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_INTERNAL_H
 #define LOGSHIP_ACTORS_REMOTE_NODES_REMOTES_INTERNAL_H
 
 #include "actors/controllers/common/recorder.h"
 #include "actors/remote_nodes/remotes.h"
 
-/* An agent with the owner's directory id that has asked for the node while the owner was connected. */
+/* A rival is an agent that has the same directory ID as the node's owner, and that tried to connect while the owner was
+ * connected. */
 struct rival {
     struct node_agent owner, agent;
-    uint64_t heard_ms; /* its last hello */
-    bool answered;     /* the owner has sent its status since it was asked for a sign of life */
-    int64_t since_s;   /* since when both are known to be alive; 0: that is not known */
+    uint64_t heard_ms; /* The time of the rival's last hello. */
+    bool answered;     /* The owner has sent its status since it was asked for a sign of life. */
+    /* The time since which both agents are known to be alive, or 0 if that is not established. */
+    int64_t since_s;
 };
 
-/* A node: the pods bound to it, and its link while it is connected. Never freed: there is one for
- * each name of a node that was ever seen. */
+/* The state of one node: the pods that are bound to it, and its connection if it has one. There is one for every node
+ * name that was ever seen, and they are never removed. */
 struct remote {
-    struct list known;   /* in remotes.all */
-    struct list joining; /* in remotes.joining, or not linked */
+    struct list known;   /* Links the node into remotes.all. */
+    struct list joining; /* Links the node into remotes.joining while it waits for its pods. */
     istr name, who;
-    struct map pods;          /* uid -> ident (a reference) */
-    struct remote_edge *edge; /* NULL: not connected */
+    struct map pods; /* Maps the UID of each pod on the node to a reference to its ident. */
+    /* The edge to which the node is connected, or NULL if it is not connected. */
+    struct remote_edge *edge;
     uint64_t link, heard_ms;
-    struct node_agent *agent; /* who is connected; NULL: nobody, or it did not say */
-    bool left;                /* this leader has seen the end of the last connection */
-    uint64_t contested_ms;    /* until then, no agent displaces a live connection unchecked */
-    struct rival *rival;      /* owned, or NULL */
+    /* The connected agent, or NULL if there is none or it did not identify itself. */
+    struct node_agent *agent;
+    bool left; /* This leader has seen the node's last connection close. */
+    /* Until this time, a new agent cannot displace a live connection without a check that the owner is gone. */
+    uint64_t contested_ms;
+    struct rival *rival; /* The rival agent, or NULL if there is none. This struct owns it. */
 };
 
-/* The nodes whose pods use one config map or secret. May hold too many nodes, never too few. */
+/* The nodes whose pods use one ConfigMap or Secret. It may include nodes that no longer need the object, but never
+ * misses one. */
 struct interest {
     char *key;
     size_t key_len;
-    struct remote **nodes; /* in the order in which they came */
+    struct remote **nodes; /* The nodes in the order in which they were added. */
     size_t count;
-    struct map known; /* name -> remote: the same nodes */
+    struct map known; /* The same nodes as in `nodes`, keyed by name. */
 };
 
 struct remotes {
     struct subscriber subscriber;
     struct remotes_options options;
     struct world *world;
-    struct map by_name; /* istr (its address) -> remote */
-    /* By age: messages to all nodes are sent in this order, not in that of addresses. */
+    struct map by_name; /* Maps the address of a node's interned name to its struct remote. */
+    /* All nodes, oldest first. Messages to all nodes are sent in this order, which does not depend on memory
+     * addresses. */
     struct list all;
     struct map interests;
     struct list edges;
     struct recorder *recorder;
     size_t connected;
-    struct list joining;  /* remotes that were welcomed and do not know their pods yet */
-    struct map referring; /* the address of a body that was sent lately -> struct referring */
+    /* The nodes that were welcomed but have not been sent their pods yet. */
+    struct list joining;
+    /* Maps the address of a recently sent pod body to its struct referring. */
+    struct map referring;
 };
 
-struct remote *remote_of(struct remotes *r, istr name); /* makes it when there is none */
-struct object *remotes_pod(struct remotes *r, const struct ident *id); /* borrowed; NULL: removed */
+/* Returns the state of the node with this name, creating it if necessary. */
+struct remote *remote_of(struct remotes *r, istr name);
+/* Returns a borrowed pointer to the pod with this ident, or NULL if it was removed. */
+struct object *remotes_pod(struct remotes *r, const struct ident *id);
 
-/* remotes_ranges.c: has the masters record pod ranges for the node of this hello, and closes its
- * link; the node says hello again. */
+/* Allocates and records pod CIDR ranges for the node that sent this hello, and then closes its connection so that it
+ * sends a new hello (remotes_ranges.c). */
 void remotes_request_ranges(struct remotes *r, struct remote_edge *e, struct remote_report *report);
 bool node_has_ranges(const struct object *node);
 
-/* remotes_messages.c. Messages wait until remotes_flush. */
+/* Queues a message for a connection, and returns it for the caller to fill in. Queued messages are sent by
+ * remotes_flush (remotes_messages.c). */
 struct remote_message *remotes_queue(struct remote_edge *e, uint64_t link,
                                      enum node_message_type type);
 void remotes_queue_pod(struct remotes *r, struct remote *remote, struct object *pod);
-/* Sends a last message and closes the link; the node counts as disconnected from now on. */
+/* Sends a final message and closes the connection. The node counts as disconnected immediately. */
 void remotes_disconnect(struct remotes *r, struct remote *remote, enum node_message_type type,
                         const char *text);
 void remotes_flush(struct remotes *r);
-void remotes_disconnected(struct remotes *r, struct remote *remote); /* its link is gone */
-/* What an operator has written into the node's annotation FORGET_REVISION; 0: nothing. */
+/* Records that the node's connection is gone. */
+void remotes_disconnected(struct remotes *r, struct remote *remote);
+/* Returns the value of the node's NODE_FORGET_REVISION annotation, or 0 if it has none. */
 uint64_t remotes_forget_revision(const struct object *node);
 struct interest *interest_find(struct remotes *r, const struct object *need);
 void interests_clear(struct remotes *r);
-/* When an object gives up this body: erased values must leave the memory. */
+/* Drops the cached references of a body. Call it when an object stops using the body, because erased values must not
+ * stay in memory. */
 void remotes_forget_body(struct remotes *r, const struct doc *body);
 void remotes_forget_bodies(struct remotes *r);
 
-/* remotes_rival.c */
+/* Returns whether the node has a rival that is known to be a clone, because both agents were alive at the same time
+ * (remotes_rival.c). */
 bool rival_is_proven(const struct remote *remote);
-/* Notes a hello that is refused with CLAIM_REBOOTS, and asks the owner for its status if that is needed. */
+/* Records a hello that is rejected with CLAIM_REBOOTS, and requests the owner's status if that is needed to tell
+ * whether the owner is alive. */
 void rival_says_hello(struct remotes *r, struct remote *remote, const struct node_agent *agent,
                       uint64_t now_ms);
-/* Whether the agent is a known copy, and the owner's connection has only just ended. */
+/* Returns whether the agent must be rejected because it is a known clone and the owner's connection has only just
+ * closed. */
 bool rival_must_wait(const struct remotes *r, const struct remote *remote,
                      const struct node_agent *agent, uint64_t now_ms);
-/* Forgets a rival that has stopped asking. */
+/* Forgets a rival that has stopped trying to connect. */
 void rival_expire(struct remotes *r, struct remote *remote, uint64_t now_ms);
 void rival_forget(struct remote *remote);
-/* The owner's status, with the condition that tells of its rival. Takes over the reference. */
+/* Returns the owner's status, with an AgentConflict condition added if the node has a proven rival. Takes over the
+ * reference to `status`. */
 struct doc *rival_mark_status(struct remote *remote, struct doc *status);
 
-/* remotes_hello.c */
+/* Handles the hello message of a connecting agent (remotes_hello.c). */
 void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_report *report,
                    uint64_t now_ms);
-/* Sends their pods to nodes that have joined, some at a time. */
+/* Sends the next batch of newly connected nodes their pods. */
 void remotes_tell_joined(struct remotes *r);
-/* remotes_report.c */
+/* Turns the node status in a report, if it has one, into a command (remotes_report.c). */
 void remotes_report_node(struct remotes *r, struct remote *remote, struct remote_report *report);
 
 #endif

@@ -2,9 +2,11 @@
 #include "actors/remote_nodes/remotes_internal.h"
 
 enum {
-    REPORTS_CROWDED = 32 * 1024, /* pods' statuses that wait to be recorded */
-    BATCH_MESSAGES = 4096,       /* a full batch goes to the edge while the next is filled */
-    BODIES_MAX = 8192,           /* whose references are remembered */
+    /* Edges are told to slow down when more pod statuses than this are waiting to be written to the log. */
+    REPORTS_CROWDED = 32 * 1024,
+    /* A batch of this size is sent to the edge immediately, while the next one is being filled. */
+    BATCH_MESSAGES = 4096,
+    BODIES_MAX = 8192, /* The maximum number of pod bodies whose references are cached. */
 };
 
 static void message_free(struct remote_message *m)
@@ -106,7 +108,7 @@ void interests_clear(struct remotes *r)
     r->interests = (struct map){0};
 }
 
-/* Kind and namespace go in by their addresses, which are unique within a process. */
+/* The key contains the addresses of the kind and the interned namespace, which are unique within a process. */
 static void interest_key(struct buf *out, const struct kind *kind, istr ns, struct str name)
 {
     buf_append(out, &kind, sizeof(struct kind *));
@@ -121,10 +123,12 @@ struct interest *interest_find(struct remotes *r, const struct object *need)
     return map_get(&r->interests, key.data, key.len);
 }
 
-/* What a body refers to. The pods of a replica set share one, and those of one node belong to many sets. */
+/* The cached list of ConfigMaps and Secrets that a pod body refers to. The pods of a ReplicaSet share one body, and the
+ * pods of one node belong to many ReplicaSets, so many bodies are cached. */
 struct referring {
     struct doc *body;
-    struct remote_reference *references; /* `object` is not set */
+    /* The `object` field of these references is not set. */
+    struct remote_reference *references;
     size_t count;
 };
 

@@ -1,5 +1,5 @@
-/* Pod ranges of nodes that ask for them. The first hello of such a node only makes the masters
- * record its ranges; then it says hello again, and the welcome names them. */
+/* Allocates pod CIDR ranges for nodes that request them. The first hello of such a node only makes the masters record
+ * its ranges. The node then sends a second hello, and the welcome message contains the ranges. */
 #include "actors/remote_nodes/remotes_internal.h"
 #include "proto/object/edit.h"
 
@@ -9,7 +9,7 @@ struct range_request {
     uint64_t link;
 };
 
-/* An edge may have stopped since the request. */
+/* The edge may have been detached since the request was made. */
 static bool edge_is_there(const struct remotes *r, const struct remote_edge *edge)
 {
     list_each(it, &r->edges) if (container_of(it, struct remote_edge, link) == edge) return true;
@@ -51,7 +51,7 @@ bool node_has_ranges(const struct object *node)
     return doc_path(node->body, "spec.podCIDRs").count != 0;
 }
 
-/* The body of the node as it is, with the ranges that the agent brings, if any. */
+/* Returns the Node's current body, with the ranges that the agent supplied added if there are any. */
 static struct doc *body_with_ranges(const struct object *node, const struct doc *brought)
 {
     struct mp first = doc_path(brought, "spec.podCIDR"), all = doc_path(brought, "spec.podCIDRs");

@@ -2,8 +2,8 @@
 
 #include "base/trace.h"
 
-/* The outcome of a report. One that was refused for a time is requested again; for a pod that no
- * longer exists the node gets GONE. */
+/* Handles the result of a command that was made from a node's report. After a temporary failure, the report is
+ * requested again. If the pod no longer exists, the node is sent NODE_MESSAGE_POD_REMOVED. */
 static void remotes_reported(struct command *c, const struct result *result)
 {
     struct remotes *r = c->data;
@@ -40,7 +40,8 @@ static void report_pod(struct remotes *r, struct remote *remote, struct remote_r
     c->cause = report->revision;
     c->has_uid = true;
     c->uid = report->uid;
-    c->outlasts_refusals = op == COMMAND_CONFIRM_GONE; /* A node reports that only once. */
+    /* A node reports a stopped pod only once. */
+    c->outlasts_refusals = op == COMMAND_CONFIRM_GONE;
     c->status = report->status;
     report->status = NULL;
     remotes_send(r, remote, c);
@@ -58,7 +59,7 @@ void remotes_report_node(struct remotes *r, struct remote *remote, struct remote
 
 static void report_event(struct remotes *r, struct remote *remote, struct remote_report *report)
 {
-    /* A node sends an Event that repeats again, with a higher count. */
+    /* When an Event recurs, the node sends it again with a higher count. */
     struct str name = str_of(report->name);
     bool known = world_get(r->world, kind_event, report->ns, name) != NULL;
     struct command *c = command_new(known ? COMMAND_UPDATE : COMMAND_CREATE, kind_event, report->ns,
@@ -87,8 +88,8 @@ static void report_take(struct remotes *r, struct remote_edge *e, struct remote_
         remotes_hello(r, e, report, now_ms);
         if (remote->edge == NULL) return;
     }
-    if (remote->edge != e || remote->link != report->link)
-        return; /* from a link that was replaced or refused */
+    /* The report came from a connection that was replaced or rejected. */
+    if (remote->edge != e || remote->link != report->link) return;
     remote->heard_ms = now_ms;
     switch (report->type) {
     case NODE_MESSAGE_HELLO:

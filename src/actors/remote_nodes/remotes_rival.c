@@ -1,14 +1,15 @@
-/* Tells a copy of a node's machine from the same machine that connects again.
+/* Distinguishes a clone of a node's machine from the same machine reconnecting.
  *
- * Both present the owner's directory id. The leader refuses the newcomer for the moment and asks the owner
- * for its status. If the owner answers and the newcomer still asks, two machines are alive: the owner keeps
- * the node, and its statuses get the condition AgentConflict until the copy stops asking. */
+ * Both present the owner's directory ID. The leader temporarily rejects the newcomer and requests a status from the
+ * owner. If the owner responds and the newcomer keeps trying to connect, two machines are alive. The owner then keeps
+ * the node, and its status has the AgentConflict condition until the clone stops trying. */
 #include "actors/remote_nodes/remotes_internal.h"
 
 #include "base/trace.h"
 #include "proto/object/condition.h"
 
-enum { SILENCE_MIN_MS = 5000 }; /* on top of two heartbeat periods, which can be very short */
+/* A rival is forgotten after two heartbeat intervals plus this much silence, because the interval can be very short. */
+enum { SILENCE_MIN_MS = 5000 };
 
 bool rival_is_proven(const struct remote *remote)
 {

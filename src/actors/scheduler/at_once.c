@@ -1,5 +1,5 @@
-/* Places a pod while its creation is decided, so that one event does for both. Whatever is not plain goes through the
- * queue. */
+/* The scheduler's fast path. It assigns a node to a pod while the pod's creation is being decided, so that one event
+ * records both. Any pod that is not a simple case goes through the queue instead. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/controller.h"
@@ -25,7 +25,8 @@ static void placement_end(struct scheduler *s, struct placement *p)
     mem_free(p);
 }
 
-/* Pods that wait come first, also blocked ones for which room may have come free. */
+/* Pods that are already waiting take precedence, including blocked ones for which capacity may have become
+ * available. */
 static bool others_wait(const struct scheduler *s)
 {
     const struct queue *q = &s->queue;
@@ -45,7 +46,8 @@ static istr find_node(struct scheduler *s, const struct pod_view *pod)
     return index < 0 ? NULL : s->placer.nodes.rows[index].name;
 }
 
-/* What a binding would make of the status. Pods of one second share it. */
+/* Sets PodScheduled=True in the new pod's status, as a binding would. Pods that are created in the same second share
+ * the resulting document. */
 static void mark_scheduled(struct at_once *a, struct event *created, int64_t time_s)
 {
     struct bound_status *last = &a->status;
@@ -70,7 +72,7 @@ static void at_once_place(struct pod_placer *hook, struct command *c, struct eve
     if (!node) return;
     created->body = pod_with_topology(s->at_once.world, created->body, node);
     struct placement *p = c->placement = mem_new(struct placement);
-    /* Its revision is not known yet. This number is one that no pod has. */
+    /* The pod's revision is not known yet, so use an order number that no real pod has. */
     *p = (struct placement){.command = c,
                             .body = doc_ref(created->body),
                             .node = node,
@@ -95,7 +97,7 @@ static void at_once_answered(struct pod_placer *hook, struct command *c, const s
     pod_report_bound(s, r);
 }
 
-/* Events are folded in the order in which they were decided. */
+/* Events are folded in the order in which they were decided, so only the oldest placement can match. */
 void at_once_created(struct scheduler *s, const struct object *pod)
 {
     if (list_empty(&s->at_once.under_way)) return;

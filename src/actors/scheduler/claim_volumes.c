@@ -1,6 +1,6 @@
-/* Gets volumes for the claims of a pod whose node is chosen, if they wait for that: takes a volume
- * that the node can use, or names the node to whoever makes one. The pod counts on its node meanwhile,
- * and is bound when all its claims are. */
+/* Obtains volumes for a pod's WaitForFirstConsumer claims once a node has been chosen for the pod. For each claim, it
+ * either takes an existing volume that the node can use, or tells the provisioner which node was selected. Meanwhile
+ * the pod is counted on that node, and it is bound when all its claims are bound. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/commands.h"
@@ -10,7 +10,8 @@
 
 enum {
     WAIT_MS = 1000,
-    ANSWER_MS = 1000, /* until then the commands about a claim may be on their way */
+    /* The commands for a claim may still be in flight for this long after they were sent. */
+    ANSWER_MS = 1000,
     GIVE_UP_MS = 600 * 1000
 };
 
@@ -21,7 +22,8 @@ static enum claims_state worse(enum claims_state a, enum claims_state b)
     return a > b ? a : b;
 }
 
-/* Calls `one` for each claim of the pod, and returns the worst result. */
+/* The type of the callback that each_claim calls for each claim of a pod. each_claim returns the worst of the
+ * results. */
 typedef enum claims_state claim_fn(struct scheduler *s, const struct pending *p,
                                    const struct object *claim, const struct object *node);
 static enum claims_state each_claim(struct scheduler *s, const struct pending *p, istr node_name,
@@ -70,7 +72,7 @@ static enum claims_state claim_choose(struct scheduler *s, const struct pending 
         send_body(s, claim, body_with_annotation(claim->body, SELECTED_NODE, object_name(node)),
                   p->order);
     } else {
-        return CLAIMS_FAIL; /* another pod was faster */
+        return CLAIMS_FAIL; /* Another pod took the volume first. */
     }
     return CLAIMS_WAIT;
 }
@@ -100,7 +102,7 @@ bool pod_claims_volumes(struct scheduler *s, struct pending *p)
     return true;
 }
 
-/* --- waiting for them --- */
+/* --- waiting for the claims to be bound --- */
 
 static enum claims_state claim_check(struct scheduler *s, const struct pending *p,
                                      const struct object *claim, const struct object *node)

@@ -1,5 +1,5 @@
-/* Makes room for pods that fit nowhere, on the leader: evicts pods of lower priority, and lets the
- * pod wait until they are gone (status.nominatedNodeName). */
+/* Carries out preemption on the leader. For a pod that fits on no node, it evicts pods of lower priority, records the
+ * node in status.nominatedNodeName, and lets the pod wait until the victims are gone. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/commands.h"
@@ -32,8 +32,8 @@ static void tell_answered(struct command *c, const struct result *r)
     queue_retry_at(&s->queue, p, controller_now_ms(s->system) + WAIT_MS);
 }
 
-/* Writes where room is made for the pod, or that this is over (NULL), with the reason why it fits
- * nowhere else; why NULL: it stays. */
+/* Sets the pod's nominated node, or clears it if `node` is NULL. `why` explains why the pod fits nowhere else; if it is
+ * NULL, the existing message is kept. */
 static void pending_tell(struct scheduler *s, struct pending *p, istr node, const char *why)
 {
     struct object *pod = object_ref(object_of(s, p->order));
@@ -78,7 +78,8 @@ static void victim_evict(struct scheduler *s, struct object *victim,
     system_send(s->system, c);
 }
 
-/* Room was being made for this less important pod here: it begins anew. */
+/* Cancels a pod's nomination, for example because a more important pod takes the space. The pod is then scheduled from
+ * scratch. */
 static void pending_displace(struct scheduler *s, uint64_t order)
 {
     struct uid uid = pod_uids_find(&s->uids, system_world(s->system), order);
@@ -89,7 +90,7 @@ static void pending_displace(struct scheduler *s, uint64_t order)
     pending_tell(s, p, NULL, NULL);
 }
 
-/* Returns how many commands were sent. */
+/* Evicts the chosen victims on this node, and returns the number of commands sent. */
 static unsigned evict_victims(struct scheduler *s, const struct pending *preemptor, uint32_t index)
 {
     const struct victims *v = &s->preemption.victims;
@@ -115,7 +116,7 @@ static unsigned evict_victims(struct scheduler *s, const struct pending *preempt
     return count;
 }
 
-/* --- pods that need room --- */
+/* --- preempting pods --- */
 
 static bool pending_fits(struct scheduler *s, const struct pending *p)
 {
@@ -132,14 +133,14 @@ unsigned evict_for(struct scheduler *s, struct pending *p)
     const struct pod_view *pod = pending_view(s, p);
     int64_t index = preemption_best(&s->preemption, pod);
     if (index < 0) return 0;
-    group->tried = false; /* the next pod may find another node */
+    group->tried = false; /* The next pod of the group may find another node. */
     mem_auto char *why = report_explain(s, group);
     istr node = s->placer.nodes.rows[index].name;
     unsigned sent = evict_victims(s, p, (uint32_t)index);
     queue_leave(&s->queue, p);
     pending_nominate(s, p, node);
     pending_regroup(s, p);
-    if (pending_fits(s, p)) { /* only room that was reserved for others had to go */
+    if (pending_fits(s, p)) { /* Only other pods' nominations were in the way. */
         pod_bind(s, p, node);
     } else {
         if (!p->group->blocked) queue_block(&s->queue, p->group);
@@ -148,7 +149,7 @@ unsigned evict_for(struct scheduler *s, struct pending *p)
     return sent + 1;
 }
 
-/* The pod could run on the node if `holder` were not there. */
+/* Returns whether the pod could run on the node if `holder` were not there. */
 static bool fits_in_place_of(struct scheduler *s, const struct pod_view *pod, uint32_t node,
                              const struct pod_view *holder)
 {
@@ -204,6 +205,6 @@ unsigned evict_again(struct scheduler *s, struct pending *p)
         queue_block(&s->queue, p->group);
         return 0;
     }
-    pending_displace(s, p->order); /* others took the room, or the node is not what it was */
+    pending_displace(s, p->order); /* Other pods took the space, or the node has changed. */
     return 1;
 }

@@ -1,4 +1,5 @@
-/* Where pending pods count while they have no node. */
+/* Manages pods that are not bound yet: which group of the queue they are in, and on which node they reserve
+ * capacity. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/controller.h"
@@ -44,7 +45,7 @@ struct volume_source pending_volume_source(struct scheduler *s)
                                   .now_ms = controller_now_ms(s->system)};
 }
 
-/* Looks up where the pod's volumes are. */
+/* Looks up the pod's claims and volumes, which restrict the nodes on which it can run. */
 static void pending_find_volumes(struct scheduler *s, struct pending *p)
 {
     const struct pod_view *view = placer_view(&s->placer, p->ns, p->body);
@@ -126,7 +127,8 @@ void pending_enter(struct scheduler *s, struct pending *p, const struct object *
 
 void pending_follow(struct scheduler *s, struct pending *p, const struct object *pod)
 {
-    if (p->assumed) return; /* it stays counted by its old body */
+    /* An assumed pod remains counted with the body that it had when its node was chosen. */
+    if (p->assumed) return;
     istr node = p->nominations_sent ? p->nominated : nominated_node(pod);
     if (p->body == pod->body && p->nominated == node) return;
     queue_leave(&s->queue, p);

@@ -1,8 +1,8 @@
-/* Reports why pods fit nowhere: a FailedScheduling event and the PodScheduled condition.
+/* Reports why pods fit on no node, with a FailedScheduling event and the PodScheduled condition.
  *
- * The message is made once for a group of pods. A pod's last message stands in its condition: the
- * pod gets a new report only when the message differs, at most every AGAIN_MS. The rate of all
- * reports together is limited, so that they do not delay the placing of pods. */
+ * The message is built once for each group of pods. A pod's last message is stored in its condition, and the pod is
+ * reported again only if the message differs, at most once every AGAIN_MS. The overall rate of reports is limited so
+ * that they do not delay scheduling. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/commands.h"
@@ -11,8 +11,9 @@
 #include "proto/object/condition.h"
 
 enum {
-    AGAIN_MS = 10000,   /* between two messages for one group */
-    REFRESH_MS = 30000, /* then all pods are checked again, in case a report was lost */
+    AGAIN_MS = 10000, /* The minimum time between two messages for the same group. */
+    /* After this time, all pods of a group are checked again in case a report was lost. */
+    REFRESH_MS = 30000,
     GROUPS_PER_TURN = 256,
     STEPS_PER_TURN = 1000
 };
@@ -40,8 +41,8 @@ void report_restart(struct scheduler *s)
     }
 }
 
-/* Makes the message of a group, unless it has a recent one. False: it has none, and no work is left
- * to make it. */
+/* Builds the group's message, unless it has a recent one. Returns false if the group has no message and this turn's
+ * work budget is used up. */
 static bool pod_group_explain(struct scheduler *s, struct pod_group *group, uint64_t now_ms,
                               uint64_t work_end)
 {
@@ -99,11 +100,11 @@ struct report_limits {
     unsigned commands, steps;
 };
 
-/* Continues with one group. True: all its pods have the current message. */
+/* Continues reporting on one group. Returns true if all its pods have the current message. */
 static bool pod_group_report(struct scheduler *s, struct pod_group *group, uint64_t now_ms,
                              uint64_t work_end, struct report_limits *left)
 {
-    if (!group->blocked) return true; /* it is being tried again */
+    if (!group->blocked) return true; /* The group is being scheduled again. */
     if (!pod_group_explain(s, group, now_ms, work_end)) return false;
     if ((group->message_is_new && now_ms >= group->report_started_ms + AGAIN_MS) ||
         now_ms >= group->report_started_ms + REFRESH_MS)

@@ -1,4 +1,5 @@
-/* Places pending pods, on the leader: the next pod gets a node, or its group is blocked. */
+/* The scheduling loop, which runs on the leader. It takes the next pending pod and either assigns it a node or blocks
+ * its group. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/commands.h"
@@ -6,13 +7,13 @@
 
 #include <assert.h>
 
-/* Blocked groups are tried again when something may have made room, at most once every WAIT_MS, and
- * every RETRY_MS in any case. A pod whose binding was refused is tried again after WAIT_MS, and after up to
- * eight times as long if admission refuses it again and again. */
+/* Blocked groups are retried when a change may have freed capacity, but at most once every WAIT_MS, and in any case
+ * every RETRY_MS. A pod whose binding was rejected is retried after WAIT_MS. If admission keeps rejecting it, that
+ * delay doubles up to WAIT_DOUBLINGS times. */
 enum { WAIT_DOUBLINGS = 3, WAIT_MS = 1000, RETRY_MS = 30000 };
 
-/* Nodes that may be looked at, however many pods fit nowhere; what is left waits for later
- * turns. */
+/* The limit on how many nodes the scheduler examines, however many pods are unschedulable. Remaining work waits for
+ * later turns. */
 enum { WORK_PER_S = 2000000, WORK_BURST = 200000 };
 
 const struct rate_limit schedule_rate = {.per_s = WORK_PER_S, .burst = WORK_BURST};
@@ -52,7 +53,7 @@ void pod_bind(struct scheduler *s, struct pending *p, istr node)
 void pod_send_binding(struct scheduler *s, struct pending *p)
 {
     struct actor *a = world_by_uid(system_world(s->system), &p->uid);
-    assert(a && a->object); /* a removed pod leaves the queue at once */
+    assert(a && a->object); /* A removed pod leaves the queue immediately. */
     struct object *pod = object_ref(a->object);
     struct command *c = command_on(COMMAND_BIND, pod, s->who, p->order);
     c->node = p->assumed;
@@ -62,12 +63,13 @@ void pod_send_binding(struct scheduler *s, struct pending *p)
     object_unref(pod);
 }
 
-/* Gives the first pod of a group a node, or makes room for it, or blocks the group. Returns how
- * many commands were sent. */
+/* Schedules the first pod of a group. It binds the pod to a node, preempts other pods for it, or blocks the group.
+ * Returns the number of commands sent. */
 static unsigned pod_schedule(struct scheduler *s, struct pending *p)
 {
     if (p->nominated) return evict_again(s, p);
-    if (pending_moves(s, p)) return 0; /* it is another group's turn */
+    /* The pod moved to another group, which may not be next in line. */
+    if (pending_moves(s, p)) return 0;
     struct pod_group *group = p->group;
     const struct pod_view *pod = pending_view(s, p);
     uint64_t since = group->tried_at;
@@ -96,13 +98,15 @@ static void schedule_retry(struct scheduler *s, uint64_t now_ms)
     for (struct pending *p; (p = queue_due(&s->queue, now_ms));) {
         struct actor *a = world_by_uid(system_world(s->system), &p->uid);
         assert(a && a->object);
-        pending_enter(s, p, a->object); /* it may have changed while its binding was on its way */
+        /* The pod may have changed while its binding was in flight. */
+        pending_enter(s, p, a->object);
     }
     s->helped |= s->placer.helped;
     s->placer.helped = false;
-    /* Blocked groups wait until every ready group was tried: else the last ones might never be. */
+    /* Blocked groups wait until every ready group has been tried. Otherwise, the last ready groups could starve. */
     bool again = s->helped && !queue_first(&s->queue);
-    /* The pod that has preempted for a claim must be tried before its victim's successor. */
+    /* Retry immediately if preemption has freed a claim, so that the preemptor is tried before the victim's
+     * replacement. */
     if (!s->claim_freed && now_ms < s->woken_ms + (again ? WAIT_MS : RETRY_MS)) return;
     s->helped = s->claim_freed = false;
     s->woken_ms = now_ms;
@@ -123,7 +127,8 @@ void schedule_turn(struct subscriber *sub, uint64_t now_ms)
         unsigned sent = pod_schedule(s, p);
         left -= sent < left ? sent : left;
     }
-    uint64_t own = WORK_BURST / 2; /* reserved for placing pods */
+    /* This part of the work budget is reserved for placing pods, so reports cannot use it. */
+    uint64_t own = WORK_BURST / 2;
     report_turn(s, now_ms, left, before + (allowed > own ? allowed - own : 0));
     rate_limit_spend(&s->work, s->placer.work - before);
 }

@@ -1,4 +1,4 @@
-/* Follows the world: which pods are pending, and what runs on which node. */
+/* Keeps the scheduler's state in step with the world: which pods are pending, and which pods run on which node. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/controller.h"
@@ -17,7 +17,7 @@ static void pending_forget(struct scheduler *s, struct pending *p)
     queue_remove(&s->queue, p);
 }
 
-/* The pod takes room on a node. */
+/* Returns whether the pod uses capacity on a node. */
 static bool pod_counts(const struct object *pod)
 {
     return pod && pod->node && !pod_is_finished(pod);
@@ -30,7 +30,8 @@ static bool pod_wants_node(struct scheduler *s, const struct object *pod)
     return view->ours && !view->gated;
 }
 
-/* Room comes free on this node: the pods for which it was made need not wait for their turn. */
+/* Wakes the pods that are nominated for this node. Capacity has just been freed there, so they need not wait for the
+ * next retry. */
 static void nominated_wake(struct scheduler *s, istr node)
 {
     int64_t index = node_table_index(&s->placer.nodes, node);
@@ -96,7 +97,7 @@ static void pod_pend(struct scheduler *s, const struct object *pod)
 static void pod_changed(struct scheduler *s, const struct object *before, struct object *after)
 {
     bool did = pod_counts(before), does = pod_counts(after);
-    if (!before || !before->node) { /* else it is not in the queue */
+    if (!before || !before->node) { /* A pod that already had a node is not in the queue. */
         const struct object *known = after ? after : before;
         assert(known);
         struct pending *p = queue_find(&s->queue, &known->id->uid);
@@ -127,8 +128,8 @@ static void pod_renew_guards(void *ctx, struct object *pod)
     preemption_guard(&s->preemption, pod->node, &like, pod->id->ns, object_labels(pod));
 }
 
-/* Renews the guards of the pods that this version of a budget selects. Returns true if that covered the
- * whole namespace. */
+/* Recomputes the budget coverage of the pods that this version of a PodDisruptionBudget selects. Returns true if that
+ * included the whole namespace. */
 static bool budget_renew_guards(struct scheduler *s, const struct object *budget)
 {
     struct selector *selector = NULL;

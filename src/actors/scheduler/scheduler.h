@@ -1,15 +1,16 @@
-/* The scheduler: a subscriber that gives every pending pod a node.
+/* The scheduler is a subscriber that assigns a node to every pending pod.
  *
- * It exists on the leader only, and its indexes follow every change. Each turn it chooses nodes for a
- * batch of pods and sends their bindings. Until a binding is committed the pod counts
- * as if it were on its node; after a refused binding it is tried again a second later. A pod that
- * fits nowhere gets a FailedScheduling event and the PodScheduled condition, in Kubernetes' words,
- * and waits for a change that could help. The cost of a turn is bounded, however many pods wait.
- * A client's pod gets its node in the event that creates it, if no other pod waits and it needs neither volumes nor
- * preemption. Core thread.
+ * It exists only on the leader, runs on the core thread, and updates its indexes with every change. In each turn, it
+ * chooses nodes for a batch of pods and sends their bindings. Until its binding is committed, a pod is assumed to be on
+ * its node. If the binding is rejected, the pod is retried a second later. A pod that fits on no node gets a
+ * FailedScheduling event and a PodScheduled condition in Kubernetes' wording, and waits for a change that could help.
+ * The cost of a turn is bounded, however many pods are waiting.
  *
- * scheduler.c follows the world, schedule.c and at_once.c place pods, report.c reports those that fit nowhere;
- * placer.h chooses nodes, queue.h holds the pods that wait. */
+ * A pod that a client creates gets its node in the creation event itself, provided that no other pod is waiting and the
+ * pod needs neither volumes nor preemption.
+ *
+ * scheduler.c tracks changes to the world, schedule.c and at_once.c place pods, and report.c reports unschedulable
+ * pods. ranking/placer.h chooses nodes, and pods/queue.h holds the waiting pods. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_H
 #define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_H
 
@@ -17,12 +18,12 @@
 #include "actors/system/system.h"
 
 struct scheduler;
-/* Subscribes to the system's world. */
+/* Creates the scheduler and subscribes it to the actor system's world. */
 struct scheduler *scheduler_start(struct system *s, enum scoring_strategy strategy);
-/* Call it only when all commands have been answered (system_is_idle), and before world_free. */
+/* Frees the scheduler. Call it only when all commands have been answered (system_is_idle), and before world_free. */
 void scheduler_free(struct scheduler *s);
 size_t scheduler_pending(const struct scheduler *s);
-/* Appends its figures, under Kubernetes' names (base/metric_text.h). */
+/* Appends the scheduler's metrics, using the same names as Kubernetes (base/metric_text.h). */
 void scheduler_put_metrics(const struct scheduler *s, struct buf *out);
 
 #endif

@@ -1,6 +1,12 @@
-/* Shared by scheduler.c (follows the world), pending.c (where pending pods count), schedule.c (places
- * pods), at_once.c (while they are created), claim_volumes.c (gets their volumes), evict.c (makes room
- * for them) and report.c (reports those that fit nowhere), and read by their tests. */
+/* The scheduler's internal state, shared by these files and read by their tests:
+ *
+ *   scheduler.c       tracks changes to the world
+ *   pending.c         manages pods that are not bound yet
+ *   schedule.c        places pods from the queue
+ *   at_once.c         places pods while they are being created
+ *   claim_volumes.c   obtains volumes for their claims
+ *   evict.c           preempts other pods for them
+ *   report.c          reports pods that fit on no node */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
 #define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
 
@@ -14,15 +20,17 @@
 #include "base/histogram.h"
 #include "base/rate_limit.h"
 
-/* For metrics (scheduler_metrics.c). */
+/* The counters that scheduler_metrics.c exports. */
 struct scheduler_counts {
-    uint64_t bound, refused, unschedulable; /* attempts; one for a group of equal pods */
-    struct histogram times;                 /* from a pod's arrival to its binding */
+    /* Scheduling attempts by outcome. A failed attempt counts once for a whole group of equivalent pods. */
+    uint64_t bound, refused, unschedulable;
+    struct histogram times; /* The time from a pod's arrival to its binding. */
 };
 
-/* A pod that counts on its node until its event is folded, or its creation has failed. */
+/* A node reservation for a pod that is placed while it is being created. It lasts until the creation event is folded or
+ * the creation fails. */
 struct placement {
-    struct list link; /* in at_once.under_way */
+    struct list link; /* Links the placement into at_once.under_way. */
     struct command *command;
     struct doc *body;
     istr node;
@@ -32,9 +40,10 @@ struct placement {
 struct at_once {
     struct world *world;
     struct pod_placer hook;
-    struct list under_way; /* struct placement, in the order of their events */
+    struct list under_way; /* The list of struct placement, in the order of their events. */
     uint64_t count;
-    struct bound_status status; /* of the last one */
+    /* The status of the last pod placed, cached so that pods can share it. */
+    struct bound_status status;
 };
 
 struct scheduler {
@@ -44,84 +53,88 @@ struct scheduler {
     struct preemption preemption;
     struct queue queue;
     struct pod_uids uids;
-    struct pod_finder finder; /* finds the pods of a disruption budget */
+    struct pod_finder finder; /* Finds the pods that a PodDisruptionBudget selects. */
     struct at_once at_once;
-    bool helped;                /* something changed that may make room for blocked groups */
-    uint64_t woken_ms;          /* when they were last tried again */
-    struct rate_limit work;     /* nodes that may be looked at */
-    struct rate_limit commands; /* reports that may be sent */
+    bool helped;       /* Something has changed that may allow blocked groups to be scheduled. */
+    uint64_t woken_ms; /* The time at which the blocked groups were last retried. */
+    struct rate_limit work;     /* Limits the rate at which nodes are examined. */
+    struct rate_limit commands; /* Limits the rate at which unschedulable pods are reported. */
     struct volume_index volumes;
     struct driver_index drivers;
-    bool claim_freed;    /* a pod with claims was preempted, and has gone */
-    bool claims_changed; /* a claim or volume changed since the claims of pods were checked */
+    bool claim_freed; /* A pod with claims was preempted and has left its node. */
+    /* A claim or volume has changed since the claims of waiting pods were last checked. */
+    bool claims_changed;
     uint64_t claims_checked_ms;
     struct recorder *recorder;
-    istr who; /* the user of its commands */
+    istr who; /* The user name under which the scheduler sends commands. */
     const struct kind *kind_budget;
     struct scheduler_counts counts;
 };
 
-/* A pending pod counts on the node that was chosen for it until its binding is committed or
- * refused, and on the node where other pods go to make room for it. Then nobody else takes this
- * room. The pod is in no group meanwhile. */
+/* These functions reserve and release capacity on a node for a pending pod, so that no other pod takes it. A pod is
+ * assumed on its chosen node until its binding is committed or rejected. It is nominated for a node while pods there
+ * are being preempted for it. The pod must not be in a group during these calls. */
 void pending_assume(struct scheduler *s, struct pending *p, istr node);
 void pending_unassume(struct scheduler *s, struct pending *p);
 void pending_nominate(struct scheduler *s, struct pending *p, istr node);
 void pending_unnominate(struct scheduler *s, struct pending *p);
-/* What is known of the pod; changes when it enters a group. */
+/* Returns the scheduler's view of the pod. The view can change when the pod enters a group. */
 const struct pod_view *pending_view(struct scheduler *s, const struct pending *p);
-/* Puts the pod into the group of pods like it. */
+/* Moves the pod into the group of pods that are equivalent to it. */
 void pending_regroup(struct scheduler *s, struct pending *p);
-/* Looks again at its claims, and at what other pods demand of it. True: it moved to another
- * group. */
+/* Re-evaluates the pod's claims and the constraints that other pods place on it. Returns true if the pod moved to
+ * another group as a result. */
 bool pending_moves(struct scheduler *s, struct pending *p);
-/* Puts the pod into the group where its current version belongs: by its body, and by the node where
- * room is made. */
+/* Puts the pod into the group that matches the body and the nominated node of this version. */
 void pending_enter(struct scheduler *s, struct pending *p, const struct object *pod);
-/* The pod has changed: moves it if it belongs elsewhere now. */
+/* Handles a change to a pending pod, moving it to another group if necessary. */
 void pending_follow(struct scheduler *s, struct pending *p, const struct object *pod);
-/* The pod's volumes count against the node's limits (sign 1), or no longer (-1). */
+/* Adds the pod's volumes to the count for the node's volume limits if `sign` is 1, or subtracts them if it is -1. */
 void pod_count_volumes(struct scheduler *s, istr node, istr ns, struct str name, struct doc *body,
                        int sign);
-/* The pod as a resident of its node. */
+/* Returns the record that describes a bound pod to preemption (preemption/residents.h). */
 struct resident pod_resident(struct scheduler *s, const struct object *pod);
 
-/* Makes room for the first pod of a group that fits nowhere: evicts pods of lower priority. Returns
- * how many commands were sent; 0: that does not help. */
+/* Preempts pods of lower priority for `p`, the first pod of a group that fits on no node. Returns the number of
+ * commands sent, or 0 if preemption would not help. */
 unsigned evict_for(struct scheduler *s, struct pending *p);
-/* The same for a pod that lacks only a ReadWriteOncePod claim: evicts the less important pod that has it. */
+/* Handles a pod that is unschedulable only because a pod of lower priority holds its ReadWriteOncePod claim, by
+ * evicting that pod. Returns the number of commands sent. */
 unsigned evict_holder(struct scheduler *s, struct pending *p);
-/* The same for a pod for which room was made before: gives it a node, or lets it wait. */
+/* Retries a pod that already has a nominated node. The pod is bound, continues to wait for its victims, or loses the
+ * nomination. Returns the number of commands sent. */
 unsigned evict_again(struct scheduler *s, struct pending *p);
 
 extern const struct rate_limit schedule_rate;
-/* The pod gets this node: at once, or when its claims have their volumes there. */
+/* Binds the pod to this node, either immediately or once its claims have volumes there. */
 void pod_bind(struct scheduler *s, struct pending *p, istr node);
 void pod_send_binding(struct scheduler *s, struct pending *p);
-void pod_report_bound(struct scheduler *s,
-                      const struct result *r); /* counts it, and records an Event */
+/* Counts a successful binding and records a Scheduled event. */
+void pod_report_bound(struct scheduler *s, const struct result *r);
 void schedule_turn(struct subscriber *sub, uint64_t now_ms);
 
 void at_once_start(struct scheduler *s);
-void at_once_created(struct scheduler *s,
-                     const struct object *pod); /* it counts by itself from now on */
+/* Releases the reservation of a pod whose creation has been folded. From then on, the pod is counted like any other. */
+void at_once_created(struct scheduler *s, const struct object *pod);
 void at_once_forget(struct scheduler *s);
 
-/* Gets volumes on the pod's node for those of its claims that wait for it. False: there are none. */
+/* Starts obtaining volumes on the pod's assumed node for its unbound claims. Returns false if all claims are already
+ * bound. */
 bool pod_claims_volumes(struct scheduler *s, struct pending *p);
-/* Binds the pods whose claims are bound now. Returns how many. */
+/* Binds the waiting pods whose claims have become bound, and returns how many there were. */
 unsigned claiming_turn(struct scheduler *s, uint64_t now_ms);
 struct volume_source pending_volume_source(struct scheduler *s);
 
 extern const struct rate_limit report_rate;
-/* Sends reports within `left` commands. Explaining looks at nodes, until the placer's work reaches
- * `work_end`. */
+/* Reports unschedulable pods, sending at most `left` commands. Building a message examines nodes, which stops when the
+ * placer's work counter reaches `work_end`. */
 void report_turn(struct scheduler *s, uint64_t now_ms, unsigned left, uint64_t work_end);
-/* No node fits this group of pods: queue FailedScheduling events for them. */
+/* Queues FailedScheduling reports for a group of pods that fit on no node. */
 void report_queue_group(struct scheduler *s, struct pod_group *group);
-/* Why no node fits the pods of this group as long as nobody is evicted. The caller frees it. */
+/* Returns the reason why the group's pods fit on no node without preemption. The caller frees the result with
+ * mem_free. */
 char *report_explain(struct scheduler *s, struct pod_group *group);
-/* A new leader does not know what the last one reported: begins again with every group. */
+/* Restarts reporting for every group, because a new leader does not know what the previous one reported. */
 void report_restart(struct scheduler *s);
 
 #endif

@@ -1,4 +1,4 @@
-/* The scheduler's figures, under the names that Kubernetes' dashboards know. */
+/* Exports the scheduler's metrics under the names that Kubernetes dashboards expect. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "base/metric_text.h"

@@ -1,4 +1,4 @@
-/* Makes and frees commands, and encodes them for forwarding to the leader. */
+/* Creates and frees commands, and encodes them for forwarding to the leader. */
 #include "actors/objects/command/command.h"
 #include "actors/objects/command/review.h"
 
@@ -85,11 +85,13 @@ void result_refuse(struct result *r, int http, const char *reason, const char *f
     va_end(args);
     if (n < (int)sizeof r->message) return;
     size_t end = sizeof r->message - sizeof "...";
-    while (end && (r->message[end] & 0xc0) == 0x80) end--; /* whole characters */
+    /* Avoid cutting a UTF-8 character in half. */
+    while (end && (r->message[end] & 0xc0) == 0x80) end--;
     memcpy(r->message + end, "...", sizeof "...");
 }
 
-/* Fields that came later stand at the end: masters of older builds skip or lack them. */
+/* New fields are appended to the encoded command, because masters running older versions ignore or omit them.
+ * COMMAND_FIELDS is the number of fields that every version sends. */
 enum { COMMAND_WIRE = 1, COMMAND_FIELDS = 22 };
 
 static struct record_field doc_or_null(const struct doc *d)
@@ -128,7 +130,7 @@ static struct mp take(struct mp_iter *it)
     return mp_iter_next(it) ? it->value : (struct mp){0};
 }
 
-/* Revisions fit into a signed number; anything else is damage. */
+/* A valid revision fits in a signed integer, so any other value means that the message is damaged. */
 static bool take_revision(struct mp_iter *it, uint64_t *out)
 {
     int64_t value = mp_i64(take(it), 0);
@@ -140,8 +142,9 @@ static bool take_doc(struct mp_iter *it, struct doc **out)
 {
     struct mp v = take(it);
     if (v.type == MP_NIL || v.type == MP_END) return true;
+    /* Every document in the log must be a map. */
     if (v.type != MP_BIN || !mp_valid(v.s.p, v.s.n) || mp_read(v.s.p, v.s.n).type != MP_MAP)
-        return false; /* the log holds only maps */
+        return false;
     *out = doc_new(v.s.p, v.s.n);
     return true;
 }
@@ -198,8 +201,8 @@ int command_decode(struct str bytes, struct command **out, struct error *err)
         return error_set(err, E_INVALID, "the command has the unknown operation %lld",
                          (long long)op);
     if (!kind) return error_set(err, E_INVALID, "the command names an unknown resource");
-    /* Only its definition knows the scope of a custom resource, and the API has checked it there.
-     * The actor system judges the name, so that a client gets the same answer from every master. */
+    /* The scope of a custom resource is known only from its CRD, and the API has already checked it there. Validating
+     * the name is left to the actor system, so that a client gets the same response from every master. */
     if (!kind->custom && kind->namespaced != (ns != NULL))
         return error_set(err, E_INVALID, "the command has the wrong scope for %s", kind->key);
     if (!name.p || memchr(name.p, 0, name.n))
@@ -238,7 +241,8 @@ int result_decode(struct str bytes, struct result *out, struct error *err)
     if (v.type != MP_ARRAY || v.count < 6)
         return error_set(err, E_INVALID, "the result is damaged");
     *out = (struct result){.http = (int)mp_i64(take(&it), 500)};
-    out->reason = istr_get(mp_str(take(&it))); /* never freed; there are few reasons */
+    /* Interned strings are never freed, which is acceptable because there are only a few reasons. */
+    out->reason = istr_get(mp_str(take(&it)));
     struct str message = mp_str(take(&it));
     snprintf(out->message, sizeof out->message, "%.*s", STR_ARGS(message));
     if (!take_revision(&it, &out->revision))

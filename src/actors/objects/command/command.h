@@ -1,5 +1,5 @@
-/* Commands: requests to change one object, from a client, a controller or a node. The actor of the
- * object decides on them, and may refuse. */
+/* Commands and their results. A command is a request from a client, a controller or a node to change one object. The
+ * object's actor decides the command, and may reject it. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_COMMAND_COMMAND_H
 #define LOGSHIP_ACTORS_OBJECTS_COMMAND_COMMAND_H
 
@@ -8,22 +8,27 @@
 
 enum command_op {
     COMMAND_CREATE = 1,
-    COMMAND_UPDATE = 2, /* replace the body (metadata and spec); the status is not touched */
-    COMMAND_STATUS =
-        3, /* replace the status; with a body, also labels, annotations, finalizers and owners */
-    COMMAND_DELETE = 4, /* as the API's DELETE: grace period, finalizers, propagation; of a pod
-                           with `condition`, which says why. With a body, the object gets
-                           it at once, such as one that a finalizer no longer holds */
-    COMMAND_BIND = 5,   /* pod: place on `node` */
-    COMMAND_UNSCHEDULABLE = 6, /* pod: PodScheduled=False with a message; room for it is
-                                  being made on `node`, or nowhere */
-    COMMAND_CONDITION = 7,     /* set one status condition */
-    COMMAND_CONFIRM_GONE =
-        8,             /* from a node: the containers of this deleted pod are gone; removes it */
-    COMMAND_ERASE = 9, /* erase old versions of an object, which need not exist now: body is an
-                          erasure (proto/log/erasure.h) */
-    COMMAND_DROP_PAST =
-        11, /* the leader's own, which no master forwards: body is a proto/log/past_drop.h */
+    /* Replaces the body (metadata and spec). The status is left unchanged unless the command has one. */
+    COMMAND_UPDATE = 2,
+    /* Replaces the status. If the command has a body, its labels, annotations, finalizers and owner references are
+     * applied too. */
+    COMMAND_STATUS = 3,
+    /* Deletes the object like the API's DELETE, honoring the grace period, finalizers and propagation policy. For a
+     * pod, `condition` may give the reason for the deletion. If the command has a body, it replaces the object's body
+     * in the same step, for example to remove a finalizer. */
+    COMMAND_DELETE = 4,
+    COMMAND_BIND = 5, /* Binds a pod to `node`. */
+    /* Sets PodScheduled=False on a pod, with a message. `node` is the node on which preemption is making space for the
+     * pod, or NULL. */
+    COMMAND_UNSCHEDULABLE = 6,
+    COMMAND_CONDITION = 7, /* Sets one status condition. */
+    /* Removes a terminating pod. Its node sends this command once the pod's containers are gone. */
+    COMMAND_CONFIRM_GONE = 8,
+    /* Erases old versions of an object, which need not exist any more. The body is an erasure (proto/log/erasure.h). */
+    COMMAND_ERASE = 9,
+    /* Drops old history, as described by the body (proto/log/past_drop.h). Only the leader creates this command;
+     * masters never forward it. */
+    COMMAND_DROP_PAST = 11,
 };
 
 enum propagation {
@@ -33,120 +38,155 @@ enum propagation {
     PROPAGATION_ORPHAN
 };
 
-/* The cause of a refusal, for the details of a Kubernetes Status. */
+/* The cause of a rejection, which goes into the details of a Kubernetes Status. */
 struct result_cause {
-    const char *reason, *field; /* NULL: no cause */
+    const char *reason, *field; /* Both are NULL if the result has no cause. */
     char message[256];
 };
 
-/* The outcome, in terms of the API. http 200 or 201: done, or nothing to change. */
+/* The outcome of a command, in terms of the Kubernetes API. An `http` code of 200 or 201 means that the command was
+ * carried out, or that there was nothing to change. */
 struct result {
-    int http; /* 200, 201, 202, 404, 409, 422, 429, 503, 504 ... */
-    /* NotFound, AlreadyExists, Conflict, Invalid, Forbidden, ... ("" when done) */
+    int http; /* The HTTP status code, such as 200, 201, 202, 404, 409, 422, 429, 503 or 504. */
+    /* The Status reason, such as NotFound, AlreadyExists, Conflict, Invalid or Forbidden. It is "" on success. */
     const char *reason;
-    char message[2048]; /* Pod Security has the longest ones */
-    uint64_t revision;  /* of the (last) event, or the object's own */
-    /* Borrowed for the call: the new version; the last one after a removal; or NULL */
+    /* The buffer is sized for Pod Security, which produces the longest messages. */
+    char message[2048];
+    /* The revision of the command's last event, or the object's revision if there was no event. */
+    uint64_t revision;
+    /* The new version of the object, or its last version if it was removed. It may be NULL, and is valid only during
+     * the `done` callback. */
     struct object *object;
     bool removed;
-    /* Admission has changed the command so that it does nothing. Sending it again at once would not help. */
+    /* Admission changed the command so that it has no effect. Retrying it immediately would not help. */
     bool is_futile;
     uint32_t retry_after_s;
     struct result_cause cause;
-    struct doc *notes; /* borrowed: what reviews add to the answer (review.h), or NULL */
+    /* The warnings and other notes that admission adds to the response (review.h), or NULL. The document is
+     * borrowed. */
+    struct doc *notes;
 };
 
-/* Whether the same command would probably fail again, so that its sender should back off. */
+/* Returns whether the same command would probably fail again, in which case its sender should back off. */
 static inline bool result_calls_for_backoff(const struct result *r)
 {
     return r->is_futile ||
            (r->http >= 400 && r->http < 503 && r->http != 404 && r->http != 409 && r->http != 429);
 }
-/* Whether a webhook or policy has refused the command. A webhook chooses the code, so that says nothing. */
+/* Returns whether an admission webhook or policy denied the command. The HTTP code cannot show this, because a webhook
+ * chooses the code itself. */
 static inline bool result_is_denial(const struct result *r)
 {
     return doc_path(r->notes, "refusedBy").count;
 }
-/* How long to wait after so many refusals in a row: from 100 ms up to 51 s. */
+/* Returns how long to wait after `refusals` consecutive rejections. The delay doubles from 100 ms up to 51 s. */
 static inline uint64_t command_backoff_ms(unsigned refusals)
 {
     enum { FIRST_MS = 100, DOUBLINGS_MAX = 9 };
     return (uint64_t)FIRST_MS << (refusals < DOUBLINGS_MAX ? refusals : DOUBLINGS_MAX);
 }
 
-/* Made with command_new and passed to system_send, which frees it after `done`. */
+/* A request to change one object. Create it with command_new and pass it to system_send, which frees it after calling
+ * `done`. */
 struct command {
     struct list link;
-    struct inbox_task task; /* for crossing threads */
+    struct inbox_task task; /* Carries the command from one thread to another. */
     enum command_op op;
     const struct kind *kind;
-    istr ns; /* NULL: cluster-scoped */
+    istr ns; /* The namespace, or NULL for a cluster-scoped object. */
     char *name;
     istr who;
     struct request_id request;
     uint64_t cause;
-    struct doc *body, *status; /* owned references, or NULL */
-    istr node;                 /* bind; create of a pod with spec.nodeName */
+    /* The new body and status. The command owns these references, and either may be NULL. */
+    struct doc *body, *status;
+    istr node; /* The node of a binding, or the spec.nodeName of a pod that is being created. */
+    /* The status condition to set, with the same fields as in an event. The command owns the strings, and each may be
+     * NULL. */
     union {
         struct {
             char *type, *status, *reason, *message;
         };
         char *all[4];
-    } condition; /* as in an event; owned, or NULL */
+    } condition;
     bool has_uid;
-    struct uid uid;    /* precondition */
-    uint64_t revision; /* precondition, 0: none */
-    int32_t grace_s;   /* delete: -1: the object's default */
+    /* If has_uid is set, the command applies only if the object has this UID. */
+    struct uid uid;
+    /* The command applies only if the object has this revision. 0 means no precondition. */
+    uint64_t revision;
+    int32_t grace_s; /* The grace period of a deletion, or -1 for the object's default. */
     enum propagation propagation;
-    bool dry_run; /* decide, answer, but write nothing */
-    /* A master of an earlier build has forwarded an invalid object, which is refused unless admission changes it. */
+    bool dry_run; /* The command is decided and answered, but nothing is written. */
+    /* A master running an older version forwarded an invalid object. The command is rejected unless admission mutates
+     * the object. */
     bool is_unvalidated;
-    /* The update of a custom object changes only metadata. Its body may still differ from the stored
-     * one, by what the definition now adds or prunes, but that is no new generation. */
+    /* This update of a custom resource changes only metadata, so it must not increment the generation. The body may
+     * still differ from the stored one elsewhere, because of fields that the current CRD defaults or prunes. */
     bool keeps_generation;
-    bool merges_finalizers; /* update may only touch finalizers (namespaces/finalize) */
-    bool wants_ranges;      /* create, update of a node: give it pod ranges if it has none */
-    int64_t created_s;      /* of the new object; 0: the entry's time */
-    struct doc *client;     /* the caller, for the log (proto/log/callers.h), or NULL */
-    /* "apps/v1": what a client has asked for, in this version; lives as long as the process. NULL: the cluster makes
-     * the write itself. */
+    /* The update may change only the finalizers (the namespaces/finalize subresource). */
+    bool merges_finalizers;
+    /* When a node is created or updated, pod CIDR ranges are allocated for it if it has none. */
+    bool wants_ranges;
+    /* The creation time of the new object, or 0 to use the time of the log entry. */
+    int64_t created_s;
+    /* Describes the client for the log (proto/log/callers.h). It may be NULL. */
+    struct doc *client;
+    /* The API version that the client used, such as "apps/v1". The string lives as long as the process. It is NULL for
+     * an internal write, which the cluster makes itself. */
     const char *api_version;
-    /* For admission (review.h). */
-    struct doc *requester; /* the client's whole user and options, or NULL if no rule needs them */
-    unsigned admitted;     /* the phases that the API has completed */
-    bool can_restart;      /* The API understands REVIEW_REQUIRED. */
-    bool
-        generates_name; /* A controller has generated the name, so admission may choose another one. */
-    bool outlasts_refusals;  /* If admission refuses it, the system tries again until it passes. */
-    const char *subresource; /* "scale", if Kubernetes' controller makes this update through it */
-    /* The manager that owns what a controller changes (field_owners.h). NULL: the body has its owners already. */
+    /* The client's complete user info and request options for admission (review.h), or NULL if no rule needs them. */
+    struct doc *requester;
+    /* The admission phases that the API has already completed, as a mask of enum review_phase. */
+    unsigned admitted;
+    /* The API that sent the command can handle REVIEW_REQUIRED by serving the request again. */
+    bool can_restart;
+    /* A controller generated the object's name, so admission may choose another one. */
+    bool generates_name;
+    /* If admission rejects the command, the actor system retries it until it is admitted. */
+    bool outlasts_refusals;
+    /* The subresource through which the equivalent Kubernetes controller makes this update, such as "scale", or
+     * NULL. */
+    const char *subresource;
+    /* The field manager to record as the owner of the fields that a controller changes (field_owners.h). It is NULL if
+     * the body's managedFields are already up to date. */
     const char *field_manager;
-    void (*done)(struct command *c, const struct result *r); /* may be NULL */
+    /* Called with the command's result. It may be NULL. */
+    void (*done)(struct command *c, const struct result *r);
     void *data;
-    struct actor *actor; /* while it is being decided or persisted */
-    struct object *held; /* leader: the version before the decision, for the answer to a removal */
-    struct quota_hold *quota_hold;     /* leader: what it will use of quotas */
-    struct service_hold *service_hold; /* leader: the addresses and ports that it will use */
-    struct range_hold *range_hold;     /* leader: the pod ranges that it will use */
-    struct placement *placement;       /* leader: the room that the new pod will use on its node */
-    bool placed;                       /* leader: the scheduler has given the new pod a node */
-    struct command_review *review;     /* leader: the state of its admission, or NULL */
-    bool skips_quotas;                 /* leader: the validating phase is still to come */
+    /* The object's actor, while the command is being decided or persisted. */
+    struct actor *actor;
+    /* On the leader, the object's version before the decision. A removal is answered with it. */
+    struct object *held;
+    /* On the leader, the resource quota that is reserved for this command. */
+    struct quota_hold *quota_hold;
+    /* On the leader, the Service addresses and ports that are reserved for this command. */
+    struct service_hold *service_hold;
+    /* On the leader, the pod CIDR ranges that are reserved for this command. */
+    struct range_hold *range_hold;
+    /* On the leader, the capacity that is reserved on a node for the pod that this command creates. */
+    struct placement *placement;
+    /* On the leader, whether the scheduler has already assigned a node to the new pod. */
+    bool placed;
+    /* On the leader, the state of the command's admission, or NULL. */
+    struct command_review *review;
+    /* On the leader, quotas are not checked yet because the validating admission phase is still to come. */
+    bool skips_quotas;
 };
 
 struct command *command_new(enum command_op op, const struct kind *kind, istr ns, struct str name,
                             istr who);
-/* A copy without `done`, `data` and the fields of the leader. */
+/* Returns a copy of the command without `done`, `data` and the state that only the leader keeps. */
 struct command *command_copy(const struct command *c);
 void command_free(struct command *c);
-/* Appends the DeleteOptions that say what a deletion says, without apiVersion, kind and dryRun. */
+/* Appends the DeleteOptions that are equivalent to a delete command, without apiVersion, kind and dryRun. */
 void command_put_delete_options(const struct command *c, struct buf *out);
-/* For forwarding to the leader, and for its answer. Everything is kept but done, data and the
- * fields of the leader. */
+/* Encodes a command so that it can be forwarded to the leader. The encoding omits `done`, `data`, and the fields that
+ * are used only on the leader. */
 void command_encode(const struct command *c, struct buf *out);
 int command_decode(struct str bytes, struct command **out, struct error *err);
-void result_encode(const struct result *r, struct buf *out); /* without the object */
-/* The caller owns out->notes. */
+/* Encodes a result for the master that forwarded the command. The object is omitted. */
+void result_encode(const struct result *r, struct buf *out);
+/* Decodes the output of result_encode. The caller owns out->notes. */
 int result_decode(struct str bytes, struct result *out, struct error *err);
 void result_refuse(struct result *r, int http, const char *reason, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

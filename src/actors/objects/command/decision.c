@@ -29,8 +29,8 @@ static void refuse(struct decision *d, int http, const char *reason, const char 
     result_refuse(&d->result, http, reason, "%s%s", intro, text);
 }
 
-/* Kubernetes names an object as pods "x" or replicasets.apps "x", but by its kind when it is
- * invalid: ReplicaSet.apps "x". */
+/* Kubernetes normally names an object by its resource (pods "x", replicasets.apps "x"), but by its kind when it reports
+ * the object as invalid (ReplicaSet.apps "x"). */
 static void refuse_about(struct decision *d, const struct actor *a, int http, const char *reason,
                          const char *before, const char *after, const char *format, va_list args)
 {

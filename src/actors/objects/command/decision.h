@@ -1,7 +1,7 @@
-/* Decisions: what a command leads to. Either a refusal, or events of the actor that the command is
- * for.
+/* A decision is the outcome of evaluating a command: either a rejection, or a list of events for the actor that the
+ * command addresses.
  *
- * The refusals here use Kubernetes' words: clients compare them. */
+ * Rejection messages use the same wording as Kubernetes, because clients compare them. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_COMMAND_DECISION_H
 #define LOGSHIP_ACTORS_OBJECTS_COMMAND_DECISION_H
 
@@ -10,25 +10,27 @@
 enum { DECISION_EVENTS_MAX = 4 };
 
 struct decision {
-    struct result result; /* http >= 400: refused, no events */
-    struct event
-        events[DECISION_EVENTS_MAX]; /* all of the actor itself; they own their documents */
-    unsigned count;                  /* 0 and not refused: nothing changes */
+    /* If result.http is 400 or higher, the command is rejected and there are no events. */
+    struct result result;
+    /* The events, which all belong to the deciding actor. They own references to their documents. */
+    struct event events[DECISION_EVENTS_MAX];
+    /* The number of events. If it is 0 and the command is not rejected, nothing changes. */
+    unsigned count;
 };
 
-/* Adds an event of this actor, with kind, namespace and name filled in. */
+/* Appends an event for this actor and returns it, with the kind, namespace and name filled in. */
 struct event *decision_event(struct decision *d, const struct actor *a, enum event_type type);
 
 /* Releases the bodies and statuses that the decision's events refer to. */
 void decision_release(struct decision *d);
 
-/* 409: Operation cannot be fulfilled on pods "x": ... */
+/* Rejects the command with 409 and a message like `Operation cannot be fulfilled on pods "x": ...`. */
 void decision_conflict(struct decision *d, const struct actor *a, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* 403: pods "x" is forbidden: ... */
+/* Rejects the command with 403 and a message like `pods "x" is forbidden: ...`. */
 void decision_forbidden(struct decision *d, const struct actor *a, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* 422: Pod "x" is invalid: ... */
+/* Rejects the command with 422 and a message like `Pod "x" is invalid: ...`. */
 void decision_invalid(struct decision *d, const struct actor *a, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

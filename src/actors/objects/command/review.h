@@ -1,107 +1,119 @@
-/* Reviews: one phase of the admission of one request by webhooks and policies (docs/concepts/admission.md).
+/* A review is one admission phase of one request, carried out by webhooks and policies (docs/concepts/admission.md).
  *
- * Every write is admitted in Kubernetes' order: defaults, built-in mutation, the mutating phase, the server's own
- * fields, validation, the validating phase, quotas. The core thread never waits for a webhook and evaluates no policy.
- * It adds what the review needs from the state, and hands it to the reviewer. Only the admitted write is in the log,
- * so a replay asks nobody.
+ * Every write is admitted in the same order as in Kubernetes: defaulting, built-in mutation, the mutating phase,
+ * server-generated fields, validation, the validating phase, and quotas. The core thread never waits for a webhook and
+ * never evaluates a policy. It only adds the state that the review needs, and hands the review to the reviewer. The log
+ * contains only the admitted write, so a replay never calls a webhook.
  *
- * The API starts the reviews of what a client has sent (api/admission/admit.h). The leader starts those that need its
- * decision, and those of the writes that the cluster makes itself (system/command_admission.c). */
+ * The API starts the reviews of objects that a client has sent (api/admission/admit.h). The leader starts the reviews
+ * that depend on its decision, and those of the cluster's internal writes (actors/system/command_admission.c). */
 #ifndef LOGSHIP_ACTORS_OBJECTS_COMMAND_REVIEW_H
 #define LOGSHIP_ACTORS_OBJECTS_COMMAND_REVIEW_H
 
 #include "actors/objects/command/command.h"
 #include "kube/admission/webhook/rules.h"
 
-/* The reason with which the leader returns a command that a rule matches, if the master that was asked did not know
- * that rule yet. That master then serves the request again. */
+/* The leader rejects a command with this reason if it matches an admission rule that the master which received the
+ * request did not know yet. That master then serves the request again. */
 #define REVIEW_REQUIRED "AdmissionRequired"
 
 enum review_phase { REVIEW_MUTATE = 1, REVIEW_VALIDATE = 2, REVIEW_BOTH = 3 };
 
 struct review {
-    uint64_t number; /* of its ticket */
+    uint64_t number; /* The number of the review_ticket that tracks this review. */
     enum review_phase phase;
     enum rule_operation operation;
     const struct kind *kind;
-    const char *api_version; /* that the client used ("apps/v1"), or NULL */
-    istr subresource;        /* "status", or NULL */
-    istr ns;                 /* or NULL */
-    char *name;              /* empty until the name is generated */
-    bool posts_bindings;   /* The client used the resource "bindings" instead of "pods/binding". */
-    struct doc *requester; /* {"user": a UserInfo, "options": such as CreateOptions} */
+    /* The API version that the client used, such as "apps/v1", or NULL. */
+    const char *api_version;
+    istr subresource;    /* The subresource, such as "status", or NULL. */
+    istr ns;             /* The namespace, or NULL for a cluster-scoped object. */
+    char *name;          /* The object's name. It is empty if the name has yet to be generated. */
+    bool posts_bindings; /* The client used the resource "bindings" instead of "pods/binding". */
+    /* A map with the keys "user" (a UserInfo) and "options" (for example, CreateOptions). */
+    struct doc *requester;
     bool dry_run;
-    struct object *old; /* a reference to the stored object, or NULL */
-    /* The request's object, in one of two forms; a deletion has none. `document` is the whole object in the stored
-     * version, or the object of the subresource's own kind, such as a Binding. `next` is the object of a command. */
+    struct object *old; /* A reference to the stored object, or NULL. */
+    /* The request's object is in one of these two fields; a deletion has neither. `document` is the complete object in
+     * the storage version, or an object of the subresource's own kind, such as a Binding. `next` is the object that a
+     * command would write. */
     struct doc *document;
     struct object *next;
-    bool is_of_command;  /* The leader has made the review of a command. */
-    bool is_own;         /* The cluster makes the write itself. */
+    bool is_of_command;  /* The leader created this review for a command. */
+    bool is_own;         /* The write is an internal one, which the cluster makes itself. */
     bool generates_name; /* The mutating phase may choose another name for `next`. */
 
-    /* What the core adds. The objects are references, or NULL. */
-    unsigned timeout_ms; /* for the whole review */
+    /* The core thread fills in the following fields. Each object is a reference, or NULL. */
+    unsigned timeout_ms; /* The time limit for the whole review. */
     bool has_legacy_behavior;
-    struct object *space;      /* the namespace */
-    struct object *definition; /* of a custom kind */
-    /* The webhook configurations that match, and each binding that matches behind its policy, sorted by name. */
+    struct object *space;      /* The Namespace that contains the object. */
+    struct object *definition; /* The CRD, if the object is a custom resource. */
+    /* The matching webhook configurations and policy bindings, sorted by name. Each binding comes after its policy. */
     struct object **configurations;
     size_t configuration_count;
 
-    /* The answer. A mutation replaces `document`, or else sets the parts of `next`, which are validated. */
-    struct result result; /* http >= 400: refused */
+    /* The following fields hold the reviewer's response. A mutation either replaces `document`, or sets `body`,
+     * `status` and `node` to the validated new parts of `next`. */
+    struct result result; /* The request is rejected if result.http is 400 or higher. */
     bool changed;
     struct doc *body, *status;
-    istr node; /* of a pod, or NULL */
-    /* {"warnings": [text ...], "annotations": {key: text}, "changedBy": ["webhook NAME", "policy NAME" ...],
-     * "refusedBy": [the same], "refusal": {"message": in full, "details": of a Status}}, or NULL. */
+    istr node; /* The node of the mutated pod, or NULL. */
+    /* Additional information for the client and the log, or NULL. The document has this form:
+     *
+     *   {"warnings": [text ...], "annotations": {key: text},
+     *    "changedBy": ["webhook NAME", "policy NAME" ...], "refusedBy": ["webhook NAME", "policy NAME" ...],
+     *    "refusal": {"message": the full message, "details": the details of a Status}} */
     struct doc *notes;
 
-    struct inbox_task task; /* for crossing threads */
-    void *data;             /* of the reviewer */
+    struct inbox_task task; /* Carries the review from one thread to another. */
+    void *data;             /* Private data of the reviewer. */
 };
 void review_free(struct review *r);
 
-/* Who answers reviews. `review` takes it over, returns at once, and gives it back to system_reviewed, on
- * the core's thread, also when nobody has answered in time. Never from inside of `review`. */
+/* The interface of the component that carries out reviews. `review` takes ownership of the review and returns
+ * immediately. The reviewer later passes the review to system_reviewed on the core thread, even if it timed out, but
+ * never from within the call to `review`. */
 struct reviewer {
     void (*review)(struct reviewer *v, struct review *r);
-    /* Appends what it counts (base/metric_text.h); may be NULL. */
+    /* Appends the reviewer's metrics (base/metric_text.h). It may be NULL. */
     void (*put_metrics)(struct reviewer *v, struct buf *out);
 };
 
-/* What the core keeps of a review while the reviewer has it. Only `done` is set by whoever starts the review. */
+/* The core thread's record of a review that is with the reviewer. The code that starts the review sets only `done`. */
 struct review_ticket {
-    /* Core thread. It takes over the review, which has nothing but a refusal if the time ran out. */
+    /* Called on the core thread when the review ends, and takes ownership of `answer`. After a timeout, `answer`
+     * contains nothing but a rejection. */
     void (*done)(struct review_ticket *t, struct review *answer);
-    uint64_t number; /* 0: no review is under way */
+    uint64_t number; /* Identifies the review in progress, or is 0 if there is none. */
     uint64_t deadline_ms;
     const struct kind *kind;
     size_t bytes;
-    struct list link; /* in system.reviewed */
+    struct list link; /* Links the ticket into system.reviewed. */
 };
 
-/* What a command keeps of its admission on the leader. */
+/* The admission state of one command on the leader. */
 struct command_review {
     struct review_ticket ticket;
     struct system *system;
     struct command *command;
-    /* A copy of the command with the mutations and the allocated addresses, or NULL if there are none. The leader
-     * decides on this copy, so that the sender gets its own command back with the answer. */
+    /* A copy of the command with the mutations and allocated addresses applied, or NULL if there are none. The leader
+     * decides this copy, so that the sender gets its original command back with the result. */
     struct command *admitted;
     bool is_mutated;
-    unsigned phases;   /* that are over */
-    unsigned rounds;   /* how often the admission began again */
-    unsigned refusals; /* of a command that outlasts them */
-    uint64_t retry_ms; /* when it is tried again */
-    uint64_t revision; /* of the stored object that was shown; 0: there was none */
-    struct doc *notes; /* of all its reviews so far */
+    unsigned phases; /* The completed phases, as a mask of enum review_phase. */
+    unsigned rounds; /* The number of times that admission was restarted. */
+    /* The number of rejections so far, for a command with outlasts_refusals set. */
+    unsigned refusals;
+    uint64_t retry_ms; /* The time at which the rejected command is retried. */
+    /* The revision of the stored object that the reviewer saw, or 0 if the object did not exist. */
+    uint64_t revision;
+    struct doc *notes; /* The combined notes of all reviews of the command so far. */
 };
 void command_review_free(struct command_review *v);
-/* Before it is written: its caller, which the log keeps, gets the names of those that changed the object. */
+/* Adds the names of the webhooks and policies that mutated the object to c->client, which the log records. Call it
+ * before the command is written. */
 void command_review_sign(struct command *c);
-/* Adds what a further review says. */
+/* Merges the notes of another review into v->notes. */
 void command_review_note(struct command_review *v, struct doc *notes);
 
 #endif

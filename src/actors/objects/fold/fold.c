@@ -13,7 +13,8 @@ static void replace_doc(struct doc **slot, struct doc *with)
     *slot = with;
 }
 
-/* What an erasure has left of the version, which cannot be folded. */
+/* After an erasure, the version can no longer be computed by folding. The event then carries what is left of the body
+ * and status. */
 static void fold_made(struct object *o, const struct event *e)
 {
     if (e->made_body) replace_doc(&o->body, doc_ref(e->made_body));
@@ -81,12 +82,13 @@ static void fold_any(struct object *o, const struct event *e, int64_t time_ms)
     case EVENT_CONDITION:
         fold_condition(o, e, time_ms);
         break;
-    default: /* events of pods only: see fold_pod */
+    default: /* The other events apply only to pods (fold_pod). */
         break;
     }
 }
 
-/* status.nominatedNodeName: the node where room is being made for the pod. */
+/* Sets status.nominatedNodeName, the node on which preemption is making space for the pod. An empty name removes the
+ * field. */
 static void fold_nominated(struct object *pod, struct str node)
 {
     if (str_eq(mp_str(status_path(pod->status, "nominatedNodeName")), node)) return;
@@ -102,7 +104,8 @@ static void fold_bound(struct object *pod, const struct event *e, int64_t time_m
         status_replace(&pod->status, doc_ref(e->status));
         return;
     }
-    /* Whole seconds: pods that are bound in one second share one status document. */
+    /* The condition's time is in whole seconds, so pods that are bound in the same second can share one status
+     * document. */
     set_condition(pod, "PodScheduled", STR("True"), STR(""), STR(""), time_ms);
     fold_nominated(pod, (struct str){0});
 }

@@ -1,31 +1,36 @@
-/* What an event makes of an object: version and event in, next version out.
+/* Folding applies an event to one version of an object and produces the next version.
  *
- * Pure and total: every master and every replay gets the same objects from the same log. The events
- * of most kinds are folded alike (fold.c); pods, namespaces and jobs add something of their own. */
+ * A fold is deterministic, does no I/O and cannot fail, so every master and every replay derives the same objects from
+ * the same log. Events are folded in the same way for most kinds (fold.c); pods, namespaces and Jobs have additional
+ * rules. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_FOLD_FOLD_H
 #define LOGSHIP_ACTORS_OBJECTS_FOLD_FOLD_H
 
 #include "proto/log/event.h"
 
-/* A binding may bring the pod's next status, if it is known already.
+/* Returns the version that results from applying the event to `before`, or NULL if the event removes the object. The
+ * result is not sealed: the caller sets its revision and seals it. `before` is NULL only for EVENT_CREATED. `time_ms`
+ * is the time of the event's log entry.
  *
- * Returns a new version (unsealed: the caller sets its revision and seals it), or NULL: removed.
- * `before` is NULL for EVENT_CREATED only. time_ms: the time of the event's log entry. */
+ * An EVENT_BOUND event may carry the pod's next status, if the caller has already computed it. */
 struct object *fold_event(const struct object *before, const struct event *e, int64_t time_ms);
 
-/* EVENT_CREATED for an ident that is there already; takes the reference. */
+/* Folds EVENT_CREATED using an existing ident, and returns the new object. Takes over the reference to `id`. */
 struct object *fold_created(struct ident *id, const struct event *e);
 
-/* The same for a version that nobody else has seen, which becomes the next one. Neither for EVENT_CREATED
- * nor for EVENT_REMOVED. */
+/* Folds the event like fold_event, but modifies `o` in place. No other code may have seen that version. The event must
+ * not be EVENT_CREATED or EVENT_REMOVED. */
 void fold_change(struct object *o, const struct event *e, int64_t time_ms);
 
-/* What an event does to its object, for who leaves events out (actors/objects/world/fast_replay.h). A part is only ever made of
- * the same part of the version before, and of the event. */
+/* The parts of an object that an event can change. Fast replay uses them to skip events
+ * (actors/objects/world/fast_replay.h). The new value of a part depends only on the event and on the previous value of
+ * the same part. */
 enum fold_part { FOLD_BODY = 1, FOLD_STATUS = 2, FOLD_REST = 4 };
 struct fold_effect {
-    unsigned changes;  /* enum fold_part; besides the revision */
-    unsigned replaces; /* those of them that it sets, whatever they were */
+    /* The parts that the event changes besides the revision, as a mask of enum fold_part. */
+    unsigned changes;
+    /* The subset of `changes` that the event overwrites regardless of the previous value. */
+    unsigned replaces;
 };
 struct fold_effect fold_effect_of(const struct event *e);
 

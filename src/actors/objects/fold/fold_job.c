@@ -1,6 +1,6 @@
-/* A job that brings no selector of its own selects its pods by its uid. The uid is derived from the
- * revision that creates the job, which is not known when the creation is decided; so the fold
- * writes it. */
+/* A Job without a manual selector selects its pods by its UID. The UID is derived from the revision that creates the
+ * Job, which is not yet known when the creation is decided. The labels and the selector are therefore written during
+ * the fold. */
 #include "actors/objects/fold/fold_job.h"
 
 #include "proto/object/edit.h"
@@ -9,7 +9,8 @@ static const char template_labels[] = "spec.template.metadata.labels";
 
 #define PREFIX "batch.kubernetes.io/"
 
-/* Takes the reference. A label that the user has set stays: the API refuses a wrong one. */
+/* Adds a label to the map at the path `labels`, taking over the reference to `body`. A label that the user has set is
+ * kept, because the API has already rejected wrong values. */
 static struct doc *with_label(struct doc *body, const char *labels, const char *key,
                               struct str text)
 {
@@ -23,7 +24,7 @@ static struct doc *with_label(struct doc *body, const char *labels, const char *
     return more;
 }
 
-/* A job without labels gets those of its template, the added ones included. */
+/* A Job that has no labels inherits those of its pod template, including the ones added here. */
 static struct doc *body_with_uid(const struct object *o, bool prefixed)
 {
     static const char selector[] = "spec.selector.matchLabels";

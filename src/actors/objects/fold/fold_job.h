@@ -3,8 +3,9 @@
 
 #include "proto/object/object.h"
 
-/* Writes the new job's name and uid into the labels of its pod template, and the uid into its selector.
- * prefixed: the labels also with the prefix "batch.kubernetes.io/", and the selector only so. */
+/* Writes a new Job's name and UID into the labels of its pod template, and the UID into its selector. If `prefixed` is
+ * set, the labels are also written with the prefix "batch.kubernetes.io/", and the selector uses only the prefixed
+ * label. */
 void fold_job_uid(struct object *job, bool prefixed);
 
 #endif

@@ -1,5 +1,5 @@
-/* CustomResourceDefinitions: keeps the list of versions that were ever stored, and keeps a deleted
- * definition until its objects are gone. */
+/* Decides commands for CustomResourceDefinitions (CRDs). It maintains the list of all versions that were ever stored,
+ * and keeps a deleted CRD until its custom resources are gone. */
 #include "actors/objects/kinds/crd.h"
 
 #include "actors/objects/kinds/kinds_internal.h"
@@ -15,7 +15,7 @@ static struct str storage_version(const struct doc *body)
     return (struct str){0};
 }
 
-/* The status with this version in storedVersions; a new reference. */
+/* Returns a new reference to a status whose storedVersions includes this version. */
 static struct doc *status_with_stored(struct doc *status, struct str version)
 {
     struct mp stored = doc_path(status, "storedVersions");
@@ -24,8 +24,7 @@ static struct doc *status_with_stored(struct doc *status, struct str version)
         status, FIELD_ARRAY("storedVersions", FIELD_ITEMS_OF(stored), FIELD_TEXT(NULL, version)));
 }
 
-/* No names are accepted yet. The fields are there all the same, since clients read them without
- * checking. */
+/* No names are accepted yet, but the fields must be present because clients read them without checking. */
 static struct doc *initial_status(const struct command *c, const struct doc *body)
 {
     (void)c;
@@ -48,9 +47,8 @@ static void decide_delete(const struct actor *a, int64_t now_ms, struct decision
     object_decide_status(a, status, EVENT_STATUS, out);
 }
 
-/* A process keeps the name of every custom kind that it has seen, and masters that have run longer
- * know more of them. The last quarter of the table is left for those, so that no follower runs out
- * of room. */
+/* A process never forgets the name of a custom resource kind, so masters that have run longer know more names than this
+ * one. The last quarter of the kind table is reserved for those names, so that no follower runs out of space. */
 static bool has_room_for_kind(const struct actor *a, struct decision *out)
 {
     unsigned known = kind_count() - kind_builtin_count();

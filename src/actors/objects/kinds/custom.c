@@ -1,8 +1,8 @@
-/* Custom objects: created only while their definition is established.
+/* Decides commands for custom resources, which can be created only while their CRD is established.
  *
- * The definition decides whether the status is a subresource; the API sends the documents as they
- * are to be stored. After a definition gains or loses that subresource, older objects have their
- * status in the other document; the next write moves it. */
+ * The CRD determines whether the status is a subresource, and the API sends the body and status in the form in which
+ * they are to be stored. After a CRD gains or loses the status subresource, existing objects have their status in the
+ * wrong document until the next write moves it. */
 #include "actors/objects/kinds/crd.h"
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/object/condition.h"
@@ -27,8 +27,8 @@ static struct doc *initial_status(const struct command *c, const struct doc *bod
     return doc_ref(c->status);
 }
 
-/* Removes the status from the body: from the new one, when this decision replaces the body
- * already. */
+/* Removes the "status" field from the body. If the decision already replaces the body, the field is removed from the
+ * new one. */
 static void remove_body_status(const struct actor *a, struct decision *out)
 {
     for (unsigned i = 0; i < out->count; i++) {

@@ -19,7 +19,8 @@ static decide_fn *decide_fn_of(const struct kind *kind)
     return object_decide;
 }
 
-/* It names entries as they were after the erasure before it. */
+/* An erasure describes log entries as the previous erasure left them, so it is rejected if another erasure was recorded
+ * in the meantime. */
 static void decide_erase(const struct world *w, const struct actor *a, const struct command *c,
                          struct decision *out)
 {

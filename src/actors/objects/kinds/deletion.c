@@ -1,5 +1,5 @@
-/* Deletes objects as Kubernetes does: at once, or marked and kept while a grace period or
- * finalizers hold the object. */
+/* Deletes objects as Kubernetes does. An object is either removed immediately, or marked for deletion and kept until
+ * its grace period and finalizers no longer hold it. */
 #include "actors/objects/kinds/kinds_internal.h"
 #include "base/map.h"
 #include "proto/object/finalizers.h"
@@ -12,8 +12,8 @@ static struct doc *with_and_without(struct doc *body, const char *with, const ch
     return more;
 }
 
-/* The body with the finalizers that tell the garbage collector the requested propagation. Without a
- * request, a finalizer that is there already decides. */
+/* Returns the body with the finalizer that tells the garbage collector which propagation policy was requested. If none
+ * was requested, an existing finalizer determines the policy. */
 static struct doc *body_for_propagation(struct doc *body, enum propagation propagation)
 {
     switch (propagation) {
@@ -50,7 +50,7 @@ void object_decide_delete(const struct actor *a, const struct command *c, int32_
     const struct object *o = a->object;
     int64_t deleted_s = now_ms / 1000 + grace_s;
     if (o->deleted_s) {
-        /* Deleted again: the grace period may get shorter, never longer. */
+        /* A repeated deletion may shorten the grace period, but never extend it. */
         if (c->grace_s < 0 || grace_s > o->grace_s) grace_s = o->grace_s;
         deleted_s = o->deleted_s - o->grace_s + grace_s;
     }

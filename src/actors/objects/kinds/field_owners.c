@@ -5,8 +5,8 @@
 
 #define MANAGED_FIELDS "metadata.managedFields"
 
-/* The core has no schema of a custom resource, and cannot read the data of a Secret. Their metadata
- * is all that it can compare. */
+/* The core thread has no schema for custom resources and cannot read the data of a Secret, so for these objects it
+ * compares only the metadata. */
 static void track_metadata(struct writer w, struct mp before, struct mp after, struct buf *out)
 {
     const struct field metadata = {

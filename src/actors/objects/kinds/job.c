@@ -1,5 +1,5 @@
-/* Jobs: those without a selector of their own select their pods by their uid, which the fold writes
- * (fold_job.c). Without legacy behavior, deleting a Job orphans its pods by default. */
+/* Decides commands for Jobs. A Job without a manual selector selects its pods by its UID, which the fold fills in
+ * (fold_job.c). If legacy behavior is disabled, deleting a Job orphans its pods by default. */
 #include "actors/objects/kinds/kinds_internal.h"
 #include "actors/objects/world/legacy.h"
 

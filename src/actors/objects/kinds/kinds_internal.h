@@ -1,6 +1,6 @@
-/* What the kinds share while they decide: the generic object, its parts, and the checks that every
- * command has to pass. A check returns true when the command may go on, and else fills in the
- * refusal. */
+/* Code that all kinds share for deciding commands: the default behavior, its building blocks, and the checks that every
+ * command must pass. A check returns true if the command may proceed; otherwise it stores the rejection in the
+ * decision. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_KINDS_KINDS_INTERNAL_H
 #define LOGSHIP_ACTORS_OBJECTS_KINDS_KINDS_INTERNAL_H
 
@@ -9,35 +9,36 @@
 typedef void decide_fn(struct world *w, const struct actor *a, const struct command *c,
                        int64_t now_ms, struct decision *out);
 
-/* One for each kind that behaves specially; object_decide serves all others, and these call it for
- * what they do not change. replicas_decide: what replica sets and replication controllers have in
- * common. */
+/* Each kind with special behavior has its own decide function. object_decide handles all other kinds, and the special
+ * functions call it for the commands that they do not override. replicas_decide is the behavior that ReplicaSets and
+ * ReplicationControllers have in common. */
 decide_fn object_decide, crd_decide, custom_decide, job_decide, namespace_decide, node_decide,
     pod_decide, rc_decide, replicas_decide, secret_decide, service_decide;
 
-/* The object exists, and has the uid and the revision that the command names, if it names any. */
+/* Checks that the object exists, and that it has the UID and revision that the command requires, if any. */
 bool object_meets_preconditions(const struct actor *a, const struct command *c,
                                 struct decision *out);
-/* An object that is being deleted may lose finalizers, but get no new ones. */
+/* Checks that the command adds no finalizers to an object that is being deleted. Removing finalizers is allowed. */
 bool object_adds_no_finalizers(const struct actor *a, const struct command *c,
                                struct decision *out);
 
-/* The parts of a decision. Each takes over the reference to the document that it is given. */
+/* The following functions are the building blocks of a decision. Each takes over the reference to the document that it
+ * is passed. */
 
-/* Creates the object with this body, once admission has completed it; `initial` gives the
+/* Decides to create the object from this body, after admission has completed the body. `initial` supplies the
  * status. */
 void object_decide_create(struct world *w, const struct actor *a, const struct command *c,
                           struct doc *body, initial_status_fn *initial, struct decision *out);
-/* Replaces the body, and removes the object when the last finalizer of a deleted one is gone. */
+/* Decides to replace the body. If the object is being deleted and loses its last finalizer, it is also removed. */
 void object_decide_body(const struct actor *a, struct doc *body, struct decision *out);
-/* Replaces the status, by an event of this type. */
+/* Decides to replace the status, using an event of the given type. An unchanged status produces no event. */
 void object_decide_status(const struct actor *a, struct doc *status, enum event_type type,
                           struct decision *out);
-/* Deletes with this grace period (0: at once, unless finalizers hold the object) and
- * propagation. */
+/* Decides to delete the object with this grace period and propagation policy. With a grace period of 0, the object is
+ * removed immediately unless it has finalizers. */
 void object_decide_delete(const struct actor *a, const struct command *c, int32_t grace_s,
                           enum propagation propagation, int64_t now_ms, struct decision *out);
-/* Decides a deletion without a propagation policy, for a kind whose dependents then stay. */
+/* Decides a deletion that specifies no propagation policy, for a kind whose default is to orphan its dependents. */
 void object_decide_orphaning(const struct actor *a, const struct command *c, int64_t now_ms,
                              struct decision *out);
 

@@ -1,5 +1,5 @@
-/* Namespaces: a deleted one is emptied by its controller, and removed when nothing is left in
- * it. */
+/* Decides commands for Namespaces. The namespace controller empties a deleted namespace, which is removed once nothing
+ * is left in it. */
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/object/edit.h"
 #include "proto/object/namespace_labels.h"
@@ -14,7 +14,7 @@ static struct doc *initial_status(const struct command *c, const struct doc *bod
     return RECORD_DOC(FIELD_TEXT("phase", "Active"));
 }
 
-/* Takes over the reference. */
+/* Returns the body with the label that holds the namespace's name. Takes over the reference to `body`. */
 static struct doc *with_name_label(const struct actor *a, struct doc *body)
 {
     struct mp labels = doc_path(body, "metadata.labels");
@@ -30,7 +30,8 @@ static void decide_create(struct world *w, const struct actor *a, const struct c
                           struct decision *out)
 {
     struct mp given = doc_path(c->body, "spec.finalizers");
-    struct str own = STR("kubernetes"); /* of the controller, which empties the namespace */
+    /* This is the finalizer of the controller that empties the namespace. */
+    struct str own = STR("kubernetes");
     struct doc *body =
         edit_field(c->body, FIELD_ARRAY("spec.finalizers", FIELD_ITEMS_OF(given),
                                         FIELD_IF(!mp_list_has(given, own), FIELD_TEXT(NULL, own))));
@@ -53,8 +54,8 @@ static bool list_empty_at(const struct doc *body, const char *path)
     return list.type != MP_ARRAY || list.count == 0;
 }
 
-/* Removes the namespace with its last finalizer, but only when it is empty: objects without a
- * namespace could be neither seen nor deleted. */
+/* Removes a deleted namespace when it loses its last finalizer, but only if it is empty. Objects whose namespace is
+ * gone could be neither seen nor deleted. */
 static void decide_body(struct world *w, const struct actor *a, struct doc *body,
                         struct decision *out)
 {
@@ -76,7 +77,7 @@ static void decide_update(struct world *w, const struct actor *a, const struct c
                           struct decision *out)
 {
     const struct doc *old = a->object->body;
-    /* spec.finalizers change only through namespaces/finalize, which changes nothing else. */
+    /* spec.finalizers can be changed only through namespaces/finalize, which changes nothing else. */
     if (c->merges_finalizers) {
         struct mp list = doc_path(c->body, "spec.finalizers");
         decide_body(w, a, edit_doc(old, "spec.finalizers", list.raw), out);

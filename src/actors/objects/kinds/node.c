@@ -1,6 +1,8 @@
-/* Nodes: a new one that does not report Ready gets the not-ready taint, so that no pod is placed on
- * it. Node agents report no extended resources ("example.com/gpu"): clients enter them in the
- * capacity, where they stay, and the node offers all of them to pods. */
+/* Decides commands for Nodes. A new node that does not report Ready gets the not-ready taint, so that no pods are
+ * scheduled on it.
+ *
+ * Node agents do not report extended resources such as "example.com/gpu". Clients add them to status.capacity, where
+ * they survive the agent's reports, and their full amount is allocatable. */
 #include "actors/admission/plugins/node_taint.h"
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/object/object_fields.h"
@@ -32,8 +34,8 @@ static void add_some(struct record_list *all, struct mp resources, bool extended
             record_list_add_pair(all, it.key, FIELD_VALUE(NULL, it.value));
 }
 
-/* The status with these extended resources instead of its own, in one of its maps. Takes over the
- * reference. */
+/* Returns the status with the extended resources in `map` ("capacity" or "allocatable") replaced by those in
+ * `extended`. Takes over the reference to `status`. */
 static struct doc *with_extended(struct doc *status, const char *map, struct mp extended)
 {
     record_list_auto struct record_list all = {0};
@@ -42,7 +44,8 @@ static struct doc *with_extended(struct doc *status, const char *map, struct mp 
     return replace_field(status, FIELD_MAP(map, FIELD_PAIRS(&all)));
 }
 
-/* Agents report the whole status, but know nothing of this list, which the masters keep. */
+/* An agent reports the whole status but knows nothing about volumesAttached, which the masters maintain, so that list
+ * is carried over. */
 static struct doc *with_attached_volumes(const struct object *node, struct doc *reported)
 {
     struct mp kept = mp_get(doc_root(status_doc(node->status)), "volumesAttached");

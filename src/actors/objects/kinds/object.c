@@ -1,4 +1,4 @@
-/* The generic object: what every kind does unless its own file says otherwise. */
+/* The default way of deciding commands, which applies to every kind unless the kind's own file overrides it. */
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
@@ -49,7 +49,7 @@ void object_decide_create(struct world *w, const struct actor *a, const struct c
     struct doc *admitted, *status;
     if (!admission_create(w, a, c, body, first, &admitted, &status, out)) return;
     struct event *e = decision_event(out, a, EVENT_CREATED);
-    /* Equal documents get one address, so that a log entry holds each of them once. */
+    /* Interning gives equal documents the same address, so that a log entry stores each of them only once. */
     e->body = docs_intern(&w->docs, admitted);
     e->status = docs_intern(&w->docs, status);
     e->node = istr_str(c->node);
@@ -58,10 +58,11 @@ void object_decide_create(struct world *w, const struct actor *a, const struct c
 
 static bool is_spec(struct str key)
 {
-    return !str_is(key, "metadata") && !str_is(key, "apiVersion"); /* kube/crd/conversion.h */
+    /* A body has an apiVersion only for webhook conversion (kube/crd/conversion.h). */
+    return !str_is(key, "metadata") && !str_is(key, "apiVersion");
 }
 
-/* Whether anything but metadata differs: then the generation grows. */
+/* Returns whether anything other than metadata differs, in which case the generation is incremented. */
 static bool spec_differs(const struct doc *old, const struct doc *new)
 {
     struct mp a = doc_root(old), b = doc_root(new);
@@ -73,7 +74,7 @@ static bool spec_differs(const struct doc *old, const struct doc *new)
     return false;
 }
 
-/* Removes a deleted object that neither a finalizer nor a grace period holds any more. */
+/* Removes an object that is being deleted, once it has neither finalizers nor a grace period. */
 static void decide_removal(const struct actor *a, const struct doc *body, struct decision *out)
 {
     const struct object *o = a->object;
@@ -110,8 +111,8 @@ void object_decide_status(const struct actor *a, struct doc *status, enum event_
     decision_event(out, a, type)->status = status;
 }
 
-/* The body with the labels, annotations, finalizers and owners of a status write (controllers of
- * load balancers write their finalizers so); the spec stays. */
+/* Returns the stored body with the labels, annotations, finalizers and owner references of a status update. Load
+ * balancer controllers set their finalizers this way. The spec is not changed. */
 static struct doc *body_with_metadata(const struct actor *a, const struct command *c)
 {
     static const char *const metadata[] = {"metadata.labels", "metadata.annotations",
@@ -127,8 +128,8 @@ static struct doc *body_with_metadata(const struct actor *a, const struct comman
     return body;
 }
 
-/* The owners of the status fields (managedFields) stand in the body: one event changes both
- * documents. */
+/* The owners of status fields are recorded in managedFields, which is part of the body, so a single event changes both
+ * the body and the status. */
 static void decide_owned_status(const struct actor *a, const struct command *c, struct mp managed,
                                 struct decision *out)
 {
@@ -155,7 +156,8 @@ static void decide_status(const struct actor *a, const struct command *c, struct
         return;
     }
     if (c->status) object_decide_status(a, doc_ref(c->status), EVENT_STATUS, out);
-    if (c->body) object_decide_body(a, body_with_metadata(a, c), out); /* may remove the object */
+    /* This may also remove the object. */
+    if (c->body) object_decide_body(a, body_with_metadata(a, c), out);
     for (unsigned i = 0; i < out->count; i++) out->events[i].bumps_generation = false;
 }
 

@@ -1,5 +1,5 @@
-/* Pods: bound to a node once, deleted with a grace period, and removed when their node confirms
- * that the containers are gone. */
+/* Decides commands for pods. A pod is bound to a node once, deleted with a grace period, and removed when its node
+ * confirms that the containers are gone. */
 #include "proto/object/pod.h"
 #include "actors/objects/kinds/kinds_internal.h"
 #include "actors/objects/kinds/pod_topology.h"
@@ -13,8 +13,8 @@
 
 enum { POD_GRACE_S = 30 };
 
-/* Applies the metadata that a binding brings and the labels of the node, before the binding itself:
- * a reader of the bound pod sees them too. */
+/* Applies the Binding's metadata and the node's topology labels. This event precedes the binding, so anyone who sees
+ * the bound pod also sees the metadata. */
 static void decide_metadata(struct world *w, const struct actor *a, const struct command *c,
                             struct decision *out)
 {
@@ -75,7 +75,8 @@ static void decide_unschedulable(const struct actor *a, const struct command *c,
     e->node = istr_str(c->node);
 }
 
-/* A node's report replaces the status, but keeps the conditions that nodes do not know. */
+/* Copies the condition of this type from the pod's current status if the new status lacks it. A node's report replaces
+ * the whole status, but nodes do not know about some conditions. */
 static struct doc *with_condition_of(const struct object *pod, const char *type, struct doc *status)
 {
     struct mp kept = status_condition(pod->status, type);
@@ -107,7 +108,7 @@ static void decide_delete(const struct actor *a, const struct command *c, int64_
     int64_t own = mp_i64(doc_path(pod->body, "spec.terminationGracePeriodSeconds"), POD_GRACE_S);
     if (own < 0 || own > INT32_MAX) own = POD_GRACE_S;
     int32_t grace = c->grace_s >= 0 ? c->grace_s : (int32_t)own;
-    if (!pod->node || pod_is_finished(pod)) grace = 0; /* no containers run */
+    if (!pod->node || pod_is_finished(pod)) grace = 0; /* No containers are running. */
     object_decide_delete(a, c, grace, c->propagation, now_ms, out);
 }
 
@@ -123,7 +124,7 @@ static void decide_confirm_gone(const struct actor *a, const struct command *c, 
     object_decide_delete(a, &at_once, 0, PROPAGATION_DEFAULT, now_ms, out);
 }
 
-/* A pod with gates has a condition in place of the scheduler's word, which does not look at it. */
+/* The scheduler ignores a pod with scheduling gates, so such a pod gets its PodScheduled condition here. */
 static struct doc *initial_status(const struct command *c, const struct doc *body)
 {
     (void)c;

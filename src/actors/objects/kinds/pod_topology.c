@@ -28,8 +28,8 @@ static bool owner_selects_by(struct world *w, const struct doc *pod, const char 
     return false;
 }
 
-/* The node's value replaces the pod's own, unless an owner selects the pod by this label. That
- * owner would release the pod and create another one, without end. */
+/* The node's value replaces the pod's own, unless an owner selects the pod by this label. That owner would release the
+ * pod and create a replacement, in an endless loop. */
 static struct record_field topology_label(struct world *w, const struct doc *pod,
                                           const struct object *node, const char *key)
 {
@@ -48,7 +48,7 @@ struct doc *pod_with_topology(struct world *w, struct doc *body, istr node)
                         zone = topology_label(w, body, o, ZONE);
     if (region.type == RECORD_ABSENT && zone.type == RECORD_ABSENT) return body;
     struct mp labels = doc_path(body, "metadata.labels");
-    /* The pods of one template in one zone go on sharing a body. */
+    /* Interning lets pods from the same template and in the same zone continue to share one body. */
     return docs_intern(&w->docs,
                        replace_field(body, FIELD_EDIT("metadata.labels", labels, region, zone)));
 }

@@ -1,4 +1,5 @@
-/* ReplicationControllers: like replica sets, but by default deleting one orphans its pods. */
+/* Decides commands for ReplicationControllers. They behave like ReplicaSets, except that deleting one orphans its pods
+ * by default. */
 #include "actors/objects/kinds/kinds_internal.h"
 
 void rc_decide(struct world *w, const struct actor *a, const struct command *c, int64_t now_ms,

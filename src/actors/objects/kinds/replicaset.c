@@ -1,4 +1,5 @@
-/* ReplicaSets: the controller writes their status, by events of their own type. */
+/* Decides commands for ReplicaSets. The controller's status updates are recorded with a dedicated event type,
+ * EVENT_REPLICAS_OBSERVED. */
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/object/object_fields.h"
 

@@ -1,4 +1,4 @@
-/* Secrets and config maps: refuses changes of those that are immutable. */
+/* Decides commands for Secrets and ConfigMaps, rejecting changes to those that are marked immutable. */
 #include "actors/objects/kinds/kinds_internal.h"
 
 static const char *const immutable_fields[] = {"data", "stringData", "binaryData"};

@@ -1,5 +1,5 @@
-/* Services: one that stops being a load balancer loses its external addresses. (Admission allocates
- * addresses and ports.) */
+/* Decides commands for Services. A Service that stops being of type LoadBalancer loses the external addresses in its
+ * status. Addresses and ports are allocated by admission, not here. */
 #include "actors/objects/kinds/kinds_internal.h"
 #include "proto/object/object_fields.h"
 

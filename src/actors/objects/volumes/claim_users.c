@@ -8,14 +8,16 @@
 struct claim_users {
     struct subscriber subscriber;
     struct world *world;
-    struct map by_claim;   /* namespace, by address, and name -> struct claim_use */
-    struct doc *no_claims; /* the last pod body seen that uses no claim: pods of one template share
-                              their body and come one after the other */
+    /* Maps the address of the interned namespace plus the claim's name to a struct claim_use. */
+    struct map by_claim;
+    /* The most recent pod body that uses no claims. Caching it saves parsing, because pods from one template share
+     * their body and arrive consecutively. */
+    struct doc *no_claims;
 };
 
 struct claim_use {
-    struct map pods; /* uid -> struct claim_pod */
-    uint32_t placed; /* how many of them have a node */
+    struct map pods; /* Maps a pod's UID to its struct claim_pod. */
+    uint32_t placed; /* The number of pods in `pods` that are bound to a node. */
     uint32_t key_len;
     char key[];
 };
@@ -78,7 +80,8 @@ static void use_end(struct claim_users *u, const struct object *pod, struct str 
     if (!use->pods.count) use_free(u, use);
 }
 
-/* A pod's volumes never change; what changes is whether it exists and has a node. */
+/* Returns the changed pod if the change affects the index, or NULL. A pod's volumes never change, so only its creation,
+ * removal and binding matter. */
 static const struct object *moved_pod(const struct claim_users *u, const struct change *change)
 {
     const struct object *before = change->before, *after = change->after;

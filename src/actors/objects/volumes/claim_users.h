@@ -1,7 +1,7 @@
-/* Which pods use which claim: an index of the pods whose volumes have claims, by claim.
+/* An index from each PersistentVolumeClaim to the pods that use it.
  *
- * The actor system has one for all (system_claim_users). It subscribes to the world before them, so
- * they see each change of a pod taken in. Core thread only. */
+ * The actor system owns a single shared instance (system_claim_users). It subscribes to the world before the
+ * subscribers that use it, so it is already up to date when they see a pod change. Only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_CLAIM_USERS_H
 #define LOGSHIP_ACTORS_OBJECTS_VOLUMES_CLAIM_USERS_H
 
@@ -11,15 +11,16 @@ struct claim_users;
 struct claim_users *claim_users_new(struct world *w);
 void claim_users_free(struct claim_users *u);
 
-/* For a change of a pod: calls `fn` for each claim that has a pod more or less now, or whose pod got a
- * node. Other changes are ignored. */
+/* claim_users_moved calls this function for each claim of a pod that was created, removed or bound to a node. It
+ * ignores all other changes. */
 typedef void claim_users_fn(void *ctx, istr ns, struct str claim);
 void claim_users_moved(const struct claim_users *u, const struct change *change, claim_users_fn *fn,
                        void *ctx);
 
-/* A pod that has a node uses the claim. */
+/* Returns whether the claim is used by a pod that is bound to a node. */
 bool claim_users_any_placed(const struct claim_users *u, istr ns, struct str claim);
-/* The pods that use the claim, oldest first; freed by the caller. */
+/* Returns the pods that use the claim, oldest first. The caller frees the array with mem_free; the pods are
+ * borrowed. */
 struct object **claim_users_pods(const struct claim_users *u, istr ns, struct str claim,
                                  size_t *count);
 

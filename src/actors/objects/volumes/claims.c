@@ -13,7 +13,7 @@ struct str object_annotation(const struct object *o, const char *key)
     return mp_str(mp_get(doc_path(o->body, "metadata.annotations"), key));
 }
 
-/* The key has dots, so edit_doc cannot name it. */
+/* Annotation keys contain dots, so they cannot be part of an edit_doc path. */
 struct doc *body_with_annotation(const struct doc *body, const char *key, struct str value)
 {
     buf_auto struct buf text = BUF_INIT, all = BUF_INIT;
@@ -77,7 +77,7 @@ bool storage_class_provisions(const struct object *class)
     return provisioner.n && !str_is(provisioner, NO_PROVISIONER);
 }
 
-/* A term holds if the node has each of its labels, with one of the values. */
+/* A term matches if, for each of its keys, the node has that label with one of the listed values. */
 static bool term_allows(struct mp term, struct mp labels)
 {
     for (struct mp_iter it = mp_items(mp_get(term, "matchLabelExpressions")); mp_iter_next(&it);) {

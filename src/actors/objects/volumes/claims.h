@@ -1,71 +1,81 @@
-/* What PersistentVolumeClaims, PersistentVolumes and StorageClasses say, for the controller that
- * binds them and for the scheduler. Core thread only. */
+/* Helpers for reading and matching PersistentVolumeClaims, PersistentVolumes and StorageClasses. They are shared by the
+ * scheduler and by the controller that binds claims to volumes. Only the core thread may call them. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_CLAIMS_H
 #define LOGSHIP_ACTORS_OBJECTS_VOLUMES_CLAIMS_H
 
 #include "actors/objects/world/world.h"
 
-/* Annotations of claims and volumes. */
+/* Annotations that are set on PersistentVolumeClaims and PersistentVolumes. */
 #define BIND_COMPLETED      "pv.kubernetes.io/bind-completed"
 #define BOUND_BY_CONTROLLER "pv.kubernetes.io/bound-by-controller"
 #define SELECTED_NODE       "volume.kubernetes.io/selected-node"
 struct str object_annotation(const struct object *o, const char *key);
-/* The body with this annotation, or without it (value.p NULL). A new reference. */
+/* Returns a new reference to a copy of the body with this annotation set, or removed if value.p is NULL. */
 struct doc *body_with_annotation(const struct doc *body, const char *key, struct str value);
 
 /* --- storage classes --- */
 
-/* The provisioner of classes whose volumes an administrator makes. */
+/* The provisioner name of StorageClasses whose volumes are created manually by an administrator. */
 #define NO_PROVISIONER "kubernetes.io/no-provisioner"
-/* The class that a claim or volume names; empty: none. */
+/* Returns the name of the StorageClass of a claim or volume, or an empty string if it has none. */
 struct str storage_class_name(struct mp body);
-/* Whether the claim says anything about its class; "" says that it wants none. */
+/* Returns whether the claim specifies a StorageClass. An empty name counts, because it explicitly requests no class. */
 bool storage_class_is_given(struct mp claim);
-struct object *storage_class_of(struct world *w, const struct object *claim); /* or NULL */
-/* The class of claims that name none: if several are marked as default, the newest. Or NULL. */
+/* Returns the claim's StorageClass, or NULL if there is none. */
+struct object *storage_class_of(struct world *w, const struct object *claim);
+/* Returns the default StorageClass, which is used for claims that specify none, or NULL. If several are marked as
+ * default, the newest wins. */
 struct object *storage_class_default(struct world *w);
-/* Claims of this class wait until a pod uses them (WaitForFirstConsumer). False for NULL. */
+/* Returns whether claims of this class stay unbound until a pod uses them (WaitForFirstConsumer). Returns false if
+ * `class` is NULL. */
 bool storage_class_waits(const struct object *class);
-/* Somebody makes volumes of this class on demand. False for NULL. */
+/* Returns whether the class has a provisioner that creates volumes on demand. Returns false if `class` is NULL. */
 bool storage_class_provisions(const struct object *class);
-/* ... and also for this node (allowedTopologies). A kubelet makes no directories for local-path. */
+/* Returns whether the class can provision a volume for this node, according to its allowedTopologies. The local-path
+ * provisioner excludes nodes that run a kubelet, because a kubelet does not create its directories. */
 bool storage_class_allows(const struct object *class, const struct object *node);
 
 /* --- claims and volumes --- */
 
 bool claim_is_bound(const struct object *claim);
-/* The volume's claimRef names this claim. One without a uid names any claim of that name. */
+/* Returns whether the volume's claimRef refers to this claim. A claimRef without a UID matches any claim with that
+ * namespace and name. */
 bool volume_is_for(const struct object *volume, const struct object *claim);
-/* Writes a reference to the claim, as volumes have it (spec.claimRef). */
+/* Appends an object reference to the claim, in the form of a volume's spec.claimRef. */
 void put_claim_ref(struct buf *b, const struct object *claim);
-/* The volume's body when it belongs to the claim. A new reference. */
+/* Returns a new reference to a copy of the volume's body that binds the volume to the claim. */
 struct doc *volume_body_claimed(const struct object *volume, const struct object *claim);
-/* The node can use the volume, by the volume's node affinity. */
+/* Returns whether the volume's node affinity allows this node to use it. */
 bool volume_reaches(const struct object *volume, const struct object *node);
 
-/* What a claim asks of a volume. */
+/* The requirements that a PersistentVolumeClaim places on a volume. */
 struct claim_needs {
-    struct str class;      /* points into the claim */
-    struct str attributes; /* the name of its VolumeAttributesClass; likewise */
+    struct str class; /* The name of the StorageClass. It points into the claim's body. */
+    /* The name of the VolumeAttributesClass. It points into the claim's body. */
+    struct str attributes;
     int64_t bytes;
-    unsigned access_modes; /* a set of bits */
-    bool block;            /* volumeMode Block */
+    /* The required access modes, as the bit mask that access_modes_of returns. */
+    unsigned access_modes;
+    bool block; /* The claim's volumeMode is Block. */
     bool selects;
-    struct selector *selector; /* if it selects; NULL: an invalid one, which matches nothing */
+    /* The claim's label selector, if `selects` is set. NULL then means that the selector is invalid and matches
+     * nothing. */
+    struct selector *selector;
 };
 struct claim_needs claim_needs_of(const struct object *claim);
 void claim_needs_free(struct claim_needs *w);
 #define claim_needs_auto __attribute__((cleanup(claim_needs_free))) struct claim_needs
 
-enum { ACCESS_MODES = 4, ONE_POD = 1 << 3 /* ReadWriteOncePod */ };
+enum { ACCESS_MODES = 4, ONE_POD = 1 << 3 /* The bit for ReadWriteOncePod. */ };
 unsigned access_modes_of(struct mp spec);
 int64_t volume_bytes(const struct object *volume);
 bool volume_is_block(const struct object *volume);
 
-/* The VolumeAttributesClass of a claim or volume; empty: none. */
+/* Returns the name of the VolumeAttributesClass of a claim or volume, or an empty string if it has none. */
 struct str attributes_class_of(const struct object *o);
 
-/* Why a volume cannot serve the claim that names it, in Kubernetes' words; or NULL. */
+/* Checks a volume that a claim requests by name. Returns the reason why the volume does not meet the claim's needs, in
+ * Kubernetes' wording, or NULL if it meets them. */
 const char *claim_needs_unmet(const struct claim_needs *w, const struct object *volume);
 
 #endif

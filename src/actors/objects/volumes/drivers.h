@@ -1,4 +1,5 @@
-/* What the objects of the Container Storage Interface say, for controllers and the scheduler. Core thread only. */
+/* Helpers for reading the objects that belong to the Container Storage Interface (CSI), shared by the controllers and
+ * the scheduler. Only the core thread may call them. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_DRIVERS_H
 #define LOGSHIP_ACTORS_OBJECTS_VOLUMES_DRIVERS_H
 
@@ -9,14 +10,15 @@ struct driver_kinds {
 };
 struct driver_kinds driver_kinds(void);
 
-/* The driver of a PersistentVolume; empty: it is of another type, or `volume` is NULL. */
+/* Returns the CSI driver of a PersistentVolume. The result is empty if `volume` is NULL or is not a CSI volume. */
 struct str volume_driver(const struct object *volume);
-/* The volume that is bound to the claim, or NULL. */
+/* Returns the PersistentVolume that is bound to the claim, or NULL. */
 struct object *volume_of_claim(struct world *w, const struct object *claim);
 
-/* In whose name volumes are attached, and the Node's status.volumesAttached is written. */
+/* The user that attaches volumes and writes a Node's status.volumesAttached. */
 #define ATTACH_USER "system:serviceaccount:kube-system:attachdetach-controller"
-/* The taint by which somebody who knows says that the machine is off, or MP_END. */
+/* Returns the node's out-of-service taint, with which an operator confirms that the machine is powered off. The result
+ * has the type MP_END if there is no such taint. */
 struct mp node_out_of_service(const struct object *node);
 
 #endif

@@ -5,7 +5,8 @@
 #include "proto/node/csi_names.h"
 
 struct mounted_volume {
-    struct map nodes; /* name -> the same name, interned */
+    /* The set of nodes that use the volume. Both key and value are the node's interned name. */
+    struct map nodes;
     bool awaited;
     char name[];
 };

@@ -1,20 +1,23 @@
-/* Which nodes may have a volume of a CSI driver mounted: an index of the Nodes' status.volumesInUse.
- * A node with the taint out-of-service has none, since its machine is off. Core thread only. */
+/* Tracks which nodes may have each CSI volume mounted, by indexing status.volumesInUse of all Nodes. A node with the
+ * out-of-service taint counts as having no mounts, because its machine is powered off. Only the core thread may use the
+ * index. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_MOUNTED_VOLUMES_H
 #define LOGSHIP_ACTORS_OBJECTS_VOLUMES_MOUNTED_VOLUMES_H
 
 #include "actors/objects/world/world.h"
 
 struct mounted_volumes {
-    struct map by_name; /* as in volumesInUse -> struct mounted_volume */
+    /* Maps a volume's name, as it appears in volumesInUse, to its struct mounted_volume. */
+    struct map by_name;
 };
 
 void mounted_volumes_restored(struct mounted_volumes *m, struct world *w);
 void mounted_volumes_free(struct mounted_volumes *m);
-/* Takes a change of a Node. True: a volume that somebody awaits is no longer mounted anywhere. */
+/* Updates the index for a change to a Node. Returns true if a volume that was passed to mounted_volumes_await is no
+ * longer mounted on any node. */
 bool mounted_volumes_changed(struct mounted_volumes *m, const struct change *change);
-/* The first node by name that lists the PersistentVolume, whose unmount is awaited from now on.
- * NULL: no node lists it. */
+/* Returns the alphabetically first node that has the PersistentVolume in use, or NULL if there is none. If there is
+ * one, mounted_volumes_changed later reports when the volume is unmounted everywhere. */
 istr mounted_volumes_await(struct mounted_volumes *m, const struct object *volume);
 
 #endif

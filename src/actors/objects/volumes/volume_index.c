@@ -6,14 +6,14 @@
 #include <stdio.h>
 #include <xxhash.h>
 
-/* Available volumes that differ in size and labels only. */
+/* The Available volumes that have the same StorageClass, volume mode and access modes. */
 struct volume_group {
     struct tree by_size;
     uint32_t key_len;
     char key[];
 };
 
-/* The volumes whose claimRef has one name. */
+/* The volumes whose claimRef has the same namespace and name. */
 struct volume_claimant {
     struct list volumes;
     uint32_t key_len;
@@ -21,10 +21,10 @@ struct volume_claimant {
 };
 
 struct indexed_volume {
-    struct object *volume; /* a reference to the current version */
-    struct tree_node node; /* in `group`, if that is not NULL */
+    struct object *volume; /* A reference to the current version of the PersistentVolume. */
+    struct tree_node node; /* Links the volume into the tree of `group`, unless that is NULL. */
     struct volume_group *group;
-    struct list link; /* in `claimant`, if that is not NULL */
+    struct list link; /* Links the volume into the list of `claimant`, unless that is NULL. */
     struct volume_claimant *claimant;
     int64_t bytes;
     uint64_t held_until_ms;
@@ -142,7 +142,7 @@ static struct indexed_volume *volume_find(const struct volume_index *x, const st
     return map_get(&x->by_name, volume->id->name, volume->id->name_len);
 }
 
-/* Takes the volume out of the orders, so that it can change. */
+/* Removes the volume from its group and its claimant, so that the fields by which it is indexed can change. */
 static void volume_unlink(struct volume_index *x, struct indexed_volume *v)
 {
     group_remove(x, v);
@@ -216,7 +216,7 @@ void volume_index_restored(struct volume_index *x, struct world *w)
         volume_put(x, a->object);
 }
 
-/* --- looking up --- */
+/* --- lookups --- */
 
 struct volume_search {
     const struct claim_needs *needs;

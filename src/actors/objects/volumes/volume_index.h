@@ -1,38 +1,40 @@
-/* All PersistentVolumes, in an order in which the best one for a claim is found without looking at
- * the others.
+/* An index of all PersistentVolumes that finds the best volume for a claim without scanning the others.
  *
- * Volumes that are Available stand in one tree for each class, volume mode and set of access modes,
- * ordered by size. A claim looks only at volumes that are large enough, from the smallest on; nearly
- * always it takes the first. Volumes with few access modes are taken first, as in Kubernetes.
- * Volumes that name a claim are found by its name. Core thread only. */
+ * Available volumes are kept in trees ordered by size, with one tree for each combination of StorageClass, volume mode
+ * and access modes. A search starts at the smallest volume that is large enough, and almost always takes that one. As
+ * in Kubernetes, volumes with fewer access modes are preferred. Volumes that have a claimRef are indexed by the claim's
+ * name. Only the core thread may use the index. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_VOLUMES_VOLUME_INDEX_H
 #define LOGSHIP_ACTORS_OBJECTS_VOLUMES_VOLUME_INDEX_H
 
 #include "actors/objects/volumes/claims.h"
 
-struct volume_index { /* zero: empty */
+struct volume_index { /* A zeroed struct is an empty index. */
     struct map by_name, by_claim, groups;
 };
 
-/* Takes in a change of a volume; others are ignored. True: the volume can be claimed now. */
+/* Updates the index for a change to a PersistentVolume, and ignores changes to other kinds. Returns true if the volume
+ * has just become available to claims. */
 bool volume_index_changed(struct volume_index *x, const struct change *change);
 void volume_index_restored(struct volume_index *x, struct world *w);
-void volume_index_free(struct volume_index *x); /* leaves it empty */
+/* Frees the contents and leaves the index empty and usable. */
+void volume_index_free(struct volume_index *x);
 
-/* Calls `fn` for each volume that the claim could have, the best one first, until it returns true.
- * Returns the volume at which it did, or NULL. */
+/* volume_index_each calls this function for each volume that suits the claim, best first, until it returns true.
+ * volume_index_each then returns that volume, or NULL if no call returned true. */
 typedef bool volume_index_fn(void *ctx, struct object *volume);
 struct object *volume_index_each(const struct volume_index *x, const struct claim_needs *needs,
                                  uint64_t now_ms, volume_index_fn *fn, void *ctx);
-/* The best volume that this node can use; NULL: any node. */
+/* Returns the best volume that meets the needs and that `node` can use, or NULL if there is none. If `node` is NULL,
+ * node affinity is ignored. */
 struct object *volume_index_find(const struct volume_index *x, const struct claim_needs *needs,
                                  const struct object *node, uint64_t now_ms);
-/* The volume whose claimRef names this claim, and that is good for it; or NULL. */
+/* Returns a volume whose claimRef refers to this claim and that meets the claim's needs, or NULL. */
 struct object *volume_index_reserved(const struct volume_index *x, const struct object *claim);
-/* Calls `fn` for all volumes whose claimRef has this name. */
+/* Calls `fn` for each volume whose claimRef has this namespace and name, until `fn` returns true. */
 void volume_index_named(const struct volume_index *x, istr ns, struct str claim,
                         volume_index_fn *fn, void *ctx);
-/* A command that claims the volume is on its way: until then nobody else finds it. */
+/* Hides an available volume from searches until `until_ms`, because a command that claims it is in flight. */
 void volume_index_hold(struct volume_index *x, const struct object *volume, uint64_t until_ms);
 
 #endif

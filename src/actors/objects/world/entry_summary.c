@@ -9,7 +9,8 @@
 struct reading {
     struct event_summary *events;
     size_t count, cap;
-    struct str ns; /* of the last event; the next one mostly has the same */
+    /* The namespace of the previous event. Its hash is cached, because the next event usually has the same one. */
+    struct str ns;
     uint64_t ns_hash;
 };
 
@@ -51,7 +52,8 @@ int entry_summary_read(struct entry_summary **out, struct str entry, struct erro
 
 void entry_summary_free(struct entry_summary *s)
 {
-    wipe_paused = true; /* they hold no values of objects, and are as large as the log */
+    /* Skip wiping this memory: summaries contain no object data, and together they are as large as the log. */
+    wipe_paused = true;
     mem_free(s->events);
     wipe_paused = false;
     mem_free(s);

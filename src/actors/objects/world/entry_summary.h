@@ -1,5 +1,5 @@
-/* What a survey (fast_replay.h) has to know of the events of one entry. Decoding costs more than the survey's own work, and
- * needs nothing but the entry, so any thread can do it. */
+/* An entry summary holds what fast replay (fast_replay.h) needs to know about the events of one log entry. Decoding an
+ * entry costs more than scanning its summary, and needs only the entry's bytes, so any thread can do it. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_ENTRY_SUMMARY_H
 #define LOGSHIP_ACTORS_OBJECTS_WORLD_ENTRY_SUMMARY_H
 
@@ -7,20 +7,23 @@
 
 struct event_summary {
     const struct kind *kind;
-    const char *ns, *name; /* in the entry's bytes; ns is NULL for a kind without namespaces */
+    /* These point into the entry's bytes. `ns` is NULL for a cluster-scoped kind. */
+    const char *ns, *name;
     uint32_t ns_len, name_len;
-    uint64_t hash; /* of namespace and name */
+    uint64_t hash; /* A hash of the namespace and name. */
     struct request_id request;
-    uint8_t type;              /* enum event_type */
-    uint8_t changes, replaces; /* as in struct fold_effect */
+    uint8_t type; /* The event's enum event_type. */
+    /* The parts of the object that the event changes and replaces (struct fold_effect). */
+    uint8_t changes, replaces;
 };
 
 struct entry_summary {
     struct entry_head head;
-    struct event_summary *events; /* head.event_count of them */
+    struct event_summary *events; /* An array of head.event_count summaries. */
 };
 
-/* The bytes must stay until the result is freed. Errors are those of entry_read; documents are not checked. */
+/* Summarizes a log entry, whose bytes must stay valid until the result is freed. Returns the same errors as entry_read,
+ * but does not validate the documents. */
 int entry_summary_read(struct entry_summary **out, struct str entry, struct error *err);
 void entry_summary_free(struct entry_summary *s);
 

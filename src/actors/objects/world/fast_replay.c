@@ -4,19 +4,20 @@
 #include "base/mem.h"
 #include "base/str_inline.h"
 
-/* Events and entries are numbered from the survey's beginning on. Revisions will not do: they can have huge gaps. */
+/* The position of an event. Events and entries are numbered from the start of the replay. Revisions are unsuitable as
+ * bitmap indexes, because they can have huge gaps. */
 struct place {
     uint64_t event, entry;
 };
 
-/* The revisions that a restored cluster leaves out. */
+/* A range of revisions that was skipped when the cluster was restored from a backup. */
 struct gap {
     uint64_t end, length;
 };
 
 enum { OPEN_MAX = 6, NAMES_STEP = 16, SPARES_MAX = 4096 };
 
-/* An object, and those of its events that are needed unless later ones say otherwise. */
+/* The scan state of one object, including those of its events that are needed unless later events supersede them. */
 struct trail {
     const struct kind *kind;
     union {
@@ -24,27 +25,30 @@ struct trail {
         struct trail *next_spare;
     };
     bool has_ns, exists;
-    bool is_old; /* the world had one of this name at the beginning */
-    bool folded; /* the world has it, or will have it for a while: so its removal is needed */
+    bool is_old; /* The world had an object with this name when the replay started. */
+    /* The object is in the world, or will be for part of the second pass, so its removal must be folded too. */
+    bool folded;
     uint8_t count;
-    uint8_t parts[OPEN_MAX]; /* what is left of the work of each event: enum fold_part */
+    /* For each event in `open`, the parts (enum fold_part) that it changed and that no later event has replaced. */
+    uint8_t parts[OPEN_MAX];
     uint32_t name_len, ns_len, names_room;
     struct place open[OPEN_MAX];
-    char names[]; /* its own, then that of its namespace */
+    char names[]; /* The object's name, followed by its namespace. */
 };
 
 struct fast_replay {
     struct world *world;
-    struct hash_set *trails; /* by kind index: the busy kinds then have small tables */
+    /* One set of trails for each kind index. Separate sets keep the tables of frequently changing kinds small. */
+    struct hash_set *trails;
     unsigned kind_count;
-    struct trail *spare; /* trails that have ended */
+    struct trail *spare; /* A free list of trails that are no longer in use. */
     size_t spare_count;
-    struct buf events, entries; /* bits: it is needed */
+    struct buf events, entries; /* Bitmaps of the events and entries that must be folded. */
     uint64_t first_index;
-    struct buf gaps;          /* struct gap, in order */
-    uint64_t zero;            /* an event's revision less its number */
-    uint64_t index, revision; /* of the last entry that was seen */
-    uint64_t start;           /* the world's revision at the beginning */
+    struct buf gaps; /* An array of struct gap, in log order. */
+    uint64_t zero;   /* Subtracting this from an event's revision gives the event's number. */
+    uint64_t index, revision; /* The index and final revision of the last scanned entry. */
+    uint64_t start;           /* The world's revision when the replay started. */
 };
 
 static void bit_set(struct buf *bits, uint64_t n)
@@ -101,7 +105,7 @@ static bool world_has(const struct world *w, const struct event_summary *e)
     return a && a->object;
 }
 
-/* Memory for a trail: that of the last one which ended, if the names fit. */
+/* Allocates a trail, reusing the most recently released one if the names fit into it. */
 static struct trail *trail_take(struct fast_replay *s, size_t names_len)
 {
     struct trail *t = s->spare;
@@ -146,7 +150,7 @@ static struct trail *trail_of(struct fast_replay *s, const struct event_summary 
     return t;
 }
 
-/* Forgets the events of which nothing is left without these parts. */
+/* Marks these parts as replaced, and drops the events that have no remaining effect. */
 static void trail_replace(struct trail *t, unsigned parts)
 {
     uint8_t kept = 0;
@@ -158,7 +162,9 @@ static void trail_replace(struct trail *t, unsigned parts)
     t->count = kept;
 }
 
-/* To fold an event too many does no harm. The oldest goes first, so the object's creation is among them. */
+/* Adds an event to the trail. If the trail is full, its oldest event is marked as needed, because folding an extra
+ * event does no harm. Taking the oldest first ensures that the object's creation is folded before any other such
+ * event. */
 static void trail_add(struct fast_replay *s, struct trail *t, struct place p, unsigned parts)
 {
     if (t->count == OPEN_MAX) {
@@ -187,8 +193,8 @@ static void trail_see(struct fast_replay *s, struct place p, const struct event_
     if (!stays && !t->is_old) trail_end(s, t);
 }
 
-/* Trails are too many for the processor's cache. Fetches a slot for a later event, and the trail in such a slot for a
- * nearer one. */
+/* The trails do not fit in the CPU cache. This function prefetches the hash slot for an event that is far ahead, and
+ * the trail itself for a nearer event whose slot was prefetched earlier. */
 static void fetch_ahead(struct fast_replay *s, const struct event_summary *e, uint32_t left)
 {
     enum { NEAR = 12, FAR = 24 };
@@ -299,7 +305,7 @@ void fast_replay_fold(struct fast_replay *s, struct selected_events *entry)
 void fast_replay_end(struct fast_replay *s)
 {
     struct world *w = s->world;
-    fast_replay_plan(s); /* frees what is left after an error */
+    fast_replay_plan(s); /* After an error, this frees the remaining trails. */
     w->index = s->index;
     w->revision = s->revision;
     for (unsigned i = 0; i < w->kind_count; i++) w->kinds[i].changed = w->revision;

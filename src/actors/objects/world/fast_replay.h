@@ -1,11 +1,12 @@
-/* Folds a long log quickly by leaving out what later events make needless: all events of objects that are gone, and
- * bodies and statuses that were replaced. The log is read twice: first the survey sees every entry, then the world
- * folds the few that are left. It ends in the same state as after a fold of all; the states between are none that the
- * cluster ever had. Pure.
+/* Fast replay folds a long log quickly by skipping events that later ones make irrelevant: all events of objects that
+ * were removed, and bodies and statuses that were replaced. The log is read twice. The first pass scans every entry,
+ * and the second pass folds the few events that are still needed. The final state is the same as after folding
+ * everything, but the intermediate states never existed in the cluster. This code does no I/O.
  *
- * Only the documents of folded events are checked, and no callers: checksums and the hash chain protect the rest.
+ * Only the documents of folded events are validated, and caller records are not validated at all. Checksums and the
+ * hash chain protect the rest.
  *
- * Memory: some 200 bytes for each object that exists, and a bit for each event and entry. */
+ * It needs about 200 bytes of memory for each existing object, plus one bit for each event and each entry. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_FAST_REPLAY_H
 #define LOGSHIP_ACTORS_OBJECTS_WORLD_FAST_REPLAY_H
 
@@ -15,19 +16,24 @@
 
 struct fast_replay;
 
-/* The world has no subscribers, and nobody looks at it until fast_replay_end. After an error it can only be freed. */
+/* Starts a fast replay into a world that has no subscribers. The world must not be read until fast_replay_end. After an
+ * error, the world can only be freed. */
 struct fast_replay *fast_replay_begin(struct world *w);
-/* Each entry behind the world's, in order; frees it. */
+/* Scans one entry summary and frees it. Call it in order for every entry after the last one that the world has
+ * folded. */
 int fast_replay_scan(struct fast_replay *s, uint64_t index, struct entry_summary *entry,
                      struct error *err);
-void fast_replay_plan(struct fast_replay *s); /* after the last one */
-/* The first entry from this index on that has to be folded; 0: none. Any thread, while the entries are folded. */
+/* Determines which events must be folded. Call it after the last entry has been scanned. */
+void fast_replay_plan(struct fast_replay *s);
+/* Returns the index of the first entry at or after `index` that must be folded, or 0 if there is none. Any thread may
+ * call it, even while entries are being folded. */
 uint64_t fast_replay_next_needed(const struct fast_replay *s, uint64_t index);
-/* What has to be folded of such an entry. Any thread, too. */
+/* Decodes the events that must be folded from an entry that fast_replay_next_needed has returned. Any thread may call
+ * it. */
 int fast_replay_select(const struct fast_replay *s, struct selected_events **out, struct str entry,
                        struct error *err);
-void fast_replay_fold(struct fast_replay *s,
-                      struct selected_events *entry); /* each of these, in order; frees it */
-void fast_replay_end(struct fast_replay *s);          /* frees it */
+/* Folds one result of fast_replay_select and frees it. The results must be passed in log order. */
+void fast_replay_fold(struct fast_replay *s, struct selected_events *entry);
+void fast_replay_end(struct fast_replay *s); /* Completes the world and frees the replay. */
 
 #endif

@@ -1,4 +1,4 @@
-/* The records are described in world_image.c. */
+/* Reads the records of a keyframe into a world. The record format is described in world_image.c. */
 #include "actors/objects/world/image_read.h"
 
 #include "actors/objects/world/world_edit.h"
@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-/* Enough records to compute many digests at once, which is faster. */
+/* A piece holds enough records to compute many digests in one batch, which is faster. */
 enum { PIECE_RECORDS = 128, PIECE_BYTES = 128 << 10 };
 
 struct image_piece {
@@ -18,7 +18,7 @@ struct image_piece {
     size_t doc_count, object_count, other_count;
 };
 
-/* Each record follows its length. */
+/* In the buffer, each record is preceded by its length. */
 int image_gather(struct image_source *s, struct error *err)
 {
     buf_clear(&s->bytes);

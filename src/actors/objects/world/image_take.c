@@ -1,5 +1,6 @@
-/* Takes images in pieces, while the world goes on. A walk over all objects takes those that are as old as the
- * image. When one is about to change before the walk gets there, its version is kept. */
+/* Takes an image (a snapshot of all objects at one revision) incrementally, while the world continues to change. A walk
+ * over all objects collects those that have not changed since the image's revision. If an object is about to change
+ * before the walk reaches it, its current version is saved first. */
 #include "actors/objects/world/world_internal.h"
 
 #include "base/mem.h"
@@ -42,7 +43,7 @@ static void image_pass(struct world_image *image, struct ident *at)
     image->at = at;
 }
 
-/* Returns how many actors are left of `most`. */
+/* Visits up to `most` actors of the current kind, and returns the unused part of that budget. */
 static size_t image_walk_kind(struct world_image *image, size_t most)
 {
     struct actor *a = image_go_on(image), *last = NULL;

@@ -1,17 +1,17 @@
-/* The cluster's setting for legacy behavior (proto/object/legacy_behavior.h), as the world has it. */
+/* Reads the cluster's legacy behavior setting (proto/object/legacy_behavior.h) from a world. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_LEGACY_H
 #define LOGSHIP_ACTORS_OBJECTS_WORLD_LEGACY_H
 
 #include "actors/objects/world/world.h"
 #include "proto/object/legacy_behavior.h"
 
-/* Returns the namespace that holds the setting, or NULL in the first moments of a cluster. */
+/* Returns the namespace that holds the setting, or NULL if a new cluster has not created it yet. */
 static inline const struct object *legacy_holder(struct world *w)
 {
     return world_get(w, kind_namespace, NULL, STR(LEGACY_BEHAVIOR_NAMESPACE));
 }
 
-/* Does this change give the cluster its first or another setting? */
+/* Returns whether this change sets the legacy behavior setting for the first time, or switches it. */
 static inline bool legacy_is_changed_by(const struct change *c)
 {
     if (!c->after || !legacy_behavior_is_held_by(c->after)) return false;

@@ -1,12 +1,13 @@
-/* Remembers recent requests, so that none is carried out twice: a client, or a master that forwards
- * for it, sends a command again when the leader is lost before it answered. */
+/* Remembers the IDs of recent requests, so that no request is carried out twice. A client, or a master that forwards
+ * for it, resends a command if the leader is lost before it responds. */
 #include "actors/objects/world/world_internal.h"
 
 #include "base/mem.h"
 
 struct request_slot {
     struct request_id id;
-    uint64_t revision; /* 0: free */
+    /* The revision at which the request was folded, or 0 if the slot is free. */
+    uint64_t revision;
 };
 
 struct requests {

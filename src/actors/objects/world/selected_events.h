@@ -1,4 +1,4 @@
-/* Some events of one entry, decoded and ready to be folded. Any thread can read them. */
+/* Decodes a chosen subset of the events of one log entry, ready to be folded. Any thread can do the decoding. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_SELECTED_EVENTS_H
 #define LOGSHIP_ACTORS_OBJECTS_WORLD_SELECTED_EVENTS_H
 
@@ -6,7 +6,8 @@
 
 struct selected_event {
     uint64_t revision;
-    struct event event; /* has references to its documents; its texts are in the entry's bytes */
+    /* The event owns references to its documents. Its strings point into the entry's bytes. */
+    struct event event;
 };
 
 struct selected_events {
@@ -16,7 +17,8 @@ struct selected_events {
 };
 
 typedef bool event_filter_fn(const void *ctx, uint64_t revision);
-/* The bytes must stay until the result is freed. Errors are those of entry_find. */
+/* Decodes the events for which `chosen` returns true. The entry's bytes must stay valid until the result is freed.
+ * Returns the same errors as entry_find. */
 int selected_events_read(struct selected_events **out, struct str entry, event_filter_fn *chosen,
                          const void *ctx, struct error *err);
 void selected_events_free(struct selected_events *p);

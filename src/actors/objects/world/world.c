@@ -1,4 +1,4 @@
-/* The actors of a world, and reading them. */
+/* Creates, frees and looks up the actors of a world. */
 #include "actors/objects/world/world_internal.h"
 
 #include "base/mem.h"
@@ -12,7 +12,7 @@ static void kinds_grow(struct world *w, unsigned count)
     for (; w->kind_count < count; w->kind_count++) order_init(&w->kinds[w->kind_count]);
 }
 
-/* NULL: there never was an actor of this kind. */
+/* Returns NULL for a kind that has no table yet, which means that it has never had an actor. */
 static struct kind_actors *kind_actors_of(const struct world *w, const struct kind *kind)
 {
     return kind->index < w->kind_count ? &w->kinds[kind->index] : NULL;
@@ -39,7 +39,7 @@ struct world *world_new(const char *cluster)
 static void actor_free(struct actor *a)
 {
     object_unref(a->object);
-    ident_unref(&a->id); /* old versions may still need it */
+    ident_unref(&a->id); /* Old versions of the object may still refer to the ident. */
 }
 
 void world_clear(struct world *w)
@@ -77,7 +77,7 @@ void world_free(struct world *w)
     mem_free(w);
 }
 
-/* A replay hardly ever needs them. */
+/* Builds the UID index on first use, because a replay hardly ever needs it. */
 static void learn_uids(struct world *w)
 {
     if (w->knows_uids) return;
@@ -120,8 +120,10 @@ static bool any_is_behind(const struct world *w)
 void world_subscribe(struct world *w, struct subscriber *s)
 {
     learn_uids(w);
-    if (!any_is_behind(w)) w->catch_up.ns = NULL; /* those that were may have left before the end */
-    assert(!s->takes_pods || !w->catch_up.ns); /* one that comes later would miss the first pods */
+    /* Subscribers that were behind may have unsubscribed before catching up, so reset the position. */
+    if (!any_is_behind(w)) w->catch_up.ns = NULL;
+    /* A subscriber that joined during a catch-up would miss the first pods. */
+    assert(!s->takes_pods || !w->catch_up.ns);
     list_push(&w->subscribers, &s->link);
     s->behind = s->takes_pods;
     w->catch_up.under_way |= s->behind;

@@ -1,12 +1,11 @@
-/* The world: the state of every actor at one revision.
+/* A world is the state of all API objects, each held by its actor, at one revision.
  *
- * Pure: no clock, no I/O, no randomness. world_fold applies one committed log entry; worlds that
- * folded the same entries have the same digest. A master has one (on the core's thread); replay,
- * `--serve` and watches that begin at an old revision make their own. uids are derived from the
- * cluster's id and the revision that created the object, so they need no bytes in the log and are
- * the same everywhere.
+ * A world is deterministic: it uses no clock, no I/O and no randomness. world_fold applies one committed log entry, and
+ * worlds that have folded the same entries have the same digest. A master has one world on its core thread. Replays,
+ * `--serve`, and watches that start at an old revision create their own. An object's UID is derived from the cluster ID
+ * and the revision that created the object, so it takes no space in the log and is the same everywhere.
  *
- * Threads: a world belongs to one thread; the object versions in it may be referenced from any. */
+ * A world belongs to one thread, but any thread may hold references to the object versions in it. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_H
 #define LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_H
 
@@ -16,171 +15,194 @@
 #include "base/tree.h"
 #include "proto/log/event.h"
 
-struct kind_actors {         /* all actors of one kind */
-    struct tree by_name;     /* in the order of (namespace, name), for lists */
-    struct hash_set by_key;  /* for finding one */
-    size_t objects;          /* actors whose object exists */
-    uint64_t changed;        /* the revision of the last event */
-    struct actor **unsorted; /* new ones, which are not in by_name yet (world_order.c) */
+struct kind_actors {         /* All actors of one kind. */
+    struct tree by_name;     /* The actors ordered by namespace and name, for listing. */
+    struct hash_set by_key;  /* The actors hashed by namespace and name, for lookups. */
+    size_t objects;          /* The number of actors whose object exists. */
+    uint64_t changed;        /* The revision of the last event for this kind. */
+    struct actor **unsorted; /* New actors that are not in by_name yet (world_order.c). */
     unsigned unsorted_count, unsorted_cap;
 };
 
-/* What the last binding made of a pod's status: pods of one template that are bound in the same
- * second get the same document. */
+/* Caches a pod's status before and after the most recent binding, so that pods from one template that are bound in the
+ * same second share one status document. */
 struct bound_status {
     struct doc *before, *after;
     int64_t time_s;
 };
 
-/* The name of the last pod that went to the subscribers that are behind. */
+/* The progress of world_catch_up. `ns` and `name` identify the last pod that was delivered to the subscribers that are
+ * behind. */
 struct catch_up {
     bool under_way;
-    istr ns; /* NULL: none yet */
+    istr ns; /* The pod's namespace, or NULL if no pod has been delivered yet. */
     struct buf name;
 };
 
-/* The last event PastDropped. */
+/* The most recent PastDropped event, which records that old history was dropped. */
 struct last_drop {
-    uint64_t revision; /* 0: there is none */
+    uint64_t revision; /* The event's revision, or 0 if there was no such event. */
     struct doc *body;
 };
 
 struct world {
     char cluster[37];
-    uint64_t revision;         /* of the last folded event */
-    uint64_t index;            /* of the last folded entry */
-    int64_t time_ms;           /* of the last folded entry */
-    uint64_t format;           /* of the log: the newest so far (features.h) */
-    uint64_t borrowed;         /* world_borrow: the revision of the image; else 0 */
-    struct digest digest;      /* the sum of all versions that are sealed */
-    bool bulk;                 /* between world_begin_bulk and world_end_bulk */
-    bool knows_uids;           /* by_uid is kept up to date */
-    struct kind_actors *kinds; /* by kind index; grows when a custom kind gets its first actor */
+    uint64_t revision; /* The revision of the last folded event. */
+    uint64_t index;    /* The Raft index of the last folded entry. */
+    int64_t time_ms;   /* The time of the last folded entry. */
+    /* The highest entry format folded so far, which is the cluster level (proto/log/features.h). */
+    uint64_t format;
+    /* The revision of the image if the world was created by world_borrow, and 0 otherwise. */
+    uint64_t borrowed;
+    /* The sum of the digests of all current object versions that are sealed. */
+    struct digest digest;
+    bool bulk;       /* Set between world_begin_bulk and world_end_bulk. */
+    bool knows_uids; /* Set if by_uid is being kept up to date. */
+    /* The actors of each kind, by kind index. The array grows when a custom resource kind gets its first actor. */
+    struct kind_actors *kinds;
     unsigned kind_count;
     struct hash_set by_uid;
     struct docs docs;
     struct status_forms forms;
     struct bound_status bound;
     struct list subscribers;
-    struct requests *requests; /* ids of the last requests, to answer a repeated one */
-    struct buf erasures;       /* uint64_t: the revisions of all events Erased, in order */
+    /* The IDs of recent requests, used to answer a request that is sent again. */
+    struct requests *requests;
+    /* The revisions of all Erased events, as an ascending array of uint64_t. */
+    struct buf erasures;
     struct last_drop drop;
-    struct admission *admission; /* of the system that decides over this world; else NULL */
-    struct refusal_watcher *refusal_watcher; /* of its controllers; else NULL */
-    struct pod_placer *placer;               /* of its scheduler; else NULL */
+    /* The admission state of the actor system that decides commands for this world, or NULL. */
+    struct admission *admission;
+    /* The hook that notifies the controllers when admission rejects an internal write, or NULL. */
+    struct refusal_watcher *refusal_watcher;
+    /* The hook through which the scheduler places pods as they are created, or NULL. */
+    struct pod_placer *placer;
     struct catch_up catch_up;
-    struct world_image *image; /* that is being taken, or NULL */
+    struct world_image *image; /* The image that is currently being taken, or NULL. */
 };
 
 struct world *world_new(const char *cluster);
 void world_free(struct world *w);
 void world_subscribe(struct world *w, struct subscriber *s);
-/* Tells the subscribers that do not know all pods yet of the next `count` pods, in the order of their
- * names, as if these were created now. Until a pod's turn comes, they are not told of its changes. A new
- * leader with a million pods can do other work between two calls. Returns whether more pods are left. */
+/* Delivers the next `count` pods, in name order, to the subscribers that do not know all pods yet, as if the pods had
+ * just been created. These subscribers receive no changes to a pod until it has been delivered. Working in batches lets
+ * a new leader with a million pods do other work between calls. Returns whether more pods remain. */
 bool world_catch_up(struct world *w, unsigned count);
-/* Whether this subscriber knows the pod. Others may be in the world already: an index that keeps them would not be
- * told when they go. */
+/* Returns whether the pod has been delivered to this subscriber. The world may already contain pods that have not been.
+ * A subscriber must not index those, because it would not be notified of their removal. */
 bool world_has_told(const struct world *w, const struct subscriber *s, const struct actor *pod);
 
-/* Folds one command entry. E_CORRUPT (it is no entry, or does not begin at the next revision)
- * changes nothing and is fatal for a master. Only an entry without events may begin later: it says
- * which revisions a restored cluster leaves out (event.h). */
+/* Folds one command entry of the log. Returns E_CORRUPT if the entry is malformed or does not start at the next
+ * revision. That error leaves the world unchanged, and is fatal for a master. Only an entry without events may start at
+ * a later revision; it records the revisions that a restored cluster skips (event.h). */
 int world_fold(struct world *w, uint64_t index, struct str entry, struct error *err);
 
-/* Folds only the events up to this revision, to see a state within an entry. After that the world
- * can only be read. E_GONE: the entry leaves this revision out. */
+/* Folds only the entry's events up to `revision`, to obtain a state in the middle of the entry. Afterward, the world
+ * can only be read. Returns E_GONE if the entry skips that revision. */
 int world_fold_until(struct world *w, uint64_t index, struct str entry, uint64_t revision,
                      struct error *err);
 
-/* The same with an entry that was opened already (event.h), which it closes. */
+/* Works like world_fold_until for an entry that is already open (event.h), and closes the entry. */
 int world_fold_entry(struct world *w, uint64_t index, struct opened_entry *e, uint64_t revision,
                      struct error *err);
 
-/* Between these two the world only folds: nobody looks at it, and it has no subscribers. What is asked
- * for seldom, such as the digest, is then worked out once at the end and not after each event. */
+/* Starts bulk mode, which lasts until world_end_bulk. In bulk mode the world only folds: it must not be read, and must
+ * have no subscribers. Values that are rarely needed, such as the digest, are computed once at the end instead of after
+ * each event. */
 void world_begin_bulk(struct world *w);
 void world_end_bulk(struct world *w);
 
-/* After world_end_bulk, if the world is kept: halves the memory of its pods (object_status.h). */
+/* Makes pods share the common parts of their statuses (object_status.h), which halves their memory use. Call it after
+ * world_end_bulk if the world will be kept. */
 void world_share_statuses(struct world *w);
 
-/* The revision of the last erasure; 0: there is none. */
+/* Returns the revision of the last erasure, or 0 if there was none. */
 static inline uint64_t world_last_erasure(const struct world *w)
 {
     const uint64_t *all = (const uint64_t *)w->erasures.data;
     return w->erasures.len ? all[w->erasures.len / sizeof *all - 1] : 0;
 }
 
-/* Reading. */
+/* Returns the actor with this kind, namespace and name, or NULL if there is none. */
 struct actor *world_actor(struct world *w, const struct kind *kind, istr ns, struct str name);
-struct object *world_get(struct world *w, const struct kind *kind, istr ns,
-                         struct str name);                          /* borrowed */
-struct actor *world_by_uid(struct world *w, const struct uid *uid); /* the first one takes long */
+/* Returns a borrowed pointer to the object's current version, or NULL if it does not exist. */
+struct object *world_get(struct world *w, const struct kind *kind, istr ns, struct str name);
+/* Returns the actor whose object has this UID, or NULL. The first call may be slow, because it builds the UID index. */
+struct actor *world_by_uid(struct world *w, const struct uid *uid);
 size_t world_count(const struct world *w, const struct kind *kind);
-/* No object of this kind has changed after this revision. */
+/* Returns a revision after which no object of this kind has changed. */
 uint64_t world_changed(const struct world *w, const struct kind *kind);
-/* for (a = world_first(w, kind, ns); a; a = world_next(a, ns)): in order of (namespace, name); ns
- * NULL: all namespaces. Actors without an object yet are passed over. */
+/* Returns the first actor of this kind in namespace `ns`, or in all namespaces if `ns` is NULL. Actors are ordered by
+ * namespace and name, and those that have no object yet are skipped. Iterate like this:
+ *
+ *   for (a = world_first(w, kind, ns); a; a = world_next(a, ns)) */
 struct actor *world_first(struct world *w, const struct kind *kind, istr ns);
 struct actor *world_next(struct actor *a, istr ns);
-/* Like world_first, but begins behind this name, which need not exist. */
+/* Works like world_first, but starts after this name, which need not exist. */
 struct actor *world_after(struct world *w, const struct kind *kind, istr ns, struct str name);
-/* Whether the namespace, or the kind, has no actors, not even any whose creation is not
- * committed. */
+/* Returns whether the namespace contains no actors, counting even those whose creation is not committed yet. */
 bool world_namespace_empty(struct world *w, istr ns);
+/* Returns whether the kind has no actors, counting even those whose creation is not committed yet. */
 bool world_kind_empty(const struct world *w, const struct kind *kind);
 
-/* The uid of an object that this revision creates. */
+/* Returns the UID of the object that is created at this revision. */
 struct uid world_uid(const struct world *w, uint64_t revision);
 struct uid cluster_uid(const char *cluster, uint64_t revision);
 
-/* The revision at which a request was folded; 0: unknown (the last 32,768 are kept). */
+/* Returns the revision at which a request was folded, or 0 if the request is unknown. The last 32,768 requests are
+ * remembered. */
 uint64_t world_request_revision(struct world *w, const struct request_id *id);
 
-/* For the actor system: gets the actor, and makes it when there is none; frees it when nothing
- * needs it. */
+/* Returns the actor with this name, creating it if necessary. This function is meant for the actor system. */
 struct actor *world_actor_make(struct world *w, const struct kind *kind, istr ns, struct str name);
+/* Frees the actor if it has no object and no pending commands. */
 void world_actor_release(struct world *w, struct actor *a);
 
-/* An image: references to all objects of one revision. Another thread can encode it as a keyframe. */
+/* An image is a snapshot that holds references to all objects at one revision. Another thread can encode it as a
+ * keyframe. */
 struct world_image {
     char cluster[37];
     uint64_t revision, index, format;
     int64_t time_ms;
     struct digest digest;
-    size_t count;            /* of its objects */
-    struct object **objects; /* `taken` from the front in order, and from `kept` on in none */
+    size_t count; /* The number of objects in the image. */
+    /* The first `taken` elements were collected by the walk, in order. The elements from index `kept` on were saved
+     * just before they changed, and are in no particular order. */
+    struct object **objects;
     size_t taken, kept;
-    struct buf requests; /* encoded */
+    struct buf requests; /* The encoded table of recent request IDs. */
     struct buf erasures;
     struct last_drop drop;
-    /* While it is taken: */
+    /* The world from which the image is being taken, or NULL once the image is complete or lost. */
     struct world *world;
-    unsigned kind;    /* the walk's position: this kind, */
-    struct ident *at; /* behind this object; NULL: at its beginning */
-    bool lost;        /* the world was restored meanwhile: it will never be whole */
+    unsigned kind; /* The index of the kind that the walk has reached. */
+    /* The last object that the walk has visited in that kind, or NULL if it is at the start of the kind. */
+    struct ident *at;
+    /* The world was restored while the image was being taken, so the image will never be complete. */
+    bool lost;
 };
 struct world_image *world_image_take(struct world *w);
 void world_image_free(struct world_image *image);
-/* A world that goes on from an image of world_image_take, with the very same objects. It is only for replays: since
- * the documents belong to the tables of other worlds, it keeps none. */
+/* Creates a world that continues from an image made by world_image_take, and shares the image's objects instead of
+ * copying them. Such a world is only for replays. It does not intern documents, because they belong to the tables of
+ * other worlds. */
 struct world *world_borrow(const struct world_image *image);
-/* Take and free an image in pieces, so that a master with a million objects can do other work between
- * two calls. Each call visits `most` objects at most, and returns whether the image is finished. */
-struct world_image *world_image_begin(struct world *w); /* one at a time */
+/* Starts taking an image incrementally, so that a master with a million objects can do other work between calls.
+ * world_image_step continues the image, and world_image_free_some frees one incrementally. Each of those calls visits
+ * at most `most` objects, and returns whether it has finished. Only one image can be in progress at a time. */
+struct world_image *world_image_begin(struct world *w);
 bool world_image_step(struct world_image *image, size_t most);
 bool world_image_free_some(struct world_image *image, size_t most);
 typedef int world_record_fn(void *ctx, struct str record, struct error *err);
 int world_image_write(struct world_image *image, world_record_fn *sink, void *ctx,
                       struct error *err);
-/* Replaces the state by the records of a keyframe; `next` returns 0, and E_NOTFOUND at the end.
- * E_CORRUPT: the digest of the loaded state is not `expect` (NULL: not checked). Subscribers get
- * `restored`. */
+/* Supplies world_restore with the next record of a keyframe. Returns 0, or E_NOTFOUND after the last record. */
 typedef int world_source_fn(void *ctx, struct str *record, struct error *err);
+/* Replaces the world's state with the records of a keyframe, and calls `restored` on all subscribers. Returns E_CORRUPT
+ * if the digest of the loaded state differs from `expect`. If `expect` is NULL, the digest is not checked. */
 int world_restore(struct world *w, uint64_t revision, uint64_t index, int64_t time_ms,
                   world_source_fn *next, void *ctx, const struct digest *expect, struct error *err);
-/* Replaces the state by that of the other world, frees that one, and tells the subscribers as world_restore does. */
+/* Replaces the state of `w` with that of `other`, frees `other`, and notifies the subscribers as world_restore does. */
 void world_adopt(struct world *w, struct world *other);
 
 #endif

@@ -1,4 +1,4 @@
-/* A world that begins with the objects of an image, and shares them with the worlds that have them already. */
+/* Creates a world from the objects of an image. The objects are shared with the worlds that already hold them. */
 #include "actors/objects/world/world_internal.h"
 
 #include <assert.h>
@@ -7,7 +7,7 @@ struct world *world_borrow(const struct world_image *image)
 {
     struct world *w = world_new(image->cluster);
     assert(image->revision && image->taken == image->count);
-    w->bulk = true; /* new actors are put in order at the end */
+    w->bulk = true; /* Bulk mode postpones sorting the new actors. */
     for (size_t i = 0; i < image->count; i++) {
         struct object *o = image->objects[i];
         struct actor *a = world_actor_make(w, o->id->kind, o->id->ns, object_name(o));
@@ -24,6 +24,7 @@ struct world *world_borrow(const struct world_image *image)
     w->format = image->format;
     w->drop = (struct last_drop){image->drop.revision, doc_ref(image->drop.body)};
     if (image->erasures.len) buf_append(&w->erasures, image->erasures.data, image->erasures.len);
-    (void)requests_decode(w->requests, mp_read_buf(&image->requests), NULL); /* never left memory */
+    /* Decoding cannot fail, because the table has never left this process's memory. */
+    (void)requests_decode(w->requests, mp_read_buf(&image->requests), NULL);
     return w;
 }

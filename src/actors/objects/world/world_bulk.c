@@ -1,4 +1,4 @@
-/* What a world that only folds leaves for later. */
+/* Bulk mode, in which a world only folds events and postpones computing digests until the end. */
 #include "actors/objects/world/world_internal.h"
 
 #include "base/wipe.h"
@@ -28,12 +28,13 @@ void actors_fetch(struct actor *const *actors, unsigned count)
     }
 }
 
-/* Sealing all objects at the end is shared by several threads: each takes the next stretch of slots. */
+/* Several threads share the work of sealing all objects at the end. Each repeatedly takes the next stretch of
+ * STRETCH_SLOTS hash table slots. */
 enum { STRETCH_SLOTS = 4096, THREADS_MAX = 8, STATUS_BYTES = 512 };
 
 struct sealing {
     const struct world *w;
-    atomic_size_t next; /* stretch, counted through all kinds */
+    atomic_size_t next; /* The number of the next stretch to seal, counted across all kinds. */
     pthread_mutex_t lock;
     struct digest sum;
 };
@@ -77,7 +78,7 @@ static void *seal_main(void *ctx)
     struct sealing *s = ctx;
     struct digest sum = {0};
     unsigned kind = 0;
-    size_t before = 0; /* stretches of the kinds before */
+    size_t before = 0; /* The number of stretches in all earlier kinds. */
     for (size_t i; (i = atomic_fetch_add(&s->next, 1)), true;) {
         while (kind < s->w->kind_count && i - before >= stretches_of(&s->w->kinds[kind].by_key))
             before += stretches_of(&s->w->kinds[kind++].by_key);
@@ -87,7 +88,8 @@ static void *seal_main(void *ctx)
     pthread_mutex_lock(&s->lock);
     digest_add(&s->sum, &sum);
     pthread_mutex_unlock(&s->lock);
-    wipe_stack(); /* the C library keeps it for the next thread */
+    /* The C library keeps this stack for the next thread, so leave no object data on it. */
+    wipe_stack();
     return NULL;
 }
 

@@ -1,4 +1,4 @@
-/* Tells subscribers that were started late of the pods that exist, some at a time. */
+/* Delivers the existing pods, in batches, to subscribers that were started late. */
 #include "actors/objects/world/world_internal.h"
 
 void world_tell_restored(struct world *w)

@@ -13,7 +13,7 @@ bool world_put(struct world *w, struct object *o)
     a->uid = id->uid;
     a->created_revision = id->created_revision;
     a->created_s = id->created_s;
-    o->id = ident_ref(&a->id); /* so that there is only one */
+    o->id = ident_ref(&a->id); /* Share the actor's ident instead of keeping a second copy. */
     ident_unref(id);
     world_replace(w, a, o);
     return true;

@@ -1,4 +1,4 @@
-/* Folds entries of the log. */
+/* Folds whole log entries into a world. */
 #include "actors/objects/world/selected_events.h"
 #include "actors/objects/world/world_internal.h"
 
@@ -15,9 +15,9 @@ static void world_entry_done(struct world *w, uint64_t index, const struct entry
     }
 }
 
-/* An entry without events leaves revisions out: a restored cluster continues above all that the
- * lost one can have given out. Who has seen one of those has seen another state, so subscribers
- * begin anew, as after a keyframe. */
+/* Folds an entry that has no events and skips revisions. A restored cluster uses it to continue above every revision
+ * that the lost cluster can have issued. Anyone who saw one of those revisions saw a different state, so subscribers
+ * start from scratch, as they do after a keyframe. */
 static int world_skip(struct world *w, uint64_t index, const struct entry_head *head,
                       uint64_t revision, struct error *err)
 {
@@ -34,11 +34,11 @@ static int world_skip(struct world *w, uint64_t index, const struct entry_head *
     return 0;
 }
 
-/* Events wait until there are several, so that their objects can be fetched together. */
+/* A batch of events to fold. Events are batched so that their objects can be prefetched together. */
 struct fold_run {
     struct world *w;
-    uint64_t last; /* events of later revisions are left out */
-    istr ns;       /* of the last event */
+    uint64_t last; /* The last revision to fold. Later events are skipped. */
+    istr ns;       /* The interned namespace of the previous event. */
     unsigned count;
     struct fold_step steps[ACTORS_FETCHED];
 };

@@ -1,4 +1,4 @@
-/* Folds events: the only way in which a world changes, apart from a restore. */
+/* Folds individual events into a world. Apart from a restore, this is the only way in which a world changes. */
 #include "actors/objects/fold/fold.h"
 #include "actors/objects/world/world_internal.h"
 
@@ -15,8 +15,8 @@ static struct uid digest_uid(const struct digest *d)
     return uid;
 }
 
-/* A digest of the cluster's id and the revision: unique, hard to guess from outside, and the same
- * on every master and in every replay. */
+/* The UID is a digest of the cluster ID and the revision. It is therefore unique, hard to guess from outside, and
+ * identical on every master and in every replay. */
 struct uid cluster_uid(const char *cluster, uint64_t revision)
 {
     struct digest_part parts[] = {{cluster, strlen(cluster)}, {&revision, sizeof revision}};
@@ -24,7 +24,7 @@ struct uid cluster_uid(const char *cluster, uint64_t revision)
     return digest_uid(&d);
 }
 
-/* Sets the uids of all objects that these steps create. */
+/* Sets the UIDs of all objects that these steps create. */
 static void steps_give_uids(const struct world *w, struct fold_step *const *created, unsigned count)
 {
     struct digest_part parts[ACTORS_FETCHED][2];
@@ -40,8 +40,9 @@ static void steps_give_uids(const struct world *w, struct fold_step *const *crea
     for (unsigned i = 0; i < count; i++) created[i]->event.uid = digest_uid(&digests[i]);
 }
 
-/* A pod's new status is its own: it has addresses and times, and shares a form only (object_status.h). Almost
- * all other documents are shared. */
+/* Returns whether other objects are likely to have the same status document. A status that is reported for a pod is
+ * unique, because it contains addresses and times, so only its form can be shared (object_status.h). Almost all other
+ * documents are shared. */
 static bool event_shares_status(const struct event *e)
 {
     return e->type != EVENT_STATUS;
@@ -50,8 +51,9 @@ static bool event_shares_status(const struct event *e)
 void world_prepare_steps(const struct world *w, struct fold_step *steps, unsigned count)
 {
     struct fold_step *created[ACTORS_FETCHED];
-    struct doc
-        *own[ACTORS_FETCHED]; /* of the others, there often is an equal one that has a digest */
+    /* Only unshared statuses are digested here. Other documents often have an interned equal that already has a
+     * digest. */
+    struct doc *own[ACTORS_FETCHED];
     unsigned n = 0, own_count = 0;
     for (unsigned i = 0; i < count; i++) {
         const struct event *e = &steps[i].event;
@@ -110,10 +112,11 @@ static bool bound_known(const struct world *w, const struct object *before, int6
            w->bound.time_s == time_s;
 }
 
-/* Takes the references. */
+/* Caches the pod status before and after a binding. Takes over both references. */
 static void remember_bound(struct world *w, struct doc *before, struct doc *after, int64_t time_s)
 {
-    if (after && after->stored) { /* erased for this pod, but not for others */
+    if (after && after->stored) {
+        /* The status was erased for this pod only, so it must not be reused for others. */
         doc_unref(before);
         doc_unref(after);
         return;
@@ -132,7 +135,8 @@ static void world_notify(struct world *w, const struct actor *a, const struct ch
     }
 }
 
-/* The ident of the next object of this name: its own, or a new one if it was taken before. */
+/* Returns the ident for a new object with this actor's name. That is the ident embedded in the actor, or a new one if
+ * an earlier object has already used it. */
 static struct ident *actor_next_ident(struct actor *a)
 {
     return a->created_revision ? ident_new(a->kind, a->ns, actor_name(a)) : ident_ref(&a->id);
@@ -179,7 +183,7 @@ void world_fold_step(struct world *w, const struct entry_head *head, const struc
     }
     struct actor *a = actor_find(w, e->kind, &s->key, s->hash);
     bool created = e->type == EVENT_CREATED;
-    /* No leader writes an event that does not apply; one would change nothing but the revision. */
+    /* A leader never writes an event that does not apply. If there is one, it changes only the revision. */
     if (created ? a && a->object : !a || !a->object) return;
     if (!a) a = actor_make(w, e->kind, &s->key, s->hash);
 

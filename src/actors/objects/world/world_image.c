@@ -1,11 +1,11 @@
-/* Writes whole states as records of a keyframe; image_read.c reads them.
+/* Writes an image of the whole state as the records of a keyframe, which image_read.c reads. The records are:
  *
- *   ["w", cluster, requests, format, erasures]   once, first; the last two may be missing
- *   ["d", document]            as doc_store writes it; before the first object that uses it
- *   ["o", object]
- *   ["p", revision, body]      the last event PastDropped, if there is one
+ *   ["w", cluster, requests, format, erasures]   Comes first, exactly once. The last two fields are optional.
+ *   ["d", document]         A document in doc_store format. It precedes the first object that uses it.
+ *   ["o", object]           An object.
+ *   ["p", revision, body]   The last PastDropped event, if there was one.
  *
- * A base keyframe has records about the past before these (proto/log/kept_change.h). */
+ * In a base keyframe, these are preceded by records about earlier history (proto/log/kept_change.h). */
 #include "actors/objects/world/world_internal.h"
 
 #include "base/arena.h"
@@ -16,8 +16,10 @@
 struct image_writer {
     world_record_fn *sink;
     void *ctx;
-    struct map written; /* documents by digest */
-    struct arena *keys; /* of `written`: a status may exist only while it is written */
+    struct map written; /* The set of documents written so far, keyed by digest. */
+    /* Holds the keys of `written`. They are copied, because a status document may exist only while it is being
+     * written. */
+    struct arena *keys;
     struct buf record;
 };
 
@@ -81,7 +83,7 @@ static int kind_order(const void *left, const void *right)
     return (a->id->kind->index > b->id->kind->index) - (a->id->kind->index < b->id->kind->index);
 }
 
-/* Kind by kind, as the definition of a custom one has to come before its objects. */
+/* Writes the objects kind by kind, because a CRD must precede its custom resources. */
 static int image_put_objects(struct image_writer *iw, struct world_image *image, struct error *err)
 {
     struct object **taken = image->objects, **kept = image->objects + image->taken,

@@ -1,4 +1,4 @@
-/* Shared by the files of this folder only. */
+/* Internals of the world, shared only by the files in this directory. */
 #ifndef LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_INTERNAL_H
 #define LOGSHIP_ACTORS_OBJECTS_WORLD_WORLD_INTERNAL_H
 
@@ -9,7 +9,8 @@ struct actor_key {
     istr ns;
     struct str name;
 };
-/* Namespaces are few, and their addresses differ in the middle bits. */
+/* The namespace is hashed by its interned address. There are few namespaces and their addresses differ in the middle
+ * bits, so those bits are mixed first. */
 static inline uint64_t actor_key_hash(const struct actor_key *k)
 {
     uint64_t ns = (uintptr_t)k->ns * UINT64_C(0x9e3779b97f4a7c15);
@@ -22,71 +23,79 @@ static inline uint64_t uid_hash(const struct uid *uid)
 
 struct actor *actor_find(const struct world *w, const struct kind *kind,
                          const struct actor_key *key, uint64_t hash);
+/* Creates an actor, which must not exist yet. */
 struct actor *actor_make(struct world *w, const struct kind *kind, const struct actor_key *key,
-                         uint64_t hash); /* it must not be there */
-/* Before many are looked up: actor_near for all, then actor_guess, which may be wrong. */
+                         uint64_t hash);
+/* Prefetches the hash slot of an actor. To look up many actors, call actor_near for all of them, and then actor_guess,
+ * which returns a likely match that may be the wrong actor. */
 void actor_near(const struct world *w, const struct kind *kind, uint64_t hash);
 struct actor *actor_guess(const struct world *w, const struct kind *kind, uint64_t hash);
 
-/* In a large cluster each object is far away in memory: this fetches several at once, with their actors. Any may
- * be NULL. */
+/* In a large cluster, almost every access to an object is a cache miss. actors_fetch therefore prefetches a batch of up
+ * to this many actors and their objects. Its array may contain NULLs. */
 enum { ACTORS_FETCHED = 16 };
 void actors_fetch(struct actor *const *actors, unsigned count);
 
-/* An event with what is needed to fold it. */
+/* An event, together with everything that is needed to fold it. */
 struct fold_step {
     struct event event;
     struct txn txn;
     uint64_t revision;
     struct actor_key key;
-    uint64_t hash; /* of the key */
+    uint64_t hash; /* The hash of `key`. */
 };
-/* Computes the digests that the steps need, at most ACTORS_FETCHED, all at once: that is several times faster. */
+/* Computes the digests that up to ACTORS_FETCHED steps need. Computing them in one batch is several times faster. */
 void world_prepare_steps(const struct world *w, struct fold_step *steps, unsigned count);
 void world_fold_step(struct world *w, const struct entry_head *head, const struct fold_step *s);
-/* E_CORRUPT: the entry cannot follow this revision. */
+/* Returns E_CORRUPT if the entry cannot follow `revision` in the log, and 0 otherwise. */
 int entry_check_place(const struct entry_head *head, uint64_t index, uint64_t revision,
                       struct error *err);
 struct selected_events;
-/* Folds these events into their objects. The world's place in the log and its requests are left to the caller. */
+/* Folds these events into their objects. The caller is responsible for updating the world's log position and its table
+ * of request IDs. */
 void world_fold_selected_events(struct world *w, const struct selected_events *p);
 
-/* world_order.c: the actors of a kind in order. New ones are put in order many at a time, which takes
- * a fraction of the memory accesses: neighbours share their way through the tree. */
+/* The order_* functions (world_order.c) keep the actors of a kind sorted by namespace and name. New actors are inserted
+ * in sorted batches. That needs far fewer memory accesses, because neighbors take the same path through the tree. */
 void order_init(struct kind_actors *k);
-void order_add(struct kind_actors *k, struct actor *a, bool wait); /* wait: until somebody lists */
+/* Adds a new actor. If `wait` is set, sorting is postponed until the kind is listed. */
+void order_add(struct kind_actors *k, struct actor *a, bool wait);
 void order_remove(struct kind_actors *k, struct actor *a);
 void order_clear(struct kind_actors *k);
-/* The first actor from the beginning of this namespace on; NULL: of all. */
+/* Returns the first actor in or after namespace `ns`, or the first of all actors if `ns` is NULL. */
 struct actor *order_first(struct kind_actors *k, istr ns);
 struct actor *order_next(struct actor *a);
-/* The first one behind this name, whether or not it still exists. */
+/* Returns the first actor after this name, whether or not an actor with the name still exists. */
 struct actor *order_after(struct kind_actors *k, istr ns, struct str name);
-/* Below, at or above 0: whether the actor stands before, at or behind this name. */
+/* Returns a negative number, zero or a positive number if the actor sorts before, at or after this name. */
 int order_compare(const struct actor *a, istr ns, struct str name);
 
-/* All subscribers build their indexes anew. */
+/* Makes all subscribers rebuild their indexes. */
 void world_tell_restored(struct world *w);
 
-/* Before the actor's object changes: the image may need this version. */
+/* Saves the actor's current version if the image in progress still needs it. Call it before the object changes. */
 void image_keep(struct world_image *image, const struct actor *a);
+/* Abandons the image that is being taken, if there is one. */
 void image_lose(struct world *w);
 
-/* To be called for a status that no other pod has as a whole. */
+/* Splits a pod's status into a shared form and the pod's own values (object_status.h). Call it for a status that no
+ * other pod shares as a whole. */
 static inline void world_share_status(struct world *w, struct object *o)
 {
     if (o->id->kind != kind_pod || !o->status.form) return;
-    /* Other threads may be reading what is borrowed. */
+    /* Borrowed objects must not be modified, because other threads may be reading them. */
     if (w->borrowed ? o->revision > w->borrowed : !o->status.form->interned)
         status_share(&w->forms, &o->status);
 }
 
-void world_clear(struct world *w); /* removes all actors and documents; subscribers stay */
-/* Makes this the actor's version; takes over the reference. NULL: removed. */
+/* Removes all actors and documents, but keeps the subscribers. */
+void world_clear(struct world *w);
+/* Makes `after` the actor's current version and takes over the reference. NULL removes the object. The caller releases
+ * the previous version. */
 void world_replace(struct world *w, struct actor *a, struct object *after);
 
-/* The request ids that were folded last; the oldest are dropped first. Part of the state: every
- * master has the same. */
+/* The number of most recently folded request IDs that are remembered; the oldest are dropped first. They are part of
+ * the replicated state, so every master has the same ones. */
 enum { REQUESTS_KEPT = 32768 };
 struct requests;
 struct requests *requests_new(void);

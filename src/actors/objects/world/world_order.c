@@ -1,12 +1,13 @@
-/* The order of the actors of one kind. */
+/* Keeps the actors of one kind sorted by namespace and name. */
 #include "actors/objects/world/world_internal.h"
 
 #include "base/mem.h"
 
 #include <stdlib.h>
 
-/* A list, or so many new actors, puts them in order: enough to share most of their way through the tree,
- * and few enough that the first list after a burst does not wait for long. */
+/* New actors are sorted into the tree when the kind is listed, or when this many have accumulated. The number is large
+ * enough for them to share most of their path through the tree, and small enough that the first list request after a
+ * burst does not wait long. */
 enum { UNSORTED_MAX = 16384 };
 
 static int key_order(const struct actor_key *k, const struct actor *a)

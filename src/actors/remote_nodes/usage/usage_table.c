@@ -3,7 +3,7 @@
 #include "base/mem.h"
 
 struct usage_entry {
-    istr node; /* the key */
+    istr node; /* This field is the map key. */
     struct usage_report *report;
 };
 
@@ -13,7 +13,8 @@ static void entry_free(struct usage_entry *e)
     mem_free(e);
 }
 
-/* Looks at one other node with every report, so that those that are gone leave the table. */
+/* Checks one other entry for each incoming report, so that nodes which are gone are eventually dropped from the
+ * table. */
 static void sweep(struct usage_table *t, uint64_t now_ms)
 {
     struct usage_entry *e = map_next(&t->nodes, &t->sweep_at);

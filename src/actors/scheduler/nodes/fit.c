@@ -32,7 +32,7 @@ bool fit_allowed(const struct node_row *row, const struct pod_view *p)
     return taints_repelling(taints, p->tolerations).type == MP_END;
 }
 
-/* One taint weighs more than all preferred affinity. */
+/* A single taint outweighs any amount of preferred affinity. */
 uint32_t fit_penalty(const struct node_row *row, const struct pod_view *p)
 {
     enum { PREFERENCE_MAX = FIT_PENALTY_TAINT - 1, TAINTS_MAX = 14 };

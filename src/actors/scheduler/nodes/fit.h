@@ -1,24 +1,24 @@
-/* Whether a pod may run on a node: Kubernetes' filters.
+/* Checks whether a pod may run on a node. These checks correspond to the filter plugins of the Kubernetes scheduler.
  *
- * What depends on the node object is apart from what depends on the pods there: the second changes
- * with every placement, the first hardly ever. Pure. */
+ * Checks that depend on the Node object are separate from checks that depend on the node's pods. The pods change with
+ * every placement, while the Node object hardly ever changes. This code does no I/O. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_FIT_H
 #define LOGSHIP_ACTORS_SCHEDULER_NODES_FIT_H
 
 #include "actors/scheduler/nodes/node_table.h"
 
-/* The node is ready, or the pod tolerates that it is not: those that set up a node's network do. */
+/* Returns whether the node is ready or the pod tolerates an unready node, as pods that set up a node's network do. */
 bool fit_ready(const struct node_row *row, const struct pod_view *p);
-/* The node exists, is ready and schedulable, and the pod selects and tolerates it. Changes only
- * with the row's version. */
+/* Returns whether the node exists, is ready and schedulable, and is selected and tolerated by the pod. The result
+ * changes only when the row's version does. */
 bool fit_allowed(const struct node_row *row, const struct pod_view *p);
-/* From preferred affinity and PreferNoSchedule taints: 0 is best, FIT_PENALTY_MAX worst. Changes
- * only with the row's version. */
-enum { FIT_PENALTY_MAX = 0xfffe, FIT_PENALTY_TAINT = 0x1000 /* of one taint */ };
+/* fit_penalty scores a node by preferred node affinity and PreferNoSchedule taints, from 0 (best) to FIT_PENALTY_MAX
+ * (worst). The score changes only when the row's version does. */
+enum { FIT_PENALTY_MAX = 0xfffe, FIT_PENALTY_TAINT = 0x1000 /* The penalty per taint. */ };
 uint32_t fit_penalty(const struct node_row *row, const struct pod_view *p);
-/* There is room: for one more pod, its resources and its host ports. */
+/* Returns whether the node has a free pod slot, enough resources and free host ports for the pod. */
 bool fit_room(const struct node_table *t, const struct node_row *row, const struct pod_view *p);
-/* The node has too little of this resource. */
+/* Returns whether the node has too little of resource `i` left for the pod. */
 static inline bool fit_short_of(const struct node_row *row, const struct pod_view *p, unsigned i)
 {
     return p->requests.amount[i] > 0 &&

@@ -21,7 +21,8 @@ void node_table_clear(struct node_table *t)
     }
     map_free(&t->by_name);
     t->count = t->present = t->free = 0;
-    t->sequence += NODE_LOG; /* forces whatever is derived from the table to be built anew */
+    /* Overflowing the change log forces all derived data to be rebuilt. */
+    t->sequence += NODE_LOG;
 }
 
 void node_table_free(struct node_table *t)
@@ -49,7 +50,7 @@ static void node_table_grow(struct node_table *t)
     t->cap = t->cap ? t->cap * 2 : 64;
     t->rows = mem_resize(t->rows, t->cap * sizeof *t->rows);
     t->tiebreak = mem_resize(t->tiebreak, t->cap * sizeof *t->tiebreak);
-    map_free(&t->by_name); /* it points into the rows, which moved */
+    map_free(&t->by_name); /* The map points into the rows, which have moved. */
     for (uint32_t i = 0; i < t->count; i++)
         if (t->rows[i].name)
             map_put(&t->by_name, &t->rows[i].name, sizeof t->rows[i].name, &t->rows[i]);
@@ -87,7 +88,7 @@ void node_table_renew(struct node_table *t, istr name)
     node_table_touch(t, (uint32_t)index);
 }
 
-/* Frees the row when there is no node of this name and no pod on it. */
+/* Frees the row if it has neither a Node object nor any pods. */
 static void node_table_settle(struct node_table *t, uint32_t index)
 {
     struct node_row *row = &t->rows[index];
@@ -113,7 +114,7 @@ static uint32_t zone_of(struct node_table *t, const struct object *node)
     return t->zone_count++;
 }
 
-/* Reads readiness and allocatable resources. Returns whether they changed. */
+/* Reads the node's readiness and allocatable resources. Returns whether they changed. */
 static bool row_read_status(struct node_table *t, struct node_row *row, struct mp status)
 {
     struct mp allocatable = mp_get(status, "allocatable");
@@ -161,7 +162,7 @@ void node_table_drop(struct node_table *t, istr name)
     if (index < 0 || !t->rows[index].object) return;
     struct node_row *row = &t->rows[index];
     object_unref(row->object);
-    row->object = NULL; /* the row stays while pods are bound to it */
+    row->object = NULL; /* The row is kept while pods are bound to it. */
     row->zone = 0;
     row->version = ++t->versions;
     t->present--;

@@ -23,7 +23,7 @@ uint32_t spread_count(const struct spread *s, uint64_t owner, uint32_t where)
     return s->cap && owner ? spread_find(s, owner, where)->count : 0;
 }
 
-/* Slots whose count fell to zero stay until the table grows; then they are left behind. */
+/* Slots whose count has dropped to zero stay in use until the table is rebuilt here. */
 static void spread_grow(struct spread *s)
 {
     struct spread old = *s;

@@ -1,18 +1,19 @@
-/* How many pods of one owner run on one node, in one zone, and in all.
+/* Counts how many pods of each owner run on each node, in each zone, and in total.
  *
- * A table from (owner, where) to a count. `where` is the index of a node, or one of the marks
- * below. */
+ * It is a hash table from (owner, where) to a count. `where` is either the index of a node or one of the SPREAD_
+ * constants. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_SPREAD_H
 #define LOGSHIP_ACTORS_SCHEDULER_NODES_SPREAD_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* `where` for all pods of an owner, and for those in one zone; indexes of nodes are lower. */
+/* Special values of `where`. SPREAD_ALL stands for all pods of an owner, and SPREAD_ZONE plus a zone's index for those
+ * in one zone. Node indexes are always below SPREAD_MARKS. */
 enum { SPREAD_MARKS = 0x70000000, SPREAD_ALL = SPREAD_MARKS, SPREAD_ZONE };
 
 struct spread_slot {
-    uint64_t owner; /* 0: free */
+    uint64_t owner; /* The owner, or 0 if the slot is free. */
     uint32_t where, count;
 };
 struct spread {
@@ -29,12 +30,12 @@ static inline uint32_t spread_in_zone(const struct spread *s, uint64_t owner, ui
 {
     return spread_count(s, owner, SPREAD_ZONE + zone);
 }
-/* Changes one number. */
+/* Adds `by` to the single count for (owner, where). */
 void spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t by);
-/* Counts a pod of the owner (sign 1), or no longer (-1). Pods without an owner (0) are not
- * counted. */
+/* Adds a pod to its owner's node, zone and total counts if `sign` is 1, or subtracts it if `sign` is -1. Pods whose
+ * owner is 0 are not counted. */
 void spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int sign);
-/* The node moved to another zone, with its pods. Walks over the whole table. */
+/* Moves the counts of a node's pods to the node's new zone. This scans the whole table. */
 void spread_move(struct spread *s, uint32_t index, uint32_t from, uint32_t to);
 void spread_free(struct spread *s);
 

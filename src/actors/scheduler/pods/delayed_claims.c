@@ -6,7 +6,8 @@
 
 #define HOSTNAME_LABEL "kubernetes.io/hostname"
 
-/* The only hostname that the volume's node affinity allows, if that is all it says. */
+/* Returns the hostname if the volume's node affinity consists of just one allowed hostname, and an empty string
+ * otherwise. */
 static struct str only_host(const struct object *volume)
 {
     struct mp terms = doc_path(volume->body, "spec.nodeAffinity.required.nodeSelectorTerms");
@@ -85,7 +86,7 @@ struct digest delayed_claim_digest(const struct delayed_claim *c)
     return sum;
 }
 
-/* The first candidate of this host, or where it would be. */
+/* Returns the index of the first candidate for this host, or the position where it would be inserted. */
 static uint32_t candidates_of(const struct delayed_claim *c, struct str host)
 {
     uint32_t low = 0, high = c->count;

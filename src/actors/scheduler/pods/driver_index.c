@@ -7,10 +7,11 @@
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
 
-/* An entry of any of the maps. It is there as long as `count` is not 0. */
+/* A counted entry in one of the index's maps. It is removed when `count` drops to 0. */
 struct tally {
     uint32_t count;
-    struct map inner; /* of a node: claim -> tally; of rooms: uid -> struct room */
+    /* For a node, this maps each claim to a tally. In `rooms`, it maps each UID to a struct room. */
+    struct map inner;
     size_t key_len;
     char key[];
 };
@@ -18,7 +19,7 @@ struct tally {
 struct room {
     struct uid uid;
     struct selector *nodes;
-    int64_t bytes; /* of the largest volume that can be made */
+    int64_t bytes; /* The size of the largest volume that can be provisioned. */
 };
 
 static struct tally *tally_find(const struct map *m, struct str key)
@@ -84,7 +85,7 @@ bool driver_is_registered(const struct driver_index *x, struct str name)
 
 /* --- claims of nodes --- */
 
-/* The namespace by its address, and the name. */
+/* The key of a claim, which is the address of its interned namespace followed by its name. */
 struct claim_key {
     char bytes[sizeof(istr) + CLAIM_NAME];
 };
@@ -171,7 +172,7 @@ enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct 
     return !csi_node ? DRIVER_OLD_AGENT : need->somewhere ? DRIVER_MISSING : DRIVER_FITS;
 }
 
-/* --- room for new volumes --- */
+/* --- storage capacity for new volumes --- */
 
 static struct str room_key(struct buf *key, struct str class, struct str label, struct str value)
 {
@@ -244,7 +245,7 @@ bool driver_has_room(const struct driver_index *x, const struct object *class, i
     return any_room(tally_find(&x->rooms, room_key(&key, name, none, none)), bytes, labels);
 }
 
-/* --- all of it --- */
+/* --- the index as a whole --- */
 
 void driver_index_changed(struct driver_index *x, const struct change *c)
 {

@@ -1,5 +1,5 @@
-/* What the scheduler knows of CSI drivers: which nodes have them, how many volumes each node takes and has, and
- * where there is room for new volumes. Core thread only. */
+/* The scheduler's index of CSI drivers. It tracks which nodes have each driver, how many volumes each node allows and
+ * uses, and where there is capacity for new volumes. Only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_DRIVER_INDEX_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_DRIVER_INDEX_H
 
@@ -8,30 +8,35 @@
 struct driver_index {
     struct world *world;
     struct driver_kinds kinds;
-    struct map claims;     /* node -> the claims of its pods */
-    struct map registered; /* driver -> on how many nodes */
-    struct map rooms;      /* class, and a label that a node must have -> CSIStorageCapacities */
+    struct map claims; /* Maps a node's name to the claims that its pods use. */
+    /* Maps a driver's name to the number of nodes on which it is registered. */
+    struct map registered;
+    /* Maps a StorageClass and a required node label to the matching CSIStorageCapacities. */
+    struct map rooms;
     uint64_t rooms_version;
 };
-void driver_index_restored(struct driver_index *x, struct world *w); /* without pods */
+/* Rebuilds the index from the world. Pods are not included; the caller adds them with driver_index_use. */
+void driver_index_restored(struct driver_index *x, struct world *w);
 void driver_index_free(struct driver_index *x);
-/* For a change of a CSINode or a CSIStorageCapacity. */
+/* Updates the index for a change to a CSINode or a CSIStorageCapacity. */
 void driver_index_changed(struct driver_index *x, const struct change *c);
-/* The pod's claims count on the node (sign 1), or no longer (-1). True: the node has a limit of volumes, so pods
- * may fit there otherwise now. */
+/* Adds the pod's claims to the node if `sign` is 1, or removes them if it is -1. Returns true if the node has a volume
+ * limit, in which case the set of pods that fit there may have changed. */
 bool driver_index_use(struct driver_index *x, istr node, istr ns, struct str pod,
                       struct mp pod_spec, int sign);
 
-bool driver_is_registered(const struct driver_index *x, struct str name); /* on any node */
-/* The driver that has or will make the claim's volume; empty: none. */
+/* Returns whether the driver is registered on any node. */
+bool driver_is_registered(const struct driver_index *x, struct str name);
+/* Returns the CSI driver that provides or will provision the claim's volume, or an empty string if there is none. */
 struct str driver_of_claim(const struct driver_index *x, const struct object *claim);
 
-/* What a pod needs of one driver. */
+/* A pod's requirements for one CSI driver. */
 struct driver_need {
     char name[64];
-    bool somewhere; /* some node has it */
+    bool somewhere; /* The driver is registered on at least one node. */
     uint32_t claims;
-    /* Those of them that other pods use, too: a node that has one already needs no room for it. */
+    /* The pod's claims for this driver that other pods also use. Such a claim does not count again toward the volume
+     * limit of a node that already has it. */
     struct object **shared;
     uint32_t shared_count;
 };
@@ -39,7 +44,7 @@ enum driver_obstacle { DRIVER_FITS, DRIVER_OLD_AGENT, DRIVER_MISSING, DRIVER_FUL
 enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct driver_need *need,
                                      const struct object *node);
 
-/* Does the class's driver say where it has room? */
+/* Returns whether the class's CSI driver publishes its storage capacity. */
 bool driver_tells_room(const struct driver_index *x, const struct object *class);
 bool driver_has_room(const struct driver_index *x, const struct object *class, int64_t bytes,
                      const struct object *node);

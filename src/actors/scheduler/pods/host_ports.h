@@ -1,16 +1,18 @@
-/* Host ports: the ports of its node that a pod uses, and those in use on a node. Pure. */
+/* Tracks the host ports that a pod requests and those that are in use on a node. This code does no I/O. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_HOST_PORTS_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_HOST_PORTS_H
 
 #include "proto/codec/mp.h"
 
 struct host_port {
-    uint64_t ip; /* digest of the address; 0: all addresses */
+    uint64_t ip; /* A hash of the host IP, or 0 for all addresses. */
     uint64_t protocol;
-    uint64_t port; /* without padding: the bytes are part of a digest (pod_view.c) */
+    /* 64 bits wide so that the struct has no padding, because its bytes are part of a digest (pod_view.c). */
+    uint64_t port;
 };
 
-/* May hold a port twice: a pod that names its node itself passes no filter. */
+/* A list of host ports. A node's list may contain duplicates, because a pod that sets spec.nodeName itself bypasses the
+ * scheduler's checks. */
 struct host_ports {
     struct host_port *at;
     uint32_t count, cap;
@@ -19,8 +21,8 @@ struct host_ports {
 void host_ports_of_pod(struct mp spec, struct host_ports *out);
 void host_ports_add(struct host_ports *taken, const struct host_ports *more);
 void host_ports_drop(struct host_ports *taken, const struct host_ports *gone);
-/* Whether any wanted port is in use: same port and protocol, and the same address or one of them
- * all addresses. */
+/* Returns whether any wanted port is in use. Two entries conflict if their port and protocol are equal, and their
+ * addresses are equal or either one stands for all addresses. */
 bool host_ports_collide(const struct host_ports *taken, const struct host_ports *wanted);
 void host_ports_free(struct host_ports *p);
 

@@ -5,7 +5,7 @@
 
 /* --- peers --- */
 
-/* Appends a requirement for each of these keys that the pod has as a label. */
+/* Appends a selector requirement for each of these keys that the pod has as a label. */
 static void add_label_keys(struct record_list *list, struct mp keys, struct mp labels,
                            const char *relation)
 {
@@ -17,7 +17,7 @@ static void add_label_keys(struct record_list *list, struct mp keys, struct mp l
     }
 }
 
-/* The label selector of a rule, narrowed by matchLabelKeys and mismatchLabelKeys. */
+/* Returns the rule's label selector, narrowed by matchLabelKeys and mismatchLabelKeys. */
 static struct selector *read_labels(struct mp rule, struct mp labels)
 {
     struct mp given = mp_get(rule, "labelSelector");
@@ -47,7 +47,8 @@ static int compare_names(const void *a, const void *b)
 
 static void add_selector(struct buf *b, const struct selector *s, struct mp given)
 {
-    buf_putc(b, given.type == MP_MAP ? '{' : '-'); /* a missing one selects nothing */
+    /* A missing selector matches nothing, so it must not look like an empty one. */
+    buf_putc(b, given.type == MP_MAP ? '{' : '-');
     selector_format(s, b);
     buf_putc(b, '}');
 }
@@ -95,7 +96,7 @@ bool peers_include(const struct peers *p, istr ns, struct mp ns_labels, struct m
 struct reader {
     struct pod_rules *out;
     istr ns;
-    struct mp labels; /* of the pod */
+    struct mp labels; /* The labels of the pod whose rules are being read. */
 };
 
 static struct pod_rule *add_rule(struct reader *r, enum rule_kind kind, struct mp rule)
@@ -110,7 +111,8 @@ static struct pod_rule *add_rule(struct reader *r, enum rule_kind kind, struct m
     return new;
 }
 
-/* One pod must be among the peers of all terms, and be in the right domain for each of them. */
+/* Adds the required affinity terms. A single pod must match the peers of all terms, and must be in the right domain for
+ * each term. */
 static void add_near(struct reader *r, struct mp terms)
 {
     const struct peers *first = &r->out->peers[r->out->peers_count];

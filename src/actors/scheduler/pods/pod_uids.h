@@ -1,14 +1,16 @@
-/* The scheduler names a pod by the revision that created it, from which its uid follows. Not so in a fork: there the
- * older pods have the uids of another cluster. These are kept here. Pure. */
+/* Maps the revision that created a pod to the pod's UID. The scheduler identifies pods by that revision, from which the
+ * UID can normally be computed. In a fork, however, older pods have UIDs from the original cluster, so those are stored
+ * here. This code does no I/O. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_POD_UIDS_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_POD_UIDS_H
 
 #include "actors/objects/world/world.h"
 
-struct pod_uids { /* {0} is an empty one */
-    uint64_t
-        own_from; /* pods of this revision and later ones are the cluster's own; 0: none is known */
-    struct map older; /* struct ident, references, by created_revision */
+struct pod_uids { /* A zeroed struct is an empty table. */
+    /* Pods created at or after this revision have UIDs of this cluster. It is 0 until such a pod has been seen. */
+    uint64_t own_from;
+    /* Maps the created_revision of each older pod to a reference to its ident. */
+    struct map older;
 };
 void pod_uids_add(struct pod_uids *u, const struct world *w, const struct object *pod);
 void pod_uids_remove(struct pod_uids *u, const struct object *pod);

@@ -7,8 +7,9 @@
 #include "proto/object/pod_resize.h"
 
 struct doc_view {
-    struct doc_view *next; /* for another namespace, or for other requests */
-    bool is_resizing;      /* The requests are not those of the body. */
+    /* The next view of the same body, for another namespace or other requests. */
+    struct doc_view *next;
+    bool is_resizing; /* The requests differ from those in the body. */
     struct pod_view pod;
 };
 
@@ -45,7 +46,7 @@ static int32_t priority_of(struct mp spec)
     return priority > INT32_MAX ? INT32_MAX : priority < INT32_MIN ? INT32_MIN : (int32_t)priority;
 }
 
-/* Each part has its length before it, so that different pods never give the same bytes. */
+/* digest_of_strings prefixes each part with its length, so that different pods never produce the same bytes. */
 enum { PARTS_MAX = 8 };
 static struct digest digest_of_strings(const struct str *part, unsigned count)
 {
@@ -68,7 +69,8 @@ static struct digest shape_of(const struct pod_view *p)
     return digest_of_strings(part, COUNT_OF(part));
 }
 
-/* With rules, all that they depend on belongs to it. */
+/* Every pod's rule group depends on its namespace and labels. If the pod has rules, the digest also covers everything
+ * that affects them. */
 static struct digest rule_group_of(const struct pod_view *p, struct mp spec)
 {
     const struct str part[] = {{(const char *)&p->ns, sizeof p->ns},

@@ -57,7 +57,7 @@ static struct pod_group *pod_group_get(struct queue *q, const struct pod_group_i
     if (group) return group;
     group = mem_new(struct pod_group);
     group->id = *id;
-    group->blocked = true; /* it has no pods yet */
+    group->blocked = true; /* An empty group cannot be in the ready tree. */
     group->pods.compare = pod_order;
     list_init(&group->link);
     list_init(&group->reporting);
@@ -82,7 +82,7 @@ void queue_block(struct queue *q, struct pod_group *group)
     list_push(&q->blocked, &group->link);
 }
 
-/* Ready groups are ordered by their first pod. */
+/* Ready groups are sorted by their first pod, so a group must be reinserted when that pod changes. */
 static void pod_group_reorder(struct queue *q, struct pod_group *group)
 {
     if (group->blocked || pod_group_first(group)->order == group->order) return;
@@ -146,7 +146,7 @@ void queue_retry_at(struct queue *q, struct pending *p, uint64_t due_ms)
     assert(!p->group && !p->assumed);
     p->due_ms = due_ms;
     list_remove(&p->link);
-    /* Only a pod that backs off waits longer than one that comes after it. */
+    /* Search from the tail. Only a pod that is backing off can be due later than a newly added one. */
     struct list *next = &q->later;
     while (next->prev != &q->later &&
            container_of(next->prev, struct pending, link)->due_ms > due_ms)

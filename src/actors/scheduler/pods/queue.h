@@ -1,10 +1,10 @@
-/* The pods that wait for a node, in the order in which they get one: by priority, then by age.
+/* The scheduling queue, which orders pending pods by priority and then by age.
  *
- * Pods of one priority and shape (pod_view.h) form a group. What does not fit the first pod of a
- * group fits none of them, so a group is tried, blocked and woken as a whole: a hundred thousand
- * pods that fit nowhere cost one look at the nodes. Pods for which other pods leave a node form a
- * group of their own. A pending pod is in its group, or its binding is on its way, or it waits in
- * `later` for a retry. Pure; core thread. */
+ * Pods with the same priority and scheduling requirements (`shape` in pod_view.h) form a group. A node that does not
+ * fit the first pod of a group fits none of them, so a group is tried, blocked and woken as a whole. A hundred thousand
+ * unschedulable pods therefore cost a single pass over the nodes. Pods with a nominated node are grouped separately. At
+ * any time, a pending pod is in its group, has a binding in flight, or waits in `later` for a retry. This code does no
+ * I/O and runs on the core thread. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_QUEUE_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_QUEUE_H
 
@@ -15,80 +15,90 @@
 #include "proto/object/object.h"
 
 struct pod_group_id {
-    struct digest shape; /* placer_class */
+    struct digest shape; /* The result of placer_class for the group's pods. */
     int64_t priority;
-    istr nominated; /* see struct pending */
+    istr nominated; /* The pods' nominated node, or NULL (see struct pending). */
 };
 
 struct pod_group {
-    struct tree_node node; /* in queue.ready, while it is not blocked */
-    struct list link;      /* in queue.blocked, while it is */
-    struct list reporting; /* in queue.reporting, while its pods lack the current message */
+    struct tree_node node; /* Links the group into queue.ready while it is not blocked. */
+    struct list link;      /* Links the group into queue.blocked while it is blocked. */
+    /* Links the group into queue.reporting while some of its pods lack the current message. */
+    struct list reporting;
     struct pod_group_id id;
-    bool blocked;     /* no node fits: waits for queue_wake */
-    uint64_t order;   /* of its first pod, while it is ready */
-    struct tree pods; /* by order; never empty */
-    /* The last attempt, for placer_helped. */
-    bool tried;        /* in vain */
-    uint64_t tried_at; /* sequence of the node table at that time */
-    /* Why no node fits, and how far that is reported (report.c). */
-    struct buf message;        /* empty: not known yet */
-    size_t first_half;         /* of the message: without what it says of preemption */
-    uint64_t message_sequence; /* sequence of the node table that it describes */
-    uint64_t message_ms;       /* when it was made */
-    bool message_is_new;       /* it differs from the one that is being reported */
-    uint64_t reported_upto;    /* pods up to this order have their report */
+    bool blocked;     /* The pods fit on no node, and the group waits for queue_wake. */
+    uint64_t order;   /* The order of the group's first pod, valid while the group is ready. */
+    struct tree pods; /* The group's pods, sorted by order. A group is never empty. */
+    /* These two fields describe the last scheduling attempt, for placer_helped. */
+    bool tried;        /* The last attempt found no node. */
+    uint64_t tried_at; /* The node table's sequence number at the last attempt. */
+    /* The remaining fields track the FailedScheduling message and how far it has been reported (report.c). */
+    struct buf message; /* The reason why no node fits, or empty if it is not known yet. */
+    size_t first_half;  /* The length of the message without the part about preemption. */
+    /* The node table's sequence number when the message was built. */
+    uint64_t message_sequence;
+    uint64_t message_ms; /* The time at which the message was built. */
+    /* The message differs from the one that is currently being reported. */
+    bool message_is_new;
+    uint64_t reported_upto; /* Pods up to and including this order have been reported. */
     uint64_t report_started_ms;
 };
 
 struct pending {
-    struct tree_node node;   /* in its group */
-    struct list link;        /* in queue.later */
-    struct pod_group *group; /* NULL: in none */
+    struct tree_node node;   /* Links the pod into its group. */
+    struct list link;        /* Links the pod into queue.later. */
+    struct pod_group *group; /* The pod's group, or NULL if it is not in one. */
     struct uid uid;
     istr ns;
-    uint64_t order;   /* the revision that created the pod: the same order on every master */
-    struct doc *body; /* a reference: the version that it is queued and counted by */
-    struct pod_with_claims *with_claims; /* if it has PersistentVolumeClaims; else NULL */
-    istr assumed;         /* the node that its binding names, while that is on its way, or while its
-                         claims get their volumes there; else NULL */
-    struct list claiming; /* in queue.claiming, while they do */
-    uint64_t claiming_ms; /* since then */
-    istr nominated;       /* the node where other pods go to make room for it; else NULL */
-    uint32_t
-        nominations_sent; /* commands on their way that write `nominated` into the pod's status */
-    uint32_t refusals;    /* of its bindings, by admission */
-    uint64_t due_ms;      /* in queue.later until then */
-    uint64_t arrived_ms;  /* when this leader learned of it */
+    /* The revision that created the pod, which gives the same order on every master. */
+    uint64_t order;
+    /* A reference to the version of the body by which the pod is queued and counted. */
+    struct doc *body;
+    /* The pod's view including its volumes, or NULL if it has no claims or CSI volumes. */
+    struct pod_with_claims *with_claims;
+    /* The node that was chosen for the pod, while the binding is in flight or the pod's claims are getting their
+     * volumes there. It is NULL otherwise. */
+    istr assumed;
+    /* Links the pod into queue.claiming while its claims are getting their volumes. */
+    struct list claiming;
+    uint64_t claiming_ms; /* The time at which the pod started waiting for its claims. */
+    /* The node on which other pods are being preempted for this pod, or NULL. */
+    istr nominated;
+    /* The number of in-flight commands that write `nominated` to the pod's status. */
+    uint32_t nominations_sent;
+    uint32_t refusals;   /* The number of times that admission has rejected the pod's binding. */
+    uint64_t due_ms;     /* The time at which a pod in queue.later is retried. */
+    uint64_t arrived_ms; /* The time at which this leader first saw the pod. */
 };
 
 struct queue {
     struct map by_uid, groups;
-    struct tree ready; /* groups, by priority and then by their first pod */
+    /* The groups that are not blocked, sorted by priority and then by the order of their first pod. */
+    struct tree ready;
     struct list blocked, later, reporting, claiming;
 };
 
 void queue_init(struct queue *q);
-void queue_clear(struct queue *q); /* frees all pods and groups */
+void queue_clear(struct queue *q); /* Frees all pods and groups. */
 struct pending *queue_find(const struct queue *q, const struct uid *uid);
-/* Makes a pending pod that is in no group yet. */
+/* Adds a pending pod to the queue and returns it. The pod is not in a group yet. */
 struct pending *queue_add(struct queue *q, const struct object *pod);
 void queue_remove(struct queue *q, struct pending *p);
 bool queue_has_group(const struct queue *q, const struct pod_group_id *id);
-/* Puts the pod into this group. */
+/* Puts the pod into the group with this ID, creating the group if necessary. */
 void queue_enter(struct queue *q, struct pending *p, const struct pod_group_id *id);
-/* Takes the pod out of its group, or out of `later`. */
+/* Takes the pod out of its group, or out of the `later` or `claiming` list. */
 void queue_leave(struct queue *q, struct pending *p);
 void queue_retry_at(struct queue *q, struct pending *p, uint64_t due_ms);
-/* Takes the next pod out of `later` whose time has come; or NULL. */
+/* Removes the next pod whose retry is due from `later` and returns it, or returns NULL if there is none. */
 struct pending *queue_due(struct queue *q, uint64_t now_ms);
-/* The next pod to be given a node, left in its group; or NULL. */
+/* Returns the next pod to schedule without removing it from its group, or NULL if no group is ready. */
 struct pending *queue_first(const struct queue *q);
 void queue_block(struct queue *q, struct pod_group *group);
-void queue_wake(struct queue *q); /* makes all blocked groups ready */
+void queue_wake(struct queue *q); /* Makes all blocked groups ready. */
 void queue_wake_group(struct queue *q, struct pod_group *group);
 struct pending *pod_group_first(const struct pod_group *group);
-/* The first pod after this order; or NULL. */
+/* Returns the group's first pod whose order is greater than `order`, or NULL. */
 struct pending *pod_group_after(const struct pod_group *group, uint64_t order);
 
 #endif

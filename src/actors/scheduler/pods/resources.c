@@ -10,7 +10,7 @@ void resource_names_init(struct resource_names *names)
         .count = RESOURCE_FIXED};
 }
 
-/* The column of a resource, added when it is new; -1: none is left. */
+/* Returns the column of a resource, adding one if the resource is new. Returns -1 if no column is left. */
 static int resource_place(struct resource_names *names, struct str name)
 {
     for (unsigned i = 0; i < names->count; i++)
@@ -49,7 +49,7 @@ struct str resource_row_add(struct resource_names *names, struct mp quantities,
 {
     struct str unplaced = {0};
     for (struct mp_iter it = mp_items(quantities); mp_iter_next(&it);) {
-        if (str_is(it.key, "pods")) continue; /* pods are counted apart */
+        if (str_is(it.key, "pods")) continue; /* The number of pods is tracked separately. */
         int index = resource_place(names, it.key);
         int64_t amount = resource_amount(it.value, index == RESOURCE_CPU);
         if (index >= 0)
@@ -72,8 +72,8 @@ static void resource_row_raise(struct resource_row *row, const struct resource_r
         if (to->amount[i] > row->amount[i]) row->amount[i] = to->amount[i];
 }
 
-/* Init containers run one after the other, each beside the sidecars that started before it;
- * sidecars go on beside the containers. */
+/* Init containers run one at a time, each alongside the sidecars that started before it. Sidecars keep running
+ * alongside the regular containers. */
 static struct str resource_row_add_init(struct resource_names *names, struct mp containers,
                                         struct resource_row *row)
 {
@@ -96,7 +96,7 @@ static struct str resource_row_add_init(struct resource_names *names, struct mp 
     return unplaced;
 }
 
-/* spec.resources: what the pod requests as a whole counts instead of its containers' sum. */
+/* Pod-level requests in spec.resources replace the sum of the containers' requests. */
 static void resource_row_of_whole_pod(struct resource_names *names, struct mp requests,
                                       struct resource_row *row)
 {

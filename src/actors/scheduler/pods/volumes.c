@@ -61,7 +61,8 @@ static void add_bound(struct world *w, struct pod_volumes *v, const struct objec
     v->places[v->count++] = doc_ref(volume->body);
 }
 
-/* Keeps the smallest first, so that it does not take the volume that only a larger one needs. */
+/* Keeps the claims sorted with the smallest first, so that a small claim does not take the volume that a larger one
+ * needs. */
 static void add_delayed(const struct volume_source *from, struct pod_volumes *v,
                         const struct object *claim)
 {
@@ -77,7 +78,8 @@ static void add_delayed(const struct volume_source *from, struct pod_volumes *v,
 #define TAKEN                                                                                      \
     "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode"
 
-/* A claim for one pod only (ReadWriteOncePod) may have one on a node, or on its way there. */
+/* Looks for another pod that holds a ReadWriteOncePod claim, because it is bound to a node or its binding is in
+ * flight. */
 static void add_holders(const struct volume_source *from, struct pod_volumes *v,
                         const struct object *pod, const struct object *claim)
 {
@@ -256,7 +258,8 @@ enum driver_obstacle volumes_driver_obstacle(const struct pod_volumes *v, const 
     return DRIVER_FITS;
 }
 
-/* A label of the node; its newer form counts too. */
+/* Returns the node's value for a zone or region label. For a deprecated beta label, it falls back to the current
+ * equivalent. */
 static struct str zone_of(struct mp labels, struct str key)
 {
     struct str zone = mp_str(mp_get_str(labels, key));
@@ -268,7 +271,7 @@ static struct str zone_of(struct mp labels, struct str key)
     return zone;
 }
 
-/* A volume of several zones names them all: "a__b". */
+/* A volume that spans several zones lists them all in one label value, as in "a__b". */
 static bool is_one_of(struct str zones, struct str zone)
 {
     for (;;) {

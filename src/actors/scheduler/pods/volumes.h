@@ -1,7 +1,7 @@
-/* Where the volumes of a pod are: a pod that uses a bound PersistentVolumeClaim can only run where
- * the PersistentVolume allows it, by its node affinity or by the labels of its zone and region. If a
- * claim waits for the pod's node, the pod can run where there is a volume for it, or can be one.
- * Reads the world; core thread. */
+/* Determines on which nodes a pod's volumes allow it to run. With a bound PersistentVolumeClaim, the pod can run only
+ * where the PersistentVolume's node affinity and its zone and region labels allow. With a WaitForFirstConsumer claim,
+ * it can run where a suitable volume exists or can be provisioned. This code reads the world and runs on the core
+ * thread. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_VOLUMES_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_VOLUMES_H
 
@@ -9,31 +9,38 @@
 #include "actors/scheduler/pods/pod_view.h"
 
 struct pod_volumes {
-    /* Why the pod can run nowhere yet: 'persistentvolumeclaim "x" not found'. NULL: it can */
+    /* The reason why the pod cannot run on any node yet, such as 'persistentvolumeclaim "x" not found', or NULL if
+     * there is none. */
     char *problem;
-    /* The only trouble is that another pod has a claim for one pod only: the revision that created it. Else 0. */
+    /* If the only problem is that another pod holds a ReadWriteOncePod claim, this is the revision that created that
+     * pod. Otherwise it is 0. */
     uint64_t holder;
-    struct doc **places; /* references: the bodies of PersistentVolumes that are not everywhere */
+    /* References to the bodies of the pod's PersistentVolumes that are restricted to certain nodes. */
+    struct doc **places;
     uint32_t count;
-    struct delayed_claim *delayed; /* the smallest first; without those that any node can serve */
+    /* The WaitForFirstConsumer claims, smallest first. Claims that any node can satisfy are omitted. */
+    struct delayed_claim *delayed;
     uint32_t delayed_count;
-    const struct object **taken; /* scratch space for delayed_claims_allow */
+    const struct object **taken; /* Scratch space for delayed_claims_allow. */
     struct driver_need *drivers;
     uint32_t driver_count;
     const struct driver_index *index;
-    struct digest digest; /* of all this */
+    struct digest digest; /* A digest of all the constraints in this struct. */
 };
 
-bool volumes_claimed(struct mp pod_spec); /* some volume comes from a claim, or a CSI driver */
+/* Returns whether any of the pod's volumes is a claim or an inline CSI volume. */
+bool volumes_claimed(struct mp pod_spec);
 void volumes_read(const struct volume_source *from, const struct object *pod,
                   struct pod_volumes *out);
 void volumes_free(struct pod_volumes *v);
 
-/* Whether the node has access to all of them. */
+/* These functions return whether the node can use all of the pod's volumes, judging by node affinity, by zone labels
+ * and by WaitForFirstConsumer claims, respectively. */
 bool volumes_allow_affinity(const struct pod_volumes *v, const struct object *node);
 bool volumes_allow_zone(const struct pod_volumes *v, const struct object *node);
 bool volumes_allow_delayed(const struct pod_volumes *v, const struct object *node);
-/* What keeps the first of their drivers from the node; *driver: its name. */
+/* Returns the first problem that one of the pod's CSI drivers has on this node, or DRIVER_FITS. If `driver` is not
+ * NULL, *driver is set to that driver's name. */
 enum driver_obstacle volumes_driver_obstacle(const struct pod_volumes *v, const struct object *node,
                                              const char **driver);
 static inline bool volumes_allow(const struct pod_volumes *v, const struct object *node)
@@ -42,14 +49,15 @@ static inline bool volumes_allow(const struct pod_volumes *v, const struct objec
            volumes_allow_delayed(v, node) && volumes_driver_obstacle(v, node, NULL) == DRIVER_FITS;
 }
 
-/* What is known of a pod with claims. */
+/* The scheduler's view of a pod that has claims, together with its volume constraints. */
 struct pod_with_claims {
-    struct pod_view view; /* with its volumes, which are part of its shape */
+    /* A copy of the pod's view, whose `volumes` and `shape` include the volume constraints. */
+    struct pod_view view;
     struct pod_volumes volumes;
-    char name[]; /* of the pod, which is part of the names of its ephemeral claims */
+    char name[]; /* The pod's name, which is part of the names of its ephemeral claims. */
 };
 struct pod_with_claims *pod_with_claims_new(const struct volume_source *from,
                                             const struct object *pod, const struct pod_view *view);
-void pod_with_claims_free(struct pod_with_claims *c); /* or NULL */
+void pod_with_claims_free(struct pod_with_claims *c); /* `c` may be NULL. */
 
 #endif

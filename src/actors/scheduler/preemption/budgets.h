@@ -1,5 +1,5 @@
-/* PodDisruptionBudgets as preemption sees them: which pods each covers, and how many of them may
- * go. Preemption tries to keep to them, but is not bound by them. Pure; core thread. */
+/* Tracks PodDisruptionBudgets for preemption: which pods each budget covers, and how many of them may be evicted.
+ * Preemption tries to respect budgets, but may violate them. This code does no I/O and runs on the core thread. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_BUDGETS_H
 #define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_BUDGETS_H
 
@@ -10,22 +10,27 @@ struct budget_cover {
     struct selector_index_entry entry;
     struct selector *selector;
     struct uid uid;
-    struct list guards; /* of the pods that it covers */
-    int64_t allowed;    /* status.disruptionsAllowed */
-    int64_t desired;    /* status.desiredHealthy */
-    int64_t running;    /* how many of its pods run on nodes, and do not end */
-    uint64_t look;      /* the last look at a node, and what it left of the allowed ones */
+    /* The list of struct guard, with one for each pod that the budget covers. */
+    struct list guards;
+    int64_t allowed; /* The budget's status.disruptionsAllowed. */
+    int64_t desired; /* The budget's status.desiredHealthy. */
+    /* The number of covered pods that are on a node and are not terminating. */
+    int64_t running;
+    /* The last node evaluation (budgets.look) that involved this budget. `left` is the number of disruptions still
+     * allowed within that evaluation. */
+    uint64_t look;
     int64_t left;
-    uint32_t most; /* it never covered more pods of one node */
-    bool retired;  /* goes with its last guard */
+    /* The largest number of pods that the budget has ever covered on one node. */
+    uint32_t most;
+    bool retired; /* The budget was removed, and is freed together with its last guard. */
 };
 
-struct guard { /* one budget covers one pod */
+struct guard { /* Records that one budget covers one pod. */
     struct list link;
     struct budget_cover *budget;
-    uint32_t node; /* where the pod is */
+    uint32_t node; /* The index of the pod's node. */
 };
-struct guards { /* all budgets of one pod */
+struct guards { /* All budgets that cover one pod. */
     uint32_t count;
     struct guard of[];
 };
@@ -33,33 +38,34 @@ struct guards { /* all budgets of one pod */
 struct budgets {
     struct map by_uid;
     struct selector_index index;
-    struct spread on_nodes; /* how many pods each budget covers on each node */
+    struct spread on_nodes; /* The number of pods that each budget covers on each node. */
     uint64_t look;
 };
 
 void budgets_free(struct budgets *b);
-/* Adds or updates a budget. *left: how many more pods could go before. *reselects: it may cover
- * other pods now, so all pods of its namespace need new guards. */
+/* Adds or updates a budget. Sets *left to the result of budget_left before the update. Sets *reselects if the budget
+ * may cover different pods, in which case the guards of all pods in its namespace must be recomputed. */
 struct budget_cover *budgets_put(struct budgets *b, const struct object *budget, int64_t *left,
                                  bool *reselects);
-/* Takes it off; all pods of its namespace need new guards. */
+/* Removes a budget. The guards of all pods in its namespace must then be recomputed. */
 void budgets_drop(struct budgets *b, const struct object *budget);
 
-/* The disruption budgets that select a pod with these labels, which runs on this node. NULL: no
- * budget does. Release it with budgets_unguard. */
+/* Returns the budgets that select a pod with these labels that runs on this node, or NULL if there are none. The caller
+ * releases the result with budgets_unguard. */
 struct guards *budgets_guard(struct budgets *b, istr ns, struct mp labels, uint32_t node);
 void budgets_unguard(struct budgets *b, struct guards *g);
 
-/* Each look at the pods of a node begins with the numbers that the budgets allow. */
+/* Starts evaluating the pods of one node. This resets the counts of budgets_violated to the disruptions that each
+ * budget allows. */
 static inline void budgets_look(struct budgets *b)
 {
     b->look++;
 }
-/* Counts one more pod that may have to go. True: that violates a budget. */
+/* Counts one more potential victim against its budgets, and returns whether evicting it would violate any of them. */
 bool budgets_violated(const struct budgets *b, const struct guards *g);
 
-/* How many more pods may go. The status may not know yet of those that went last, but no more can be
- * healthy than run. */
+/* Returns how many more of the budget's pods may be evicted. The budget's status may not reflect the latest evictions
+ * yet, so the result is also limited by the number of running pods, which is an upper bound on the healthy ones. */
 static inline int64_t budget_left(const struct budget_cover *c)
 {
     int64_t spare = c->running - c->desired;

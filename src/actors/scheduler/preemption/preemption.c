@@ -5,7 +5,8 @@
 
 #include <assert.h>
 
-/* All rankings together hold about this many nodes (48 bytes each), within these limits. */
+/* The number of rankings is limited so that together they hold about VICTIM_RANKED_NODES_MAX nodes of 48 bytes each,
+ * but the limit stays between the given minimum and maximum. */
 enum { VICTIM_RANKED_NODES_MAX = 256 * 1024, VICTIM_RANKINGS_MIN = 8, VICTIM_RANKINGS_MAX = 128 };
 
 void preemption_init(struct preemption *e, struct placer *placer)
@@ -49,13 +50,14 @@ struct resident *preemption_add(struct preemption *e, istr node, const struct re
     return residents_add(&e->residents, preemption_node(e, node), one);
 }
 
-/* Something about the pods of a node changed that the node table does not see. */
+/* Makes the rankings re-evaluate a node after a change to its pods that the node table does not track. */
 static void preemption_touch(struct preemption *e, uint32_t node)
 {
     if (e->ranking_count) node_table_touch(&e->placer->nodes, node);
 }
 
-/* The nodes with pods of this budget have to be looked at again, if its number matters there. */
+/* Re-evaluates the nodes that have pods of this budget after its allowance changed. That is unnecessary if both the old
+ * and the new allowance cover all its pods on any one node. */
 static void budget_left_changed(struct preemption *e, const struct budget_cover *c, int64_t before)
 {
     int64_t now = budget_left(c);
@@ -63,7 +65,7 @@ static void budget_left_changed(struct preemption *e, const struct budget_cover 
     list_each(it, &c->guards) preemption_touch(e, container_of(it, struct guard, link)->node);
 }
 
-/* One pod more (1) or less (-1) runs under these budgets. */
+/* Adds `more` to the number of running pods of each of these budgets. */
 static void guards_count(struct preemption *e, const struct guards *guards, int more)
 {
     for (uint32_t i = 0; guards && i < guards->count; i++) {
@@ -81,7 +83,8 @@ void preemption_remove(struct preemption *e, istr node, const struct resident *l
     if (one->state == RESIDENT_RUNS) guards_count(e, one->guards, -1);
     budgets_unguard(&e->budgets, one->guards);
     residents_remove(&e->residents, index, one);
-    placer_use(e->placer, node, like->pod, -1); /* the row may go with its last pod */
+    /* This comes last, because removing the last pod may free the node's row. */
+    placer_use(e->placer, node, like->pod, -1);
 }
 
 void preemption_update(struct preemption *e, istr node, const struct resident *like,
@@ -89,7 +92,7 @@ void preemption_update(struct preemption *e, istr node, const struct resident *l
 {
     uint32_t index = preemption_node(e, node);
     struct resident *one = residents_find(&e->residents, index, like);
-    /* A chosen victim ends already, though its deletion is not committed yet. */
+    /* A chosen victim already counts as terminating, even though its deletion is not committed yet. */
     bool chosen = one->state == RESIDENT_ENDS && now->state == RESIDENT_RUNS;
     enum resident_state state = chosen ? one->state : now->state;
     if (one->start_s == now->start_s && one->state == state) return;
@@ -145,7 +148,6 @@ void preemption_spare(struct preemption *e, istr node, const struct resident *li
     preemption_touch(e, index);
 }
 
-/* As a pod sees it that needs room. */
 struct preemption_input preemption_input_for(struct preemption *e, const struct pod_view *pod)
 {
     return (struct preemption_input){.nodes = &e->placer->nodes,
@@ -191,11 +193,11 @@ static struct victim_ranking *preemption_ranking(struct preemption *e, const str
         map_put(&e->rankings, &c->id, sizeof c->id, c);
         e->ranking_count++;
     }
-    list_push(e->recent.next, &c->link); /* before the first */
+    list_push(e->recent.next, &c->link); /* Insert at the front of the list. */
     return c;
 }
 
-/* For a pod whose affinity names a node. */
+/* Handles a pod whose node affinity names a single node. */
 static int64_t preemption_only(struct preemption *e, const struct preemption_input *in,
                                const struct pod_view *pod)
 {

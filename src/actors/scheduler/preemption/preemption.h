@@ -1,10 +1,10 @@
-/* Preemption: on which node the fewest and least important pods have to go for a pod that fits
- * nowhere.
+/* Chooses preemption victims. For a pod that fits on no node, it finds the node on which the fewest and least important
+ * pods must be evicted.
  *
- * For each shape and priority of such pods it keeps a ranking (victim_ranking.h): the cost of the victims of every
- * node (victims.h), and the best of them. A change costs one look at the pods of its node, and
- * O(log nodes). Like the placer it computes with integers only and breaks ties by the nodes' names:
- * equal worlds give equal answers on every master. Pure; core thread. */
+ * For each combination of scheduling requirements and priority, it keeps a ranking (victim_ranking.h) of all nodes by
+ * the cost of their victims (victims.h). A change costs one pass over the pods of the affected node, plus O(log nodes).
+ * Like the placer, it uses only integer arithmetic and breaks ties by node name, so equal worlds give equal results on
+ * every master. This code does no I/O and runs on the core thread. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_PREEMPTION_H
 #define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_PREEMPTION_H
 
@@ -15,54 +15,58 @@ struct preemption {
     struct placer *placer;
     struct residents residents;
     struct budgets budgets;
-    struct map rankings; /* shape and priority -> struct victim_ranking */
-    struct list recent;  /* rankings, the most recently used first */
+    struct map rankings; /* Maps a victim_ranking_id to its struct victim_ranking. */
+    struct list recent;  /* The rankings, most recently used first. */
     uint32_t ranking_count;
-    struct victims victims; /* of the last node that was looked at */
+    struct victims victims; /* The victims on the node that was evaluated last. */
 };
 
 void preemption_init(struct preemption *e, struct placer *placer);
-void preemption_clear(struct preemption *e); /* before the placer */
+/* Frees all state. Call it before clearing the placer. */
+void preemption_clear(struct preemption *e);
 
-/* Counts a pod on its node, as placer_use does, or no longer. *like: see residents_find. */
+/* preemption_add counts a pod on its node, which includes calling placer_use, and preemption_remove reverses that.
+ * `like` identifies the pod as in residents_find. */
 struct resident *preemption_add(struct preemption *e, istr node, const struct resident *one);
 void preemption_remove(struct preemption *e, istr node, const struct resident *like);
 
-/* What is known of a counted pod changed, but not its body. */
+/* Updates the state and start time of a counted pod whose body has not changed. */
 void preemption_update(struct preemption *e, istr node, const struct resident *like,
                        const struct resident *now);
-/* Finds the disruption budgets of a counted pod, again if it has some. */
+/* Determines which PodDisruptionBudgets cover a counted pod, replacing any that were found earlier. */
 void preemption_guard(struct preemption *e, istr node, const struct resident *like, istr ns,
                       struct mp labels);
-/* A PodDisruptionBudget was added or changed (after), or removed (NULL). True: the pods of its
- * namespace need preemption_guard. */
+/* Handles a PodDisruptionBudget that was added, changed, or removed (`after` is NULL). Returns true if preemption_guard
+ * must be called again for the pods of its namespace. */
 bool preemption_budget_changed(struct preemption *e, const struct object *before,
                                const struct object *after);
 
-/* What decides about its victims. */
+/* Returns the inputs that are needed to choose victims for this pod. */
 struct preemption_input preemption_input_for(struct preemption *e, const struct pod_view *pod);
-/* It may evict some pod, if that helps. */
+/* Returns whether the pod is allowed to preempt and some pod of lower priority exists. */
 static inline bool preemption_possible(const struct preemption *e, const struct pod_view *pod)
 {
     return pod->preempts && residents_any_below(&e->residents, pod->priority);
 }
-/* The index of the node whose victims are worth least, or -1. The pod fits no node as they are.
- * Then e->victims says who has to go. */
+/* Returns the index of the node with the cheapest victims, or -1 if preemption helps on no node. The victims are left
+ * in e->victims. Call it only for a pod that fits on no node without preemption. */
 int64_t preemption_best(struct preemption *e, const struct pod_view *pod);
-/* A pod that runs on this node was chosen as a victim: it ends, and its budgets allow one less. */
+/* Marks a running pod on this node as a victim. It then counts as terminating, and each of its budgets allows one
+ * disruption fewer. */
 void preemption_choose(struct preemption *e, uint32_t node, struct resident *victim);
-/* But it could not be evicted. */
+/* Reverts preemption_choose for a victim that could not be evicted. */
 void preemption_spare(struct preemption *e, istr node, const struct resident *like);
-/* Room was made on this node for the pod *like: does it fit there now? Room that is reserved for
- * less important pods counts as free. */
+/* Returns whether the pod `like`, which is nominated for this node, fits there by now. Capacity that is reserved for
+ * less important nominated pods counts as free. */
 bool preemption_done(struct preemption *e, uint32_t node, const struct resident *like);
-/* Some pod of lower priority on this node still ends. */
+/* Returns whether a pod of lower priority is still terminating on this node. */
 bool preemption_goes_on(const struct preemption *e, uint32_t node, int32_t priority);
-/* In vain when the nodes' sequence was `since`: may it be different now? */
+/* Returns whether preemption might succeed for a pod for which it failed when the node table's sequence number was
+ * `since`. */
 bool preemption_helped(struct preemption *e, const struct pod_view *pod, uint64_t since);
 
-/* Appends why evicting pods does not help, in Kubernetes' words: " preemption: 0/5 nodes are
- * available: ...". Looks at all pods of lower priority. */
+/* Appends the reason why preemption does not help, in Kubernetes' wording: " preemption: 0/5 nodes are available: ...".
+ * This examines all pods of lower priority. */
 void preemption_explain(struct preemption *e, const struct pod_view *pod, struct buf *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* Why preemption does not help either: the second half of the message about a pending pod. */
+/* Builds the second half of the FailedScheduling message, which explains why preemption does not help either. */
 #include "actors/scheduler/pods/volumes.h"
 #include "actors/scheduler/preemption/preemption.h"
 #include "actors/scheduler/ranking/reasons.h"
@@ -6,7 +6,7 @@
 
 static const char NO_HELP[] = "Preemption is not helpful for scheduling";
 
-/* Even an empty node is too small. */
+/* Returns whether the pod would not fit even if the node were empty. */
 static bool node_is_too_small(const struct node_table *t, const struct node_row *row,
                               const struct pod_view *pod)
 {
@@ -16,7 +16,7 @@ static bool node_is_too_small(const struct node_table *t, const struct node_row 
     return small;
 }
 
-/* What the node lacks when all pods that may go are gone. */
+/* Adds the reasons why the pod would still not fit on the node after all possible victims were evicted. */
 static void reasons_of_rest(struct reasons *r, struct preemption *e, uint32_t node,
                             const struct pod_view *pod)
 {

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-/* Below 0: a is more important than b. */
+/* Returns a negative number if `a` is more important than `b`. */
 static int compare(const struct resident *a, const struct resident *b)
 {
     if (a->pod->priority != b->pod->priority) return a->pod->priority > b->pod->priority ? -1 : 1;
@@ -12,7 +12,7 @@ static int compare(const struct resident *a, const struct resident *b)
     return a->order < b->order ? -1 : a->order > b->order;
 }
 
-/* The first that is not more important. */
+/* Returns the position of the first pod that is not more important than `like`. */
 static uint32_t search(const struct node_residents *on, const struct resident *like)
 {
     uint32_t low = 0, high = on->count;
@@ -74,7 +74,7 @@ bool residents_any_below(const struct residents *r, int32_t priority)
 
 static uint32_t level_search(const struct node_residents *on, int32_t priority)
 {
-    uint32_t i = 0; /* few */
+    uint32_t i = 0; /* A linear search is enough, because there are few levels. */
     while (i < on->level_count && on->levels[i].priority < priority) i++;
     return i;
 }
@@ -92,7 +92,7 @@ static struct resident_level *level_make(struct node_residents *on, int32_t prio
     return &on->levels[i];
 }
 
-/* Takes a resident into the numbers of its node (sign 1), or off (-1). */
+/* Adds a resident to its node's totals if `sign` is 1, or subtracts it if `sign` is -1. */
 static void count_state(struct node_residents *on, const struct resident *one, int sign)
 {
     on->coming += one->state == RESIDENT_COMES ? (uint32_t)sign : 0;

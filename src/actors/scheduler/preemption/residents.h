@@ -1,33 +1,39 @@
-/* Residents: the pods of each node in order of importance, from which preemption takes its victims.
+/* Lists the pods on each node, called its residents, in order of importance. Preemption picks its victims from these
+ * lists.
  *
- * The first are the most important: by priority, then by the time since when they run. The sums of
- * each priority tell whether a pod could get enough room, without a look at the pods. Nodes are
- * numbered as in the node table. Pure; core thread. */
+ * The most important pods come first, ordered by priority and then by start time. Sums for each priority show whether
+ * preemption could free enough capacity, without examining individual pods. Nodes are identified by their index in the
+ * node table. This code does no I/O and runs on the core thread. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_RESIDENTS_H
 #define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_RESIDENTS_H
 
 #include "actors/scheduler/pods/pod_view.h"
 
 enum resident_state {
-    RESIDENT_RUNS,  /* it has to be evicted to make room */
-    RESIDENT_ENDS,  /* it is being deleted: its room comes free anyway */
-    RESIDENT_STAYS, /* it cannot go now: its binding is on its way; or it went, but a finalizer keeps
-                       it, who knows how long */
-    RESIDENT_COMES, /* its room is reserved: other pods are evicted for it (status.nominatedNodeName) */
+    RESIDENT_RUNS, /* The pod is running, and must be evicted to free its capacity. */
+    RESIDENT_ENDS, /* The pod is terminating, so its capacity will be freed anyway. */
+    /* The pod cannot be evicted at present. Either its binding is in flight, or it was deleted but a finalizer keeps it
+     * for an unknown time. */
+    RESIDENT_STAYS,
+    /* The pod is nominated for the node (status.nominatedNodeName). Its capacity is reserved while other pods are
+     * evicted for it. */
+    RESIDENT_COMES,
 };
 
-struct guards; /* budgets.h */
+struct guards; /* Defined in budgets.h. */
 
 struct resident {
-    uint64_t order;             /* the revision that created the pod: names it */
-    const struct pod_view *pod; /* lives as long as the pod's body */
-    struct guards *guards;      /* the disruption budgets that cover it; NULL: none */
-    uint32_t start_s;           /* since 1970; NOT_STARTED */
-    uint8_t state;              /* enum resident_state */
+    uint64_t order;             /* The revision that created the pod, which identifies it. */
+    const struct pod_view *pod; /* The pod's view, which lives as long as the pod's body. */
+    /* The PodDisruptionBudgets that cover the pod, or NULL if there are none. */
+    struct guards *guards;
+    uint32_t start_s; /* The pod's start time in seconds since 1970, or NOT_STARTED. */
+    uint8_t state;    /* The pod's enum resident_state. */
 };
 enum { NOT_STARTED = UINT32_MAX };
 
-struct resident_level { /* the pods of one priority that run */
+/* The totals of the running pods on one node that have the same priority. */
+struct resident_level {
     int32_t priority;
     uint32_t pods;
     struct resource_sum requests;
@@ -35,8 +41,9 @@ struct resident_level { /* the pods of one priority that run */
 struct node_residents {
     struct resident *at;
     uint32_t count, cap;
-    uint32_t coming, ending, guarded; /* how many of them */
-    struct resident_level *levels;    /* the lowest priority first */
+    /* The numbers of pods that are nominated, terminating, and covered by a budget, respectively. */
+    uint32_t coming, ending, guarded;
+    struct resident_level *levels; /* The totals for each priority, lowest priority first. */
     uint32_t level_count, level_cap;
 };
 
@@ -45,16 +52,19 @@ struct priority_count {
     uint32_t pods;
 };
 struct residents {
-    struct node_residents *nodes; /* by index in the node table */
+    /* The residents of each node, by its index in the node table. */
+    struct node_residents *nodes;
     uint32_t cap;
-    struct priority_count *priorities; /* the lowest first: how many pods have each */
+    /* The number of pods with each priority across all nodes, lowest priority first. */
+    struct priority_count *priorities;
     uint32_t priority_count, priority_cap;
 };
 
 void residents_free(struct residents *r);
-/* Returns the new resident. A pointer to a resident holds until the next change on its node. */
+/* Adds a copy of `one` to the node and returns it. A pointer to a resident stays valid only until the next change on
+ * its node. */
 struct resident *residents_add(struct residents *r, uint32_t node, const struct resident *one);
-/* Finds a pod by its order, priority and start. It must be there. */
+/* Returns the resident that has the same order, priority and start time as `like`. It must exist. */
 struct resident *residents_find(const struct residents *r, uint32_t node,
                                 const struct resident *like);
 void residents_remove(struct residents *r, uint32_t node, struct resident *one);
@@ -62,9 +72,10 @@ void resident_set_state(struct residents *r, uint32_t node, struct resident *one
                         enum resident_state state);
 void resident_set_guards(struct residents *r, uint32_t node, struct resident *one,
                          struct guards *guards);
-/* The first on this node whose priority is lower; all after it are lower too. */
+/* Returns the position of the first pod on the node whose priority is below `priority`. All later pods have a lower
+ * priority too. */
 uint32_t residents_below(const struct residents *r, uint32_t node, int32_t priority);
-/* Some pod on some node has a lower priority. */
+/* Returns whether any pod on any node has a priority below `priority`. */
 bool residents_any_below(const struct residents *r, int32_t priority);
 static inline struct node_residents residents_on(const struct residents *r, uint32_t node)
 {

@@ -25,7 +25,7 @@ static uint32_t victim_ranking_cheaper(const struct victim_ranking *c, const str
     return order < 0 ? a : b;
 }
 
-/* Returns how much work it was, compared to a look at a node. */
+/* Recomputes the victim cost of one node. Returns the amount of work done, in units of one node examined. */
 static uint64_t victim_ranking_look(struct victim_ranking *c, const struct preemption_input *in,
                                     uint32_t node, const struct pod_view *pod,
                                     struct victims *scratch)
@@ -83,7 +83,8 @@ uint64_t victim_ranking_catch_up(struct victim_ranking *c, const struct preempti
     }
     for (; c->sequence < t->sequence; c->sequence++) {
         uint32_t node = t->changed[c->sequence & (NODE_LOG - 1)];
-        /* A victim that goes and the pod that comes change the same node. */
+        /* A departing victim and the arriving pod change the same node, so consecutive changes to a node are evaluated
+         * only once. */
         if (c->sequence + 1 < t->sequence && t->changed[(c->sequence + 1) & (NODE_LOG - 1)] == node)
             continue;
         looked += victim_ranking_look(c, in, node, pod, scratch);

@@ -1,6 +1,6 @@
-/* A ranking of nodes for pods of one shape and priority, by what their victims are worth: the best node
- * is that where they are worth least. A tournament tree: each match knows its winner, so a changed node
- * costs one match on each level. Pure; core thread. */
+/* Ranks the nodes by the cost of their preemption victims, for pods with the same scheduling requirements and priority.
+ * The best node has the lowest cost. The ranking is a tournament tree in which each match stores its winner, so a
+ * changed node costs one comparison for each level. This code does no I/O and runs on the core thread. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_VICTIM_RANKING_H
 #define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_VICTIM_RANKING_H
 
@@ -11,26 +11,32 @@ struct victim_ranking_id {
     int64_t priority;
 };
 
-struct node_cost { /* by index in the node table */
+/* The cached result for one node, stored at the node's index in the node table. */
+struct node_cost {
     struct victims_cost cost;
-    uint64_t version; /* of the node's row when `allowed` was found */
-    bool allowed;     /* the node allows the pod, whatever runs there */
+    uint64_t version; /* The version of the node's row when `allowed` was computed. */
+    /* The node accepts the pod, regardless of the pods that run there (fit_allowed). */
+    bool allowed;
 };
 
 struct victim_ranking {
-    struct list link; /* for the owner's use */
+    struct list link; /* A list link for use by the ranking's owner. */
     struct victim_ranking_id id;
-    uint64_t sequence; /* of the first change of the node table that is not taken in yet */
+    /* The sequence number of the first node table change that has not been applied yet. */
+    uint64_t sequence;
     struct node_cost *all;
-    uint32_t *winners; /* [1]: of all; [i]: of [2i] and [2i + 1]; from [count] on the nodes */
+    /* The tournament tree. Element 1 is the overall winner, element i is the winner of elements 2i and 2i + 1, and the
+     * leaves start at index `count`. */
+    uint32_t *winners;
     uint32_t count, cap;
 };
 
 struct victim_ranking *victim_ranking_new(const struct victim_ranking_id *id);
 void victim_ranking_free(struct victim_ranking *c);
-/* Takes in what changed since the last time. Returns how much work it was. */
+/* Applies the node changes since the last call. Returns the amount of work done, in units of one node examined. */
 uint64_t victim_ranking_catch_up(struct victim_ranking *c, const struct preemption_input *in,
                                  const struct pod_view *pod, struct victims *scratch);
-int64_t victim_ranking_best(const struct victim_ranking *c); /* -1: no node has enough victims */
+/* Returns the index of the best node, or -1 if preemption frees enough capacity on no node. */
+int64_t victim_ranking_best(const struct victim_ranking *c);
 
 #endif

@@ -4,16 +4,16 @@
 
 #include <assert.h>
 
-/* What is left on a node beside the new pod, of the resources that it requests: other pods may have
- * too little of the others. */
+/* The capacity that would be left on a node after adding the new pod. Only resources that the pod requests are tracked,
+ * because the node may be overcommitted on the others. */
 struct room {
     unsigned count;
     uint8_t column[RESOURCE_MAX];
     __int128 left[RESOURCE_MAX];
     int64_t pods;
-    /* Whether the new pod may run beside those that stay. */
+    /* These fields are used to check the new pod's affinity and spread constraints against the pods that stay. */
     struct topology *topology;
-    struct demands *demands; /* NULL: it may */
+    struct demands *demands; /* The constraints, or NULL if none need to be checked. */
     uint32_t node;
 };
 
@@ -58,7 +58,7 @@ static bool room_suffices(const struct room *room)
     return enough && room_is_allowed(room);
 }
 
-/* Lets the pod stay, if there is room for it too. */
+/* Puts a removed pod back and returns true, if the new pod still fits alongside it. */
 static bool room_take(struct room *room, const struct pod_view *pod)
 {
     bool enough = room->pods > 0;
@@ -76,13 +76,13 @@ static bool room_take(struct room *room, const struct pod_view *pod)
     return true;
 }
 
-/* They cannot be on one node. */
+/* Returns whether the two pods cannot share a node because their host ports conflict. */
 static bool pods_clash(const struct pod_view *a, const struct pod_view *b)
 {
     return a->ports.count && b->ports.count && host_ports_collide(&a->ports, &b->ports);
 }
 
-/* Sends all away that may go. False: the pod does not fit even so. */
+/* Hypothetically removes all evictable pods. Returns false if the new pod still does not fit. */
 static bool clear_node(const struct node_residents *on, const struct pod_view *pod,
                        struct room *room, struct victims *out)
 {
@@ -96,7 +96,7 @@ static bool clear_node(const struct node_residents *on, const struct pod_view *p
     return true;
 }
 
-/* Of the pods in this state, lets those stay for which there is still room. */
+/* Puts back those removed pods in this state for which there is still space. */
 static void spare(const struct node_residents *on, const struct pod_view *pod, struct room *room,
                   enum resident_state state, struct victims *out)
 {
@@ -107,8 +107,8 @@ static void spare(const struct node_residents *on, const struct pod_view *pod, s
     }
 }
 
-/* Lets the pods stay that can, of those whose eviction would violate a disruption budget. Returns
- * how many of these have to be evicted all the same. */
+/* Puts back as many as possible of the pods whose eviction would violate a PodDisruptionBudget. Returns how many of
+ * them must be evicted anyway. */
 static uint32_t spare_guarded(struct budgets *budgets, const struct node_residents *on,
                               const struct pod_view *pod, struct room *room, struct victims *out)
 {
@@ -132,7 +132,7 @@ static struct victims_cost cost_of(const struct node_residents *on, const struct
         const struct resident *r = &on->at[i];
         if (!v->goes[i] || r->state != RESIDENT_RUNS) continue;
         uint64_t priority = (uint64_t)((int64_t)r->pod->priority - INT32_MIN);
-        if (!cost.count_and_age) { /* the most important one */
+        if (!cost.count_and_age) { /* The first victim is the most important one. */
             cost.violations_and_highest = (uint64_t)violations << 32 | priority;
             cost.count_and_age = UINT32_MAX - r->start_s;
         }
@@ -150,7 +150,7 @@ static void victims_make_room(struct victims *v, uint32_t count)
     v->goes = mem_resize(v->goes, v->cap * sizeof *v->goes);
 }
 
-/* Nobody went yet: puts back all that were thought away. */
+/* Puts the hypothetically removed pods back into the topology counts, because none has been evicted yet. */
 static void restore(const struct node_residents *on, const struct room *room,
                     const struct victims *v)
 {
@@ -158,7 +158,7 @@ static void restore(const struct node_residents *on, const struct room *room,
         if (v->goes[i]) topology_suppose(room->topology, room->node, on->at[i].pod, 1);
 }
 
-/* Even without all less important pods the node would be too small. */
+/* Returns whether the node would be too small even without all pods of lower priority. */
 static bool room_is_out_of_reach(const struct node_residents *on, const struct pod_view *pod,
                                  struct room room)
 {
@@ -171,8 +171,8 @@ static bool room_is_out_of_reach(const struct node_residents *on, const struct p
     return !room_suffices(&room);
 }
 
-/* The usual case: nothing but the sums decides. Then all pods before some place can stay, and only
- * those from there on are looked at. */
+/* Handles the common case, in which only resource totals matter. All pods before some position can then stay, so only
+ * the pods from that position on are examined. */
 static struct victims_cost choose_last(const struct node_residents *on, const struct pod_view *pod,
                                        struct room *room, struct victims *out)
 {
@@ -196,8 +196,9 @@ struct victims_cost victims_choose(const struct preemption_input *in, uint32_t n
     out->first = residents_below(in->residents, node, pod->priority);
     if (out->first == on.count || pod->unplaced.p) return none_possible;
     struct room room = room_beside(in, node, pod);
+    /* The constraints are satisfied, and removing pods cannot change that. */
     if (room_is_allowed(&room) && room.demands && !demands_company(room.demands))
-        room.demands = NULL; /* that stays so when pods go */
+        room.demands = NULL;
     if (!on.coming && !on.ending) {
         if (room_is_out_of_reach(&on, pod, room)) {
             out->first = on.count;

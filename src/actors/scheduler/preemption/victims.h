@@ -1,6 +1,7 @@
-/* Victims: the pods of one node that have to go to make room for a pod. Kubernetes' choice: first
- * all pods of lower priority go; then as many as possible may stay, first those whose eviction
- * violates a disruption budget, and of each kind the most important first. Pure. */
+/* Chooses the victims on one node, which are the pods that must be evicted to make space for a pending pod. It uses the
+ * same algorithm as Kubernetes. First, all pods of lower priority are hypothetically removed. Then as many as possible
+ * are put back, starting with those whose eviction would violate a PodDisruptionBudget, and within each category with
+ * the most important. This code does no I/O. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_VICTIMS_H
 #define LOGSHIP_ACTORS_SCHEDULER_PREEMPTION_VICTIMS_H
 
@@ -9,14 +10,16 @@
 #include "actors/scheduler/preemption/residents.h"
 #include "actors/scheduler/topology/topology.h"
 
-/* What the victims of a node are worth, in order of precedence: how many violate budgets, the
- * highest priority, the sum of the priorities, how many they are, and how late the first of the
- * most important ones started. Smaller is better. */
+/* The cost of evicting a node's victims, where smaller is better. In order of precedence, it compares the number of
+ * budget violations, the highest priority, the sum of the priorities, the number of victims, and the earliest start
+ * time among the victims with the highest priority. A later start time is cheaper. */
 struct victims_cost {
     uint64_t violations_and_highest, sum, count_and_age;
 };
-static const struct victims_cost victims_none = {0, 0, 0}; /* nobody has to be evicted */
-#define NO_ROOM UINT64_MAX /* violations_and_highest: the pod would not fit even so */
+/* The cost when no pod has to be evicted. */
+static const struct victims_cost victims_none = {0, 0, 0};
+/* This value of violations_and_highest means that the pod would not fit even with preemption. */
+#define NO_ROOM UINT64_MAX
 
 static inline int victims_compare(const struct victims_cost *a, const struct victims_cost *b)
 {
@@ -27,7 +30,8 @@ static inline int victims_compare(const struct victims_cost *a, const struct vic
 }
 
 struct victims {
-    bool *goes; /* by index on the node, from `first` on */
+    /* Whether each resident of the node is a victim. Only the elements from index `first` on are valid. */
+    bool *goes;
     uint32_t first, count, cap;
 };
 
@@ -36,16 +40,18 @@ struct preemption_input {
     const struct residents *residents;
     struct budgets *budgets;
     struct topology *topology;
-    struct demands *demands; /* of the pod that needs room, about other pods; NULL: none */
+    /* The affinity and spread constraints that apply to the preempting pod, or NULL if there are none. */
+    struct demands *demands;
 };
-/* The node allows the pod (fit_allowed), but has no room for it. */
+/* Chooses the victims for the pod on this node, stores them in `out`, and returns their cost. Call it for a node that
+ * accepts the pod (fit_allowed) but has no space for it. */
 struct victims_cost victims_choose(const struct preemption_input *in, uint32_t node,
                                    const struct pod_view *pod, struct victims *out);
-/* What is in the way of the pod beside those that stay, when all from `first` on are gone that may
- * go. */
+/* Returns which affinity or spread constraint would still keep the pod off the node if all evictable residents from
+ * index `first` on were gone. */
 enum obstacle victims_obstacle(const struct preemption_input *in, uint32_t node, uint32_t first);
-/* There is room for a pod that comes. Room that is reserved for less important pods counts as
- * free. */
+/* Returns whether the nominated pod `coming` fits on the node by now. Capacity that is reserved for less important
+ * nominated pods counts as free. */
 bool victims_are_gone(const struct preemption_input *in, uint32_t node,
                       const struct resident *coming);
 void victims_free(struct victims *v);

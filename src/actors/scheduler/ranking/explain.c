@@ -6,7 +6,7 @@
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
 
-/* A node can lack several resources: each counts as a reason. */
+/* Adds one reason for each resource that the node lacks, and returns whether there was any. */
 static bool reasons_resources(struct reasons *r, const struct node_table *t,
                               const struct node_row *row, const struct pod_view *p)
 {
@@ -48,14 +48,14 @@ static bool reasons_of_storage(struct reasons *r, const struct pod_volumes *v,
     return true;
 }
 
-/* Who is looked for, and where. */
+/* The pod whose failure is being explained, and the nodes to check it against. */
 struct question {
     const struct node_table *nodes;
     const struct pod_view *pod;
-    const struct demands *demands; /* or NULL */
+    const struct demands *demands; /* The pod's affinity and spread constraints, or NULL. */
 };
 
-/* The first filter that fails, in the order of Kubernetes. */
+/* Adds the reason of the first filter that rejects the node, checking the filters in the same order as Kubernetes. */
 static void reasons_of_node(struct reasons *r, const struct question *q, uint32_t node)
 {
     const struct node_table *t = q->nodes;
@@ -86,13 +86,13 @@ static void reasons_of_node(struct reasons *r, const struct question *q, uint32_
     struct mp taint = taints_repelling(doc_path(row->object->body, "spec.taints"), p->tolerations);
     if (taint.type != MP_END)
         reason_taint(r, mp_str(mp_get(taint, "key")), mp_str(mp_get(taint, "value")));
-    else if (!fit_ready(row, p)) /* soon it will have this taint */
+    else if (!fit_ready(row, p)) /* An unready node will get this taint shortly. */
         reason_taint(r, STR("node.kubernetes.io/not-ready"), STR(""));
     else if (q->demands && demands_obstacle(q->demands, node))
         reasons_add(r, "%s", obstacle_text(demands_obstacle(q->demands, node)));
 }
 
-/* For a pod whose affinity names a node: the others are not looked at. */
+/* Handles a pod whose node affinity names a single node. The other nodes are not examined. */
 static void reasons_of_only_node(struct reasons *r, const struct question *q)
 {
     int64_t index = node_table_index(q->nodes, q->pod->only_node);

@@ -1,11 +1,11 @@
-/* Why a pod fits nowhere, in Kubernetes' words. */
+/* Explains why a pod fits on no node, in Kubernetes' wording. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_EXPLAIN_H
 #define LOGSHIP_ACTORS_SCHEDULER_RANKING_EXPLAIN_H
 
 #include "actors/scheduler/ranking/placer.h"
 
-/* "0/5 nodes are available: 2 node(s) were unschedulable, 3 Insufficient cpu." Looks at every
- * node. */
+/* Appends a message such as "0/5 nodes are available: 2 node(s) were unschedulable, 3 Insufficient cpu." This examines
+ * every node. */
 void placer_explain(struct placer *placer, const struct pod_view *pod, struct buf *out);
 
 #endif

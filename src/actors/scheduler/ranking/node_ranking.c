@@ -2,11 +2,12 @@
 
 #include "base/mem.h"
 
-/* A key, from the highest bits: 16 bits of penalty, 20 of pods of the same owner, 12 of load, 16 of
- * the number of pods. With MOST_ALLOCATED the last 28 bits are inverted. */
+/* From the highest bits down, a sort key has 16 bits of penalty, 20 bits for the number of pods of the same owner, 12
+ * bits of load, and 16 bits for the total number of pods. With MOST_ALLOCATED, the lowest 28 bits are inverted. */
 enum { KEY_SAME_SHIFT = 28, KEY_LOAD_SHIFT = 16, KEY_SAME_MAX = 0xfffff, KEY_PODS_MAX = 0xffff };
 enum { KEY_LOAD_MAX = (1 << KEY_SAME_SHIFT) - 1 };
-/* With a partition: 4 bits of taints, 40 of cost, 20 of pods of the same owner. */
+/* With a partition, a sort key has 4 bits for the number of taints, 40 bits of cost, and 20 bits for the number of pods
+ * of the same owner. */
 enum { KEY_TAINTS_SHIFT = 60, KEY_COST_SHIFT = 20 };
 #define COST_MAX ((1LL << 39) - 1)
 
@@ -81,7 +82,7 @@ static void heap_remove(struct ranking *c, const struct node_table *t, struct no
     heap_down(c, t, h, c->ranked[last.index].at);
 }
 
-/* The share of a resource that would be in use, in 1/1024. */
+/* Returns the fraction of a resource that is in use, in units of 1/1024. */
 static uint64_t share_used(__int128 used, int64_t allocatable)
 {
     if (allocatable <= 0 || used >= allocatable) return 1024;
@@ -94,8 +95,8 @@ static uint64_t share_used(__int128 used, int64_t allocatable)
     return part * 1024 / whole;
 }
 
-/* The sum of the shares of cpu, memory and pods in use, then the number of pods. Smaller is
- * better. */
+/* Returns the load part of a sort key, where smaller is better. It consists of the summed utilization of CPU, memory
+ * and pod slots with the pod added, followed by the number of pods. */
 static uint32_t row_load(const struct node_row *row, const struct pod_view *pod,
                          enum scoring_strategy strategy)
 {
@@ -109,7 +110,8 @@ static uint32_t row_load(const struct node_row *row, const struct pod_view *pod,
     return strategy == MOST_ALLOCATED ? KEY_LOAD_MAX - key : key;
 }
 
-/* With a partition there are more numbers: the key has the first three, the tiebreak the load. */
+/* With a partition, not all criteria fit in the key. The key holds the first three, and the load goes into
+ * `tiebreak`. */
 static struct heap_item partitioned_item(const struct ranking *c, uint32_t index, uint64_t same,
                                          uint32_t load)
 {
@@ -168,7 +170,7 @@ static void ranking_add_heaps(struct ranking *c, uint32_t count)
     c->heap_count = count;
 }
 
-/* The heap to which the node belongs now. */
+/* Returns the heap in which the node currently belongs, creating the heap if necessary. */
 static inline uint32_t ranking_heap(struct ranking *c, const struct node_table *t, uint32_t index)
 {
     uint32_t heap = c->partition ? partition_heap(c->partition, index) : t->rows[index].zone;
@@ -218,12 +220,13 @@ static void ranking_refresh(struct ranking *c, const struct nodes_and_pods *w, u
     }
     struct heap_item before = h->items[node->at];
     h->items[node->at] = item;
-    /* The row may belong to another node now, with another tiebreak: so both directions. */
+    /* An item with an unchanged key may move in either direction, because the row may have been reused by a node with a
+     * different tiebreak. */
     if (item.key <= before.key) heap_up(c, t, h, node->at);
     if (item.key >= before.key) heap_down(c, t, h, node->at);
 }
 
-/* A pod changes the numbers of its domain for all nodes there. */
+/* Refreshes all nodes that share a domain with this one, because a pod changes the counts for its whole domain. */
 static uint32_t ranking_refresh_domains(struct ranking *c, const struct nodes_and_pods *w,
                                         uint32_t index, const struct pod_view *pod)
 {
@@ -263,7 +266,7 @@ uint32_t ranking_catch_up(struct ranking *c, const struct nodes_and_pods *w,
 }
 
 struct choice {
-    int64_t index; /* -1: none yet */
+    int64_t index; /* The node's index, or -1 if no node has been chosen yet. */
     uint64_t rank, zone_pods, load;
 };
 
@@ -277,8 +280,8 @@ static bool choice_improves(const struct choice *best, const struct choice *next
     return node_table_before(t, (uint32_t)next->index, (uint32_t)best->index);
 }
 
-/* The best node of one zone for an owner whose pods the keys do not count: walks the heap in order,
- * until a node has no pod of the owner or ranks below one that was seen. */
+/* Returns the best node of one zone for an owner whose pods are not counted in the keys. It walks the heap in order
+ * until it reaches a node that has no pod of the owner, or that ranks worse than a node already seen. */
 static uint32_t zone_walk(const struct nodes_and_pods *w, const struct node_heap *h, uint64_t owner,
                           uint64_t *least)
 {

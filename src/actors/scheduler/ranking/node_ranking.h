@@ -1,13 +1,13 @@
-/* A ranking: all nodes in order of preference, for pods that prefer them alike.
+/* A ranking keeps all nodes in order of preference, for a set of pods that have the same preferences.
  *
- * Pods of one shape (requests, selector, affinity, tolerations, ports) share a ranking. The pods of
- * a large owner have one of their own, because they are also spread over the nodes. For each zone a
- * ranking keeps its nodes in a heap, ordered by penalty (taints, preferred affinity), then by the
- * number of pods of the same owner, then by load (scoring_strategy.h). The best node is among the tops of the heaps.
- * Placing a pod changes one node; a ranking takes such changes in when it is used next.
+ * Pods with the same shape (requests, selector, affinity, tolerations and ports) share a ranking. An owner with many
+ * pods gets a separate ranking, because its pods are also spread over the nodes. A ranking has one heap of nodes for
+ * each zone. The heaps are ordered by penalty (taints and preferred affinity), then by the number of pods of the same
+ * owner, and then by load (scoring_strategy.h). The best node is at the top of one of the heaps. Placing a pod changes
+ * one node, and a ranking applies such changes the next time it is used.
  *
- * For pods with demands about other pods there are more heaps, one for each kind of domain
- * (ranking_partition.h), and node_search.h finds the best node. Core thread. */
+ * For pods with affinity or spread constraints about other pods, the heaps are further divided by topology domain
+ * (ranking_partition.h), and node_search.h finds the best node. Only the core thread may use a ranking. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_NODE_RANKING_H
 #define LOGSHIP_ACTORS_SCHEDULER_RANKING_NODE_RANKING_H
 
@@ -17,22 +17,25 @@
 
 struct ranking_id {
     struct digest shape;
-    uint64_t owner;     /* 0: for the pods of all small owners */
-    uint64_t partition; /* 0: one heap for each zone */
+    uint64_t owner; /* The pods' owner, or 0 for the ranking that all small owners share. */
+    /* The ID of the partition, or 0 if there is simply one heap for each zone. */
+    uint64_t partition;
 };
 
 struct ranked_node {
-    uint64_t version : 48; /* of the node's row when `penalty` was computed */
-    uint64_t penalty : 16; /* UINT16_MAX: not allowed */
-    uint32_t heap; /* it is in this one: the number of its zone, unless there is a partition */
-    uint32_t at;   /* its position there */
+    uint64_t version : 48; /* The version of the node's row when `penalty` was computed. */
+    /* The result of fit_penalty, or UINT16_MAX if the pod is not allowed on the node. */
+    uint64_t penalty : 16;
+    /* The heap that contains the node. Without a partition, it is the index of the node's zone. */
+    uint32_t heap;
+    uint32_t at; /* The node's position in its heap. */
 };
 
-/* Holds all that is compared, so that a comparison touches no other memory. */
+/* A heap item contains everything that is compared, so that a comparison touches no other memory. */
 struct heap_item {
-    uint64_t key;      /* smaller is better */
-    uint32_t tiebreak; /* decides between equal keys */
-    uint32_t index;    /* in the node table */
+    uint64_t key;      /* The sort key, where smaller is better. */
+    uint32_t tiebreak; /* Breaks ties between equal keys. */
+    uint32_t index;    /* The node's index in the node table. */
 };
 struct node_heap {
     struct heap_item *items;
@@ -40,14 +43,16 @@ struct node_heap {
 };
 
 struct ranking {
-    struct list link; /* for the placer's use */
+    struct list link; /* A list link for use by the placer. */
     struct ranking_id id;
-    uint64_t sequence;          /* of the first change of the node table that is not taken in yet */
-    struct ranked_node *ranked; /* by index in the node table */
+    /* The sequence number of the first node table change that has not been applied yet. */
+    uint64_t sequence;
+    struct ranked_node *ranked; /* The state of each node, by its index in the node table. */
     uint32_t count, cap;
     struct node_heap *heaps;
     uint32_t heap_count;
-    struct ranking_partition *partition; /* or NULL */
+    /* The partition that divides the nodes into heaps, or NULL for one heap per zone. */
+    struct ranking_partition *partition;
 };
 
 struct nodes_and_pods {
@@ -56,26 +61,29 @@ struct nodes_and_pods {
     enum scoring_strategy strategy;
 };
 
-/* Takes over the partition; or NULL. */
+/* Creates a ranking and takes ownership of `partition`, which may be NULL. */
 struct ranking *ranking_new(const struct ranking_id *id, struct ranking_partition *partition);
 void ranking_free(struct ranking *r);
-/* Takes in what changed since the last time. Returns how many nodes it looked at. */
+/* Applies the node changes since the last call. Returns the number of nodes examined. */
 uint32_t ranking_catch_up(struct ranking *r, const struct nodes_and_pods *w,
                           const struct pod_view *pod);
-/* The index of the best node for one more pod of this owner, or -1. The owner is the ranking's own,
- * or one with at most SMALL_OWNER pods: then the search passes over the few nodes that have some of
- * them. */
+/* An owner with fewer pods than this is small, and shares a ranking with other small owners. */
 enum { SMALL_OWNER = 32 };
-#define UNFIT UINT64_MAX /* the key of a node on which no such pod can run now */
+/* The key of a node on which the ranking's pods cannot currently run. */
+#define UNFIT UINT64_MAX
 bool heap_item_before(const struct node_table *t, const struct heap_item *a,
                       const struct heap_item *b);
-/* The parts of a key when the ranking has a partition: smaller is better. */
+/* The components of a sort key in a ranking that has a partition. For each, smaller is better. */
 struct partition_key {
     uint32_t taints;
-    int64_t cost; /* by node affinity, and by the demands of a fine partition */
+    /* The cost from node affinity, plus the cost from the constraints of a fine partition. */
+    int64_t cost;
     uint32_t same;
 };
 struct partition_key ranking_partition_key(uint64_t key);
+/* Returns the index of the best node for another pod of this owner, or -1 if no node fits. The owner must be the
+ * ranking's own, or have at most SMALL_OWNER pods. In the second case, the search steps over the few nodes that already
+ * have pods of that owner. */
 int64_t ranking_best(const struct ranking *r, const struct nodes_and_pods *w, uint64_t owner);
 
 #endif

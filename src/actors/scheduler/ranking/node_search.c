@@ -1,6 +1,6 @@
 #include "actors/scheduler/ranking/node_search.h"
 
-/* --- the worth of a node --- */
+/* --- the score of a node --- */
 
 static struct worth worth_of(const struct node_search *s, const struct heap_item *item)
 {
@@ -30,7 +30,7 @@ static void search_offer(struct node_search *s, const struct worth *w)
     if (worth_more(s, w, &s->best)) s->best = *w;
 }
 
-/* The cost of the demands that all nodes of a heap share. */
+/* Returns the cost of the constraints whose key has few domains, which is the same for all nodes of a heap. */
 static int64_t few_domains_cost(const struct demands *d, uint32_t node)
 {
     int64_t cost = 0;
@@ -73,7 +73,7 @@ static void search_look(struct node_search *s, const struct heap_item *item)
     search_offer(s, &w);
 }
 
-/* Looks at all nodes of a domain. */
+/* Examines all nodes of a domain. */
 static void search_domain(struct node_search *s, const struct domains *d, uint32_t domain)
 {
     for (uint32_t n = domain_first(d, domain); n != NO_NODE && s->steps <= s->steps_max;
@@ -84,7 +84,8 @@ static void search_domain(struct node_search *s, const struct domains *d, uint32
     }
 }
 
-/* Looks at the domains that attract the pod: all other nodes cost at least what the order says. */
+/* Examines the domains that have a negative cost for the pod. Every other node costs at least as much as its heap key
+ * says. */
 static void search_attractive(struct node_search *s, const struct demand *d)
 {
     const struct domain_counts *counts = &d->term->counts;
@@ -93,7 +94,7 @@ static void search_attractive(struct node_search *s, const struct demand *d)
             search_domain(s, d->term->domains, counts->entries[i].domain - 1);
 }
 
-/* Only nodes with peers in their domain allow the pod. */
+/* Examines the domains that contain peers, because required affinity allows the pod nowhere else. */
 static void search_near(struct node_search *s, const struct demand *d)
 {
     const struct domain_counts *counts = &d->term->counts;
@@ -102,7 +103,7 @@ static void search_near(struct node_search *s, const struct demand *d)
             search_domain(s, d->term->domains, counts->entries[i].domain - 1);
 }
 
-/* Looks at the nodes of a heap in order, until no later one can be worth more. */
+/* Examines the nodes of a heap in order, until no later node can be better than the best one so far. */
 static void search_heap(struct node_search *s, const struct node_heap *h)
 {
     const struct node_table *t = s->world->nodes;

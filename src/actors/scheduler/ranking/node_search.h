@@ -1,31 +1,36 @@
-/* The search for the best node of a pod that has demands about other pods (demands.h). Core
- * thread. */
+/* Finds the best node for a pod that is subject to affinity or spread constraints about other pods (demands.h). Only
+ * the core thread may call these functions. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_NODE_SEARCH_H
 #define LOGSHIP_ACTORS_SCHEDULER_RANKING_NODE_SEARCH_H
 
 #include "actors/scheduler/ranking/node_ranking.h"
 
-/* What a node is worth for the pod; what comes first counts most, and smaller is better. */
+/* The score of a node for the pod. The fields after `index` are compared in order, and smaller is better. */
 struct worth {
-    int64_t index; /* of the node; -1: none */
+    int64_t index; /* The node's index, or -1 for no node. */
     uint32_t taints;
-    int64_t cost;                /* by node affinity, pod affinity and topology spread */
-    uint64_t same, same_in_zone; /* pods of the same owner */
+    int64_t cost; /* The combined cost from node affinity, pod affinity and topology spread. */
+    /* The number of pods of the same owner on the node and in its zone. */
+    uint64_t same, same_in_zone;
     uint32_t load;
 };
 
 struct node_search {
-    const struct ranking *ranking; /* with a partition by the demands */
+    /* The ranking to search, which must be partitioned by the pod's constraints. */
+    const struct ranking *ranking;
     const struct nodes_and_pods *world;
     const struct demands *demands;
-    uint64_t owner; /* 0: its pods are not spread */
+    uint64_t owner; /* The owner whose pods are to be spread, or 0 for no spreading. */
     struct worth best;
-    uint32_t steps, steps_max; /* nodes that were looked at one by one; and how many may be */
+    /* The number of nodes that were examined individually, and the limit for that number. */
+    uint32_t steps, steps_max;
 };
 
-/* Finds the best node by passing over nodes in wrong domains. False: they are too many for that. */
+/* Stores the best node in s->best, skipping nodes in unsuitable domains one at a time. Returns false if that takes more
+ * than steps_max steps. */
 bool search_by_steps(struct node_search *s);
-/* The same for a ranking with a fine partition. */
+/* Stores the best node in s->best, for a ranking with a fine partition. Only the top of each heap needs to be
+ * examined. */
 void search_tops(struct node_search *s);
 
 #endif

@@ -32,7 +32,7 @@ static struct ranking *placer_ranking(struct placer *p, const struct ranking_id 
         map_put(&p->rankings, &c->id, sizeof c->id, c);
         p->ranking_count++;
     }
-    list_push(p->recent.next, &c->link); /* before the first */
+    list_push(p->recent.next, &c->link); /* Insert at the front of the list. */
     return c;
 }
 
@@ -73,7 +73,7 @@ struct digest placer_class(struct placer *p, const struct pod_view *pod)
     return class;
 }
 
-/* For a pod whose affinity names a node: its index if the pod fits there. */
+/* Handles a pod whose node affinity names a single node. Returns the node's index if the pod fits there, or -1. */
 static int64_t placer_only(struct placer *p, const struct pod_view *pod, const struct demands *d)
 {
     int64_t index = node_table_index(&p->nodes, pod->only_node);
@@ -83,14 +83,15 @@ static int64_t placer_only(struct placer *p, const struct pod_view *pod, const s
     return fit_allowed(&p->nodes.rows[index], pod) ? index : -1;
 }
 
-/* The owner whose pods are spread over nodes and zones, or 0. A packed node has many pods of one owner,
- * so there the pod's own constraints alone say how far they are spread. */
+/* Returns the owner whose pods are spread over nodes and zones by default, or 0 for no default spreading.
+ * MOST_ALLOCATED packs many pods of one owner onto a node, so with that strategy only the pod's own constraints spread
+ * them. */
 static uint64_t placer_spread_owner(const struct placer *p, const struct pod_view *pod)
 {
     return pod->spreads || p->strategy == MOST_ALLOCATED ? 0 : pod->owner;
 }
 
-/* For a pod with demands about other pods. */
+/* Finds the best node for a pod that has affinity or spread constraints about other pods. */
 static int64_t placer_search(struct placer *p, const struct pod_view *pod, struct demands *d)
 {
     struct nodes_and_pods world = {&p->nodes, &p->spread, p->strategy};
@@ -149,7 +150,8 @@ bool placer_helped(struct placer *p, const struct pod_view *pod, uint64_t since)
     uint64_t behind = t->sequence - since;
     const struct demands *d = topology_demands(&p->topology, pod);
     if (d && topology_helped(&p->topology, d, since)) return true;
-    if (pod->only_node) return true; /* trying costs less than searching the changes */
+    /* Trying the one node is cheaper than searching the changes. */
+    if (pod->only_node) return true;
     if (behind > t->count || behind >= NODE_LOG) return true;
     for (; since < t->sequence; since++) {
         uint32_t index = t->changed[since & (NODE_LOG - 1)];
@@ -164,7 +166,7 @@ bool placer_helped(struct placer *p, const struct pod_view *pod, uint64_t since)
 void placer_use(struct placer *p, istr node, const struct pod_view *pod, int sign)
 {
     p->topology.at = p->nodes.sequence;
-    /* The row may go with its last pod: all else is updated while the row is there. */
+    /* Removing the last pod may free the node's row, so everything else is updated while the row exists. */
     if (sign > 0) node_table_use(&p->nodes, node, pod, sign);
     int64_t index = node_table_index(&p->nodes, node);
     assert(index >= 0);
@@ -190,7 +192,7 @@ static uint32_t placer_zone(const struct placer *p, istr node)
     return index < 0 ? 0 : p->nodes.rows[index].zone;
 }
 
-/* Counts the pods of a node in its new zone. */
+/* Moves the counts of a node's pods to its new zone, if the zone has changed. */
 static void placer_rezone(struct placer *p, istr node, uint32_t before)
 {
     int64_t index = node_table_index(&p->nodes, node);
@@ -198,7 +200,8 @@ static void placer_rezone(struct placer *p, istr node, uint32_t before)
     spread_move(&p->spread, (uint32_t)index, before, p->nodes.rows[index].zone);
 }
 
-/* Before a node changes: takes it out of its domains, if it has to leave them. */
+/* Takes a node out of its topology domains before a change that could affect them. Returns whether the node must rejoin
+ * them afterward. */
 static bool placer_displace(struct placer *p, int64_t index, const struct object *after)
 {
     const struct object *before = index < 0 ? NULL : p->nodes.rows[index].object;

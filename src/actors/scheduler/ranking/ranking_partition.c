@@ -2,10 +2,11 @@
 
 #include "base/mem.h"
 
-/* The heaps of all keys together: others count as keys with many domains. */
+/* The limit on the number of heaps for all topology keys combined. A key that would exceed it is treated as having many
+ * domains. */
 enum { HEAPS_MAX = 256 };
 
-/* The same key can be in several demands. */
+/* The same topology key can appear in several constraints. */
 static bool is_listed(struct domains *const *list, uint32_t count, const struct domains *d)
 {
     for (uint32_t i = 0; i < count; i++)
@@ -13,7 +14,7 @@ static bool is_listed(struct domains *const *list, uint32_t count, const struct 
     return false;
 }
 
-/* Lists the keys with few domains, once each. */
+/* Stores each topology key that has few domains in `list` once, and returns their number. */
 static uint32_t list_keys(const struct demands *d, struct domains **list)
 {
     uint32_t count = 0;
@@ -77,13 +78,13 @@ void partition_free(struct ranking_partition *p)
     mem_free(p);
 }
 
-struct heap_mark { /* what the nodes of a heap have in common */
+struct heap_mark { /* The properties that all nodes of one heap share. */
     uint32_t heap;
     uint32_t of[];
 };
 
-/* For a demand of a fine partition, all that decides later whether it holds: the limits can change at any
- * time. */
+/* Returns the properties of the node's domain that determine whether a constraint of a fine partition holds. The
+ * constraint itself is evaluated later, because its limits can change at any time. */
 static uint32_t fine_mark(const struct demand *d, uint32_t node)
 {
     const struct domain_count *domain = demand_domain(d, node);

@@ -1,12 +1,10 @@
-/* A partition divides the nodes of a ranking into heaps, for pods with demands about other pods
- * (demands.h), so that a search looks at a few heaps instead of all nodes.
+/* A partition divides the nodes of a ranking into heaps, so that a search examines a few heaps instead of all nodes. It
+ * is used for pods with affinity or spread constraints about other pods (demands.h).
  *
- * Where a topology key has few domains, such as zones, each domain gets heaps of its own, and a
- * search looks up what is demanded of the domain. Where it has many, such as host
- * names, a search passes over the nodes that it finds in the wrong domains. When they are too many
- * for that, pods with these demands get a fine partition, which also divides by the demands with
- * many domains. Core
- * thread. */
+ * If a topology key has few domains, such as zones, each domain gets its own heaps, and the search checks the
+ * constraints once for each heap. If the key has many domains, such as hostnames, the search skips nodes in unsuitable
+ * domains one at a time. When there are too many such nodes, the pods get a fine partition, which also divides the
+ * nodes by the constraints with many domains. Only the core thread may use a partition. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_RANKING_PARTITION_H
 #define LOGSHIP_ACTORS_SCHEDULER_RANKING_RANKING_PARTITION_H
 
@@ -14,26 +12,29 @@
 
 struct ranking_partition {
     struct topology *topology;
-    struct domains **keys; /* with few domains; references */
+    struct domains **keys; /* References to the topology keys that have few domains. */
     uint32_t key_count;
-    struct demands *fine; /* of a fine partition, else NULL */
-    uint64_t layout;      /* of the topology, when the heaps were made */
-    struct map heaps;     /* by what the nodes of a heap have in common */
+    /* The constraints of a fine partition, or NULL if the partition is not fine. */
+    struct demands *fine;
+    uint64_t layout; /* The value of topology.layout when the heaps were built. */
+    /* Maps the properties that the nodes of a heap share to that heap's number. */
+    struct map heaps;
 };
 
-/* Tells which demands have many domains. */
+/* Sets `many_domains` in each of the constraints. */
 void partition_mark_demands(const struct topology *t, struct demands *d);
-/* By the demands with few domains, and by those with many too if it is `fine`. */
+/* Creates a partition by the constraints that have few domains. If `fine` is set, those with many domains are used as
+ * well. */
 struct ranking_partition *partition_new(struct topology *t, const struct demands *d, bool fine);
 uint64_t partition_id(const struct demands *d, bool fine);
 void partition_free(struct ranking_partition *p);
-/* Forgets the heaps. */
+/* Forgets the assignment of heap numbers. */
 void partition_clear(struct ranking_partition *p);
-/* The number of the heap to which this node belongs. */
+/* Returns the number of the heap in which this node belongs. */
 uint32_t partition_heap(struct ranking_partition *p, uint32_t node);
-/* The demands of a fine partition forbid this node. */
+/* Returns whether the constraints of a fine partition rule out this node. */
 bool partition_forbids(const struct ranking_partition *p, uint32_t node);
-/* What the node costs by the demands of a fine partition. */
+/* Returns the node's cost according to the constraints of a fine partition, or 0 if the partition is not fine. */
 int64_t partition_cost(const struct ranking_partition *p, uint32_t node);
 
 #endif
