@@ -102,9 +102,9 @@ static const char *const field_file[] = {"metadata.annotations", "metadata.label
 static bool split_subscript(struct str *path, struct str *key)
 {
     const char *open = memchr(path->p, '[', path->n);
-    if (!open || path->n < 4 || memcmp(path->p + path->n - 2, "']", 2) != 0 || open[1] != '\'')
-        return false;
+    if (!open) return false;
     size_t at = (size_t)(open - path->p);
+    if (path->n - at < 4 || open[1] != '\'' || !str_ends(*path, "']")) return false;
     *key = (struct str){open + 2, path->n - at - 4};
     path->n = at;
     return true;

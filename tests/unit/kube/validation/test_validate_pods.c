@@ -23,6 +23,9 @@ static void dns_security_and_resources_of_a_pod(void **state)
         {POD_C("'env':[{'name':'A','valueFrom':{'fieldRef':{'fieldPath':'spec.x[\\u0027a\\u0027]'}}"
                "}]"),
          "does not support subscript\n"},
+        {POD_C("'env':[{'name':'A','valueFrom':{'fieldRef':{'fieldPath':'metadata.labels[\\u0027]'}"
+               "}}]"),
+         "field label not supported: metadata.labels[']\n"},
         {POD_C("'resources':{'requests':{'foo':'1'}}"),
          "spec.containers[0].resources.requests[foo]|FieldValueInvalid|Invalid value: \"foo\": "
          "must "
