@@ -166,7 +166,8 @@ int64_t gateway_duration_ms(struct str text)
     while (text.n) {
         int64_t number = 0;
         size_t digits = 0, unit = 0;
-        for (; digits < text.n && text.p[digits] >= '0' && text.p[digits] <= '9'; digits++)
+        for (; digits < text.n && digits <= 5 && text.p[digits] >= '0' && text.p[digits] <= '9';
+             digits++)
             number = number * 10 + (text.p[digits] - '0');
         text = (struct str){text.p + digits, text.n - digits};
         while (unit < 4 && !str_starts(text, units[unit].name)) unit++;

@@ -70,7 +70,8 @@ static void durations_are_read(void **state)
     assert_int_equal(gateway_duration_ms(STR("1h2m3s4ms")), 3723004);
     assert_int_equal(gateway_duration_ms(STR("0s")), 0);
     assert_int_equal(gateway_duration_ms(STR("500ms")), 500);
-    static const char *const bad[] = {"", "5", "s", "1d", "-1s", "1.5s", "100000s"};
+    static const char *const bad[] = {"",    "5",    "s",       "1d",
+                                      "-1s", "1.5s", "100000s", "99999999999999999999s"};
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
         assert_int_equal(gateway_duration_ms(str_of(bad[i])), -1);
 }
