@@ -156,10 +156,10 @@ static void dns_changed(struct reconciler *r, const struct change *c)
     const struct kind *kind = any->id->kind;
     if (kind == kind_node) dns_node_changed(r, c);
     if (kind != kind_service && kind != kind_endpointslice) return;
-    bool health_problems = kind == kind_service
-                               ? str_is(object_name(any), DNS_SERVICE)
-                               : is_slice_of_dns(c->before) || is_slice_of_dns(c->after);
-    if (health_problems && str_is(istr_str(any->id->ns), DNS_NAMESPACE)) dns_add(r, c->revision);
+    bool affects_dns = kind == kind_service
+                           ? str_is(object_name(any), DNS_SERVICE)
+                           : is_slice_of_dns(c->before) || is_slice_of_dns(c->after);
+    if (affects_dns && str_is(istr_str(any->id->ns), DNS_NAMESPACE)) dns_add(r, c->revision);
 }
 
 static void dns_restored(struct reconciler *r)

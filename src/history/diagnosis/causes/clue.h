@@ -43,11 +43,11 @@ struct clue {
 typedef bool clue_test(struct clue *clue);
 
 struct connection {
-    unsigned reasons;           /* a bit for each enum trouble_reason */
-    const char *kinds;          /* their resources; NULL: any */
-    clue_test *health_problems; /* by the object's name alone; NULL: any */
-    const char *fields;         /* as for change_lasts; NULL: any */
-    clue_test *harms;           /* NULL: no more is asked */
+    unsigned reasons;    /* a bit for each enum trouble_reason */
+    const char *kinds;   /* their resources; NULL: any */
+    clue_test *concerns; /* by the object's name alone; NULL: any */
+    const char *fields;  /* as for change_lasts; NULL: any */
+    clue_test *harms;    /* NULL: no more is asked */
     int weight;
     bool lasting; /* however long ago */
     const char *evidence;

@@ -148,7 +148,7 @@ static bool holds(const struct connection *c, struct clue *clue)
     bool recent = clue->event->time_ms >= clue->trouble->onset.ms - BEFORE_TROUBLE_MS;
     if (!(c->reasons >> clue->trouble->reason & 1) || (!recent && !c->lasting)) return false;
     if (c->kinds && !text_names(str_of(c->kinds), str_of(clue->of->kind->resource))) return false;
-    if ((c->health_problems && !c->health_problems(clue)) || !clue_load(clue)) return false;
+    if ((c->concerns && !c->concerns(clue)) || !clue_load(clue)) return false;
     if (c->fields && (!change_touches(clue->scene, clue->change, c->fields) ||
                       !change_lasts(clue->change, c->fields, clue->then)))
         return false;
