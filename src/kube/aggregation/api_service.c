@@ -22,7 +22,7 @@ bool api_service_is_remote(struct mp spec)
            !is_built_in(group, mp_str(mp_get(spec, "version")));
 }
 
-/* "Local" is left from the time before it had a server. */
+/* A condition with the reason "Local" dates from before the APIService had a server, so it does not count. */
 bool api_service_is_available(const struct object *service)
 {
     struct mp condition = status_condition(service->status, "Available");
@@ -38,9 +38,10 @@ bool api_service_path_is_plain(struct str path)
     return true;
 }
 
-/* --- who asks --- */
+/* --- the user's identity --- */
 
-/* Servers cut blanks off the ends of a value, which would make it another user's name. */
+/* A value with leading or trailing spaces is rejected, because servers strip them, which would turn the value into
+ * another user's name. */
 static bool put_line(struct str name, struct str value, struct buf *lines)
 {
     if (value.n && (value.p[0] == ' ' || value.p[value.n - 1] == ' ')) return false;

@@ -1,29 +1,33 @@
-/* Aggregated APIs: groups and versions that an APIService leaves to another server, behind a Service. Pure. */
+/* Helpers for aggregated APIs, in which an APIService delegates an API group and version to another server behind a
+ * Service. This module does no I/O. */
 #ifndef LOGSHIP_KUBE_AGGREGATION_API_SERVICE_H
 #define LOGSHIP_KUBE_AGGREGATION_API_SERVICE_H
 
 #include "proto/object/object.h"
 
-/* The masters name themselves so in their certificate for such servers, and name the user in these headers. */
+/* The name in the client certificate that masters present to aggregated API servers, and the headers in which they pass
+ * the user's identity. */
 #define FRONT_PROXY_NAME  "front-proxy-client"
 #define FRONT_PROXY_USER  "X-Remote-User"
 #define FRONT_PROXY_UID   "X-Remote-Uid"
 #define FRONT_PROXY_GROUP "X-Remote-Group"
 #define FRONT_PROXY_EXTRA "X-Remote-Extra-"
 
-/* Does the APIService with this spec get the requests for its group and version? Built-in ones stay with the
- * masters, else one object could lock everybody out; only metrics.k8s.io can be replaced. */
+/* Returns whether requests for the group and version in this APIService spec are proxied to another server. The masters
+ * always serve built-in APIs themselves, because otherwise one APIService could lock everybody out. Only metrics.k8s.io
+ * can be replaced. */
 bool api_service_is_remote(struct mp spec);
-/* Its server has passed the last check. */
+/* Returns whether the APIService's server passed its last availability check. */
 bool api_service_is_available(const struct object *service);
 
-/* Appends the resources of an APIResourceList as the list `resources` of aggregated discovery
- * (apidiscovery.k8s.io), in JSON. */
+/* Converts an APIResourceList to the `resources` list of aggregated discovery (apidiscovery.k8s.io), and appends that
+ * list as JSON. */
 void api_service_put_resources(struct mp list, struct str group, struct str version,
                                struct buf *json);
-/* Appends a header line for each part of a UserInfo. False: one of them cannot stand in a header. */
+/* Appends an HTTP header line for each part of a UserInfo. Returns false if a part cannot be sent in a header. */
 bool api_service_put_user(struct mp user, struct buf *lines);
-/* Would every server read this path as we do? Not if it has segments like "..". */
+/* Returns whether every server would interpret the path as Logship does, which is the case unless it has a "." or ".."
+ * segment. */
 bool api_service_path_is_plain(struct str path);
 
 #endif

@@ -1,5 +1,6 @@
-/* From an APIResourceList, which every server has, to the form of aggregated discovery. The list comes from
- * outside: only texts are taken from it, so that one server cannot spoil the discovery of all. */
+/* Converts an APIResourceList, which every API server provides, to the format of aggregated discovery. The list comes
+ * from an external server, so only strings are copied from it. That way, one server cannot corrupt discovery for all
+ * the others. */
 #include "kube/aggregation/api_service.h"
 
 #include "base/mem.h"
@@ -8,11 +9,12 @@
 #include <stdlib.h>
 
 struct entry {
-    struct str resource, sub; /* sub.n == 0: the resource itself */
+    /* The resource and subresource names. `sub` is empty for the resource itself. */
+    struct str resource, sub;
     struct mp doc;
 };
 
-/* A resource comes before its subresources. */
+/* Orders entries by resource, with each resource before its subresources. */
 static int entry_compare(const void *a, const void *b)
 {
     const struct entry *l = a, *r = b;
@@ -26,7 +28,7 @@ static void read_texts(struct mp doc, const char *key, struct record_list *out)
         record_list_add(out, FIELD_TEXT(NULL, it.value));
 }
 
-/* The fields that resources and subresources share, as a map. */
+/* Appends a map with the fields that resources and subresources have in common. */
 static void put_shared(struct mp doc, struct str group, struct str version, struct buf *out)
 {
     record_list_auto struct record_list verbs = {0};
@@ -49,7 +51,8 @@ static void add_subresource(struct record_list *subs, const struct entry *e, str
     record_list_add(subs, RECORD(FIELD_TEXT("subresource", e->sub), FIELD_ITEMS_OF(&shared)));
 }
 
-/* Adapters for metrics list subresources alone, like "pods/requests". Their resource has no kind. */
+/* Metrics adapters list subresources such as "pods/requests" without their resource. In that case, the resource is
+ * added without a kind. */
 static void add_resource(struct record_list *out, const struct entry *e, struct str group,
                          struct str version, const struct record_list *subs)
 {

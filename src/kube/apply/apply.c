@@ -1,4 +1,4 @@
-/* Runs one server-side apply: merge, prune, find conflicts, update the managers. */
+/* Runs one server-side apply: it merges, prunes, finds conflicts and updates the managers. */
 #include "kube/apply/apply.h"
 
 #include "base/mem.h"
@@ -11,14 +11,15 @@ struct applying {
     const struct apply *input;
     struct arena *arena;
     struct managers managers;
-    struct fieldset last; /* the fields of the applier's last configuration */
+    struct fieldset last; /* The fields of the applier's previous configuration. */
     struct str last_version;
-    struct fieldset config; /* those of this one */
+    struct fieldset config; /* The fields of the new configuration. */
     struct buf merged;
     struct mp pruned;
 };
 
-/* An object without managers gets one that owns all fields from before the first apply. */
+/* Loads the managers. An existing object without any gets the manager "before-first-apply", which owns all its
+ * fields. */
 static void applying_load_managers(struct applying *p)
 {
     struct writer before = p->input->writer;
@@ -29,7 +30,8 @@ static void applying_load_managers(struct applying *p)
     managers_track_update(&p->managers, &before, (struct mp){0}, p->input->live);
 }
 
-/* Gives the applier the fields of the new configuration; its time changes only if they differ. */
+/* Makes the applier the owner of the new configuration's fields. The entry's time is updated only if its fields or API
+ * version change. */
 static void applying_claim(struct applying *p)
 {
     struct manager *self = managers_find_or_add(&p->managers, &p->input->writer, true);
@@ -65,9 +67,9 @@ static void conflict_report(const struct manager *m, const struct fieldset *fiel
     fieldset_each(fields, conflict_add, &(struct conflict_sink){out, with.data});
 }
 
-/* Reports the other managers whose fields this apply changes, except for the fields in `allowed`.
- * A status is no conflict between two entries of one applier: earlier releases recorded it in the
- * entry for the object. */
+/* Reports the other managers whose fields this apply changes, except for the fields in `allowed`. Two entries of the
+ * same applier never conflict over the status, because older versions of Logship recorded the status in the entry for
+ * the main resource. */
 static void applying_find_conflicts(struct applying *p, const struct manager *self,
                                     struct changes *changes, const struct fieldset *allowed,
                                     struct causes *out)

@@ -1,10 +1,9 @@
-/* Server-side apply: merges a configuration into the live object and tracks which manager owns
- * which field.
+/* Server-side apply merges a configuration into the live object, and tracks which manager owns which field.
  *
- * The applier owns all fields of its configuration. Changing a field that another manager owns is a
- * conflict, unless the apply is forced: then the other manager loses the field. A field that the
- * applier's last configuration had is removed if the new one lacks it and no other manager owns it.
- * Pure functions; the caller admits and stores the result. */
+ * The applier owns all fields in its configuration. Changing a field that another manager owns is a conflict, unless
+ * the apply is forced, in which case the other manager loses the field. A field in the applier's previous configuration
+ * is removed if the new one lacks it and no other manager owns it. These functions do no I/O; the caller runs admission
+ * on the result and stores it. */
 #ifndef LOGSHIP_KUBE_APPLY_APPLY_H
 #define LOGSHIP_KUBE_APPLY_APPLY_H
 
@@ -14,17 +13,20 @@
 struct apply {
     struct writer writer;
     bool force;
-    struct mp live;   /* in the writer's version, with managedFields; MP_END: there is no object */
-    struct mp config; /* from the client, with checked structure and without managedFields */
+    /* The live object in the writer's version, with its managedFields, or MP_END if it does not exist. */
+    struct mp live;
+    /* The client's configuration, without managedFields. Its structure has already been checked. */
+    struct mp config;
 };
 
-/* Appends the next object (its metadata still has the old managedFields) and its new managedFields.
- * E_INVALID: the configuration has an element twice. E_CONFLICT: `conflicts` gets a cause for each
- * field, and nothing is appended. */
+/* Appends the resulting object to `out` and its new managedFields to `managed`. The metadata in `out` still has the old
+ * managedFields. Returns E_INVALID if a list in the configuration has a duplicate element. If there are conflicts, it
+ * appends nothing, adds a cause for each field to `conflicts`, and returns E_CONFLICT. */
 int apply_config(const struct apply *a, struct buf *out, struct buf *managed,
                  struct causes *conflicts, struct error *err);
 
-/* Appends "Apply failed with 1 conflict: conflict with "a" using apps/v1: .spec.replicas". */
+/* Appends the error message for the conflicts, such as 'Apply failed with 1 conflict: conflict with "a" using apps/v1:
+ * .spec.replicas'. */
 void apply_conflict_message(const struct causes *conflicts, struct buf *out);
 
 #endif

@@ -35,7 +35,7 @@ struct fieldset apply_client_side_fields(struct arena *a, const struct apply *in
     struct fieldset change = typed_compare(a, type, config, live);
     change = fieldset_select(a, &change, CHANGE_ADDED | CHANGE_MODIFIED | CHANGE_REMOVED);
     set = fieldset_combine(a, FIELDSET_DIFFERENCE, &set, &change);
-    /* The texts of its steps are in `packed`, which dies here: return a copy in the arena. */
+    /* The set points into `packed`, which is freed on return, so the result has to be a copy in the arena. */
     buf_auto struct buf form = BUF_INIT;
     fieldset_write(&set, &form);
     if (fieldset_read(a, arena_copy_document(a, &form), &owned, NULL)) return (struct fieldset){0};

@@ -1,15 +1,15 @@
-/* Migration from client-side apply, where kubectl keeps its last configuration in an annotation, to
- * server-side apply. Internal to src/kube/apply. */
+/* Supports the migration to server-side apply from client-side apply, where kubectl keeps its last configuration in an
+ * annotation. This header is internal to src/kube/apply. */
 #ifndef LOGSHIP_KUBE_APPLY_APPLY_CLIENT_SIDE_H
 #define LOGSHIP_KUBE_APPLY_APPLY_CLIENT_SIDE_H
 
 #include "kube/apply/apply.h"
 
-/* The fields that still have the values of kubectl's last client-side apply: kubectl may take them
- * over without a conflict. Empty for other managers. */
+/* Returns the fields that still have the values of kubectl's last client-side apply. kubectl may take them over without
+ * a conflict. For any other manager, the set is empty. */
 struct fieldset apply_client_side_fields(struct arena *a, const struct apply *in);
-/* Appends `next`. If kubectl applies and `next` has the annotation, it gets the new
- * configuration. */
+/* Appends `next`. If kubectl is the applier and `next` has the last-applied-configuration annotation, that annotation
+ * is updated to the new configuration. */
 void apply_client_side_update(const struct apply *in, struct mp next, struct buf *out);
 
 #endif

@@ -4,9 +4,9 @@
 #include "kube/apply/arena_copy.h"
 #include "kube/apply/managed_versions.h"
 
-/* An object as a certain version has it. */
+/* A document together with the API version that it is in. */
 struct versioned {
-    const struct kind_version *version; /* NULL: the kind has only one */
+    const struct kind_version *version; /* The version, or NULL if the kind has only one. */
     struct mp doc;
 };
 
@@ -22,8 +22,8 @@ static struct versioned prune_convert(const struct prune *p, struct versioned fr
         to, version_convert(p->arena, &p->apply->writer, from.version, to, from.doc)};
 }
 
-/* Returns the fields of those managers that have this version. Uniting halves copies each field a logarithmic
- * number of times; adding one manager after the other would copy it once for each. */
+/* Returns the union of the fields of all managers that use this version. Merging halves recursively copies each field a
+ * logarithmic number of times, whereas adding the managers one by one would copy it once per manager. */
 static struct fieldset prune_unite(const struct prune *p, const struct kind_version *version,
                                    const struct manager *managers, uint32_t count)
 {
@@ -37,7 +37,7 @@ static struct fieldset prune_unite(const struct prune *p, const struct kind_vers
     return fieldset_combine(p->arena, FIELDSET_UNION, &first, &second);
 }
 
-/* Returns the fields that have an owner in this version, and the objects around them. */
+/* Returns the fields that have an owner in this version, together with their enclosing objects. */
 static struct fieldset prune_owned(const struct prune *p, const struct kind_version *version,
                                    const struct fieldset *also)
 {
@@ -64,8 +64,8 @@ static struct fieldset prune_missing(const struct prune *p, struct versioned who
     return fieldset_combine(p->arena, FIELDSET_DIFFERENCE, &all, &left);
 }
 
-/* In a custom resource, Kubernetes also leaves null for a collection that was emptied, and then
- * refuses its own result as invalid. Here the collection stays empty. */
+/* Removes the fields in `set`. In a custom resource, Kubernetes leaves null for a collection that was emptied, as it
+ * does for built-in kinds, and then rejects its own result as invalid. Logship keeps an empty collection instead. */
 static struct versioned prune_remove(const struct prune *p, struct versioned from,
                                      const struct fieldset *set)
 {
@@ -76,7 +76,7 @@ static struct versioned prune_remove(const struct prune *p, struct versioned fro
     return (struct versioned){from.version, arena_copy_document(p->arena, &left)};
 }
 
-/* Gives `rest` back the fields of `whole` that have an owner in the version of `whole`. */
+/* Returns `rest` with those fields of `whole` restored that have an owner in the version of `whole`. */
 static struct versioned prune_restore_owned(const struct prune *p, struct versioned whole,
                                             struct versioned rest, const struct fieldset *also)
 {
@@ -95,7 +95,7 @@ static const struct kind_version *prune_new_version(const struct prune *p, uint3
     return version_by_name(&p->apply->writer, all[index].api_version);
 }
 
-/* Removes all of the last configuration, and restores what is owned, version by version. */
+/* Removes all fields of the previous configuration, and then restores those that have an owner, version by version. */
 static struct versioned prune_keep_owned(const struct prune *p, struct versioned merged,
                                          struct versioned as_before, const struct fieldset *last)
 {
@@ -110,7 +110,7 @@ static struct versioned prune_keep_owned(const struct prune *p, struct versioned
     return rest;
 }
 
-/* Returns the fields that may be removed: those of the last configuration and the objects around them. */
+/* Returns the fields that may be removed: those of the previous configuration, and their enclosing objects. */
 static struct fieldset prune_candidates(const struct prune *p, const struct kind_version *version)
 {
     struct fieldset last = *p->last;
@@ -121,7 +121,7 @@ static struct fieldset prune_candidates(const struct prune *p, const struct kind
     return typed_with_parents(p->arena, prune_type(p, version), &last);
 }
 
-/* Most applies drop no field, and need none of the further work. */
+/* Most applies drop no field, so the rest of the pruning can be skipped. */
 static bool prune_is_needed(const struct prune *p, const struct kind_version *version,
                             const struct fieldset *last)
 {

@@ -1,6 +1,6 @@
-/* Removes from the result of an apply the fields that the applier's last configuration had, the new
- * one lacks, and no manager owns. An object in which nothing has an owner any more is removed as a
- * whole, with its defaults. Internal to src/kube/apply. */
+/* Prunes the result of an apply. It removes the fields that were in the applier's previous configuration, are missing
+ * from the new one, and have no other owner. A nested object in which nothing has an owner any more is removed as a
+ * whole, including its defaults. This header is internal to src/kube/apply. */
 #ifndef LOGSHIP_KUBE_APPLY_APPLY_PRUNE_H
 #define LOGSHIP_KUBE_APPLY_APPLY_PRUNE_H
 
@@ -9,13 +9,15 @@
 struct prune {
     const struct apply *apply;
     struct arena *arena;
-    const struct managers *managers; /* the applier among them, with its new configuration */
-    const struct fieldset *config;   /* all fields of the new configuration, also its name */
-    const struct fieldset *last;     /* the fields of the applier's last configuration */
-    struct str last_version;         /* the API version of that configuration */
+    /* All managers, including the applier with its new configuration. */
+    const struct managers *managers;
+    /* All fields of the new configuration, including untracked ones such as the name. */
+    const struct fieldset *config;
+    const struct fieldset *last; /* The fields of the applier's previous configuration. */
+    struct str last_version;     /* The API version of the applier's previous configuration. */
 };
-/* Returns the merged object without these fields. Both are in the applier's version, and the result
- * is in the arena or is `merged` itself. */
+/* Returns `merged` without the pruned fields. Both documents are in the applier's version. The result is either
+ * allocated in the arena or is `merged` itself. */
 struct mp apply_prune(const struct prune *p, struct mp merged);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "proto/codec/lookup.h"
 
-/* --- what the cluster has written --- */
+/* --- fields that the cluster has written --- */
 
 static bool key_is_of_kubernetes(struct str key)
 {
@@ -44,11 +44,12 @@ struct fieldset unowned_of_cluster(const struct prune *p, struct mp merged)
     return fieldset_without(p->arena, &out, p->last);
 }
 
-/* --- empty objects that an earlier release has stored without their owner --- */
+/* --- empty objects that an older version stored without an owner --- */
 
 struct replacement {
     struct arena *arena;
-    bool custom; /* The schema of a custom resource does not say which members are alternatives. */
+    /* The object is a custom resource, whose schema does not say which members are alternatives. */
+    bool custom;
 };
 
 static struct fieldset replaced_below(const struct replacement *r, struct typed_view v,

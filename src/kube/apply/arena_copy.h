@@ -1,5 +1,4 @@
-/* Copies of texts, documents and arrays into an arena, for structures that outlive their
- * sources. */
+/* Copies strings, documents and arrays into an arena, for data structures that outlive their sources. */
 #ifndef LOGSHIP_KUBE_APPLY_ARENA_COPY_H
 #define LOGSHIP_KUBE_APPLY_ARENA_COPY_H
 
@@ -12,14 +11,14 @@ static inline struct str arena_copy_str(struct arena *a, struct str text)
     return (struct str){arena_text(a, text), text.n};
 }
 
-/* The document that the buffer holds. */
+/* Returns a copy of the msgpack document in the buffer. */
 static inline struct mp arena_copy_document(struct arena *a, const struct buf *b)
 {
     return mp_whole(arena_text(a, buf_str(b)), b->len);
 }
 
-/* Returns `items` if there is room for one more, else a copy with twice the capacity. The old array
- * stays in the arena. */
+/* Returns `items` if it has capacity for one more element, or else a copy with twice the capacity. The old array stays
+ * in the arena. */
 static inline void *arena_grow_array(struct arena *a, void *items, size_t size, uint32_t count,
                                      uint32_t *cap)
 {

@@ -75,7 +75,8 @@ void difference_put_element(struct buf *out, struct typed_view list, struct mp e
     buf_puts(out, before == '[' ? "[]" : "]");
 }
 
-/* Elements by their keys as text. False: two have the same, so they cannot be matched. */
+/* Indexes the elements of a list by the text of their keys. Returns false if two elements have the same keys, so that
+ * they cannot be matched. */
 static bool index_elements(struct typed_view list, struct mp elements, struct buf *texts,
                            struct lookup *out)
 {

@@ -1,4 +1,4 @@
-/* Building, combining and searching field sets. */
+/* Builds, combines and searches field sets. */
 #include "kube/apply/fieldset.h"
 
 #include "kube/apply/arena_copy.h"
@@ -7,7 +7,7 @@
 
 static int step_order(struct step a, struct step b)
 {
-    /* Fields, keys, values, indexes: the order of Kubernetes, except among keys. */
+    /* As in Kubernetes, fields come first, then keys, values and indexes. Only the order among keys differs. */
     static const char rank[256] = {['f'] = 0, ['k'] = 1, ['v'] = 2, ['i'] = 3};
     int order = rank[(unsigned char)a.kind] - rank[(unsigned char)b.kind];
     return order ? order : str_cmp(a.text, b.text);
@@ -27,7 +27,7 @@ static int node_order(const void *x, const void *y)
     return step_order(a->step, b->step);
 }
 
-/* Most sets have few nodes, nearly in order: insertion sort is faster there. */
+/* Most sets have few nodes that are nearly in order, for which insertion sort is faster than qsort. */
 static void fieldset_sort(struct fieldset *s)
 {
     enum { FEW = 24 };

@@ -1,6 +1,5 @@
-/* Reads and writes FieldsV1:
- * {"f:spec":{"f:containers":{"k:{\"name\":\"a\"}":{".":{},"f:image":{}}}}}. An empty object is a
- * member of the set; one with entries is a member only if it has the key ".". */
+/* Reads and writes FieldsV1, such as {"f:spec":{"f:containers":{"k:{\"name\":\"a\"}":{".":{},"f:image":{}}}}}. An empty
+ * object is a member of the set. An object with entries is a member only if it has the key ".". */
 #include "base/mem.h"
 #include "kube/apply/fieldset.h"
 #include "proto/codec/json.h"
@@ -30,7 +29,7 @@ static int codec_read_index(struct arena *a, struct mp v, struct step *out)
     return 0;
 }
 
-/* Keys and values are normalized, so that equal ones have equal texts, whatever the client sent. */
+/* Keys and values are normalized, so that equal ones have identical text however the client formatted them. */
 static int codec_read_step(struct arena *a, struct str key, struct step *out, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;

@@ -1,4 +1,4 @@
-/* Steps of paths: canonical texts, and the forms of error messages and FieldsV1. */
+/* Builds the canonical text of path steps, and formats steps for error messages and for FieldsV1. */
 #include "kube/apply/arena_copy.h"
 #include "kube/apply/fieldset.h"
 #include "proto/codec/json.h"
@@ -41,7 +41,7 @@ struct step step_of_index(struct arena *a, uint32_t index)
     return (struct step){STEP_INDEX, arena_copy_str(a, (struct str){text, (size_t)n})};
 }
 
-/* [containerPort=80,protocol="TCP"] */
+/* Appends the JSON key of a list element in the form [containerPort=80,protocol="TCP"]. */
 static void step_format_key(struct str json, struct buf *out)
 {
     buf_auto struct buf packed = BUF_INIT;

@@ -1,11 +1,12 @@
-/* Changes the owners of fields after a write. */
+/* Updates the owners of fields after a write. */
 #include "kube/apply/managed_versions.h"
 
 #include "base/mem.h"
 
 #include <stdlib.h>
 
-enum { UPDATERS_MAX = 10 }; /* as in Kubernetes */
+/* The maximum number of Update entries in managedFields, as in Kubernetes. */
+enum { UPDATERS_MAX = 10 };
 
 /* Fields that the system writes have no owner. */
 static bool managed_is_untracked_metadata(struct str name)
@@ -80,8 +81,8 @@ static int updater_order(const void *x, const void *y)
     return order ? order : str_cmp(a->name, b->name);
 }
 
-/* Merges the entry into the first one of its version, which is then renamed. False: it is the first
- * one itself. */
+/* Merges `old` into the oldest entry of the same API version, which is renamed to "ancient-changes". Returns false if
+ * `old` is itself the oldest entry of its version. */
 static bool merge_old_updater(struct managers *m, struct manager **merged, uint32_t *merged_count,
                               struct manager *old)
 {
@@ -114,7 +115,7 @@ static void managers_limit_updaters(struct managers *m)
     managers_drop_empty(m);
 }
 
-/* Takes the changed fields from all managers and returns them. */
+/* Removes the changed fields from all managers, and returns those fields. */
 static struct fieldset managers_disown_written(struct managers *m, const struct writer *w,
                                                struct mp before, struct mp after)
 {
@@ -123,7 +124,7 @@ static struct fieldset managers_disown_written(struct managers *m, const struct 
     return changes_in_version(&changes, w->api_version)->changed;
 }
 
-/* An entry's time is that of the last write that added or changed a field of it. */
+/* An entry's time is that of the last write that added or changed one of its fields. */
 void managers_track_update(struct managers *m, const struct writer *w, struct mp before,
                            struct mp after)
 {

@@ -1,13 +1,13 @@
-/* metadata.managedFields: which manager owns which fields of an object.
+/* Maintains metadata.managedFields, which records which manager owns which fields of an object.
  *
- * Every write through the API is tracked. The writer owns what it added or changed, and the
- * previous owners lose it; a removed field has no owner. Objects that the master writes itself
- * (controllers, scheduler, node agents) have no managedFields, because these would differ between
- * pods that otherwise share one body; what controllers change in the objects of clients is tracked
- * by actors/objects/kinds/field_owners.h. As in Kubernetes, updates do not add managedFields to an
- * object without them; the first apply assigns all existing fields to "before-first-apply".
+ * Every write through the API is tracked. The writer owns the fields that it added or changed, and their previous
+ * owners lose them; a removed field has no owner. Objects that the master writes itself (for controllers, the scheduler
+ * and node agents) have no managedFields, because these would differ between pods that otherwise share one body.
+ * Changes that controllers make to clients' objects are tracked by actors/objects/kinds/field_owners.h. As in
+ * Kubernetes, an update does not add managedFields to an object that has none, and the first apply assigns all existing
+ * fields to "before-first-apply".
  *
- * Managers live in an arena, and their texts may point into the object that they were read from. */
+ * Managers are allocated in an arena, and their strings may point into the object that they were read from. */
 #ifndef LOGSHIP_KUBE_APPLY_MANAGED_H
 #define LOGSHIP_KUBE_APPLY_MANAGED_H
 
@@ -17,71 +17,80 @@ enum { MANAGER_NAME_MAX = 128 };
 
 struct manager {
     struct str name, api_version;
-    struct str time;        /* RFC 3339, seconds */
-    struct str subresource; /* through which it writes: "status"; n == 0: the object itself */
-    bool applies;           /* operation Apply, else Update */
+    struct str time; /* The time of the entry in RFC 3339 format, with whole seconds. */
+    /* The subresource that the manager writes, such as "status", or empty for the main resource. */
+    struct str subresource;
+    bool applies; /* The operation is Apply rather than Update. */
     struct fieldset fields;
-    struct str encoded; /* FieldsV1 that replaces `fields`; set only by managers_track_create */
+    /* Ready-made FieldsV1 that is written instead of `fields`. Only managers_track_create sets it. */
+    struct str encoded;
 };
 
 struct managers {
-    struct arena *arena; /* holds everything in here */
+    struct arena *arena; /* The arena that owns the managers and their field sets. */
     struct manager *items;
     uint32_t count, cap;
 };
 
-/* Converts documents between the versions of a custom resource that has a conversion webhook. The
- * result lives as long as the converter. */
+/* Converts documents between the versions of a custom resource that has a conversion webhook. A converted document
+ * lives as long as the converter. */
 struct version_converter {
     struct mp (*convert)(struct version_converter *self, const struct kind_version *from,
                          const struct kind_version *to, struct mp doc);
 };
 
-/* The manager that writes an object now, and the type and version that it writes. */
+/* The field manager that is making the current write, and the type and version that it writes. */
 struct writer {
     const struct type *type;
-    const struct kind_version *served; /* NULL: the kind has only one version */
+    /* The version that is written, or NULL if the kind has only one version. */
+    const struct kind_version *served;
     struct str manager, api_version;
-    struct str subresource; /* n == 0: the object itself */
+    /* The subresource that is written, or empty for the main resource. */
+    struct str subresource;
     int64_t now_s;
-    struct version_converter *converter; /* NULL: the schema converts */
+    /* The webhook converter, or NULL if versions are converted by the schema's rules. */
+    struct version_converter *converter;
 };
 
-/* Reads managedFields. E_INVALID: the list does not have this form. */
+/* Parses a managedFields list. Returns E_INVALID if it is malformed. */
 int managers_read(struct arena *a, struct mp list, struct managers *out, struct error *err);
-/* The managers to start from: those that the client sent (`given`), else those of the live object.
- * A client resets them by sending [{}]: then, as without any, the result is empty. */
+/* Returns the managers that a write starts from: those that the client sent (`given`), or else those of the live
+ * object. The result is empty if there are none, or if the client resets them by sending [{}]. */
 struct managers managers_load(struct arena *a, struct mp live, struct mp given);
-/* Brings the managers' fields into the form that the present schema gives them. */
+/* Adapts the managers' field sets to the current schema, in which some values may have become atomic. */
 void managers_fit_schema(struct managers *m, const struct writer *w);
-/* Whether two lists of managedFields are equal apart from their times. */
+/* Returns whether two managedFields lists are equal apart from their times. */
 bool managed_same_owners(struct mp x, struct mp y);
 /* Sorts the managers and appends them as managedFields. */
 void managers_write(struct managers *m, struct buf *out);
 
-/* The writer's entry for apply or for updates, or NULL. */
+/* Returns the writer's Apply entry if `applies` is set, and its Update entry otherwise. Returns NULL if there is
+ * none. */
 struct manager *managers_find(struct managers *m, const struct writer *w, bool applies);
-/* The same; adds an empty entry if there is none. */
+/* Like managers_find, but adds an empty entry if there is none. */
 struct manager *managers_find_or_add(struct managers *m, const struct writer *w, bool applies);
 void manager_set_time(struct arena *a, struct manager *m, int64_t now_s);
-void managers_drop_empty(struct managers *m); /* drops managers without fields; keeps the order */
-/* Gives the writer what it added and changed, and takes it from the others. Entries of old updates
- * are merged if there are too many. */
+/* Removes the managers that own no fields, and keeps the order of the others. */
+void managers_drop_empty(struct managers *m);
+/* Makes the writer the owner of the fields that it added or changed, and removes them from the other managers. If there
+ * are too many Update entries, the oldest ones are merged. */
 void managers_track_update(struct managers *m, const struct writer *w, struct mp before,
                            struct mp after);
 
-/* The set without fields that have no owner, since the system writes them: names, revisions. */
+/* Returns the set without the fields that never have an owner because the system writes them, such as the name and
+ * resourceVersion. */
 struct fieldset managed_strip(struct arena *a, const struct fieldset *set);
-bool managed_is_untracked(struct typed_view map,
-                          struct str name);    /* whether a member is such a field */
-bool managed_is_metadata(struct typed_view v); /* the object's own metadata */
+/* Returns whether the named member of `map` never has an owner because the system writes it. */
+bool managed_is_untracked(struct typed_view map, struct str name);
+/* Returns whether the view is of the object's own top-level metadata. */
+bool managed_is_metadata(struct typed_view v);
 
-/* The same as managers_track_update for a new object without managers, in one walk and without a
- * set. False: a list has one element twice, and managers_track_update has to be used. */
+/* A fast path of managers_track_update for a new object without managers, which walks the document once and builds no
+ * set. Returns false if a list has a duplicate element; the caller must then use managers_track_update. */
 bool managers_track_create(struct managers *m, const struct writer *w, struct mp doc);
 
-/* Tracks a create (before.type == MP_END), an update or a patch: appends the managedFields of
- * `after`, or nothing if it has none. `given`: the managedFields that the client sent. */
+/* Tracks a create (`before` is MP_END), an update or a patch. It appends the managedFields of `after`, or nothing if
+ * there are none. `given` is the managedFields list that the client sent. */
 void managed_track(const struct writer *w, struct mp before, struct mp after, struct mp given,
                    struct buf *out);
 

@@ -7,7 +7,8 @@
 
 #include <stdlib.h>
 
-enum { MANAGERS_MAX = 1000 }; /* in one list from a client; longer ones are ignored */
+/* If a client sends more managedFields entries than this, its list is ignored. */
+enum { MANAGERS_MAX = 1000 };
 
 static bool entry_is(struct mp entry, const char *key, const char *text)
 {

@@ -1,7 +1,7 @@
-/* Writes the FieldsV1 of a new object in one walk over the document.
+/* Writes the FieldsV1 of a new object in one pass over the document.
  *
- * The result is the same as that of a comparison with nothing (typed_compare.c), but no set is
- * built. Creates are the most frequent writes, and building the set took most of their time. */
+ * The result is the same as that of comparing the object with an empty one (typed_compare.c), but no field set is
+ * built. Creates are the most frequent writes, and building the set would take most of their time. */
 #include "kube/apply/managed_resets.h"
 #include "proto/scalar/timefmt.h"
 
@@ -9,18 +9,19 @@
 
 struct creating {
     struct arena *arena;
-    struct str reset; /* the field at the top that the create does not own */
+    /* The top-level field that the server resets, such as "status". The creator does not own it. */
+    struct str reset;
     struct buf out;
 };
 
-/* The text of a step, and the value at it. */
+/* The text of a path step, and the value that the step leads to. */
 struct owned {
     struct str text;
     struct mp value;
 };
 
-/* Appends the members of a value. `there`: the value is always present, so the create only filled
- * it in and does not own the value itself. */
+/* Appends the members of a value as FieldsV1. `there` means that the value is always present, so the creator only
+ * filled it in and does not own the value itself. */
 static bool creating_value(struct creating *c, struct typed_view v, struct mp value, bool there,
                            uint32_t *written);
 
@@ -30,8 +31,8 @@ static int owned_order(const void *x, const void *y)
     return str_cmp(a->text, b->text);
 }
 
-/* Sorts into the order of FieldsV1; most arrays are short and in order. False: a step occurs
- * twice. */
+/* Sorts the steps into FieldsV1 order, by insertion because most arrays are short and already sorted. Returns false if
+ * a step occurs twice. */
 static bool owned_sort(struct owned *all, uint32_t count)
 {
     enum { FEW = 24 };
@@ -46,7 +47,7 @@ static bool owned_sort(struct owned *all, uint32_t count)
     return true;
 }
 
-/* Appends one step and everything below it, or nothing if the create owns nothing there. */
+/* Appends one step and everything below it, or nothing if the creator owns nothing there. */
 static bool creating_member(struct creating *c, enum step_kind kind, struct typed_view v,
                             const struct owned *one, bool there, uint32_t *written)
 {
@@ -71,8 +72,8 @@ static bool creating_member(struct creating *c, enum step_kind kind, struct type
     return true;
 }
 
-/* Adds the fields that are always present and that the document does not have: the create adds them
- * with their object. */
+/* Adds the always-present fields that the document omits, because they are created together with their object. Returns
+ * the new count. */
 static uint32_t creating_implied(struct typed_view v, struct mp map, struct owned *all,
                                  uint32_t count)
 {

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 
-/* The kinds that differ from the rule in managed_reset_paths. */
+/* The subresources whose reset fields differ from the general rule in managed_reset_paths. */
 static const struct {
     const char *kind, *subresource, *paths;
 } exceptions[] = {

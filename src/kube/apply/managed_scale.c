@@ -16,7 +16,7 @@ struct writer managed_scale_writer(const struct writer *of_object)
                            .now_s = of_object->now_s};
 }
 
-/* Each version of a custom resource may have its replicas in another field. */
+/* Each version of a custom resource may keep its replica count in a different field. */
 static struct fieldset scale_replicas_in(struct arena *a, const struct scaled_object *o,
                                          struct str api_version)
 {
@@ -55,8 +55,8 @@ void managed_to_scale(const struct scaled_object *o, struct buf *out)
     arena_free(a);
 }
 
-/* Takes the replicas from the object's managers that own nothing in the Scale. The others
- * keep them, and their entries in `of_scale` are emptied. */
+/* Takes the replica count away from those managers of the object that own nothing in the Scale. The other owners keep
+ * it, and their entries in `of_scale` are emptied. */
 static void scale_disown(const struct scaled_object *o, struct managers *of_object,
                          struct managers *of_scale)
 {
@@ -88,8 +88,8 @@ void managed_from_scale(const struct scaled_object *o, struct mp of_scale, struc
     arena_free(a);
 }
 
-/* A Scale leaves out a number of 0. So, as in Kubernetes, a write of 0 removes the field, which then
- * has no owner. */
+/* A Scale omits a replica count of 0. As in Kubernetes, writing 0 therefore removes the field, which then has no
+ * owner. */
 static void scale_put(int64_t replicas, const struct buf *managed, struct buf *out)
 {
     record_write(out, RECORD(FIELD_MAP("metadata", FIELD_IF(managed->len,

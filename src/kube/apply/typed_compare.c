@@ -9,7 +9,8 @@ struct compare {
 static void compare_value(struct compare *c, struct typed_view v, struct mp before, struct mp after,
                           struct fieldset_node *node);
 
-/* Compares one member of an object or map. `outer` are the objects; MP_END: missing. */
+/* Compares one member of an object or map. `outer` holds the enclosing object before and after the change. A missing
+ * value is MP_END. */
 static void compare_member(struct compare *c, struct typed_view v, struct str key,
                            const struct mp outer[2], struct mp before, struct mp after,
                            struct fieldset *out)
@@ -22,8 +23,8 @@ static void compare_member(struct compare *c, struct typed_view v, struct str ke
                   fieldset_add(c->arena, out, (struct step){STEP_FIELD, key}));
 }
 
-/* Compares the members that neither document has, but that are created or removed with their
- * object, because they are always present. */
+/* Compares the always-present members that neither document lists, because they are created or removed together with
+ * their object. */
 static void compare_implied(struct compare *c, struct typed_view v, const struct mp outer[2],
                             const struct lookup *old, const struct lookup *new,
                             struct fieldset *out)
@@ -50,10 +51,11 @@ static void compare_maps(struct compare *c, struct typed_view v, struct mp befor
     compare_implied(c, v, outer, &old, &new, out);
 }
 
-/* The elements of a list. Those with the same step are chained, beginning with the first. */
+/* An index of the elements of a list. Elements with the same step are chained, starting from the first one. */
 struct elements {
     struct lookup steps;
-    uint32_t *next_same; /* by index; 0 ends the chain */
+    /* For each element, the index of the next one in its chain, or 0 at the end of the chain. */
+    uint32_t *next_same;
 };
 
 static struct elements compare_index(struct compare *c, struct typed_view v, struct mp list)
@@ -121,9 +123,9 @@ static void compare_lists(struct compare *c, struct typed_view v, struct mp befo
     lookup_free(&new.steps);
 }
 
-/* Go always writes some fields, so Kubernetes cannot tell a missing one from its zero value. Such a field arrives here
- * as a value without bytes, and equals zero. An explicit null for a structure still counts as a change, because Go
- * writes an empty structure as {}. */
+/* Go always serializes some fields, so Kubernetes cannot distinguish a missing one from its zero value. Such a missing
+ * field arrives here as a value without bytes, and equals zero. An explicit null for a struct still counts as a change,
+ * because Go writes an empty struct as {}. */
 static bool compare_leaves_differ(struct typed_view v, struct mp before, struct mp after)
 {
     if (before.raw.n && after.raw.n) return !mp_same(before, after);
@@ -154,7 +156,8 @@ struct fieldset typed_compare(struct arena *a, const struct type *type, struct m
 {
     struct compare c = {a};
     struct fieldset out = {0};
-    if (before.type == MP_END) before.type = MP_NIL; /* a new object starts as an empty one */
+    /* A new object is compared with an empty one. */
+    if (before.type == MP_END) before.type = MP_NIL;
     compare_maps(&c, view_root_for_owners(type), before, after, &out);
     fieldset_finish(a, &out);
     return out;

@@ -5,7 +5,7 @@
 struct collector {
     struct arena *arena;
     bool allows_duplicates;
-    struct buf path; /* for the error about duplicates */
+    struct buf path; /* The current path, for the error message about duplicate elements. */
     struct error *err;
 };
 

@@ -29,12 +29,14 @@ static void merge_maps(struct merger *m, struct typed_view v, struct mp live, st
     mp_end_map(out, mark, pairs);
 }
 
-/* Two lists whose elements are merged, and how far each has been written. */
+/* The two lists that are being merged, and the current position in each. */
 struct list_merge {
     struct lookup live, config;
-    bool *is_repeated; /* by index in `live`: a later element has the same keys */
+    /* For each index in `live`, whether a later element has the same keys. */
+    bool *is_repeated;
     uint32_t live_at, config_at;
-    uint32_t shared_at; /* in `config`: the first element from config_at on that `live` has too */
+    /* The index of the first element of `config`, at or after config_at, that is also in `live`. */
+    uint32_t shared_at;
 };
 
 static void merge_find_shared(struct list_merge *l)
@@ -45,7 +47,8 @@ static void merge_find_shared(struct list_merge *l)
         l->shared_at++;
 }
 
-/* Elements of the live list that have the same keys are replaced instead of merged. */
+/* Appends the next element of the configuration, merged with its live counterpart. If several live elements have the
+ * same keys, they are replaced instead of merged. */
 static void merge_configured_element(struct merger *m, struct typed_view v, struct list_merge *l,
                                      struct buf *out)
 {
@@ -57,9 +60,10 @@ static void merge_configured_element(struct merger *m, struct typed_view v, stru
     merge_find_shared(l);
 }
 
-/* Appends the next element, or skips one of the live list and returns false. The live list leads:
- * what only it has is written when it is reached. When it reaches the next shared element, the
- * configuration is written up to that element. Other shared elements wait for their turn. */
+/* Appends the next element, or skips a live element and returns false. The live list drives the order: an element that
+ * only it has is written as soon as it is reached. When it reaches the next shared element, the configuration is
+ * written up to that element. Any other shared element is skipped, and is written at its position in the
+ * configuration. */
 static bool merge_next_element(struct merger *m, struct typed_view v, struct list_merge *l,
                                struct buf *out)
 {

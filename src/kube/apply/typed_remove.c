@@ -15,8 +15,8 @@ static const struct fieldset *removal_below(const struct fieldset_node *node)
     return node ? &node->children : &none;
 }
 
-/* Documents leave out members that are always present and have their zero value. An object that
- * keeps such a member is not empty. */
+/* Returns whether the object keeps an always-present member after the removal. Documents omit such members when they
+ * are zero, but an object that keeps one is not empty. */
 static bool removal_leaves_implied(struct typed_view v, const struct fieldset *set)
 {
     for (unsigned i = 0; v.kind == VIEW_STRUCT && i < v.type->field_count; i++) {
@@ -29,7 +29,7 @@ static bool removal_leaves_implied(struct typed_view v, const struct fieldset *s
     return false;
 }
 
-/* Returns whether the map has members left. */
+/* Appends the map without the members of `set`, and returns whether it has any members left. */
 static bool removal_map(const struct removal *r, struct typed_view v, struct mp map,
                         const struct fieldset *set, struct buf *out)
 {
@@ -46,7 +46,7 @@ static bool removal_map(const struct removal *r, struct typed_view v, struct mp 
     return pairs || removal_leaves_implied(v, set);
 }
 
-/* Returns whether the list has elements left. */
+/* Appends the list without the elements in `set`, and returns whether it has any elements left. */
 static bool removal_list(const struct removal *r, struct typed_view v, struct mp list,
                          const struct fieldset *set, struct buf *out)
 {

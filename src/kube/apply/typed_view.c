@@ -8,7 +8,8 @@ static bool field_is(const struct field *f, const char *list_type)
     return f->list_type && strcmp(f->list_type, list_type) == 0;
 }
 
-/* Lists with only a strategic merge patch key are merged by this key here too, as in Kubernetes. */
+/* As in Kubernetes, a list that has only a strategic merge patch key is also merged by that key in server-side
+ * apply. */
 static bool field_merges(const struct field *f)
 {
     if (f->list_type) return !field_is(f, "atomic");
@@ -47,7 +48,7 @@ static struct typed_view view_field(struct typed_view outer, const struct field 
     return v;
 }
 
-/* An element of a list or a value of a map. */
+/* Returns the view of a list element or a map value. */
 static struct typed_view view_item(struct typed_view outer)
 {
     const struct field *f = outer.field;

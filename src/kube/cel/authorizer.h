@@ -1,21 +1,22 @@
-/* Whether the one who asks may do something: `authorizer.group('apps').resource('deployments')
- * .check('create').allowed()`.
+/* The CEL `authorizer` variable, with which an expression checks the permissions of the requesting user:
+ * `authorizer.group('apps').resource('deployments').check('create').allowed()`.
  *
- * Whoever evaluates expressions with such a variable sets run->authorizer, which decides. A variable's
- * value is cel_access_value(CEL_AUTHORIZER, ...); that of authorizer.requestResource is a CEL_RESOURCE_CHECK
- * which describes the request. */
+ * Code that evaluates expressions with this variable sets run->authorizer, which makes the decisions. The variable's
+ * value is cel_access_value(CEL_AUTHORIZER, ...). The value of authorizer.requestResource is a CEL_RESOURCE_CHECK that
+ * describes the request. */
 #ifndef LOGSHIP_KUBE_CEL_AUTHORIZER_H
 #define LOGSHIP_KUBE_CEL_AUTHORIZER_H
 
 #include "kube/cel/value.h"
 
-/* What is asked. Empty texts were not given. */
+/* The attributes of an authorization check. An empty string means that the attribute was not specified. */
 struct cel_access {
     struct str verb;
-    struct str path; /* of no resource: "/healthz"; then the following are empty */
+    /* A non-resource path, such as "/healthz". If it is set, the resource attributes are empty. */
+    struct str path;
     struct str group, resource, subresource, namespace, name;
     struct str field_selector, label_selector;
-    /* Who: a service account, or the user of the request if both are empty. */
+    /* The service account whose permissions are checked. If both are empty, the requesting user is checked. */
     struct str account_namespace, account_name;
 };
 

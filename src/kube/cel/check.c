@@ -14,7 +14,8 @@ const struct cel_type *checker_fail(struct checker *c, uint32_t at, const char *
     buf_vprintf(&message, format, args);
     va_end(args);
     c->failed = true;
-    if (c->unifier.steps > CEL_UNIFY_STEPS) { /* types of types of types */
+    if (c->unifier.steps > CEL_UNIFY_STEPS) {
+        /* The real cause is that deeply nested types have used up the unifier's step limit. */
         buf_clear(&message);
         buf_puts(&message, "the types of this expression are too large");
     }
@@ -60,7 +61,7 @@ bool checker_path(const struct checker *c, const struct cel_node *n, struct buf 
     return true;
 }
 
-/* A variable or the name of a type. */
+/* Resolves a name to a variable of the environment or to a type. Returns the node's type, or NULL if it is neither. */
 static const struct cel_type *resolve_name(struct checker *c, struct cel_node *n, struct str name)
 {
     for (uint32_t i = 0; i < c->env->variable_count; i++) {
@@ -91,7 +92,7 @@ static const struct cel_type *check_name(struct checker *c, struct cel_node *n)
                         STR_ARGS(n->name));
 }
 
-/* What a field of a value of this type is. */
+/* Returns the type of the field that `n` selects from a value of the type `of`. */
 static const struct cel_type *type_of_field(struct checker *c, struct cel_node *n,
                                             const struct cel_type *of)
 {
@@ -111,7 +112,7 @@ static const struct cel_type *type_of_field(struct checker *c, struct cel_node *
     }
 }
 
-/* The type within an optional, or the type itself. */
+/* If `t` is an optional type, sets *optional and returns the wrapped type. Otherwise it returns `t`. */
 static const struct cel_type *unwrap(struct checker *c, const struct cel_type *t, bool *optional)
 {
     t = cel_unify_resolve(&c->unifier, t);
@@ -175,7 +176,7 @@ const struct cel_type *checker_item(struct checker *c, struct cel_node *n)
     return t;
 }
 
-/* The common type of the items args[first], args[first + step], ... */
+/* Checks the items args[first], args[first + step] and so on, and returns their common type. */
 static const struct cel_type *check_items(struct checker *c, struct cel_node *n, uint32_t first,
                                           uint32_t step)
 {
@@ -254,7 +255,7 @@ const struct cel_type *checker_node(struct checker *c, struct cel_node *n)
     return n->type = check_by_op(c, n);
 }
 
-/* Replaces what is still open; the tree is at most as deep as the parser allows. */
+/* Replaces the type variables that remain in the tree. The recursion is safe because the parser limits the depth. */
 static void finish(struct checker *c, struct cel_node *n)
 {
     n->type = cel_unify_result(&c->unifier, n->type);

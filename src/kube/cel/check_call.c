@@ -5,7 +5,8 @@
 
 #include <assert.h>
 
-/* `sets.contains(a, b)` is parsed as a method of `sets`. */
+/* The parser reads `sets.contains(a, b)` as a method call on `sets`. This turns such a node into a call of the
+ * namespaced function, if there is one. */
 static void join_namespace(struct checker *c, struct cel_node *n)
 {
     struct buf path buf_auto = BUF_INIT;
@@ -41,7 +42,8 @@ static bool is_offered(const struct checker *c, const struct cel_overload *o)
     return o->row->since <= c->env->version;
 }
 
-/* Keeps the overloads that fit; which one runs is decided by the arguments. */
+/* Records the overloads that match the argument types, and returns the result type, or NULL if none matches. The actual
+ * arguments select one of them at run time. */
 static const struct cel_type *choose_overloads(struct checker *c, struct cel_node *n,
                                                const struct cel_overload *all, uint32_t count,
                                                const struct cel_type *const *types)
@@ -97,7 +99,7 @@ static void push_local(struct checker *c, struct str name, const struct cel_type
     if (c->local_count > c->local_max) c->local_max = c->local_count;
 }
 
-/* The types of a macro's variables: keys and values, or indexes and items. */
+/* Determines the types of a macro's variables: the key and value for a map, or the index and item for a list. */
 static void range_types(struct checker *c, struct cel_node *n, const struct cel_type *of,
                         const struct cel_type *out[2])
 {

@@ -1,5 +1,5 @@
-/* Objects that an expression makes: Object.spec{replicas: 3}. Their types know the fields that are given;
- * two of one name are the same. */
+/* Type-checks object literals, such as Object.spec{replicas: 3}. The type of a literal has exactly the fields that it
+ * sets, and two such types are equal if they have the same name. */
 #include "kube/cel/check_internal.h"
 
 #include <stdlib.h>
@@ -14,7 +14,7 @@ static int by_name(const void *a, const void *b)
                    ((const struct pair *)b)->name->value.s);
 }
 
-/* Fields of patches; those of other objects can have any name and value. */
+/* Checks a field of a JSONPatch literal. The fields of other object literals may have any name and value. */
 static void check_patch_field(struct checker *c, const struct cel_node *name,
                               const struct cel_type *found)
 {
@@ -36,7 +36,8 @@ const struct cel_type *checker_object(struct checker *c, struct cel_node *n)
 {
     struct cel_type *type = arena_new_of(c->memory, struct cel_type);
     struct cel_field *fields = arena_array(c->memory, struct cel_field, n->count / 2 + 1);
-    struct pair *pairs = (struct pair *)n->args; /* names and values in turn */
+    /* The arguments alternate between names and values. */
+    struct pair *pairs = (struct pair *)n->args;
     bool is_patch = str_is(n->name, "JSONPatch");
     bool is_known = is_patch || str_is(n->name, "Object") || str_starts(n->name, "Object.");
     if (!c->env->makes_changes || !is_known)

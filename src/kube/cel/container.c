@@ -7,16 +7,18 @@
 #include "kube/cel/utf8.h"
 #include "proto/codec/base64.h"
 
-/* A container with so many items, or so many bytes, is indexed when it is searched first: else each search
- * would read it all. */
+/* A container with at least INDEXED items or INDEXED_BYTES bytes is indexed on its first search, because otherwise
+ * every search would read all of it. */
 enum { INDEXED = 16, INDEXED_BYTES = 1024, TABLE_MIN = 64 };
 
 struct cel_container {
-    const void *at; /* where it lies in the document, or its items if it was made */
+    /* Identifies the container: its address in the document, or its item array if an expression constructed it. */
+    const void *at;
     uint32_t count;
     const struct cel_type *type;
-    const struct cel_value *items; /* or keys and values in turn */
-    struct cel_index *index;       /* of items or keys */
+    /* The items of a list, or the alternating keys and values of a map or object. */
+    const struct cel_value *items;
+    struct cel_index *index; /* The hash index of the items or keys. */
 };
 
 static struct cel_value read_bytes(struct cel_run *run, struct str text)
@@ -75,13 +77,14 @@ struct cel_value cel_read(struct cel_run *run, struct mp v, const struct cel_typ
     }
 }
 
-/* The type of a field, by its key in the document. */
+/* Returns the type of the field that has this key in the document, or NULL if no such field is declared. */
 static const struct cel_type *type_of_key(struct cel_run *run, const struct cel_type *object,
                                           struct str key)
 {
     const struct cel_field *f = cel_type_field(object, key);
     if (f && str_eq(f->key, key)) return f->type;
-    cel_work(run, object->field_count); /* its name is escaped, or it has none */
+    /* The field's CEL name is escaped or the field is not declared, so all fields have to be searched. */
+    cel_work(run, object->field_count);
     for (uint32_t i = 0; i < object->field_count; i++)
         if (str_eq(object->fields[i].key, key)) return object->fields[i].type;
     return NULL;
@@ -111,7 +114,7 @@ static bool next_in_place(struct cel_run *run, struct cel_iter *it)
     return true;
 }
 
-/* Field number i of an object that was made; false: it is not there. */
+/* Reads field number i of a constructed object, computing it first if it is lazy. Returns false if it is not set. */
 static bool made_field(struct cel_run *run, struct cel_value object, uint32_t i,
                        struct cel_value *out)
 {
@@ -156,7 +159,7 @@ bool cel_next(struct cel_run *run, struct cel_iter *it)
     return true;
 }
 
-/* The slot of a container in the evaluation's table, or the free one where it belongs. */
+/* Returns the container's slot in the run's hash table, or the free slot where it belongs. */
 static struct cel_container *find_slot(struct cel_container *table, uint32_t mask,
                                        const struct cel_container *key)
 {
@@ -181,7 +184,7 @@ static bool grow_table(struct cel_run *run)
     return true;
 }
 
-/* Reads all items, of a map or object keys and values in turn. */
+/* Decodes all items of a container into an array. For a map or object, keys and values alternate. */
 static const struct cel_value *read_items(struct cel_run *run, struct cel_value v, uint32_t *count)
 {
     size_t stride = v.kind == CEL_LIST ? 1 : 2, i = 0;
@@ -195,7 +198,8 @@ static const struct cel_value *read_items(struct cel_run *run, struct cel_value 
     return items;
 }
 
-/* The index of a container, made once in an evaluation. NULL: the evaluation has ended. */
+/* Returns the container with its index, which is built once per run. Returns NULL if the evaluation has been
+ * stopped. */
 static const struct cel_container *container_of_value(struct cel_run *run, struct cel_value v)
 {
     struct cel_container c = {v.in_place ? (const void *)v.doc.p : v.items, v.count, v.type, NULL,
@@ -208,7 +212,7 @@ static const struct cel_container *container_of_value(struct cel_run *run, struc
     c.index = c.items ? cel_index_new(run, count) : NULL;
     if (!c.index) return NULL;
     for (uint32_t k = 0; k < count; k++) cel_index_add(run, c.index, c.items, stride, k);
-    /* Comparing items may have added other containers. */
+    /* The slot is looked up again, because comparing items may have added other containers to the table. */
     slot = find_slot(run->containers, run->container_cap - 1, &c);
     run->container_count++;
     *slot = c;

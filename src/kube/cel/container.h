@@ -1,43 +1,46 @@
-/* Lists, maps and objects, whether they were made or lie in the document. */
+/* Access to CEL lists, maps and objects, whether an expression constructed them or they are read in place from the
+ * document. */
 #ifndef LOGSHIP_KUBE_CEL_CONTAINER_H
 #define LOGSHIP_KUBE_CEL_CONTAINER_H
 
 #include "kube/cel/run.h"
 
-/* The value of a part of the document. `type` says how to read it; NULL: as it is. */
+/* Returns the CEL value of a part of the document. `type` says how to interpret it, for example a string as a
+ * timestamp. If `type` is NULL, the value keeps its msgpack type. */
 struct cel_value cel_read(struct cel_run *run, struct mp v, const struct cel_type *type);
 
-/* Visits items, or keys and values; null fields of objects are left out:
+/* Iterates over the items of a list, or the keys and values of a map or object. Null fields of objects are skipped.
+ *
  *     for (struct cel_iter it = cel_items(v); cel_next(run, &it);) ... it.key ... it.value */
 struct cel_iter {
     struct cel_value of;
     struct mp_iter doc;
     uint32_t i;
-    struct cel_value key; /* of a list: the index */
+    struct cel_value key; /* The current key, or the index for a list. */
     struct cel_value value;
 };
 struct cel_iter cel_items(struct cel_value container);
 bool cel_next(struct cel_run *run, struct cel_iter *it);
 
-/* Item number i < count. A large list is indexed when this is first called. */
+/* Returns the item at index i, which must be less than list.count. A large list is indexed on first access. */
 struct cel_value cel_item(struct cel_run *run, struct cel_value list, uint32_t i);
-/* The value under a key, of which numbers of other types are equal; false: there is none. Fields of
- * objects go by their keys in the document. */
+/* Looks up a key, and returns false if it is absent. Numeric keys match by value, whatever their types. Fields of
+ * objects are looked up by their keys in the document, not by their escaped CEL names. */
 bool cel_find(struct cel_run *run, struct cel_value map, struct cel_value key,
               struct cel_value *out);
-/* A declared field of an object of this type; false: it is missing or null. */
+/* Reads a field that the object's type declares. Returns false if the field is missing or null. */
 bool cel_field(struct cel_run *run, struct cel_value object, const struct cel_field *field,
                struct cel_value *out);
-/* Whether an equal item is in the list. */
+/* Returns whether the list has an item that equals `item`. */
 bool cel_contains(struct cel_run *run, struct cel_value list, struct cel_value item);
 
-/* A map of keys and values in turn. Later values of a key replace earlier ones, unless `unique`:
- * then a repeated key is an error. */
+/* Builds a map from `count` pairs, stored as alternating keys and values. If a key is repeated, its last value wins,
+ * unless `unique` is set, in which case the result is an error. */
 struct cel_value cel_map(struct cel_run *run, struct cel_value *pairs, size_t count, bool unique);
-/* Characters, bytes, items or entries; 1 for everything else. */
+/* Returns the number of characters, bytes, items or entries in the value, or 1 for a value without a size. */
 uint64_t cel_size(struct cel_value v);
 
-/* A growing list. */
+/* A list under construction, which grows in the evaluation's memory. */
 struct cel_builder {
     struct cel_value *items;
     uint32_t count, room;

@@ -6,14 +6,15 @@
 
 #include <math.h>
 
-enum { SMALL = 8 }; /* lists that are compared item by item without an index */
+enum { SMALL = 8 }; /* Every index has capacity for at least this many items. */
 
-/* Two integers of any types. */
+/* Compares two integers, each of which may be an int or a uint. */
 static int compare_integers(struct cel_value a, struct cel_value b)
 {
     bool a_negative = a.kind == CEL_INT && a.i < 0, b_negative = b.kind == CEL_INT && b.i < 0;
     if (a_negative != b_negative) return a_negative ? -1 : 1;
-    return (a.u > b.u) - (a.u < b.u); /* two's complement keeps the order of negative numbers */
+    /* Two's complement keeps negative numbers in order when they are compared as unsigned. */
+    return (a.u > b.u) - (a.u < b.u);
 }
 
 static double as_double(struct cel_value v)
@@ -21,7 +22,7 @@ static double as_double(struct cel_value v)
     return v.kind == CEL_DOUBLE ? v.d : v.kind == CEL_INT ? (double)v.i : (double)v.u;
 }
 
-/* An integer and a double are compared as doubles: so the largest integers equal their neighbours. */
+/* An integer and a double are compared as doubles, so very large integers can compare equal to their neighbors. */
 static int compare_numbers(struct cel_value a, struct cel_value b)
 {
     if (a.kind != CEL_DOUBLE && b.kind != CEL_DOUBLE) return compare_integers(a, b);
@@ -59,7 +60,7 @@ static bool equal_items(struct cel_run *run, struct cel_value a, struct cel_valu
     return true;
 }
 
-/* Lists of type set or map: each item of one has an equal item in the other. */
+/* Compares lists of type set or map, which are equal if each item of one has an equal item in the other. */
 static bool equal_sets(struct cel_run *run, struct cel_value a, struct cel_value b)
 {
     for (struct cel_iter it = cel_items(a); cel_next(run, &it);)
@@ -111,17 +112,17 @@ bool cel_equal(struct cel_run *run, struct cel_value a, struct cel_value b)
     }
 }
 
-/* By the double, so that equal numbers of different types have equal hashes. */
+/* Every number is hashed as a double, so that equal numbers of different types have equal hashes. */
 static uint64_t hash_number(struct cel_value v)
 {
-    double d = as_double(v) + 0.0; /* -0 becomes 0 */
+    double d = as_double(v) + 0.0; /* Adding 0.0 turns -0 into 0. */
     return hash_bytes(&d, sizeof d);
 }
 
 static uint64_t hash_container(struct cel_run *run, struct cel_value v)
 {
     uint64_t sum = v.kind == CEL_LIST;
-    /* A sum, since the order of keys does not count, nor that of sets. */
+    /* The hashes are summed, because order is irrelevant for map keys and for lists of type set. */
     for (struct cel_iter it = cel_items(v); cel_next(run, &it);) {
         uint64_t pair[2] = {0, cel_hash(run, it.value)};
         if (v.kind != CEL_LIST) pair[0] = cel_hash(run, it.key);
@@ -152,7 +153,8 @@ uint64_t cel_hash(struct cel_run *run, struct cel_value v)
     case CEL_OPTIONAL:
         return v.items ? cel_hash(run, *v.items) + 1 : 0;
     default:
-        return v.kind; /* rare in lists: they are compared one by one */
+        /* The other kinds are rare in lists, so they share one hash per kind and are compared one by one. */
+        return v.kind;
     }
 }
 
@@ -165,7 +167,7 @@ struct cel_index *cel_index_new(struct cel_run *run, uint32_t count)
     return x;
 }
 
-/* The slot of the equal item, or the free one where it belongs. */
+/* Returns the slot of the item that equals `v`, or the free slot where `v` belongs. */
 static uint32_t index_slot(struct cel_run *run, const struct cel_index *x,
                            const struct cel_value *items, uint32_t stride, struct cel_value v)
 {

@@ -1,29 +1,33 @@
-/* Equality and order of values. */
+/* Equality, ordering and hashing of CEL values. */
 #ifndef LOGSHIP_KUBE_CEL_EQUALITY_H
 #define LOGSHIP_KUBE_CEL_EQUALITY_H
 
 #include "kube/cel/run.h"
 
-/* Numbers are compared by value, whatever their types; other types differ. NaN equals nothing. */
+/* Returns whether two values are equal. Numbers are compared by value across int, uint and double, and a map can equal
+ * an object. Other values of different types are unequal, and NaN equals nothing. */
 bool cel_equal(struct cel_run *run, struct cel_value a, struct cel_value b);
-/* Equal values have equal hashes. */
+/* Returns a hash that is the same for all values that cel_equal considers equal. */
 uint64_t cel_hash(struct cel_run *run, struct cel_value v);
 
 enum { CEL_UNORDERED = 2 };
-/* -1, 0, 1; CEL_UNORDERED for NaN, and for values that have no order. */
+/* Returns -1, 0 or 1 if `a` is less than, equal to or greater than `b`. Returns CEL_UNORDERED for NaN, and for values
+ * that have no order. */
 int cel_compare(struct cel_value a, struct cel_value b);
 
-/* A set of values, for finding equal ones in constant time. */
+/* A hash index over an array of values, which finds an equal value in constant time. */
 struct cel_index {
     uint32_t mask;
-    uint32_t slots[]; /* number of the item + 1; 0: free */
+    uint32_t slots[]; /* Each slot holds an item's number plus 1, or 0 if it is free. */
 };
-/* Indexes items[0], items[stride], ... NULL: out of memory. */
+/* Creates an empty index for up to `count` items. The items stay in the caller's array, at items[0], items[stride] and
+ * so on. Returns NULL if the evaluation is out of memory. */
 struct cel_index *cel_index_new(struct cel_run *run, uint32_t count);
-/* The number of the equal item, which is `next` and was added if there was none before. */
+/* Adds item number `next` to the index and returns `next`. If an equal item is already indexed, it returns the number
+ * of that item instead. */
 uint32_t cel_index_add(struct cel_run *run, struct cel_index *x, const struct cel_value *items,
                        uint32_t stride, uint32_t next);
-/* The number of the equal item, or UINT32_MAX. */
+/* Returns the number of the item that equals `v`, or UINT32_MAX if there is none. */
 uint32_t cel_index_find(struct cel_run *run, const struct cel_index *x,
                         const struct cel_value *items, uint32_t stride, struct cel_value v);
 

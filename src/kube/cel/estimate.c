@@ -5,14 +5,15 @@
 #include "kube/cel/macro.h"
 #include "kube/cel/utf8.h"
 
-/* What is known of a part of the expression. */
+/* The estimated cost and result size of a subexpression. */
 struct guess {
     uint64_t cost;
     struct cel_sizes size;
-    /* The declared type at this place of the document, which knows its largest size; NULL: the value
-     * was made. */
+    /* The type that the schema declares at this position in the document, which gives the value's maximum size. It is
+     * NULL if the expression computes the value. */
     const struct cel_type *place;
-    bool has_entries; /* a list or map that was made: the sizes of its items are known */
+    /* The value is a constructed list or map, and `key` and `item` hold the sizes of its contents. */
+    bool has_entries;
     struct cel_sizes key, item;
 };
 
@@ -28,7 +29,7 @@ static struct cel_sizes join_sizes(struct cel_sizes a, struct cel_sizes b)
     return (struct cel_sizes){a.min < b.min ? a.min : b.min, a.max > b.max ? a.max : b.max};
 }
 
-/* Numbers, times and bools count as 1; texts, lists and maps can have any size. */
+/* Numbers, timestamps, durations and bools have size 1. Strings, lists and maps can have any size. */
 static struct cel_sizes size_of_type(const struct cel_type *t)
 {
     if (t->kind == CEL_OPTIONAL && t->item) t = t->item;
@@ -50,7 +51,8 @@ static struct guess guess_constant(const struct cel_node *n)
     const struct cel_value *v = &n->value;
     if (v->kind == CEL_STRING) g.size.min = g.size.max = utf8_count(v->s);
     if (v->kind == CEL_BYTES) g.size.min = g.size.max = v->s.n;
-    if (v->kind == CEL_TYPE) g = (struct guess){.cost = 1}; /* a name, in Kubernetes */
+    /* Kubernetes treats a type name as an identifier, which costs 1 to read. */
+    if (v->kind == CEL_TYPE) g = (struct guess){.cost = 1};
     return g;
 }
 
@@ -137,9 +139,9 @@ static struct guess guess_condition(struct estimator *e, const struct cel_node *
     return g;
 }
 
-/* Variables of a macro: keys and values of the range, or indexes and items. If the range was made, Kubernetes
- * takes them for as large as the first variable, `self`: usually an object, whose size is 0. Definitions rely
- * on that. */
+/* Estimates the sizes of a macro's variables, which are keys and values, or indexes and items. If the macro iterates
+ * over a computed value, Kubernetes assumes that its items are as large as the first variable, `self`. That is usually
+ * an object, whose size is 0. CRDs rely on this behavior to stay within the cost limit. */
 static void set_locals(struct estimator *e, const struct cel_node *n, struct guess of)
 {
     const struct cel_type *type = n->args[0]->type;
@@ -175,8 +177,8 @@ static struct guess guess_macro(struct estimator *e, const struct cel_node *n)
     if (m->kind <= CEL_MACRO_EXISTS_ONE) g.size = (struct cel_sizes){1, 1};
     if (m->kind == CEL_MACRO_FILTER || m->kind == CEL_MACRO_MAP) start += 10;
     if (m->kind == CEL_MACRO_TRANSFORM || m->kind == CEL_MACRO_ENTRIES) start += 30;
-    if (m->kind == CEL_MACRO_SORT) /* the squares of comparing, and two lists */
-        start = cel_sum(33, cel_scale(cel_product(rounds, rounds), 2.1));
+    /* Sorting costs a quadratic number of comparisons, plus the creation of two lists. */
+    if (m->kind == CEL_MACRO_SORT) start = cel_sum(33, cel_scale(cel_product(rounds, rounds), 2.1));
     g.cost = cel_sum(cel_sum(of.cost, start), cel_product(rounds, each));
     return g;
 }

@@ -1,11 +1,12 @@
-/* The most that an expression can cost, from the largest sizes that its types allow. */
+/* Estimates the worst-case cost of a CEL expression from the maximum sizes that its types allow. */
 #ifndef LOGSHIP_KUBE_CEL_ESTIMATE_H
 #define LOGSHIP_KUBE_CEL_ESTIMATE_H
 
 #include "kube/cel/cel.h"
 #include "kube/cel/node.h"
 
-/* `locals`: how many variables of macros exist at the same time. */
+/* Returns the worst-case cost of a checked expression. `locals` is the maximum number of macro variables that are in
+ * scope at the same time. */
 uint64_t cel_estimate(const struct cel_environment *env, const struct cel_node *root,
                       unsigned locals);
 

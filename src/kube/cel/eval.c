@@ -10,7 +10,7 @@ static struct cel_value stopped(const struct cel_run *run)
     return CEL_MAKE(CEL_ERROR, s, str_of(run->stopped));
 }
 
-/* Evaluates what is free as a part of something else. */
+/* Evaluates an index or a branch of `?:`, where a path (cel_is_path) costs nothing. */
 static struct cel_value eval_free(struct cel_run *run, const struct cel_node *n)
 {
     uint64_t cost = run->cost;
@@ -43,7 +43,8 @@ static bool as_index(struct cel_value v, int64_t *out)
     return v.kind == CEL_INT || v.kind == CEL_UINT;
 }
 
-/* What is under a key or index: found, or with an error in *out that says why not. */
+/* Looks up a key or index and stores the value in *out. If there is none, returns false and stores the error in
+ * *out. */
 static bool look_up(struct cel_run *run, struct cel_value of, struct cel_value key,
                     struct cel_value *out)
 {
@@ -83,7 +84,7 @@ static bool select_field(struct cel_run *run, const struct cel_node *n, struct c
     return look_up(run, of, name, out);
 }
 
-/* a.b, a[b], a.?b, a[?b], has(a.b); and the same with an optional in place of a. */
+/* Evaluates a.b, a[b], a.?b, a[?b] and has(a.b). In each form, `a` may also be an optional. */
 static struct cel_value eval_access(struct cel_run *run, const struct cel_node *n)
 {
     struct cel_value of = cel_eval(run, n->args[0]), key = cel_null(), v;
@@ -103,7 +104,7 @@ static struct cel_value eval_access(struct cel_run *run, const struct cel_node *
     return found ? cel_some(run, v) : cel_none();
 }
 
-/* Lists and maps; what is marked and none is left out. */
+/* Evaluates a list or map literal. An item that is marked with "?" is omitted if its optional is empty. */
 static struct cel_value eval_literal(struct cel_run *run, const struct cel_node *n)
 {
     struct cel_value *items = cel_new(run, struct cel_value, n->count + 1);
@@ -127,7 +128,7 @@ static struct cel_value eval_literal(struct cel_run *run, const struct cel_node 
     return cel_list(items, count);
 }
 
-/* An object with the fields of its type; what is marked and none is left out. */
+/* Evaluates an object literal. A field that is marked with "?" is omitted if its optional is empty. */
 static struct cel_value eval_object(struct cel_run *run, const struct cel_node *n)
 {
     struct cel_value *fields = cel_new(run, struct cel_value, n->count / 2 + 1);
@@ -175,7 +176,7 @@ static struct cel_value eval_call(struct cel_run *run, const struct cel_node *n)
     }
     const struct cel_overload *o = choose(n, args);
     if (!o) return cel_fail(run, "no such overload");
-    /* Even size() reads a whole text, though it costs one unit. */
+    /* String arguments count as work, because even size() reads the whole string although it costs only one unit. */
     for (uint32_t i = 0; i < n->count; i++)
         if (args[i].kind == CEL_STRING && !cel_work(run, args[i].s.n / 64)) return stopped(run);
     struct cel_value result = o->row->run(run, args, n->count);
@@ -184,7 +185,7 @@ static struct cel_value eval_call(struct cel_run *run, const struct cel_node *n)
     return result;
 }
 
-/* One side that decides hides errors of the others. */
+/* Evaluates && and ||. An operand that determines the result suppresses errors in the other operands. */
 static struct cel_value eval_logic(struct cel_run *run, const struct cel_node *n)
 {
     bool decisive = n->op == CEL_OP_OR;

@@ -1,4 +1,4 @@
-/* Runs the tree of an expression. */
+/* Evaluates the syntax tree of a CEL expression. */
 #ifndef LOGSHIP_KUBE_CEL_EVAL_H
 #define LOGSHIP_KUBE_CEL_EVAL_H
 
@@ -8,7 +8,8 @@
 struct cel_value cel_eval(struct cel_run *run, const struct cel_node *n);
 struct cel_value cel_eval_macro(struct cel_run *run, const struct cel_node *n);
 
-/* A variable with fields and indexes behind it. As an index or a branch of `?:` it costs nothing. */
+/* Returns whether the node is a variable, or a plain field selection or index operation. Such a path costs nothing when
+ * it is used as an index or as a branch of `?:`. */
 static inline bool cel_is_path(const struct cel_node *n)
 {
     return n->op == CEL_OP_VARIABLE || n->op == CEL_OP_LOCAL ||

@@ -1,18 +1,19 @@
-/* Loops of macros, with the cost that their expanded form has in Kubernetes (macro.h). */
+/* Evaluates macros as loops, and charges the cost that their expanded form has in Kubernetes (macro.h). */
 #include "kube/cel/eval.h"
 
 #include "kube/cel/container.h"
 #include "kube/cel/library_lists.h"
 #include "kube/cel/macro.h"
 
-/* A loop: variables, and what it has found so far. */
+/* The state of one macro loop: its variables and its result so far. */
 struct loop {
     struct cel_run *run;
     const struct cel_node *n;
     struct cel_value *variables;
     struct cel_iter it;
     struct cel_builder made;
-    struct cel_value error; /* the first one that a later item may hide */
+    /* The first error in all() or exists(). A later item that determines the result suppresses it. */
+    struct cel_value error;
     uint32_t hits;
     bool decided;
 };
@@ -29,7 +30,8 @@ static void set_variables(struct loop *l)
     if (l->n->macro->variables == 2) l->variables[1] = l->it.value;
 }
 
-/* all and exists: an item that decides ends the loop, and hides errors before it. */
+/* Runs one iteration of all() or exists(). An item that determines the result ends the loop and suppresses earlier
+ * errors. */
 static struct cel_value step_quantifier(struct loop *l, bool decisive)
 {
     struct cel_value v = as_bool(l->run, cel_eval(l->run, l->n->args[1]));
@@ -38,7 +40,8 @@ static struct cel_value step_quantifier(struct loop *l, bool decisive)
     return cel_null();
 }
 
-/* Whether the item passes; an error or a bool. */
+/* Evaluates the macro's condition for the current item, and returns a bool or an error. Without a condition, every item
+ * passes. */
 static struct cel_value passes(struct loop *l)
 {
     bool has_condition = l->n->macro->bodies == 2 || l->n->macro->kind == CEL_MACRO_FILTER ||
@@ -59,7 +62,7 @@ static struct cel_value add_entries(struct loop *l, struct cel_value entries)
     return cel_null();
 }
 
-/* Adds what the body makes of the item. */
+/* Runs one iteration of any other looping macro: if the item passes the condition, its result is collected. */
 static struct cel_value step_collect(struct loop *l)
 {
     enum cel_macro_kind kind = l->n->macro->kind;
@@ -76,7 +79,7 @@ static struct cel_value step_collect(struct loop *l)
     if (cel_is_error(v)) return v;
     if (kind == CEL_MACRO_ENTRIES) return add_entries(l, v);
     if (kind == CEL_MACRO_TRANSFORM) cel_add(l->run, &l->made, l->variables[0]);
-    /* A list of a constant is a constant itself. */
+    /* Kubernetes appends each result as a one-item list, which costs nothing to create if the item is a constant. */
     if (kind == CEL_MACRO_MAP && body->op == CEL_OP_CONSTANT) l->run->cost -= 10;
     cel_add(l->run, &l->made, v);
     return v;
@@ -111,7 +114,8 @@ static struct cel_value eval_loop(struct cel_run *run, const struct cel_node *n,
     struct loop l = {.run = run, .n = n, .variables = &run->locals[n->slot], .it = cel_items(of)};
     bool quantifier = n->macro->kind == CEL_MACRO_ALL || n->macro->kind == CEL_MACRO_EXISTS;
     while (cel_next(run, &l.it)) {
-        if (l.decided) { /* the loop's condition is looked at once more */
+        if (l.decided) {
+            /* Kubernetes evaluates the loop condition once more before it leaves the loop. */
             cel_pay(run, n->macro->per_item - 1u);
             break;
         }
@@ -125,7 +129,7 @@ static struct cel_value eval_loop(struct cel_run *run, const struct cel_node *n,
     return run->stopped ? CEL_MAKE(CEL_ERROR, s, str_of(run->stopped)) : result;
 }
 
-/* optMap and optFlatMap: the body runs if there is a value. */
+/* Evaluates optMap and optFlatMap, whose body runs only if the optional has a value. */
 static struct cel_value eval_optional(struct cel_run *run, const struct cel_node *n,
                                       struct cel_value of)
 {

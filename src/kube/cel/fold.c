@@ -9,7 +9,8 @@
 #include <stdio.h>
 
 struct folder {
-    struct cel_run run; /* its memory is the program's */
+    /* The run that evaluates constants. It allocates from the program's arena. */
+    struct cel_run run;
     struct str text;
     bool strict;
     struct map *patterns;
@@ -43,7 +44,7 @@ static int fold_literal(struct folder *f, struct cel_node *n)
     return 0;
 }
 
-/* int('5'), duration('1h'): functions of the library of conversions. */
+/* Folds a type conversion of a constant, such as int('5') or duration('1h'). */
 static int fold_conversion(struct folder *f, struct cel_node *n)
 {
     struct cel_value v = cel_eval(&f->run, n);
@@ -56,7 +57,7 @@ static int fold_conversion(struct folder *f, struct cel_node *n)
     return 0;
 }
 
-/* `x in ['a', 'b']`: the list becomes a map, in which an item is found at once. */
+/* Replaces the constant list in `x in ['a', 'b']` with a map, in which a lookup takes constant time. */
 static void fold_membership(struct folder *f, struct cel_node *n)
 {
     struct cel_value list = n->args[1]->value;
@@ -92,7 +93,7 @@ static int fold_pattern(struct folder *f, struct cel_node *n)
         return fail(f, n->args[1], "invalid matches argument");
     }
     arena_on_free(f->run.memory, regex, regex_free);
-    /* An empty text has no address that could be a key. */
+    /* The key is a copy, because an empty string may have no address that the map could use. */
     struct str key = {arena_text(f->run.memory, pattern->s), pattern->s.n};
     map_put(f->patterns, key.p, key.n, regex);
     return 0;

@@ -1,5 +1,5 @@
-/* Evaluates the constant parts of a checked expression once: lists and maps, conversions, and regular
- * expressions. Kubernetes does the same, so these parts cost nothing later. */
+/* Constant folding for checked CEL expressions. Constant lists, maps, conversions and regular expressions are evaluated
+ * once, at compile time. As in Kubernetes, they then cost nothing at run time. */
 #ifndef LOGSHIP_KUBE_CEL_FOLD_H
 #define LOGSHIP_KUBE_CEL_FOLD_H
 
@@ -7,8 +7,8 @@
 #include "base/map.h"
 #include "kube/cel/node.h"
 
-/* `patterns` gets the compiled regular expressions by their texts; they belong to the arena. `strict`:
- * constants that cannot be read are errors. */
+/* Folds the constants in the tree. `patterns` receives the compiled regular expressions, keyed by their text; the arena
+ * owns them. If `strict` is set, an invalid constant pattern, duration or timestamp is an error. */
 int cel_fold(struct arena *memory, struct str text, bool strict, struct cel_node *root,
              struct map *patterns, struct error *err);
 

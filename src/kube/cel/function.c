@@ -1,4 +1,4 @@
-/* Reads the tables of all libraries once, when the first expression is compiled. */
+/* Parses the function tables of all libraries once, when the first expression is compiled. */
 #include "kube/cel/function.h"
 
 #include "base/mem.h"
@@ -15,8 +15,9 @@ static const struct cel_function_row *const libraries[] = {
 };
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
-static struct arena *memory __attribute__((used)); /* lives as long as the process */
-static struct cel_overload *all;                   /* sorted by name */
+/* The arena for the parsed overloads. It is never freed. */
+static struct arena *memory __attribute__((used));
+static struct cel_overload *all; /* The overloads of all libraries, sorted by name. */
 static size_t all_count;
 
 static const struct {
@@ -57,7 +58,7 @@ static bool take(const char **at, char c)
     return true;
 }
 
-/* A type in a signature: "map(A, int)". */
+/* Parses one type in a signature, such as "map(A, int)". */
 static const struct cel_type *read_type(struct arena *a, const char **at)
 {
     size_t n = strcspn(*at, ".,() ");

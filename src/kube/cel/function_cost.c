@@ -4,8 +4,8 @@
 
 #include <math.h>
 
-#define TEXT    0.1  /* of a character */
-#define PATTERN 0.25 /* of a character of a regular expression */
+#define TEXT    0.1  /* The cost of scanning one character of a string. */
+#define PATTERN 0.25 /* The cost factor for one character of a regular expression. */
 #define ACCESS  350000
 
 uint64_t cel_sum(uint64_t a, uint64_t b)
@@ -29,7 +29,7 @@ static uint64_t smaller(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-/* Each second character can begin a requirement, which is a list and a structure. */
+/* In the worst case, every second character of a selector starts a requirement, which costs a list and a struct. */
 static uint64_t selector_cost(uint64_t text)
 {
     return cel_sum(10, cel_sum(cel_scale(text, TEXT), cel_product(cel_scale(text, 0.5), 50)));
@@ -40,7 +40,7 @@ static uint64_t regex_cost(uint64_t text, uint64_t pattern)
     return cel_product(cel_scale(cel_sum(text, 1), TEXT), cel_scale(pattern, PATTERN));
 }
 
-/* One for each number or bool within, and a tenth of the bytes of each text. */
+/* Returns 1 for each number or bool in the value, plus a tenth of the bytes of each string. */
 static uint64_t traversal_cost(struct cel_run *run, struct cel_value v)
 {
     uint64_t cost = 0;
@@ -132,7 +132,7 @@ uint64_t cel_call_cost(struct cel_run *run, enum cel_cost rule, const struct cel
     return 1;
 }
 
-/* A replacement can make a text longer. */
+/* Returns the maximum size of the result of replace(), which can be longer than its input. */
 static struct cel_sizes replaced(struct cel_sizes text, struct cel_sizes from, struct cel_sizes to)
 {
     struct cel_sizes size = {0};
@@ -173,9 +173,11 @@ static uint64_t new_list_estimate(enum cel_cost rule, const struct cel_estimated
     const struct cel_value *last = args[count - 1].constant;
     bool is_int = last && last->kind == CEL_INT && last->i >= 0;
     if (rule == CEL_COST_FLATTEN && count == 2) depth = is_int ? (uint64_t)last->i : UINT64_MAX;
-    if (rule == CEL_COST_NEW_LIST && args[0].type->kind != CEL_LIST) /* lists.range(n) */
+    /* This is lists.range(n), whose result has n items. */
+    if (rule == CEL_COST_NEW_LIST && args[0].type->kind != CEL_LIST)
         size = is_int ? (uint64_t)last->i : UINT64_MAX;
-    if (rule == CEL_COST_NEW_LIST && count == 3 && is_int) size = (uint64_t)last->i; /* slice */
+    /* The result of slice(start, end) has at most `end` items. */
+    if (rule == CEL_COST_NEW_LIST && count == 3 && is_int) size = (uint64_t)last->i;
     *result = (struct cel_sizes){0, size};
     return cel_sum(cel_product(size, depth), 11);
 }
@@ -196,7 +198,7 @@ static uint64_t equal_estimate(const struct cel_estimated *args)
     return cel_scale(smaller(args[0].size.max, args[1].size.max), TEXT);
 }
 
-/* With addresses of 16 bytes, the longest. */
+/* The estimate assumes the longest addresses, which have 16 bytes. */
 static uint64_t range_estimate(bool range, uint64_t text)
 {
     return cel_sum(cel_scale(32, TEXT) + (range ? cel_scale(16, TEXT) + 1 : 0),

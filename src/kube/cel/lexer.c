@@ -8,7 +8,7 @@ static const char *const keywords[] = {"true", "false", "null", "in"};
 static const char *const reserved[] = {
     "as",  "break", "const",   "continue",  "else",   "for", "function", "if",   "import",
     "let", "loop",  "package", "namespace", "return", "var", "void",     "while"};
-/* The longer signs first. */
+/* Longer operators come first, so that "<=" is not read as "<". */
 static const char *const signs[] = {"==", "!=", "<=", ">=", "&&", "||", "<", ">",
                                     "+",  "-",  "*",  "/",  "%",  "!",  "?", ":",
                                     ".",  ",",  "(",  ")",  "[",  "]",  "{", "}"};
@@ -81,7 +81,8 @@ static struct cel_token token_number(struct str s, size_t start)
     return (struct cel_token){kind, {s.p + start, i - start}};
 }
 
-/* The length of the prefix before a quote (r, b, br ...), or -1 if no text begins here. */
+/* Returns the length of the prefix (r, b, br and so on) before an opening quote, or -1 if no string or bytes literal
+ * starts at i. */
 static int text_prefix(struct str s, size_t i)
 {
     bool raw = false, bytes = false;

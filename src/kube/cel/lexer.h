@@ -1,5 +1,5 @@
-/* Words of an expression: names, numbers, texts and signs. Texts of literals are decoded by
- * literal.c. */
+/* Splits a CEL expression into tokens: names, numbers, strings and punctuation. String and bytes literals are decoded
+ * in literal.c. */
 #ifndef LOGSHIP_KUBE_CEL_LEXER_H
 #define LOGSHIP_KUBE_CEL_LEXER_H
 
@@ -11,30 +11,32 @@
 enum cel_token_kind {
     CEL_TOKEN_END,
     CEL_TOKEN_NAME,
-    CEL_TOKEN_QUOTED_NAME, /* `a-b`, after a dot */
+    CEL_TOKEN_QUOTED_NAME, /* A field name in backquotes after a dot, such as `a-b`. */
     CEL_TOKEN_INT,
     CEL_TOKEN_UINT,
     CEL_TOKEN_DOUBLE,
     CEL_TOKEN_STRING,
     CEL_TOKEN_BYTES,
-    CEL_TOKEN_SIGN, /* an operator or a bracket */
+    CEL_TOKEN_SIGN, /* An operator, bracket or other punctuation. */
     CEL_TOKEN_BAD
 };
 
 struct cel_token {
     enum cel_token_kind kind;
-    struct str text; /* as written; of a quoted name without its quotes */
+    /* The token as written in the source, except that a quoted name excludes its backquotes. */
+    struct str text;
 };
 
-/* Reads the next word and moves *at, which begins at 0, behind it. */
+/* Reads the next token and advances *at past it. The caller starts with *at set to 0. */
 struct cel_token cel_token_next(struct str source, size_t *at);
 
-/* A word that cannot name a variable: a keyword, or reserved for later versions. */
+/* Returns whether the word cannot be a variable name, because it is a keyword or is reserved for future versions of
+ * CEL. */
 bool cel_is_reserved(struct str word);
-bool cel_is_keyword(struct str word); /* true, false, null, in */
+bool cel_is_keyword(struct str word); /* Returns whether the word is true, false, null or in. */
 
-/* The text of a string or bytes literal with its quotes and prefix; in `memory` if it has escapes.
- * NULL, or what is wrong with it. */
+/* Decodes a string or bytes literal, whose token includes the quotes and prefix. *out points into the source, or into
+ * `memory` if the literal had to be unescaped. Returns NULL on success, or else an error message. */
 const char *cel_literal_text(struct arena *memory, struct cel_token token, struct str *out);
 
 #endif

@@ -1,8 +1,9 @@
-/* Each call gives a copy of what is asked with one part more. */
+/* The CEL authorizer library. Each builder call, such as group() or resource(), returns a copy of the authorization
+ * check with one more attribute set. */
 #include "kube/cel/authorizer.h"
 #include "kube/cel/function.h"
 
-/* A copy of what is asked so far, with another text in the member at this offset. */
+/* Returns a copy of the check `so_far` in which the attribute at the byte offset `member` is set to `text`. */
 static struct cel_value with(struct cel_run *run, struct cel_value so_far, enum cel_kind kind,
                              size_t member, struct cel_value text)
 {

@@ -1,4 +1,4 @@
-/* Conversions between types. Those of constants are made when an expression is compiled. */
+/* The CEL type conversion functions. Conversions of constants are folded when the expression is compiled. */
 #include "kube/cel/function.h"
 #include "kube/cel/text.h"
 #include "kube/cel/time.h"
@@ -20,7 +20,7 @@ static struct cel_value unreadable(struct cel_run *run, enum cel_kind wanted)
 static struct cel_value double_to_int(CEL_CALL)
 {
     double d = args[0].d;
-    /* The limits themselves are rounded numbers, and refused. */
+    /* The limits themselves are rejected too, because as doubles they may be the result of rounding. */
     if (!(d > -9223372036854775808.0 && d < 9223372036854775808.0))
         return cel_fail(run, "integer overflow");
     return cel_int((int64_t)d);

@@ -3,7 +3,7 @@
 #include "kube/cel/container.h"
 #include "kube/cel/equality.h"
 
-/* All items as an array; of a list that was made its own. */
+/* Returns all items as an array. For a constructed list, this is the list's own array and not a copy. */
 static const struct cel_value *items_of(struct cel_run *run, struct cel_value list)
 {
     struct cel_builder all = {0};
@@ -12,7 +12,7 @@ static const struct cel_value *items_of(struct cel_run *run, struct cel_value li
     return run->stopped ? NULL : all.items;
 }
 
-/* The values of the fields that identify an item of a list of type map. */
+/* Returns the values of the key fields that identify an item in a list of type map. */
 static struct cel_value key_of(struct cel_run *run, const struct cel_type *list,
                                struct cel_value item)
 {
@@ -26,7 +26,8 @@ static struct cel_value key_of(struct cel_run *run, const struct cel_type *list,
     return cel_list(key.items, key.count);
 }
 
-/* Joins lists of type set or map: an item of b with the key of an earlier one takes its place. */
+/* Concatenates two lists of type set or map. In a list of type map, an item replaces an earlier one with the same
+ * keys. */
 static struct cel_value add_by_key(struct cel_run *run, const struct cel_value *lists,
                                    const struct cel_type *type)
 {
@@ -79,7 +80,7 @@ static struct cel_value list_is_sorted(CEL_CALL)
     return cel_bool(true);
 }
 
-/* The smallest (sign 1) or largest item (-1). */
+/* Returns the smallest item if `sign` is 1, and the largest if it is -1. */
 static struct cel_value extreme(struct cel_run *run, struct cel_value list, int sign)
 {
     struct cel_value best = {0};
@@ -113,7 +114,7 @@ static struct cel_value add_number(struct cel_run *run, struct cel_value a, stru
                     : a;
 }
 
-/* The items' type is that of the first one; `kind` is that of the empty sum. */
+/* The sum has the type of the first item, or the type `kind` if the list is empty. */
 static struct cel_value sum(struct cel_run *run, struct cel_value list, enum cel_kind kind)
 {
     struct cel_value total = {.kind = (uint8_t)kind};
@@ -233,7 +234,7 @@ static struct cel_value list_distinct(CEL_CALL)
     return cel_list(all.items, all.count);
 }
 
-/* Merges two sorted runs of numbers of items. */
+/* One step of merge sort, which merges two adjacent sorted runs of item indexes. */
 static void merge(const struct cel_value *keys, const uint32_t *from, uint32_t *to, size_t start,
                   size_t middle, size_t end)
 {
@@ -274,7 +275,7 @@ static struct cel_value list_sort(CEL_CALL)
     return cel_sort(run, args[0], args[0]);
 }
 
-/* Functions of lists whose items have an order. */
+/* The function rows for lists whose item type is ordered. */
 #define ORDERED_LIST(type)                                                                         \
     {.name = "isSorted",                                                                           \
      .signature = "list(" type ").() bool",                                                        \

@@ -1,13 +1,13 @@
-/* Functions of lists that operators and macros use, too. */
+/* The CEL list functions that operators and macros also use. */
 #ifndef LOGSHIP_KUBE_CEL_LIBRARY_LISTS_H
 #define LOGSHIP_KUBE_CEL_LIBRARY_LISTS_H
 
 #include "kube/cel/function.h"
 
-/* a + b. A list of type set gets only what it does not have; in one of type map, items of b replace
- * those with the same keys. */
+/* Concatenates two lists, a + b. If `a` has the list type set, only items that it lacks are added. If it has the list
+ * type map, items of `b` replace those with the same keys. */
 struct cel_value cel_list_add(CEL_CALL);
-/* The list in the order of its keys, another list of the same length. */
+/* Returns `list` sorted by `keys`, a list of the same length that holds the sort key of each item. */
 struct cel_value cel_sort(struct cel_run *run, struct cel_value list, struct cel_value keys);
 
 #endif

@@ -1,4 +1,4 @@
-/* The formats of names and values in Kubernetes, with its messages. */
+/* The CEL format library, which validates strings against the named formats of Kubernetes, with the same messages. */
 #include "base/mem.h"
 #include "kube/cel/container.h"
 #include "kube/cel/function.h"
@@ -8,9 +8,9 @@
 
 struct cel_format_rule {
     const char *name;
-    /* NULL, or what is wrong, a message on each line. */
+    /* Returns NULL if the string is valid, or else the error messages, one per line. */
     const char *(*check)(struct str s);
-    bool is_prefix; /* more will follow: a hyphen may stand at the end */
+    bool is_prefix; /* The string is only the prefix of a name, so it may end with a hyphen. */
 };
 
 static const char *check_uri(struct str s)
@@ -92,7 +92,7 @@ static struct cel_value format_named(CEL_CALL)
     return cel_none();
 }
 
-/* An optional list of messages. */
+/* Returns an empty optional if the string is valid, or else an optional with the list of error messages. */
 static struct cel_value format_validate(CEL_CALL)
 {
     const struct cel_format_rule *r = args[0].format;
@@ -101,7 +101,8 @@ static struct cel_value format_validate(CEL_CALL)
     struct str all, line;
     if (r->is_prefix && text.s.n > 1 && text.s.p[text.s.n - 1] == '-') {
         text = cel_copy_text(run, text.s);
-        if (text.s.n) ((char *)text.s.p)[text.s.n - 1] = 'a'; /* the copy is our own */
+        /* The string is a private copy, so it may be modified. */
+        if (text.s.n) ((char *)text.s.p)[text.s.n - 1] = 'a';
     }
     all = str_of(r->check(text.s));
     while (str_split(&all, '\n', &line)) cel_add(run, &messages, cel_copy_text(run, line));

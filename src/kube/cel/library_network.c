@@ -1,4 +1,5 @@
-/* IP addresses and ranges. IPv4 addresses in IPv6 form and zones are refused, as in Kubernetes. */
+/* The CEL library for IP addresses and CIDR ranges. As in Kubernetes, IPv4-mapped IPv6 addresses and addresses with a
+ * zone are rejected. */
 #include "kube/cel/container.h"
 #include "kube/cel/function.h"
 
@@ -17,7 +18,7 @@ static bool is_mapped(struct ip ip)
 }
 
 enum fault { FAULT_NONE, FAULT_UNREADABLE, FAULT_ZONE, FAULT_MAPPED };
-enum { SHOWN_MAX = 60 }; /* bytes of a text in an error */
+enum { SHOWN_MAX = 60 }; /* The maximum number of input bytes that an error message quotes. */
 
 static enum fault parse_ip(struct str s, struct ip *out)
 {
@@ -65,7 +66,7 @@ static struct cel_value ip_family(CEL_CALL)
     return cel_int(args[0].range->first.size == 4 ? 4 : 6);
 }
 
-/* Whether the address is in the IPv4 or the IPv6 range. */
+/* Returns whether the address is in `range4` or `range6`, depending on its family. */
 static bool within(struct cel_value v, const char *range4, const char *range6)
 {
     struct ip_range range;
@@ -110,7 +111,7 @@ static struct cel_value ip_is_global_unicast(CEL_CALL)
                     !within(args[0], "224.0.0.0/4", "ff00::/8"));
 }
 
-/* The bits behind the prefix stay: 10.0.0.1/8 has the address 10.0.0.1. */
+/* Parses a CIDR and keeps the bits after the prefix, so 10.0.0.1/8 has the address 10.0.0.1. */
 static enum fault parse_range(struct str s, struct ip *ip, uint8_t *bits)
 {
     struct ip_range range;

@@ -1,4 +1,4 @@
-/* Operators, and functions that take any value. */
+/* The CEL operators, and the generic functions size() and type(). */
 #include "kube/cel/container.h"
 #include "kube/cel/equality.h"
 #include "kube/cel/function.h"
@@ -69,7 +69,8 @@ static struct cel_value negate(CEL_CALL)
 
 static struct cel_value add_int(CEL_CALL)
 {
-    struct cel_value r = args[0]; /* also of durations */
+    /* Copying the operand keeps its kind, because this function also adds durations. */
+    struct cel_value r = args[0];
     if (!__builtin_add_overflow(args[0].i, args[1].i, &r.i)) return r;
     return cel_fail(run, r.kind == CEL_INT ? OVERFLOW_INT : OVERFLOW_SPAN);
 }
@@ -150,7 +151,8 @@ static struct cel_value multiply_double(CEL_CALL)
 
 static struct cel_value divide_double(CEL_CALL)
 {
-    return cel_double(args[0].d / args[1].d); /* by zero: infinite, as IEEE 754 has it */
+    /* Division by zero is not an error for doubles; it follows IEEE 754. */
+    return cel_double(args[0].d / args[1].d);
 }
 
 static struct cel_value add_text(CEL_CALL)
@@ -204,7 +206,7 @@ static struct cel_value size(CEL_CALL)
 
 static struct cel_value type_of_value(CEL_CALL)
 {
-    /* The type with its fields tells one kind of object from another. */
+    /* The result records only the value's kind, not the fields that would distinguish one object type from another. */
     const struct cel_type *type = cel_type_of(args[0].kind);
     return (struct cel_value){.kind = CEL_TYPE, .type = type};
 }

@@ -1,4 +1,4 @@
-/* Values that may be missing. */
+/* The CEL library for optional values. */
 #include "kube/cel/container.h"
 #include "kube/cel/function.h"
 
@@ -33,7 +33,7 @@ static bool is_zero(struct cel_value v)
     case CEL_MAP:
     case CEL_OBJECT:
         return !v.count;
-    case CEL_TIMESTAMP: /* the first moment of year 1 */
+    case CEL_TIMESTAMP: /* The zero timestamp is the start of year 1. */
         return v.time.unix_s == -62135596800 && !v.time.ns;
     default:
         return false;
@@ -65,7 +65,7 @@ static struct cel_value optional_or_value(CEL_CALL)
     return args[0].items ? *args[0].items : args[1];
 }
 
-/* The values of a list of optionals. */
+/* Returns the values in a list of optionals, skipping the empty ones. */
 static struct cel_value optional_unwrap(CEL_CALL)
 {
     struct cel_builder values = {0};

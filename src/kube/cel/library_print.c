@@ -1,4 +1,4 @@
-/* "%d of %s".format([1, x]), with the forms that Kubernetes has. */
+/* Implements the CEL format() function, as in "%d of %s".format([1, x]), with the same output as Kubernetes. */
 #include "kube/cel/container.h"
 #include "kube/cel/function.h"
 #include "kube/cel/text.h"
@@ -9,7 +9,8 @@
 
 enum { PRECISION = 6, PRECISION_MAX = 100, NUMBER = 512, DEPTH_MAX = 50 };
 
-/* The text so far. Values can hold others many times, so the length is limited on the way. */
+/* The output of one format() call. A value can contain another value many times, so the length limit is checked while
+ * printing. */
 struct printer {
     struct cel_run *run;
     struct buf out;
@@ -17,7 +18,7 @@ struct printer {
 
 static void print_value(struct printer *p, struct cel_value v, unsigned depth);
 
-/* With quotes, for lists and maps. */
+/* Prints a string with quotes and escapes, as it appears inside a list or map. */
 static void print_quoted(struct printer *p, struct str s)
 {
     static const char special[] = "\a\b\f\n\r\t\v\\\"", letters[] = "abfnrtv\\\"";
@@ -57,9 +58,9 @@ static void print_item(struct printer *p, struct cel_value v, unsigned depth)
     }
 }
 
-/* Entries of maps in the order of their printed keys. */
+/* One printed entry of a map. Entries are sorted by their printed keys. */
 struct entry {
-    size_t start, key_end, end; /* in the text */
+    size_t start, key_end, end; /* Byte offsets in the printed text. */
 };
 
 static int by_key(const void *a, const void *b, void *text)
@@ -120,7 +121,7 @@ static void print_value(struct printer *p, struct cel_value v, unsigned depth)
     }
 }
 
-/* Commas between thousands, as Americans write them. */
+/* Prints a fixed-point number with commas as thousands separators, as in the US locale. */
 static void print_fixed(struct printer *p, double d, int precision)
 {
     char digits[NUMBER];
@@ -135,7 +136,7 @@ static void print_fixed(struct printer *p, double d, int precision)
     buf_puts(&p->out, digits + whole);
 }
 
-/* 3.14×10⁰⁰ */
+/* Prints a number in scientific notation, such as 3.14×10⁰⁰. */
 static void print_scientific(struct printer *p, double d, int precision)
 {
     static const char *const raised[] = {"⁰", "¹", "²", "³", "⁴", "⁵", "⁶", "⁷", "⁸", "⁹"};
@@ -147,7 +148,7 @@ static void print_scientific(struct printer *p, double d, int precision)
     for (e += 2; *e; e++) buf_puts(&p->out, raised[*e - '0']);
 }
 
-/* Digits in a base that is a power of two. */
+/* Prints an integer in base 2^bits. */
 static void print_base(struct printer *p, struct cel_value v, unsigned bits, const char *digits)
 {
     char text[65], *at = text + sizeof text;
@@ -165,7 +166,8 @@ static bool is_whole(struct cel_value v)
     return v.kind == CEL_INT || v.kind == CEL_UINT;
 }
 
-/* NULL, or which types the clause takes. */
+/* Prints a value for one formatting clause. Returns NULL, or an error message that names the types the clause
+ * accepts. */
 static const char *print_clause(struct printer *p, char clause, int precision, struct cel_value v)
 {
     const char *digits = clause == 'X' ? "0123456789ABCDEF" : "0123456789abcdef";
@@ -215,7 +217,8 @@ static const char *print_clause(struct printer *p, char clause, int precision, s
     }
 }
 
-/* ".3" before the letter of a clause; -1: it is none. */
+/* Parses the precision, such as ".3", before the letter of a clause. Returns the default if there is none, and -1 if it
+ * is too large. */
 static int read_precision(struct str s, size_t *at)
 {
     int precision = 0;

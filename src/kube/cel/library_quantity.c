@@ -1,5 +1,5 @@
-/* Quantities of resources, exactly: 128 bits of billionths. Larger ones count as the largest, which is
- * 10^29 units. */
+/* The CEL library for resource quantities. A quantity is stored exactly, as a 128-bit number of billionths. Larger
+ * values saturate at the maximum, which is about 10^29 units. */
 #include "kube/cel/function.h"
 #include "kube/cel/opaque.h"
 
@@ -12,7 +12,8 @@ typedef __int128 wide;
 
 struct cel_quantity {
     wide nano;
-    double about; /* also of those that are larger */
+    /* The approximate value in whole units, which is valid even if too_large is set. */
+    double about;
     bool too_large;
 };
 
@@ -20,7 +21,7 @@ static const char BAD_FORM[] = "quantities must match the regular expression "
                                "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 static const char BAD_SUFFIX[] = "unable to parse quantity's suffix";
 
-/* The factor of a suffix as 2^binary * 10^decimal; false: there is no such suffix. */
+/* Parses a suffix into the factor 2^binary * 10^decimal. Returns false if the suffix is unknown. */
 static bool read_suffix(struct str s, int *binary, int *decimal)
 {
     static const char powers[] = "KMGTPE", decimals[] = "num kMGTPE";
@@ -53,7 +54,7 @@ static void scale(struct cel_quantity *q, int binary, int decimal)
         q->too_large |= __builtin_mul_overflow(q->nano, (wide)10, &q->nano);
 }
 
-/* NULL, or what is wrong. */
+/* Parses a quantity. Returns NULL on success, or else an error message. */
 static const char *parse(struct str s, struct cel_quantity *q)
 {
     size_t i = 0, digits = 0, points = 0;
@@ -68,7 +69,9 @@ static const char *parse(struct str s, struct cel_quantity *q)
             continue;
         }
         digits++;
-        if (q->nano > WIDE_MAX / 10 - 1) { /* digits that no longer fit: zeros count as scale */
+        if (q->nano > WIDE_MAX / 10 - 1) {
+            /* Digits that no longer fit are treated as zeros. Before the decimal point, they still increase the
+             * scale. */
             shift += !points;
             continue;
         }
@@ -168,7 +171,7 @@ static struct cel_value quantity_as_double(CEL_CALL)
     return cel_double(args[0].quantity->about);
 }
 
-/* The second argument is a quantity or an integer. */
+/* Adds or subtracts the second argument, which is a quantity or an integer. */
 static struct cel_value add(struct cel_run *run, const struct cel_value *args, int sign)
 {
     struct cel_quantity q = *args[0].quantity, other;

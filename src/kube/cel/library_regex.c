@@ -1,10 +1,11 @@
-/* Regular expressions: RE2, which takes linear time. */
+/* The CEL regular expression functions. They use RE2, which matches in linear time. */
 #include "kube/cel/container.h"
 #include "kube/cel/function.h"
 #include "kube/cel/regex.h"
 #include "kube/cel/utf8.h"
 
-/* False: no match, or the evaluation has stopped. `hit` may be NULL. */
+/* Searches the text and counts the work. Returns false if there is no match or the evaluation has been stopped. `hit`
+ * may be NULL. */
 static bool search(struct cel_run *run, const struct regex *r, struct str text, size_t at,
                    struct str *hit)
 {
@@ -41,8 +42,8 @@ static struct cel_value string_find_all(CEL_CALL)
     int64_t limit = count > 2 ? args[2].i : -1;
     const struct regex *r = cel_regex(run, args[1], &wrong);
     if (!r) return wrong;
-    /* After an empty hit the search goes on behind the next character. RE2 may look at all of the rest each
-     * time. */
+    /* After an empty match, the search continues after the next character. Each search is charged for the rest of the
+     * string, because RE2 may scan all of it. */
     for (size_t at = 0, last = SIZE_MAX;
          hits.count != limit && at <= s.n && cel_work(run, 10 + (s.n - at) / 64);) {
         if (!search(run, r, s, at, &hit)) break;

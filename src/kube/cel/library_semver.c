@@ -1,4 +1,4 @@
-/* Semantic versions: 1.2.3-beta.1+build. */
+/* The CEL library for semantic versions, such as 1.2.3-beta.1+build. */
 #include "kube/cel/function.h"
 #include "kube/cel/opaque.h"
 
@@ -6,8 +6,8 @@
 
 struct cel_semver {
     uint64_t numbers[3];
-    struct str pre;   /* "beta.1": before the release */
-    struct str build; /* does not count in comparisons */
+    struct str pre;   /* The pre-release part, such as "beta.1". */
+    struct str build; /* The build metadata, which comparisons ignore. */
 };
 
 static bool all_digits(struct str s)
@@ -17,7 +17,8 @@ static bool all_digits(struct str s)
     return s.n;
 }
 
-/* Parts of letters, digits and hyphens between dots; numbers have no zeros in front. */
+/* Returns whether the text consists of dot-separated identifiers made of letters, digits and hyphens. If `numbers` is
+ * set, numeric identifiers must not have leading zeros. */
 static bool valid_parts(struct str s, bool numbers)
 {
     struct str part;
@@ -30,7 +31,8 @@ static bool valid_parts(struct str s, bool numbers)
     return true;
 }
 
-/* Cuts what follows the sign off the text; false: the sign is there, and nothing valid behind it. */
+/* Removes `sign` and everything after it from *s, and stores the part after it in *tail. Returns false if `sign` is
+ * present but that part is invalid. */
 static bool cut_tail(struct str *s, char sign, bool numbers, struct str *tail)
 {
     const char *at = s->n ? memchr(s->p, sign, s->n) : NULL;
@@ -40,7 +42,8 @@ static bool cut_tail(struct str *s, char sign, bool numbers, struct str *tail)
     return tail->n && valid_parts(*tail, numbers);
 }
 
-/* NULL, or what is wrong. `lax`: a "v" in front, zeros, and missing numbers are allowed. */
+/* Parses a version. Returns NULL on success, or else an error message. `lax` allows a leading "v", leading zeros and
+ * missing numbers. */
 static const char *parse(struct str s, bool lax, struct cel_semver *v)
 {
     struct str number, rest = s;
@@ -61,17 +64,20 @@ static const char *parse(struct str s, bool lax, struct cel_semver *v)
             return "Version number must not contain leading zeroes";
         if (!str_to_u64(number, &v->numbers[count])) return "Version number is too large";
     }
-    if (count < 3 && !lax) return "No Major.Minor.Patch elements found"; /* "1.2-a.b" */
+    /* In "1.2-a.b", the earlier count included a dot of the pre-release part. */
+    if (count < 3 && !lax) return "No Major.Minor.Patch elements found";
     if (count < 3 && (v->pre.n || v->build.n))
         return "short version cannot contain PreRelease/Build meta data";
     return NULL;
 }
 
-/* Numbers come before words, and a shorter text before its continuation. */
+/* Compares two pre-release parts. Numeric identifiers sort before alphanumeric ones, and a prefix sorts before a longer
+ * text. */
 static int compare_pre(struct str a, struct str b)
 {
     struct str x, y;
-    if (!a.n || !b.n) return (b.n > 0) - (a.n > 0); /* a release comes after its betas */
+    /* A release sorts after its pre-releases. */
+    if (!a.n || !b.n) return (b.n > 0) - (a.n > 0);
     for (;;) {
         bool more_a = str_split(&a, '.', &x), more_b = str_split(&b, '.', &y);
         if (!more_a || !more_b) return more_a - more_b;

@@ -1,9 +1,9 @@
-/* Lists as sets: neither order nor repeated items count. */
+/* The CEL sets library, which treats lists as sets and ignores order and duplicates. */
 #include "kube/cel/container.h"
 #include "kube/cel/equality.h"
 #include "kube/cel/function.h"
 
-/* Whether all items of the second list are in the first (all), or any. */
+/* Returns whether `list` contains every item of `part` if `all` is set, or at least one of them otherwise. */
 static bool covers(struct cel_run *run, struct cel_value list, struct cel_value part, bool all)
 {
     struct cel_builder items = {0};

@@ -1,5 +1,5 @@
-/* Texts, by characters. Results are measured before they are written: a replacement can be far
- * longer than what it is made from. */
+/* The CEL string functions, which index by character rather than by byte. Results are measured before they are written,
+ * because a replacement can be far longer than its inputs. */
 #include "kube/cel/container.h"
 #include "kube/cel/function.h"
 #include "kube/cel/text.h"
@@ -10,7 +10,7 @@ static struct str part(struct str s, size_t start, size_t end)
     return (struct str){s.p + start, end - start};
 }
 
-/* The byte at which `what` begins, from `at` on; SIZE_MAX: nowhere. */
+/* Returns the byte offset of the first occurrence of `what` at or after `at`, or SIZE_MAX if there is none. */
 static size_t find(struct str s, size_t at, struct str what)
 {
     if (!what.n) return at;
@@ -84,11 +84,11 @@ static struct cel_value string_substring(CEL_CALL)
                            utf8_offset(args[0].s, (size_t)end)));
 }
 
-/* Letters beyond ASCII stay as they are. */
+/* Swaps the case of the 26 ASCII letters that start at `first`. All other characters are unchanged. */
 static struct cel_value change_case(struct cel_run *run, struct str s, char first)
 {
     struct cel_value copy = cel_copy_text(run, s);
-    char *text = (char *)copy.s.p; /* it was made just now */
+    char *text = (char *)copy.s.p; /* The string is a fresh copy, so it may be modified. */
     for (size_t i = 0; i < copy.s.n; i++)
         if (text[i] >= first && text[i] < first + 26) text[i] ^= 0x20;
     return copy;
@@ -121,7 +121,8 @@ static struct cel_value string_trim(CEL_CALL)
     return cel_string(part(s, start, end));
 }
 
-/* Where the next piece ends: before `separator`, or after one character if that is empty. */
+/* Returns the offset at which the next piece ends: at `separator`, or after one character if the separator is empty.
+ * Returns SIZE_MAX for the last piece. */
 static size_t next_cut(struct str s, size_t at, struct str separator)
 {
     if (separator.n) return find(s, at, separator);
@@ -145,8 +146,8 @@ static struct cel_value string_split(CEL_CALL)
     return cel_list(pieces.items, pieces.count);
 }
 
-/* Where the next piece that is replaced begins; an empty one stands before each character and at the
- * end. */
+/* Returns the offset of the next occurrence of `from`, or SIZE_MAX if there is none. An empty `from` matches before
+ * each character and at the end. */
 static size_t next_hit(struct str s, size_t at, struct str from, bool first)
 {
     if (from.n) return find(s, at, from);
@@ -166,7 +167,8 @@ static struct cel_value string_replace(CEL_CALL)
     if (!hits) return args[0];
     size_t rest = s.n - hits * from.n;
     if (to.n && hits > (CEL_MEMORY_MAX - rest) / to.n) {
-        cel_alloc(run, CEL_MEMORY_MAX, 2); /* stops the evaluation */
+        /* This oversized allocation stops the evaluation with the memory limit error. */
+        cel_alloc(run, CEL_MEMORY_MAX, 2);
         return cel_null();
     }
     char *text = cel_alloc(run, rest + hits * to.n + 1, 1), *end = text;
@@ -211,7 +213,7 @@ static struct cel_value string_quote(CEL_CALL)
     return cel_text_take(run, &text);
 }
 
-/* For a step of a JSON pointer. */
+/* Escapes a key for use as one segment of a JSON Pointer. */
 static struct cel_value string_escape_key(CEL_CALL)
 {
     struct buf text buf_auto = BUF_INIT;

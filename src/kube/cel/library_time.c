@@ -1,11 +1,11 @@
-/* Parts of times, in UTC or a time zone, and of durations. */
+/* The CEL functions that extract parts of timestamps (in UTC or a given time zone) and of durations. */
 #include "kube/cel/function.h"
 #include "proto/scalar/date.h"
 #include "proto/scalar/time_zone.h"
 
-enum { DAY = 86400, ZONE_WORK = 10000 /* to read one, in steps of work */ };
+enum { DAY = 86400, ZONE_WORK = 10000 /* Work steps charged for loading a time zone. */ };
 
-/* "02:00", "-08:00". */
+/* Parses a UTC offset, such as "02:00" or "-08:00", into seconds. */
 static bool read_offset(struct str s, int64_t *out)
 {
     uint64_t hours, minutes;
@@ -25,7 +25,7 @@ static void free_zone(void *zone)
     time_zone_free(zone);
 }
 
-/* NULL: there is no such zone. */
+/* Loads a time zone, or reuses the one that was loaded last. Returns NULL if there is no such zone. */
 static const struct time_zone *find_zone(struct cel_run *run, struct str name)
 {
     struct time_zone *zone;
@@ -36,7 +36,8 @@ static const struct time_zone *find_zone(struct cel_run *run, struct str name)
     return run->zone = zone;
 }
 
-/* The clock's seconds at the place that the second argument names. */
+/* Converts the timestamp in args[0] to local seconds in the time zone or offset that the optional args[1] names.
+ * Returns false and sets *wrong if the zone is unknown. */
 static bool local_seconds(struct cel_run *run, const struct cel_value *args, unsigned count,
                           int64_t *out, struct cel_value *wrong)
 {
@@ -74,7 +75,7 @@ static struct cel_value time_part(struct cel_run *run, const struct cel_value *a
         [MONTH] = d.month - 1,
         [DATE] = d.day,
         [DAY_OF_MONTH] = d.day - 1,
-        [DAY_OF_WEEK] = ((days + 4) % 7 + 7) % 7, /* 1970 began on a Thursday */
+        [DAY_OF_WEEK] = ((days + 4) % 7 + 7) % 7, /* 1970-01-01 was a Thursday. */
         [DAY_OF_YEAR] = days - date_to_days((struct date){d.year, 1, 1}),
         [HOURS] = second / 3600,
         [MINUTES] = second / 60 % 60,

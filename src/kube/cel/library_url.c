@@ -1,4 +1,4 @@
-/* Absolute URLs and absolute paths, split as Go splits them. */
+/* The CEL URL library, which accepts absolute URLs and absolute paths and splits them as Go does. */
 #include "kube/cel/container.h"
 #include "kube/cel/library_lists.h"
 #include "kube/cel/opaque.h"
@@ -32,7 +32,7 @@ static struct cel_value is_url(CEL_CALL)
 static struct cel_value url_scheme(CEL_CALL)
 {
     struct cel_value copy = cel_copy_text(run, args[0].url->scheme);
-    char *text = (char *)copy.s.p; /* it was made just now */
+    char *text = (char *)copy.s.p; /* The string is a fresh copy, so it may be modified. */
     for (size_t i = 0; i < copy.s.n; i++)
         if (text[i] >= 'A' && text[i] <= 'Z') text[i] |= 0x20;
     return copy;
@@ -67,7 +67,7 @@ static struct cel_value unescaped(struct cel_run *run, struct str s)
     return cel_text_take(run, &text);
 }
 
-/* A map of keys to lists of values. */
+/* Returns the query parameters as a map from each key to the list of its values. */
 static struct cel_value url_query(CEL_CALL)
 {
     struct cel_builder pairs = {0};

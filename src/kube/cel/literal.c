@@ -1,4 +1,4 @@
-/* Decodes the texts of string and bytes literals. */
+/* Decodes CEL string and bytes literals. */
 #include "base/mem.h"
 #include "kube/cel/lexer.h"
 #include "kube/cel/utf8.h"
@@ -13,7 +13,7 @@ static const struct escape escapes[] = {
     {.letter = 'v', .value = '\v'}, {.letter = '\\', .value = '\\'}, {.letter = '?', .value = '?'},
     {.letter = '"', .value = '"'},  {.letter = '\'', .value = '\''}, {.letter = '`', .value = '`'}};
 
-/* Reads this number of digits; false if there are others. */
+/* Reads exactly `count` digits of this base. Returns false if there are not enough of them. */
 static bool read_digits(struct str s, size_t at, unsigned count, unsigned base, uint32_t *out)
 {
     static const char digits[] = "0123456789abcdef";
@@ -28,7 +28,8 @@ static bool read_digits(struct str s, size_t at, unsigned count, unsigned base, 
     return true;
 }
 
-/* Decodes the escape behind a backslash at s.p[*at], and moves *at behind it. */
+/* Decodes the escape sequence at s.p[*at], which follows a backslash, and advances *at past it. Returns NULL on
+ * success, or else an error message. */
 static const char *decode_escape(struct str s, size_t *at, bool bytes, char **out)
 {
     char c = *at < s.n ? s.p[*at] : '\0';
@@ -71,14 +72,15 @@ const char *cel_literal_text(struct arena *memory, struct cel_token token, struc
     s = (struct str){s.p + triple, s.n - 2 * triple};
     *out = s;
     if (!s.n || (!memchr(s.p, '\\', s.n) && !memchr(s.p, '\r', s.n))) return NULL;
-    /* No escape is longer than what it stands for. */
+    /* The source length is enough, because no escape sequence decodes to more bytes than it occupies. */
     char *text = arena_alloc(memory, s.n + 1), *end = text;
     const char *wrong = NULL;
     for (size_t i = 0; i < s.n && !wrong;) {
         if (s.p[i] == '\\' && !raw) {
             i++;
             wrong = decode_escape(s, &i, token.kind == CEL_TOKEN_BYTES, &end);
-        } else if (s.p[i] == '\r') { /* line ends are the same on all systems */
+        } else if (s.p[i] == '\r') {
+            /* Line endings are normalized to "\n", so that they are the same on all systems. */
             *end++ = '\n';
             i += i + 1 < s.n && s.p[i + 1] == '\n' ? 2 : 1;
         } else {

@@ -1,7 +1,7 @@
-/* Macros: `list.all(x, x > 0)` declares the variable x for its body.
+/* CEL macros, such as `list.all(x, x > 0)`, which declares the variable x for its body.
  *
- * In Kubernetes each macro is a loop over an accumulated result, and every step of that loop costs
- * something. These are the sums, so that costs agree. */
+ * Kubernetes expands each macro into a loop with an accumulator, and charges for every step of that expansion. The
+ * macro table holds the sums of those charges, so that costs match Kubernetes. */
 #ifndef LOGSHIP_KUBE_CEL_MACRO_H
 #define LOGSHIP_KUBE_CEL_MACRO_H
 
@@ -12,26 +12,30 @@ enum cel_macro_kind {
     CEL_MACRO_EXISTS,
     CEL_MACRO_EXISTS_ONE,
     CEL_MACRO_FILTER,
-    CEL_MACRO_MAP,       /* also transformList */
-    CEL_MACRO_TRANSFORM, /* transformMap */
-    CEL_MACRO_ENTRIES,   /* transformMapEntry */
-    CEL_MACRO_SORT,      /* sortBy */
-    CEL_MACRO_OPTIONAL,  /* optMap */
-    CEL_MACRO_FLAT,      /* optFlatMap */
+    CEL_MACRO_MAP,       /* The map and transformList macros. */
+    CEL_MACRO_TRANSFORM, /* The transformMap macro. */
+    CEL_MACRO_ENTRIES,   /* The transformMapEntry macro. */
+    CEL_MACRO_SORT,      /* The sortBy macro. */
+    CEL_MACRO_OPTIONAL,  /* The optMap macro. */
+    CEL_MACRO_FLAT,      /* The optFlatMap macro. */
 };
 
 struct cel_macro {
     const char *name;
     enum cel_macro_kind kind;
-    uint8_t variables; /* 1 or 2 */
-    uint8_t bodies;    /* 2: a condition, and what to make of the items that pass */
-    uint8_t since;     /* the minor version of Kubernetes that has it; 0: all */
-    uint8_t per_item;  /* cost of each round, */
-    uint8_t per_kept;  /* of an item that passes the condition, */
-    uint8_t at_end;    /* and of the result */
+    uint8_t variables; /* The number of variables that the macro declares, 1 or 2. */
+    /* The number of expression arguments. If it is 2, the first is a filter condition and the second transforms the
+     * items that pass. */
+    uint8_t bodies;
+    /* The first minor Kubernetes version that has this macro, or 0 if all versions have it. */
+    uint8_t since;
+    uint8_t per_item; /* The cost of each iteration. */
+    uint8_t per_kept; /* The additional cost of each item that passes the condition. */
+    uint8_t at_end;   /* The cost of producing the result after the loop. */
 };
 
-/* The macro of this name with this number of arguments, variables included; NULL: it is a function. */
+/* Returns the macro with this name and number of arguments, counting its variables. Returns NULL if there is none, in
+ * which case the call is an ordinary function call. */
 const struct cel_macro *cel_macro_find(struct str name, uint32_t arguments, unsigned version);
 
 #endif

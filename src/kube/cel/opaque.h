@@ -1,15 +1,17 @@
-/* Types of single libraries. The evaluator only compares them, sizes them and passes them on. */
+/* Opaque CEL types, such as IP addresses, quantities and URLs, each of which belongs to one library. The evaluator only
+ * compares their values, measures them and passes them on. */
 #ifndef LOGSHIP_KUBE_CEL_OPAQUE_H
 #define LOGSHIP_KUBE_CEL_OPAQUE_H
 
 #include "kube/cel/run.h"
 
-/* Two values of the same kind, from CEL_IP on. */
+/* Returns whether two values are equal. Both must have the same opaque kind (CEL_IP or a later one). */
 bool cel_opaque_equal(struct cel_value a, struct cel_value b);
 
 bool cel_quantity_equal(const struct cel_quantity *a, const struct cel_quantity *b);
 bool cel_url_equal(const struct cel_url *a, const struct cel_url *b);
-bool cel_is_semver(struct str text); /* strictly by semver.org */
+/* Returns whether the text is a valid version by the strict rules of semver.org. */
+bool cel_is_semver(struct str text);
 bool cel_semver_equal(const struct cel_semver *a, const struct cel_semver *b);
 
 #endif

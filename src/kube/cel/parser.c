@@ -1,4 +1,4 @@
-/* Operators by recursive descent, a function for each level of precedence. */
+/* Parses CEL operators by recursive descent, with one call for each precedence level. */
 #include "base/mem.h"
 #include "kube/cel/parser_internal.h"
 #include "kube/cel/utf8.h"
@@ -128,7 +128,7 @@ static struct cel_node *parse_unary(struct parser *p)
     if (!sign) return parser_member(p, false);
     while (parser_take(p, sign)) count++;
     bool number = p->token.kind == CEL_TOKEN_INT || p->token.kind == CEL_TOKEN_DOUBLE;
-    /* The sign belongs to the number, so that the smallest one can be written. */
+    /* The minus sign is parsed as part of the number, so that the smallest int64 can be written. */
     if (*sign == '-' && number) return parser_member(p, count % 2);
     struct cel_node *n = parser_member(p, false);
     return count % 2 ? parser_call(p, *sign == '!' ? "!_" : "-_", at, &n, 1) : n;
@@ -160,7 +160,7 @@ static const struct operator* operator_next(const struct parser *p, const struct
     return NULL;
 }
 
-/* Operators that group from the left. */
+/* Parses one precedence level of left-associative binary operators. */
 static struct cel_node *parse_level(struct parser *p, const struct operator* level)
 {
     struct cel_node *sides[2] = {level == products ? parse_unary(p)
@@ -179,7 +179,7 @@ static struct cel_node *parse_level(struct parser *p, const struct operator* lev
     return sides[0];
 }
 
-/* `a && b && c` is one node, so that long chains are not deep. */
+/* `a && b && c` becomes a single node, so that long chains do not make the tree deep. */
 static struct cel_node *parse_logic(struct parser *p, enum cel_op op)
 {
     const char *sign = op == CEL_OP_AND ? "&&" : "||";

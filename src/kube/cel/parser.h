@@ -1,16 +1,18 @@
-/* From the text of an expression to its tree. */
+/* Parses the text of a CEL expression into a syntax tree. */
 #ifndef LOGSHIP_KUBE_CEL_PARSER_H
 #define LOGSHIP_KUBE_CEL_PARSER_H
 
 #include "base/error.h"
 #include "kube/cel/node.h"
 
-/* The tree lies in `memory` and refers to the text. `version`: a minor one of Kubernetes, whose macros
- * count. E_INVALID: with Kubernetes' form of messages, "ERROR: <input>:1:5: ..." */
+/* Parses an expression. The tree is allocated in `memory` and points into `text`. `version` is the minor Kubernetes
+ * version that determines the available macros. Returns E_INVALID with a message in the format of Kubernetes: "ERROR:
+ * <input>:1:5: ...". */
 int cel_parse(struct arena *memory, struct str text, unsigned version, struct cel_node **out,
               struct error *err);
 
-/* Sets the error with the place in the text, and the line. */
+/* Sets `err` to the message with the line and column of the byte offset `at`, and quotes the source line unless it is
+ * long. Returns E_INVALID. */
 int cel_error_at(struct str text, uint32_t at, struct error *err, const char *message);
 
 #endif

@@ -1,4 +1,4 @@
-/* What stands between operators: literals, names, calls, lists, maps, and what follows them. */
+/* Parses CEL operands: literals, names, calls, lists and maps, and the selections and indexes that follow them. */
 #include "kube/cel/macro.h"
 #include "kube/cel/parser_internal.h"
 
@@ -6,7 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Expressions up to the closing sign, with `pairs` keys and values in turn. */
+/* Parses comma-separated expressions up to the closing bracket `end`. If `pairs` is set, each item is "key: value" and
+ * adds two nodes. */
 static void parse_items(struct parser *p, struct parser_nodes *list, const char *end, bool pairs,
                         bool literal)
 {
@@ -19,7 +20,8 @@ static void parse_items(struct parser *p, struct parser_nodes *list, const char 
         }
         list->items[list->count - 1]->marked = marked;
         if (!parser_take(p, ",")) break;
-        if (parser_sees(p, end) && !literal) parser_fail_token(p); /* only literals may end so */
+        /* Only list and map literals may have a trailing comma. */
+        if (parser_sees(p, end) && !literal) parser_fail_token(p);
     }
     parser_expect(p, end);
 }
@@ -74,7 +76,7 @@ static struct cel_node *parse_text(struct parser *p)
     return n;
 }
 
-/* has(a.b) */
+/* Turns the call has(a.b) into a presence test on the selection a.b. */
 static struct cel_node *parse_has(struct parser *p, struct cel_node *call)
 {
     struct cel_node *n = call->args[0];
@@ -136,7 +138,7 @@ static struct cel_node *parse_primary(struct parser *p, bool minus)
     }
 }
 
-/* Turns a call into a macro: its first arguments are names of variables. */
+/* Turns a method call into a macro, whose first arguments are the names of its variables. */
 static struct cel_node *make_macro(struct parser *p, struct cel_node *n,
                                    const struct cel_macro *macro)
 {
@@ -215,7 +217,7 @@ static void put_path(const struct cel_node *n, struct buf *out)
     buf_append(out, n->name.p, n->name.n);
 }
 
-/* The name of a field, as a text. */
+/* Parses a field name in an object literal into a string constant. */
 static struct cel_node *parse_field(struct parser *p)
 {
     struct cel_node *n = parser_node(p, CEL_OP_CONSTANT, parser_position(p));
@@ -226,7 +228,8 @@ static struct cel_node *parse_field(struct parser *p)
     return n;
 }
 
-/* Object.spec{replicas: 3}, with the name before the bracket parsed already. */
+/* Parses an object literal such as Object.spec{replicas: 3}. `type` is the name before the brace, which is already
+ * parsed. */
 static struct cel_node *parse_object(struct parser *p, const struct cel_node *type)
 {
     struct cel_node *n = parser_node(p, CEL_OP_OBJECT, parser_position(p));

@@ -1,4 +1,4 @@
-/* Compiled programs, and the evaluations that use them. */
+/* Compiles CEL programs and runs evaluations of them. */
 #include "base/mem.h"
 #include "kube/cel/cel.h"
 #include "kube/cel/check.h"
@@ -8,12 +8,14 @@
 #include "kube/cel/parser.h"
 #include "kube/cel/regex.h"
 
-enum { PATTERN_WORK = 20000 }; /* compiling a regular expression, in steps of work */
+/* The work steps charged for compiling a regular expression at run time. */
+enum { PATTERN_WORK = 20000 };
 
 struct cel_program {
-    struct arena *memory; /* holds all of it */
+    /* The arena that owns the program and everything that it points to. */
+    struct arena *memory;
     struct cel_node *root;
-    struct map patterns; /* constant regular expressions by their texts */
+    struct map patterns; /* The compiled constant regular expressions, keyed by their text. */
     unsigned locals;
     uint64_t estimate;
 };
@@ -96,7 +98,9 @@ void cel_run_free(struct cel_run *run)
 struct cel_value cel_evaluate(struct cel_run *run, const struct cel_program *p,
                               const struct cel_value *variables, uint64_t cost_max)
 {
-    const struct cel_run outer = *run; /* if it computes a late field of an object */
+    /* The run's state is saved, because this call may be nested in another evaluation to compute a lazy field
+     * (cel_late). */
+    const struct cel_run outer = *run;
     uint64_t left = run->total_max - run->total;
     run->variables = variables;
     run->constant_patterns = &p->patterns;
@@ -120,7 +124,7 @@ struct cel_value cel_evaluate(struct cel_run *run, const struct cel_program *p,
     return run->stopped ? CEL_MAKE(CEL_ERROR, s, str_of(run->stopped)) : v;
 }
 
-/* Finds or compiles a pattern that is no constant. */
+/* Returns a non-constant pattern from the run's cache, or compiles and caches it. */
 static const struct regex *find_pattern(struct cel_run *run, struct str text, struct error *err)
 {
     struct regex *regex;

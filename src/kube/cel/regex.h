@@ -1,12 +1,12 @@
-/* Matches regular expressions while a CEL expression is evaluated. */
+/* Provides the compiled regular expressions that a CEL evaluation needs. */
 #ifndef LOGSHIP_KUBE_CEL_REGEX_H
 #define LOGSHIP_KUBE_CEL_REGEX_H
 
 #include "kube/cel/run.h"
 #include "kube/structural/regex.h"
 
-/* The compiled pattern; NULL with an error in *wrong. Constant patterns come compiled from the program,
- * the others are kept as long as the last few. */
+/* Returns the compiled pattern, or NULL with an error value in *wrong. Constant patterns were compiled with the
+ * program. Other patterns are compiled on demand, and the last few of them are cached. */
 const struct regex *cel_regex(struct cel_run *run, struct cel_value pattern,
                               struct cel_value *wrong);
 

@@ -3,10 +3,11 @@
 #include "kube/cel/fields.h"
 #include "proto/codec/lookup.h"
 
-/* A request has 3 MiB at most; two bytes of that are quotes or brackets. */
+/* The maximum sizes of values for cost estimates. A request is at most 3 MiB, two bytes of which are quotes or
+ * brackets. */
 enum { REQUEST_MAX = 3 * 1024 * 1024 - 2, DURATION_MAX = 32, DATE_MAX = 12, TIME_MAX = 37 };
 
-/* A type, and the bytes that the smallest value takes as JSON: they tell how many fit into a list. */
+/* A type and the JSON size of its smallest value in bytes, which determines how many values can fit into a list. */
 struct sized {
     struct cel_type *type;
     uint64_t smallest;
@@ -23,7 +24,7 @@ static struct sized make(struct arena *a, enum cel_kind kind, uint64_t smallest,
     return (struct sized){t, smallest};
 }
 
-/* Characters as bytes: four at most. */
+/* Returns the maximum size of a string in bytes. maxLength counts characters, each of which takes up to four bytes. */
 static uint64_t text_max(const struct structural_rules *r)
 {
     uint64_t longest = 0;
@@ -91,7 +92,7 @@ static struct cel_type *object_of(struct cel_fields *f)
     return t;
 }
 
-/* apiVersion, kind and metadata, in place of what the schema says of them. */
+/* Adds the fields apiVersion, kind and metadata, which replace whatever the schema declares for them. */
 static void add_identity(struct cel_fields *f)
 {
     const struct cel_type *text = make(f->memory, CEL_STRING, 2, REQUEST_MAX).type;

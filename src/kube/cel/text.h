@@ -1,14 +1,14 @@
-/* Texts that functions put together, and values as text. */
+/* Converts CEL values to text, and turns text that functions have built into CEL strings. */
 #ifndef LOGSHIP_KUBE_CEL_TEXT_H
 #define LOGSHIP_KUBE_CEL_TEXT_H
 
 #include "kube/cel/run.h"
 
-/* The fewest digits that give the number again, as Go prints them: "1", "0.1", "1e+06". */
+/* Appends a double with the fewest digits that parse back to the same value, as Go prints it: "1", "0.1", "1e+06". */
 void cel_double_write(double d, struct buf *out);
-/* What string(v) gives; false: it has no such form. */
+/* Appends the result of string(v). Returns false if the value cannot be converted to a string. */
 bool cel_text_of(struct cel_value v, struct buf *out);
-/* A copy in the evaluation's memory. */
+/* Returns a string value with a copy of the buffer's contents in the run's memory. The caller still owns the buffer. */
 static inline struct cel_value cel_text_take(struct cel_run *run, const struct buf *b)
 {
     return cel_copy_text(run, (struct str){b->data, b->len});

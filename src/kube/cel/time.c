@@ -7,7 +7,7 @@
 
 enum { DAY = 86400, NS = 1000000000 };
 
-/* Reads exactly this many digits off the front. */
+/* Consumes exactly `count` digits from the start of *s as a number. */
 static bool take_digits(struct str *s, size_t count, int64_t *out)
 {
     if (s->n < count) return false;
@@ -96,7 +96,7 @@ bool cel_duration_parse(struct str text, struct cel_value *out)
     return true;
 }
 
-/* ".5": a fraction of a second without zeros at its end. */
+/* Appends a fraction of a second without trailing zeros, such as ".5", or nothing if it is 0. */
 static void write_fraction(int64_t ns, struct buf *out)
 {
     if (!ns) return;

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 static const struct {
-    const char *name;  /* in expressions */
-    const char *shown; /* in messages, where it differs */
+    const char *name;  /* The name that expressions use. */
+    const char *shown; /* The name in error messages, or NULL if it is the same. */
 } kinds[CEL_KINDS] = {
     [CEL_DYN] = {.name = "dyn", .shown = NULL},
     [CEL_NULL] = {.name = "null_type", .shown = "null"},
@@ -39,7 +39,7 @@ static const struct {
     [CEL_ERROR] = {.name = "error", .shown = NULL},
 };
 
-/* Without a schema these can have any size. */
+/* Values of these kinds can have any size unless a schema limits it. */
 #define HAS_SIZE(k)                                                                                \
     ((k) == CEL_DYN || (k) == CEL_STRING || (k) == CEL_BYTES || (k) == CEL_LIST || (k) == CEL_MAP)
 

@@ -27,7 +27,7 @@ const struct cel_type *cel_unify_resolve(const struct cel_unifier *u, const stru
     return t;
 }
 
-/* A list, map, optional or type with other parameters. */
+/* Returns the list, map, optional or type `t` with its parameters replaced by `key` and `item`. */
 static const struct cel_type *with_params(struct cel_unifier *u, const struct cel_type *t,
                                           const struct cel_type *key, const struct cel_type *item)
 {
@@ -75,7 +75,7 @@ static bool tired(struct cel_unifier *u, unsigned depth)
     return ++u->steps > CEL_UNIFY_STEPS || depth > DEPTH_MAX;
 }
 
-/* Whether the variable stands within t: then it cannot stand for t. */
+/* The occurs check: returns whether the variable appears in `t`, in which case it cannot be bound to `t`. */
 static bool occurs(struct cel_unifier *u, uint32_t variable, const struct cel_type *t,
                    unsigned depth)
 {
@@ -87,7 +87,7 @@ static bool occurs(struct cel_unifier *u, uint32_t variable, const struct cel_ty
            (t->item && occurs(u, variable, t->item, depth + 1));
 }
 
-/* Kinds that may be null although they are no null_type. */
+/* Returns whether null is allowed where a value of this kind is expected. */
 static bool takes_null(enum cel_kind kind)
 {
     return kind == CEL_OBJECT || kind == CEL_TIMESTAMP || kind == CEL_DURATION ||
@@ -143,7 +143,7 @@ const struct cel_type *cel_unify_result(struct cel_unifier *u, const struct cel_
     return result_of(u, t, 0);
 }
 
-/* Of two types that fit, the one that holds the values of both: dyn rather than int. */
+/* Returns the more general of two compatible types, such as dyn rather than int. */
 static const struct cel_type *more_general(struct cel_unifier *u, const struct cel_type *a,
                                            const struct cel_type *b, unsigned depth)
 {

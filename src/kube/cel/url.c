@@ -56,7 +56,8 @@ void cel_url_escape_path(struct str path, struct buf *out)
     }
 }
 
-/* Cuts from the first of these characters on; the tail is without it. */
+/* Truncates *s before the first character that is in `marks`. Returns the removed tail, which starts with that
+ * character. */
 static struct str cut(struct str *s, const char *marks)
 {
     for (size_t i = 0; i < s->n; i++) {
@@ -73,7 +74,7 @@ static struct str without_first(struct str s)
     return s.n ? (struct str){s.p + 1, s.n - 1} : s;
 }
 
-/* "user:password@[::1]:80" */
+/* Parses the authority part of a URL, such as "user:password@[::1]:80". */
 static const char *parse_authority(struct str s, struct cel_url *u)
 {
     const char *at = s.n ? memrchr(s.p, '@', s.n) : NULL;
@@ -100,7 +101,7 @@ static const char *parse_authority(struct str s, struct cel_url *u)
     return cel_url_is_escaped(u->host) ? NULL : "invalid URL escape";
 }
 
-/* Without `has_fragment`, # is a character as any other. */
+/* Unless `has_fragment` is set, # is an ordinary character. */
 static const char *parse(struct str text, bool has_fragment, struct cel_url *out)
 {
     struct cel_url u = {0};
@@ -129,14 +130,14 @@ static const char *parse(struct str text, bool has_fragment, struct cel_url *out
         const char *wrong = parse_authority(authority, &u);
         if (wrong) return wrong;
     } else if (!absolute) {
-        u.path = (struct str){0}; /* "mailto:a@b" */
+        u.path = (struct str){0}; /* An opaque URL such as "mailto:a@b" has no path. */
     }
     if (!cel_url_is_escaped(u.path)) return "invalid URL escape";
     *out = u;
     return NULL;
 }
 
-/* Kubernetes checks the text as the target of a request, which has no fragment, and then splits it as a URL. */
+/* Kubernetes first validates the text as an HTTP request target, which has no fragment, and then splits it as a URL. */
 const char *cel_url_parse(struct str text, struct cel_url *out)
 {
     const char *wrong = parse(text, false, out);

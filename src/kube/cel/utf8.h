@@ -1,17 +1,17 @@
-/* Code points of valid UTF-8: CEL counts and indexes texts by them. */
+/* Helpers for the code points of valid UTF-8, by which CEL measures and indexes strings. */
 #ifndef LOGSHIP_KUBE_CEL_UTF8_H
 #define LOGSHIP_KUBE_CEL_UTF8_H
 
 #include "base/str.h"
 
-/* Bytes of the character that begins with c. */
+/* Returns the length in bytes of the character whose first byte is c. */
 static inline size_t utf8_width(char c)
 {
     unsigned char u = (unsigned char)c;
     return u < 0xc0 ? 1 : u < 0xe0 ? 2 : u < 0xf0 ? 3 : 4;
 }
 
-/* The number of characters. */
+/* Returns the number of code points in the string. */
 static inline size_t utf8_count(struct str s)
 {
     size_t n = 0;
@@ -19,7 +19,7 @@ static inline size_t utf8_count(struct str s)
     return n;
 }
 
-/* The byte at which character number `index` begins; s.n if the text is shorter. */
+/* Returns the byte offset of character number `index`, or s.n if the string is shorter. */
 static inline size_t utf8_offset(struct str s, size_t index)
 {
     size_t i = 0;
@@ -27,7 +27,7 @@ static inline size_t utf8_offset(struct str s, size_t index)
     return i < s.n ? i : s.n;
 }
 
-/* Writes a code point; returns its bytes. */
+/* Encodes a code point into `out`, and returns the number of bytes written. */
 static inline size_t utf8_put(uint32_t c, char *out)
 {
     if (c < 0x80) {
@@ -52,7 +52,7 @@ static inline size_t utf8_put(uint32_t c, char *out)
     return 4;
 }
 
-/* The code point that begins at s.p[i]. */
+/* Returns the code point that starts at s.p[i]. */
 static inline uint32_t utf8_get(struct str s, size_t i)
 {
     size_t n = utf8_width(s.p[i]);

@@ -1,9 +1,9 @@
-/* Values of an evaluation.
+/* The values of a CEL evaluation.
  *
- * A value is small and copied freely. Texts, lists and maps of the document are read in place:
- * `doc` holds their bytes, and `type` says how to read what is inside. What an expression makes lies
- * in the arena of the evaluation, or in the program's if it is constant. Errors are values too, so
- * that `false && error` can be false. */
+ * A value is small and is copied freely. Strings, lists and maps from the document are read in place: `doc` holds their
+ * bytes, and `type` says how to interpret their contents. Values that an expression constructs are allocated in the
+ * evaluation's arena, or in the program's arena if they are constant. Errors are values too, so that `false && error`
+ * can evaluate to false. */
 #ifndef LOGSHIP_KUBE_CEL_VALUE_H
 #define LOGSHIP_KUBE_CEL_VALUE_H
 
@@ -16,34 +16,39 @@ struct cel_access;
 struct cel_decision;
 
 struct cel_value {
-    uint8_t kind;   /* enum cel_kind */
-    bool in_place;  /* a list, map or object of the document: see `doc` */
-    uint32_t count; /* items of a list, pairs of a map, fields of an object */
+    uint8_t kind;  /* The value's enum cel_kind. */
+    bool in_place; /* The value is a list, map or object that is read in place from `doc`. */
+    /* The number of items in a list, entries in a map, or fields in an object. */
+    uint32_t count;
     union {
-        const struct cel_type
-            *type; /* of a list, map or object, or NULL; of a CEL_TYPE the value */
-        const struct cel_index *index; /* of a map that was made */
+        /* The type of a list, map or object, or NULL if it is unknown. For a CEL_TYPE, it is the value itself. */
+        const struct cel_type *type;
+        /* The key index of a constructed map, or NULL if it has none. */
+        const struct cel_index *index;
     };
     union {
         bool b;
-        int64_t i; /* CEL_INT, CEL_DURATION in nanoseconds */
+        int64_t i; /* A CEL_INT, or a CEL_DURATION in nanoseconds. */
         uint64_t u;
         double d;
-        struct str s;   /* CEL_STRING, CEL_BYTES; CEL_ERROR: the message */
-        struct str doc; /* in_place: the encoded value */
-        /* Of a list; of a map keys and values in turn; of an object the fields of its type, CEL_DYN
-         * if they are not there; of an optional its value or NULL. */
+        struct str s;   /* A CEL_STRING, a CEL_BYTES, or the message of a CEL_ERROR. */
+        struct str doc; /* The msgpack encoding of the value, if in_place is set. */
+        /* The contents of a constructed value. A list has its items, and a map has alternating keys and values. An
+         * object has one entry for each field of its type, with the kind CEL_DYN if the field is not set. An optional
+         * points to its value, or is NULL if it is empty. */
         const struct cel_value *items;
         struct {
             int64_t unix_s;
-            int32_t ns, offset_s; /* the offset is shown, but does not count in comparisons */
+            /* The nanoseconds, and the UTC offset, which affects formatting but not comparisons. */
+            int32_t ns, offset_s;
         } time;
-        const struct ip_range *range;         /* CEL_IP, CEL_CIDR */
-        const struct cel_quantity *quantity;  /* library_quantity.c */
-        const struct cel_url *url;            /* library_url.c */
-        const struct cel_semver *semver;      /* library_semver.c */
-        const struct cel_format_rule *format; /* library_names.c */
-        const struct cel_access *access;      /* authorizer.h */
+        const struct ip_range *range;         /* A CEL_IP or CEL_CIDR. */
+        const struct cel_quantity *quantity;  /* A CEL_QUANTITY (library_quantity.c). */
+        const struct cel_url *url;            /* A CEL_URL (url.h). */
+        const struct cel_semver *semver;      /* A CEL_SEMVER (library_semver.c). */
+        const struct cel_format_rule *format; /* A CEL_FORMAT (library_names.c). */
+        /* A CEL_AUTHORIZER, or a check that is built from it (authorizer.h). */
+        const struct cel_access *access;
         const struct cel_decision *decision;
     };
 };
@@ -102,7 +107,7 @@ static inline bool cel_is_number(struct cel_value v)
 {
     return v.kind == CEL_INT || v.kind == CEL_UINT || v.kind == CEL_DOUBLE;
 }
-/* Entries of a map or fields of an object. */
+/* Returns whether the value has keys, which is true of maps and objects. */
 static inline bool cel_is_mapping(struct cel_value v)
 {
     return v.kind == CEL_MAP || v.kind == CEL_OBJECT;

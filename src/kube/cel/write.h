@@ -1,16 +1,17 @@
-/* Writes the result of an expression as a part of a document. */
+/* Serializes the result of a CEL expression as part of a document. */
 #ifndef LOGSHIP_KUBE_CEL_WRITE_H
 #define LOGSHIP_KUBE_CEL_WRITE_H
 
 #include "base/error.h"
 #include "kube/cel/run.h"
 
-enum {
-    CEL_WRITE_MAX = 3 << 20
-}; /* the size of a request: a small value can refer to itself often */
+/* The output is limited to the maximum size of a request, because a small value can contain another value many
+ * times. */
+enum { CEL_WRITE_MAX = 3 << 20 };
 
-/* Appends the value as msgpack; times become texts, bytes base64. E_INVALID: it has no such form;
- * E_TOOBIG. What was appended is undefined then. */
+/* Appends the value as msgpack. Timestamps and durations become strings, and bytes become base64. Returns E_INVALID if
+ * the value cannot be represented in JSON, and E_TOOBIG if it is too large. After an error, the appended bytes are
+ * undefined. */
 int cel_write(struct cel_run *run, struct cel_value v, struct buf *out, struct error *err);
 
 #endif

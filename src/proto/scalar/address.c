@@ -97,7 +97,7 @@ struct ip ip_range_last(struct ip_range range)
 {
     struct ip cleared = {.size = range.first.size}, last = range.first;
     memset(cleared.bytes, 0xff, cleared.size);
-    ip_clear_after(&cleared, range.bits); /* the netmask */
+    ip_clear_after(&cleared, range.bits); /* This turns `cleared` into the netmask. */
     for (unsigned i = 0; i < last.size; i++) last.bytes[i] |= (uint8_t)~cleared.bytes[i];
     return last;
 }

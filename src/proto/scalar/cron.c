@@ -9,16 +9,17 @@
 
 struct field {
     unsigned low, high;
-    const char *names; /* of three letters each, for `low` and the numbers after it; or NULL */
+    /* The concatenated three-letter names of the values from `low` upward, or NULL if the values have no names. */
+    const char *names;
 };
 static const struct field minute_field = {0, 59, NULL}, hour_field = {0, 23, NULL},
                           day_field = {1, 31, NULL},
                           month_field = {1, 12, "janfebmaraprmayjunjulaugsepoctnovdec"},
                           weekday_field = {0, 6, "sunmontuewedthufrisat"};
 
-/* ---- reading */
+/* --- parsing --- */
 
-/* Go's Atoi, with its messages. */
+/* Parses a non-negative number like Go's strconv.Atoi, with the same error messages. */
 static int parse_number(struct str text, unsigned *out, struct error *err)
 {
     struct str digits = text;
@@ -49,7 +50,7 @@ static int parse_value(struct str text, const struct field *f, unsigned *out, st
     return parse_number(text, out, err);
 }
 
-/* One of the parts between commas. */
+/* One comma-separated part of a cron field, such as "1-5/2". */
 struct range {
     unsigned first, last, step;
     bool star;
@@ -107,7 +108,7 @@ static int parse_part(struct str part, const struct field *f, uint64_t *bits, bo
         if (str_split(&rest, '/', &more))
             return error_set(err, E_INVALID, "too many slashes: %.*s", STR_ARGS(part));
         rc = parse_number(step, &r.step, err);
-        if (single) r.last = f->high; /* "5/10" is "5-59/10" */
+        if (single) r.last = f->high; /* "5/10" means "5-59/10". */
         r.star &= r.step <= 1;
     }
     if (!rc) rc = check_range(part, &r, f, err);
@@ -132,7 +133,7 @@ static bool is_space(char c)
     return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
-/* Cuts the next word off; false: there is none. */
+/* Removes the next whitespace-separated word from *rest. Returns false if no word is left. */
 static bool take_word(struct str *rest, struct str *word)
 {
     while (rest->n && is_space(rest->p[0])) *rest = (struct str){rest->p + 1, rest->n - 1};
@@ -215,8 +216,10 @@ int cron_parse(struct str text, struct cron *out, struct error *err)
     return rc;
 }
 
-/* ---- the next time: the first that fits, looked for field by field from the month down. The steps
- * are those of robfig/cron, since they decide what happens when clocks are changed. */
+/* --- finding the next time ---
+ *
+ * The search looks for the first matching time field by field, from the month down to the minute. It takes the same
+ * steps as robfig/cron, because they determine the behavior at daylight saving changes. */
 
 struct local_time {
     int64_t unix_s;
@@ -238,7 +241,7 @@ static struct local_time moment_at(const struct time_zone *zone, int64_t unix_s)
                                .weekday = (unsigned)(((days + 4) % 7 + 7) % 7)};
 }
 
-/* When the zone's clocks show this date and time. */
+/* Returns the point in time at which the zone's clocks show this date and time of day. */
 static struct local_time moment_on(const struct time_zone *zone, struct date d, unsigned of_day_s)
 {
     if (d.month > 12) d = (struct date){d.year + 1, 1, d.day};
@@ -261,15 +264,16 @@ static bool day_fits(const struct cron *c, const struct local_time *m)
     return c->any_day || c->any_weekday ? day && weekday : day || weekday;
 }
 
-/* A search must get later with each step. Samoa has left out a whole day: there robfig/cron searches
- * for ever. */
+/* Moves on by a day if the last step did not advance the search. Samoa once skipped a whole day, and robfig/cron loops
+ * forever on that date. */
 static void go_on(const struct time_zone *zone, struct local_time *m, int64_t before_s)
 {
     if (m->unix_s <= before_s) *m = moment_at(zone, before_s + DAY_S);
 }
 
-/* Each of these goes to the first moment that fits, and returns false when the next larger unit has
- * begun before: it may not fit, so the search begins anew. `moved`: the smaller units are 0. */
+/* Each find_ function advances *m to the first time at which its field matches. It returns false if it enters the next
+ * larger unit first: that unit may not match, so the search has to start over. *moved is set once the smaller units
+ * have been reset to 0. */
 
 static bool find_month(const struct cron *c, const struct time_zone *zone, struct local_time *m,
                        bool *moved)
@@ -296,7 +300,7 @@ static bool find_day(const struct cron *c, const struct time_zone *zone, struct 
         *m =
             moment_on(zone, (struct date){m->date.year, m->date.month, m->date.day + 1}, of_day(m));
         go_on(zone, m, before_s);
-        /* Where clocks are changed at midnight, it may be an hour earlier or later. */
+        /* In zones that change their clocks at midnight, the step may land an hour before or after midnight. */
         if (m->hour > 12)
             *m = moment_at(zone, m->unix_s + (24 - (int64_t)m->hour) * HOUR_S);
         else if (m->hour)
@@ -336,7 +340,8 @@ static bool find_minute(const struct cron *c, const struct time_zone *zone, stru
 int64_t cron_next(const struct cron *c, const struct time_zone *zone, int64_t after_s)
 {
     if (c->every_s) return after_s + c->every_s;
-    if (!c->minutes || !c->hours || !c->months) return CRON_NEVER; /* the field was "," */
+    /* A field that consists only of commas matches nothing. */
+    if (!c->minutes || !c->hours || !c->months) return CRON_NEVER;
     struct local_time m = moment_at(zone, after_s + 1);
     int64_t last_year = m.date.year + YEARS;
     bool moved = false;

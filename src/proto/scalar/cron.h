@@ -1,29 +1,32 @@
-/* Schedules of cron jobs, as Kubernetes reads them (robfig/cron's standard parser). Pure.
+/* Parses and evaluates CronJob schedules as Kubernetes does (the standard parser of robfig/cron). It does no I/O.
  *
- * Five fields: minute, hour, day of the month, month, weekday. A field is a list of numbers, names
- * ("jan", "mon") and ranges with steps: "*", "5", "1-5", "10/15" (every 15 from 10 on). If neither
- * day field begins with a star, one of them has to match, else both. Or a word: @hourly, @daily,
- * @weekly, @monthly, @yearly, "@every 1h30m". */
+ * A schedule has five fields: minute, hour, day of the month, month and weekday. Each field is a list of numbers, names
+ * ("jan", "mon") and ranges with steps, such as "*", "5", "1-5" or "10/15" (every 15, starting at 10). If neither day
+ * field starts with a star, one of the two has to match; otherwise both have to. A schedule may also be a descriptor:
+ * @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m". */
 #ifndef LOGSHIP_PROTO_SCALAR_CRON_H
 #define LOGSHIP_PROTO_SCALAR_CRON_H
 
 #include "proto/scalar/time_zone.h"
 
 struct cron {
-    uint64_t minutes, hours, days, months, weekdays; /* a bit for each value */
-    bool any_day, any_weekday;                       /* the field begins with a star */
-    int64_t every_s; /* "@every": the interval; 0: the fields above count */
+    /* Bit n of each mask is set if the value n matches that field of the schedule. */
+    uint64_t minutes, hours, days, months, weekdays;
+    /* Whether the day-of-month field and the weekday field, respectively, start with a star. */
+    bool any_day, any_weekday;
+    /* The interval of an "@every" schedule in seconds, or 0 if the schedule uses the five cron fields. */
+    int64_t every_s;
 };
 
-/* E_INVALID: with the message that Kubernetes gives. */
+/* Parses a schedule. If it is invalid, returns E_INVALID with the same message as Kubernetes. */
 int cron_parse(struct str text, struct cron *out, struct error *err);
 
 #define CRON_NEVER INT64_MAX
-/* The first time after this one at which the schedule is due; CRON_NEVER: none in five years, such
- * as February 30.
+/* Returns the first Unix time after `after_s` at which the schedule is due. Returns CRON_NEVER if there is none within
+ * five years, as for February 30.
  *
- * When clocks are changed, it does what Kubernetes does: a time that the clocks skip is left out,
- * and one that they show twice is due twice. */
+ * Daylight saving changes are handled as in Kubernetes: a local time that is skipped is never due, and a local time
+ * that occurs twice is due twice. */
 int64_t cron_next(const struct cron *c, const struct time_zone *zone, int64_t after_s);
 
 #endif

@@ -1,6 +1,6 @@
 #include "proto/scalar/date.h"
 
-/* Counted in years that begin in March and eras of 400 years. */
+/* The calculation uses years that start in March, and eras of 400 years. */
 int64_t date_to_days(struct date d)
 {
     int64_t year = d.year - (d.month <= 2);

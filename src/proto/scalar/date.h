@@ -1,4 +1,4 @@
-/* Calendar dates and days since 1970-01-01, without the C library's time zones. Pure. */
+/* Converts between calendar dates and days since 1970-01-01, without the C library's time zones. It does no I/O. */
 #ifndef LOGSHIP_PROTO_SCALAR_DATE_H
 #define LOGSHIP_PROTO_SCALAR_DATE_H
 
@@ -6,10 +6,10 @@
 
 struct date {
     int64_t year;
-    unsigned month, day; /* from 1 */
+    unsigned month, day; /* Months and days are counted from 1. */
 };
 
-/* The day may lie beyond the end of the month. */
+/* Returns the number of days since 1970-01-01. A day beyond the end of the month counts into the next month. */
 int64_t date_to_days(struct date d);
 struct date date_from_days(int64_t days);
 

@@ -12,7 +12,7 @@ static void advance(struct str *s, size_t n)
     *s = (struct str){s->p + n, s->n - n};
 }
 
-/* The digits at the start of the text; false: the number is too large. */
+/* Consumes the leading digits of *s as a number. Returns false if the number is too large. */
 static bool take_whole(struct str *s, uint64_t *out)
 {
     for (*out = 0; is_digit(*s); advance(s, 1)) {
@@ -23,7 +23,8 @@ static bool take_whole(struct str *s, uint64_t *out)
     return true;
 }
 
-/* The digits after the point, as *value / *scale. Digits that no longer count are skipped. */
+/* Consumes the digits after the decimal point. The fraction is *value / *scale. Digits that do not fit into *value are
+ * skipped. */
 static void take_fraction(struct str *s, uint64_t *value, double *scale)
 {
     bool full = false;
@@ -51,8 +52,8 @@ static uint64_t unit_ns(struct str unit)
         const char *name;
         uint64_t ns;
     } units[] = {{.name = "ns", .ns = 1},           {.name = "us", .ns = 1000},
-                 {.name = "\xc2\xb5s", .ns = 1000}, /* the micro sign */
-                 {.name = "\xce\xbcs", .ns = 1000}, /* the Greek letter */
+                 {.name = "\xc2\xb5s", .ns = 1000}, /* The micro sign, U+00B5. */
+                 {.name = "\xce\xbcs", .ns = 1000}, /* The Greek letter mu, U+03BC. */
                  {.name = "ms", .ns = 1000000},     {.name = "s", .ns = 1000000000},
                  {.name = "m", .ns = 60000000000},  {.name = "h", .ns = 3600000000000}};
     for (size_t i = 0; i < COUNT_OF(units); i++)
@@ -65,7 +66,7 @@ static int invalid(struct str text, struct error *err)
     return error_set(err, E_INVALID, "time: invalid duration \"%.*s\"", STR_ARGS(text));
 }
 
-/* One number with its unit, added to *sum. */
+/* Consumes one number and its unit from *rest, and adds the nanoseconds to *sum. */
 static int add_part(struct str text, struct str *rest, uint64_t *sum, struct error *err)
 {
     uint64_t whole, fraction = 0, scaled;

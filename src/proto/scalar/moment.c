@@ -22,7 +22,7 @@ bool moment_cut_zone(struct str *text, char out[MOMENT_ZONE])
     return true;
 }
 
-/* "1d12h", "90s": each unit at most once, the largest first. */
+/* Each unit may occur at most once, and larger units come first: "1d12h", "90s". */
 bool moment_parse_age(struct str text, int64_t *out_s)
 {
     static const struct {
@@ -50,8 +50,8 @@ bool moment_parse_age(struct str text, int64_t *out_s)
     return true;
 }
 
-/* Brings dates and times to the one form that time_parse reads: adds what people leave out. `local`: the
- * text has no offset from UTC. */
+/* Rewrites a date or time as the RFC 3339 text that time_parse reads, by adding the parts that users leave out. Sets
+ * *local if the text has no UTC offset. */
 static bool complete_time(struct str text, char *out, size_t size, bool *local)
 {
     enum { DATE = 10, MINUTES = 5, SECONDS = 8 };
@@ -61,7 +61,8 @@ static bool complete_time(struct str text, char *out, size_t size, bool *local)
         date.n = DATE;
         clock = (struct str){text.p + DATE + 1, text.n - DATE - 1};
     }
-    const char *zero = clock.n > 1 && clock.p[1] == ':' ? "0" : ""; /* "9:05" */
+    /* An hour with one digit, as in "9:05", needs a leading zero. */
+    const char *zero = clock.n > 1 && clock.p[1] == ':' ? "0" : "";
     size_t n = 0;
     while (n < clock.n &&
            (isdigit((unsigned char)clock.p[n]) || clock.p[n] == ':' || clock.p[n] == '.'))
@@ -93,7 +94,8 @@ static bool parse_date(struct str text, const struct time_zone *zone, int64_t *o
     return true;
 }
 
-/* "00:05": today, or yesterday if that is still to come. */
+/* Parses a time of day such as "00:05". It refers to today, or to yesterday if that time is still in the future
+ * today. */
 static bool parse_clock(struct str text, const struct time_zone *zone, int64_t now_ms,
                         int64_t *out_us)
 {
@@ -130,7 +132,8 @@ int moment_parse(struct str text, const struct time_zone *zone, int64_t now_ms, 
             "2026-12-20, 03:12) or how long ago (5m, 2h30m, 1d)",
             (int)(text.n < 80 ? text.n : 80), text.p ? text.p : "");
     int64_t fraction = us % 1000000, ms = (us - fraction) / 1000 + fraction / 1000;
-    bool has_fraction = memchr(text.p, '.', text.n) != NULL; /* ".000" is one, too */
+    /* Even ".000" counts as a fraction. */
+    bool has_fraction = memchr(text.p, '.', text.n) != NULL;
     *out = (struct moment){.first_ms = ms, .last_ms = ms + (has_fraction ? 0 : 999)};
     return 0;
 }

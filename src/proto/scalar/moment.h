@@ -1,9 +1,9 @@
-/* Moments of the past, as people type them: a revision of the log ("1042"), how long ago ("5m", "1d12h"),
- * "now", a time of day ("00:05", the last one), a date ("2026-12-20": its midnight), or both
- * ("2026-12-20T03:12", "2026-12-20 03:12:00.5+01:00").
+/* Parses points in history as users type them: a log revision ("1042"), an age ("5m", "1d12h"), "now", a time of day
+ * ("00:05", meaning its most recent occurrence), a date ("2026-12-20", meaning the start of that day), or a date with a
+ * time ("2026-12-20T03:12", "2026-12-20 03:12:00.5+01:00").
  *
- * Times without "Z" or an offset are UTC, unless a time zone of the IANA database follows: "00:05@Europe/Berlin".
- * In paths of URLs it is "Europe~Berlin". Pure. */
+ * A time without "Z" or an offset is in UTC, unless an IANA time zone follows it: "00:05@Europe/Berlin". In URL paths,
+ * that zone is written "Europe~Berlin". The parser does no I/O. */
 #ifndef LOGSHIP_PROTO_SCALAR_MOMENT_H
 #define LOGSHIP_PROTO_SCALAR_MOMENT_H
 
@@ -15,17 +15,21 @@ struct time_zone;
 struct moment {
     bool is_revision;
     uint64_t revision;
-    /* Else Unix time. A time without a fraction means that whole second. */
+    /* If is_revision is false, the first and last millisecond of the requested Unix time. A time without a fraction
+     * covers that whole second. */
     int64_t first_ms, last_ms;
 };
 
-/* Cuts the time zone's name off the text; "" if it has none. `out` has room for MOMENT_ZONE bytes. False:
- * the name is too long. */
+/* The size of a buffer for a time zone name, including the NUL. */
 enum { MOMENT_ZONE = 64 };
+/* Removes the "@ZONE" suffix from *text and copies the zone name to `out`, which is "" if there is no suffix. Returns
+ * false if the name is too long. */
 bool moment_cut_zone(struct str *text, char out[MOMENT_ZONE]);
-/* A length of time, such as "1d12h"; the units are y, w, d, h, m and s. */
+/* Parses a length of time, such as "1d12h", into seconds. The units are y, w, d, h, m and s. Returns false if the text
+ * is invalid. */
 bool moment_parse_age(struct str text, int64_t *out_s);
-/* `text` has no time zone any more; `zone` may be NULL. E_INVALID: it is no moment. */
+/* Parses a revision or a point in time. The caller has already removed the time zone with moment_cut_zone and passes it
+ * as `zone`, or NULL for UTC. Returns E_INVALID if the text has none of the supported forms. */
 int moment_parse(struct str text, const struct time_zone *zone, int64_t now_ms, struct moment *out,
                  struct error *err);
 

@@ -1,4 +1,4 @@
-/* The texts are Kubernetes' own, to the letter, because clients and their tests read them. */
+/* The error messages match those of Kubernetes exactly, because clients and their tests depend on them. */
 #include "proto/scalar/names.h"
 
 enum {
@@ -9,8 +9,9 @@ enum {
 
 #define TOO_LONG_63  "must be no more than 63 characters"
 #define TOO_LONG_253 "must be no more than 253 characters"
-#define BYTES_63     "must be no more than 63 bytes" /* of labels */
-#define LABEL_REGEX  "[a-z0-9]([-a-z0-9]*[a-z0-9])?"
+/* The length error for label keys and values. */
+#define BYTES_63    "must be no more than 63 bytes"
+#define LABEL_REGEX "[a-z0-9]([-a-z0-9]*[a-z0-9])?"
 #define SUBDOMAIN_RULE                                                                             \
     "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or "   \
     "'.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used "  \
@@ -42,7 +43,8 @@ static bool name_alnum(char c)
     return name_lower_alnum(c) || (c >= 'A' && c <= 'Z');
 }
 
-/* Alphanumeric at both ends; in between also the characters of `inner`. */
+/* Returns whether the text starts and ends with an alphanumeric character, and has only alphanumeric characters and
+ * those of `inner` in between. */
 static bool name_has_form(struct str s, bool (*alnum)(char), const char *inner)
 {
     if (!s.n || !alnum(s.p[0]) || !alnum(s.p[s.n - 1])) return false;
@@ -91,7 +93,7 @@ const char *name_check_path_segment(struct str s)
     if (str_is(s, "..")) return "may not be '..'";
     if (s.n && memchr(s.p, '/', s.n)) return "may not contain '/'";
     if (s.n && memchr(s.p, '%', s.n)) return "may not contain '%'";
-    /* Commands carry names as C strings, so this name would stand for a shorter one. */
+    /* Commands carry names as C strings, so a name with a NUL would be mistaken for a shorter name. */
     if (s.n && memchr(s.p, 0, s.n)) return "may not contain a NUL character";
     return NULL;
 }
@@ -150,7 +152,7 @@ const char *name_check_label_value(struct str s)
 /* Writes `count` characters and a NUL. */
 static void put_characters(uint64_t n, unsigned count, char *out)
 {
-    /* No vowels, so that no words come out, and none of 0, 1 and 3, which look like letters. */
+    /* The alphabet has no vowels, so that it cannot spell words. It also omits 0, 1 and 3, which look like letters. */
     static const char alphabet[] = "bcdfghjklmnpqrstvwxz2456789";
     for (unsigned i = 0; i < count; i++, n /= sizeof alphabet - 1)
         out[i] = alphabet[n % (sizeof alphabet - 1)];

@@ -1,6 +1,5 @@
-/* Quantities in integer arithmetic. A value is a number of billionths, the smallest unit of
- * Kubernetes, in 128 bits. Smaller fractions are rounded away from zero, and values above 2^63-1
- * units become 2^63-1 units. */
+/* Implements quantities with integer arithmetic. A value is a 128-bit number of billionths, the smallest unit in
+ * Kubernetes. Smaller fractions are rounded away from zero, and values are capped at 2^63-1 units. */
 #include "proto/scalar/quantity.h"
 
 #include "base/mem.h"
@@ -21,7 +20,7 @@ struct quantity {
 
 struct suffix {
     char text[3];
-    int power; /* of ten or of two */
+    int power; /* The exponent: of ten for a decimal suffix, and of two for a binary suffix. */
 };
 static const struct suffix decimal_suffixes[] = {
     {.text = "n", .power = -9}, {.text = "u", .power = -6}, {.text = "m", .power = -3},
@@ -35,12 +34,16 @@ static const struct suffix binary_suffixes[] = {
 enum {
     DECIMAL_COUNT = COUNT_OF(decimal_suffixes),
     BINARY_COUNT = COUNT_OF(binary_suffixes),
-    DIGITS_MAX = 30,          /* of the number; the largest value in billionths has fewer */
-    BINARY_FRACTION_MAX = 18, /* digits of the fraction before a binary suffix */
-    EXPONENT_MAX = 100,       /* beyond it every number is too small or too large */
+    /* The number of significant digits that are kept. The largest value, counted in billionths, has fewer. */
+    DIGITS_MAX = 30,
+    /* The number of fraction digits that are kept in a quantity with a binary suffix. */
+    BINARY_FRACTION_MAX = 18,
+    /* Exponents are capped at this value, because beyond it every number is too small or too large. */
+    EXPONENT_MAX = 100,
 };
 
-/* A number is mantissa * 10^(dropped - fraction), and a little more if `more` is set. */
+/* A parsed number, whose value is mantissa * 10^(dropped - fraction). If `more` is set, nonzero digits were discarded
+ * and the true value is slightly larger. */
 struct digits {
     amount mantissa;
     int count, fraction, dropped;
@@ -64,7 +67,7 @@ static void quantity_add_digit(struct digits *d, char c, bool after_point)
     if (after_point && d->fraction < EXPONENT_MAX) d->fraction++;
 }
 
-/* Cuts "12", "1.5", ".5" or "5." off the front of *text. */
+/* Consumes a number such as "12", "1.5", ".5" or "5." from the start of *text. Returns false if it has no digits. */
 static bool quantity_digits(struct str *text, struct digits *out)
 {
     size_t i = 0, seen = 0;
@@ -120,7 +123,7 @@ static amount quantity_scale_decimal(amount value, int power, bool more)
     return value > MOST ? MOST : value;
 }
 
-/* The whole part and the fraction are scaled apart, so that neither overflows 128 bits. */
+/* The integer part and the fraction are scaled separately, so that neither overflows 128 bits. */
 static amount quantity_scale_binary(struct digits d, int power)
 {
     for (; d.fraction > BINARY_FRACTION_MAX; d.fraction--) {
@@ -154,7 +157,7 @@ static bool quantity_parse(struct str text, struct quantity *out)
     return true;
 }
 
-/* The value in units of `unit` billionths, rounded away from zero. */
+/* Parses a quantity into multiples of `unit` billionths, rounded away from zero. */
 static bool quantity_in_units(struct str text, amount unit, int64_t *out)
 {
     struct quantity q;
@@ -218,8 +221,8 @@ static void quantity_put_canonical(const struct quantity *q, struct buf *out)
         return;
     }
     if (q->negative) buf_putc(out, '-');
-    /* As in Kubernetes, values that are no multiple of 1Ki get a decimal suffix in any case: the
-     * text has no binary suffix, so it would be read as a decimal the next time. */
+    /* As in Kubernetes, a value that is not a multiple of 1Ki always gets a decimal suffix. Its text would have no
+     * binary suffix anyway, so it would be parsed as decimal the next time. */
     if (q->family == BINARY && q->nano % (1024 * NANO) == 0)
         quantity_put_binary(q->nano / NANO, out);
     else

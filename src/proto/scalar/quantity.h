@@ -1,19 +1,21 @@
-/* Resource quantities: "100m", "1.5Gi", "2e3". */
+/* Parses and formats Kubernetes resource quantities, such as "100m", "1.5Gi" and "2e3". */
 #ifndef LOGSHIP_PROTO_SCALAR_QUANTITY_H
 #define LOGSHIP_PROTO_SCALAR_QUANTITY_H
 
 #include "base/buf.h"
 #include "base/str.h"
 
-/* The value in thousandths, rounded away from zero; at most INT64_MAX. False: not a quantity. */
+/* Parses a quantity into thousandths of a unit, rounded away from zero and capped at INT64_MAX. Returns false if the
+ * text is not a quantity. */
 bool quantity_milli(struct str text, int64_t *out);
-bool quantity_value(struct str text, int64_t *out); /* in whole units, likewise */
-/* Appends the canonical text (CanonicalizeBytes in Kubernetes): without a fraction, and with the
- * largest suffix that fits, of the same family as in the input (decimal, binary or exponent).
- * "0.5" becomes "500m", "1024Mi" becomes "1Gi". False: not a quantity. */
+/* Like quantity_milli, but the result is in whole units. */
+bool quantity_value(struct str text, int64_t *out);
+/* Appends the canonical form of a quantity, like CanonicalizeBytes in Kubernetes. That form has no fraction, and uses
+ * the largest possible suffix of the input's family (decimal, binary or exponent): "0.5" becomes "500m", and "1024Mi"
+ * becomes "1Gi". Returns false if the text is not a quantity. */
 bool quantity_canonical(struct str text, struct buf *out);
-/* Appends the canonical text of a value, with suffixes of the same family as in the quantity
- * `like`. */
+/* Appends the canonical form of `milli` thousandths, using the same suffix family (decimal, binary or exponent) as the
+ * quantity `like`. */
 void quantity_format_like(int64_t milli, struct str like, struct buf *out);
 
 #endif

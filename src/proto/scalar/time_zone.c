@@ -3,23 +3,28 @@
 #include "base/mem.h"
 #include "proto/scalar/time_zone_rule.h"
 
-struct zone_span { /* from this time on */
+struct zone_span { /* A period with a constant UTC offset, which starts at from_s. */
     int64_t from_s;
     int32_t offset_s;
 };
 
 struct time_zone {
-    struct zone_span *spans; /* in order; the first begins with time itself */
+    /* The periods in chronological order. The first one starts at INT64_MIN. */
+    struct zone_span *spans;
     size_t count;
-    struct zone_rule rule; /* after the last span began */
+    /* If has_rule is set, this rule gives the offsets from the start of the last span on. */
+    struct zone_rule rule;
     bool has_rule;
 };
 
-/* ---- the file: a header and its data with times of 4 bytes, then both again with 8 bytes, then
- * the rule between two line ends */
+/* --- the zone file ---
+ *
+ * The file has a header and data with 4-byte times, then a second header and data with 8-byte times, and finally the TZ
+ * rule between two newlines. */
 
 struct zone_header {
-    uint32_t utc_flags, standard_flags, leaps, times, types, names; /* counts */
+    /* The number of records of each type in the data. */
+    uint32_t utc_flags, standard_flags, leaps, times, types, names;
 };
 enum { HEADER_BYTES = 44, TIMES_MAX = 1 << 16 };
 
@@ -40,7 +45,7 @@ static size_t data_bytes(const struct zone_header *h, size_t time_bytes)
            h->leaps * (time_bytes + 4) + h->standard_flags + h->utc_flags;
 }
 
-/* Cuts the header off; false: it is none, or the file is shorter than it says. */
+/* Parses and consumes a header. Returns false if it is invalid, or if the file is shorter than the header claims. */
 static bool take_header(struct str *file, size_t time_bytes, struct zone_header *h)
 {
     uint32_t *counts[] = {&h->utc_flags, &h->standard_flags, &h->leaps,
@@ -105,12 +110,12 @@ void time_zone_free(struct time_zone *z)
     mem_free(z);
 }
 
-/* ---- the database */
+/* --- the database --- */
 
 int (*time_zone_database)(struct str name, struct buf *out);
 
-/* Letters, digits and ._+- between slashes, as the IANA names its zones: no name leads out of the
- * database. */
+/* Accepts only names of the IANA form: letters, digits and "._+-" between slashes. No such name can refer to a file
+ * outside the database. */
 static bool is_zone_name(struct str name)
 {
     struct str part;
@@ -132,7 +137,7 @@ static bool is_zone_name(struct str name)
 int time_zone_load(struct str name, struct time_zone **out, struct error *err)
 {
     struct buf buf_auto file = BUF_INIT;
-    if (str_is(name, "UTC")) { /* also without a database */
+    if (str_is(name, "UTC")) { /* UTC works even without a database. */
         *out = NULL;
         return 0;
     }
@@ -144,12 +149,13 @@ int time_zone_load(struct str name, struct time_zone **out, struct error *err)
                      rc == E_NOTFOUND ? "" : ": install the package tzdata on the masters");
 }
 
-/* ---- use */
+/* --- conversions --- */
 
 int32_t time_zone_offset(const struct time_zone *z, int64_t unix_s)
 {
     if (!z) return 0;
-    size_t low = 0, high = z->count; /* the span is in [low, high) */
+    /* The span that contains unix_s is always in [low, high). */
+    size_t low = 0, high = z->count;
     while (high - low > 1) {
         size_t middle = low + (high - low) / 2;
         if (z->spans[middle].from_s <= unix_s)

@@ -24,7 +24,7 @@ static bool take_number(struct str *s, int32_t low, int32_t high, int32_t *out)
     return n && value >= low;
 }
 
-/* [+-]hh[:mm[:ss]] */
+/* Consumes a time of the form [+-]hh[:mm[:ss]] and converts it to seconds. */
 static bool take_time(struct str *s, int32_t hours_max, int32_t *out_s)
 {
     int32_t hours, minutes = 0, seconds = 0;
@@ -37,7 +37,7 @@ static bool take_time(struct str *s, int32_t hours_max, int32_t *out_s)
     return true;
 }
 
-/* Letters, or anything between < and >. */
+/* Skips a zone abbreviation, which is either three or more letters, or any text between < and >. */
 static bool take_name(struct str *s)
 {
     size_t n = 0;
@@ -94,7 +94,7 @@ static int64_t year_start(int64_t year)
     return date_to_days((struct date){year, 1, 1});
 }
 
-/* As days since 1970. */
+/* Returns the day of the clock change in this year, counted from 1970-01-01. */
 static int64_t change_day(const struct zone_change *c, int64_t year)
 {
     int64_t first = year_start(year);
@@ -102,9 +102,9 @@ static int64_t change_day(const struct zone_change *c, int64_t year)
     if (c->form == '0') return first + c->day;
     if (c->form == 'J') return first + c->day - 1 + (leap && c->day >= 60);
     int64_t month = date_to_days((struct date){year, (unsigned)c->month, 1});
-    int64_t weekday = ((month + 4) % 7 + 7) % 7; /* 1970-01-01 was a Thursday */
+    int64_t weekday = ((month + 4) % 7 + 7) % 7; /* 1970-01-01 was a Thursday. */
     int64_t day = month + (c->day - weekday + 7) % 7 + 7 * (c->week - 1);
-    /* Week 5 is the last one that has the weekday. */
+    /* Week 5 means the last occurrence of the weekday in the month, which may be the fourth. */
     int64_t next = c->month == 12 ? year_start(year + 1)
                                   : date_to_days((struct date){year, (unsigned)c->month + 1, 1});
     return day < next ? day : day - 7;

@@ -1,20 +1,24 @@
-/* The rule for times after a zone's last listed change, in the notation of the TZ variable:
- * "CET-1CEST,M3.5.0,M10.5.0/3". Pure. */
+/* The rule that gives a time zone's UTC offset after its last listed transition. It is written in the notation of the
+ * TZ variable: "CET-1CEST,M3.5.0,M10.5.0/3". This module does no I/O. */
 #ifndef LOGSHIP_PROTO_SCALAR_TIME_ZONE_RULE_H
 #define LOGSHIP_PROTO_SCALAR_TIME_ZONE_RULE_H
 
 #include "base/str.h"
 
-struct zone_change { /* the day of a year on which the clocks are changed, and the time on them */
-    char form;       /* 'M': month, week, weekday; 'J': day without leap days; '0': day from 0 */
+/* The day of each year on which the clocks are changed, and the local time of the change. */
+struct zone_change {
+    /* How the day is given: 'M' by month, week and weekday; 'J' by day of the year, not counting February 29; '0' by
+     * day of the year, counted from 0. */
+    char form;
     int32_t month, week, day;
     int32_t time_s;
 };
 
 struct zone_rule {
-    int32_t standard_s, summer_s; /* seconds to add to UTC */
+    /* The UTC offsets of standard time and daylight saving time, as seconds to add to UTC. */
+    int32_t standard_s, summer_s;
     bool has_summer;
-    struct zone_change start, end; /* of summer time */
+    struct zone_change start, end; /* The start and end of daylight saving time. */
 };
 
 bool zone_rule_parse(struct str text, struct zone_rule *out);

@@ -1,4 +1,4 @@
-/* Conversion between Unix time and dates, without the C library's locale and time zones. */
+/* Converts between Unix time and text, without the C library's locale and time zones. */
 #include "proto/scalar/timefmt.h"
 
 #include "base/mem.h"
@@ -13,7 +13,7 @@ static char *time_put(char *p, uint64_t value, unsigned width)
     return p + width;
 }
 
-/* RFC 3339 has the years 0 to 9999 only; other times are clamped. */
+/* RFC 3339 covers only the years 0 to 9999, so times outside that range are clamped. */
 static void time_format(int64_t unix_us, unsigned decimals, char out[TIME_TEXT])
 {
     const int64_t first = -62167219200 * US, last = 253402300799 * US + 999999;
@@ -85,7 +85,7 @@ static bool time_char(struct str *text, char wanted)
     return true;
 }
 
-/* ".123456789": digits beyond microseconds are dropped. */
+/* Consumes an optional fraction such as ".123456789". Digits beyond microseconds are dropped. */
 static bool time_fraction(struct str *text, int64_t *us)
 {
     unsigned digit;
@@ -146,7 +146,7 @@ int64_t time_parse_s(struct str text)
 void time_put_age(int64_t s, struct buf *out)
 {
     enum { MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR, YEAR = 365 * DAY };
-    /* Ages below `until` are shown in `unit`, and the remainder in `rest` if that is set. */
+    /* An age below `until` is shown in `unit`. If `rest` is not 0, the remainder follows in that smaller unit. */
     static const struct {
         int64_t until, unit, rest;
         char name, rest_name;

@@ -3,8 +3,7 @@
 #include "base/mem.h"
 #include "proto/codec/json.h"
 
-/* A client may send a list of a million bad items: the number and the length of messages are
- * bounded. */
+/* A client may send a list with a million invalid items, so both the number and the length of messages are limited. */
 enum { CAUSES_MAX = 64, SHOWN_MAX = 1024, WRITTEN_MAX = 64 * 1024 };
 
 bool causes_full(const struct causes *c)
@@ -35,7 +34,7 @@ void causes_put_text(struct str text, struct buf *out)
 void causes_put_value(const struct causes *c, struct mp value, struct buf *out)
 {
     size_t most = out->len + SHOWN_MAX;
-    buf_puts(out, ""); /* makes sure that out->data is a string */
+    buf_puts(out, ""); /* This ensures that out->data is a valid string. */
     if (causes_full(c)) return;
     if (value.type == MP_STR) {
         causes_put_text(value.s, out);
@@ -45,7 +44,8 @@ void causes_put_value(const struct causes *c, struct mp value, struct buf *out)
         json_write(value, out);
         if (out->len <= most) return;
         out->len = most;
-        while ((out->data[out->len] & 0xc0) == 0x80) out->len--; /* not inside a character */
+        /* The text must not be truncated inside a UTF-8 character. */
+        while ((out->data[out->len] & 0xc0) == 0x80) out->len--;
     }
     buf_puts(out, "...");
 }

@@ -1,5 +1,5 @@
-/* The path of a field in a document, as text: "spec.containers[0].limits[cpu]". Code that walks a
- * document appends each step, and cuts it off again with the mark that the step returned. */
+/* Builds the path of a field in a document, such as "spec.containers[0].limits[cpu]". Code that walks a document
+ * appends one step at a time. Each step returns a mark, which path_cut takes to remove the step again. */
 #ifndef LOGSHIP_PROTO_SCHEMA_FIELD_PATH_H
 #define LOGSHIP_PROTO_SCHEMA_FIELD_PATH_H
 

@@ -1,4 +1,4 @@
-/* Lookups in the tables that tools/schemagen.py makes. */
+/* Lookups in the tables that tools/schemagen.py generates. */
 #include "proto/schema/schema.h"
 
 #include "base/mem.h"
@@ -68,7 +68,7 @@ static const struct kind *schema_found(unsigned kind, unsigned at, const struct 
 
 static int order_path(const void *key, const void *entry)
 {
-    const struct str *names = key; /* group, version, resource */
+    const struct str *names = key; /* The key is an array of group, version and resource. */
     const struct path_entry *e = entry;
     int order = str_cmp(names[0], str_of(e->group));
     if (!order) order = str_cmp(names[1], str_of(e->version));
@@ -86,7 +86,7 @@ const struct kind *kind_by_path(struct str group, struct str version, struct str
 
 static int order_gvk(const void *key, const void *entry)
 {
-    const struct str *names = key; /* apiVersion, kind */
+    const struct str *names = key; /* The key is an array of apiVersion and kind. */
     const struct gvk_entry *e = entry;
     int order = str_cmp(names[0], str_of(e->api_version));
     return order ? order : str_cmp(names[1], str_of(e->name));
@@ -111,7 +111,7 @@ const struct type *type_by_name(const char *name)
     return bsearch(name, schema_types, schema_type_count, sizeof *schema_types, order_type);
 }
 
-/* As str_cmp, but most names differ early, so the end of the field's name is not searched first. */
+/* Compares like str_cmp, but without measuring the field's name first, because most names differ early. */
 static int order_field(const void *key, const void *entry)
 {
     const struct str *name = key;
@@ -189,6 +189,7 @@ static void schema_init_once(void)
 
 void schema_init(void)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT; /* Other threads may already read the kinds. */
+    /* The pointers are written only once, because other threads may already be reading them. */
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, schema_init_once);
 }

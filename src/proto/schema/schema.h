@@ -1,9 +1,8 @@
-/* The kinds and their types, as data.
+/* Describes the API kinds and their types as data.
  *
- * tools/schemagen.py compiles the tables from the tsv files beside this header; the README there
- * says what each of them holds. Generic code interprets them: validation, defaults, conversion,
- * patches, protobuf, OpenAPI and table output. So a new kind is some lines in these files and no
- * code. */
+ * tools/schemagen.py compiles these tables from the tsv files in this directory, which README.md documents. Generic
+ * code interprets the tables for validation, defaulting, conversion, patches, protobuf, OpenAPI and table output.
+ * Adding a kind therefore takes a few lines in the tsv files and no code. */
 #ifndef LOGSHIP_PROTO_SCHEMA_SCHEMA_H
 #define LOGSHIP_PROTO_SCHEMA_SCHEMA_H
 
@@ -13,64 +12,80 @@
 #include <stdint.h>
 
 struct type;
-struct type_default; /* these three: see schema_tables.h */
+/* The types for defaults, rules and conversions are defined in schema_tables.h. */
+struct type_default;
 struct type_rule;
 struct type_conversion;
 
 enum field_shape { SHAPE_SCALAR, SHAPE_OBJECT, SHAPE_LIST, SHAPE_MAP };
 /* The type of a scalar field, of a list's elements, or of a map's values. */
 enum scalar {
-    SCALAR_NONE, /* an object of `type` */
+    SCALAR_NONE, /* The value is not a scalar, but an object described by the field's `type`. */
     SCALAR_STRING,
     SCALAR_INT32,
     SCALAR_INT64,
     SCALAR_BOOL,
     SCALAR_DOUBLE,
-    SCALAR_BYTES, /* base64 text in JSON */
-    SCALAR_TIME,  /* RFC 3339 seconds */
+    SCALAR_BYTES, /* Binary data, which is base64 text in JSON. */
+    SCALAR_TIME,  /* An RFC 3339 time with whole seconds. */
     SCALAR_MICROTIME,
     SCALAR_QUANTITY,
     SCALAR_INT_OR_STRING,
-    SCALAR_ANY, /* raw JSON, kept as it is */
+    SCALAR_ANY, /* Arbitrary JSON, which is kept as it is. */
 };
 
 struct field {
     const char *name;
-    const struct type *type; /* of the object, list element or map value; NULL when scalar */
+    /* The type of the object, list element or map value, or NULL if that is a scalar. */
+    const struct type *type;
     uint8_t shape, scalar;
     bool required;
-    bool required_once;  /* `required` too, so that a zero stays; but 1.36 does not ask for it */
-    bool always_present; /* the object always has it, if only as null, zero or {} */
-    bool patch_merge;    /* strategic merge: merge lists, by merge_key or as sets */
-    bool patch_replace_keys; /* strategic merge: retainKeys */
-    bool patch_replace;      /* strategic merge: an object that is replaced as a whole */
-    const char *merge_key;   /* or NULL */
-    const char *list_type;   /* server-side apply: atomic, set, map or NULL; of maps and objects
-                                atomic or NULL */
-    bool atomic, granular;   /* for field owners, and unlike its type (atomic.tsv) */
-    const char *list_keys;   /* comma-separated, or NULL */
-    const char *scalar_type; /* the name of a scalar type, such as "apis.meta.v1.Time", or NULL */
-    const char *description; /* one sentence, or NULL */
-    uint16_t proto_number;   /* 0: none */
-    uint16_t proto_outer; /* numbers of messages that only protobuf has around it; low byte first */
-    bool proto_presence;  /* a zero in protobuf is a given value, not a missing one */
-    bool unchecked;       /* its value is not checked by the rules of its type */
-    /* The name, without indices, that causes of errors below this field give it; "": they leave it
-     * out; NULL: the field's own name with indices. */
+    /* The field was required in Kubernetes 1.20, but is optional in 1.36. `required` is set too, so that a zero value
+     * is kept. */
+    bool required_once;
+    /* The object always has this field, even if only as null, zero or {}. */
+    bool always_present;
+    bool patch_merge; /* A strategic merge patch merges this list, by merge_key or as a set. */
+    bool patch_replace_keys; /* The field has the strategic merge patch strategy retainKeys. */
+    bool patch_replace;      /* A strategic merge patch replaces this object as a whole. */
+    /* The field by which a strategic merge patch matches list elements, or NULL. */
+    const char *merge_key;
+    /* The list type for server-side apply: "atomic", "set", "map" or NULL. For maps and objects, it is "atomic" or
+     * NULL. */
+    const char *list_type;
+    /* Field managers own this field as a whole (atomic) or member by member (granular), regardless of its type. Both
+     * come from atomic.tsv. */
+    bool atomic, granular;
+    /* The comma-separated fields that identify an element for server-side apply, or NULL. */
+    const char *list_keys;
+    /* The name of a scalar type, such as "apis.meta.v1.Time", or NULL. */
+    const char *scalar_type;
+    const char *description; /* A one-sentence description for OpenAPI, or NULL. */
+    uint16_t proto_number;   /* The protobuf field number, or 0 if there is none. */
+    /* The field numbers of enclosing messages that exist only in protobuf, one per byte, outermost in the low byte. */
+    uint16_t proto_outer;
+    /* In protobuf, a zero is an explicit value and does not mean that the field is missing. */
+    bool proto_presence;
+    bool unchecked; /* Validation does not apply the rules of the field's type to this field. */
+    /* The name under which this field appears in the paths of validation errors below it, where no index follows it. If
+     * it is "", those paths omit the field. If it is NULL, they use the field's own name and indices. */
     const char *cause_name;
 };
 
 struct type {
-    const char *name;           /* "core.v1.PodSpec" */
-    const struct field *fields; /* sorted by name */
+    const char *name;           /* The full name, such as "core.v1.PodSpec". */
+    const struct field *fields; /* The fields, sorted by name. */
     const struct type_default *defaults;
     const struct type_rule *rules;
-    const struct type_conversion *conversions; /* differences to the stored form */
+    /* The differences between this type and the stored form. */
+    const struct type_conversion *conversions;
     uint16_t field_count, default_count, rule_count, conversion_count;
-    bool defaults_below, rules_below, conversions_below; /* in this type or a type below it */
-    bool unsupported_below;  /* likewise: a rule about what nodes can do */
-    bool atomic;             /* a value of this type is owned as a whole (atomic.tsv) */
-    const char *description; /* one sentence, or NULL */
+    /* Whether this type, or any type nested in it, has defaults, validation rules or conversions, respectively. */
+    bool defaults_below, rules_below, conversions_below;
+    /* This type, or a type nested in it, has a rule about which pod features the nodes support. */
+    bool unsupported_below;
+    bool atomic;             /* Field managers own a value of this type as a whole (atomic.tsv). */
+    const char *description; /* A one-sentence description for OpenAPI, or NULL. */
 };
 
 enum kind_verb {
@@ -84,7 +99,7 @@ enum kind_verb {
     VERB_DELETECOLLECTION = 1 << 7,
 };
 
-/* What PUT and PATCH change. */
+/* The part of an object that a PUT or PATCH changes. */
 enum write_target {
     TARGET_OBJECT,
     TARGET_STATUS,
@@ -95,20 +110,23 @@ enum write_target {
 };
 
 struct subresource {
-    const char *name; /* "status", "scale", "binding", "log" */
-    /* Of its body, for discovery; group and version "" are those of the kind. */
+    const char *name; /* The path segment, such as "status", "scale", "binding" or "log". */
+    /* The group, version and kind of the subresource's body, as shown in discovery. If the group and version are "",
+     * those of the parent kind apply. */
     const char *group, *version, *kind;
     uint32_t verbs;
-    const struct type *type;  /* of the body */
-    enum write_target target; /* TARGET_OBJECT where nothing can be updated */
-    bool streams;             /* GET answers with plain text for as long as more comes */
+    const struct type *type; /* The type of the subresource's body. */
+    /* The part that PUT and PATCH change, or TARGET_OBJECT if the subresource cannot be updated. */
+    enum write_target target;
+    bool streams; /* A GET streams plain text for as long as more output arrives. */
 };
 
 struct kind_version {
     const struct kind *kind;
-    const char *group;       /* the kind's, or another group that serves the same objects */
-    const char *version;     /* "v1" */
-    const char *api_version; /* "apps/v1", "v1" */
+    /* The API group: the kind's own, or another group that serves the same objects. */
+    const char *group;
+    const char *version;     /* The version alone, such as "v1". */
+    const char *api_version; /* The value of apiVersion, such as "apps/v1" or "v1". */
     const struct type *type;
 };
 
@@ -118,82 +136,101 @@ struct column {
 };
 
 struct kind {
-    uint16_t index;       /* for kind_at(); differs between builds, so the log has the key */
-    const char *key;      /* "pods", "replicasets.apps"; in the log and in keyframes */
-    const char *kind;     /* "ReplicaSet" */
-    const char *group;    /* "" or "apps" */
-    const char *resource; /* "replicasets" */
+    /* The argument for kind_at. It differs between builds, so the log stores `key` instead. */
+    uint16_t index;
+    /* The stable name that the log and keyframes use, such as "pods" or "replicasets.apps". */
+    const char *key;
+    const char *kind;     /* The kind name, such as "ReplicaSet". */
+    const char *group;    /* The API group, such as "apps", or "" for the core group. */
+    const char *resource; /* The plural resource name, such as "replicasets". */
     const char *singular;
-    const char *const *short_names; /* NULL-terminated */
-    const char *const *categories;  /* NULL-terminated */
-    bool namespaced;                /* for the identity of a custom kind always true */
-    bool custom;                    /* defined by a CustomResourceDefinition */
-    bool has_generation;            /* changes of the spec bump metadata.generation */
-    bool counts_changes; /* the same, but objects are stored with the number of changes, from 0 */
-    bool annotations_bump_generation;      /* and so do annotations */
-    bool has_status;                       /* status is written through the subresource only */
-    bool put_creates;                      /* PUT creates a missing object */
-    bool put_versioned;                    /* PUT must name the version that it replaces */
-    bool delete_returns_object;            /* DELETE answers with the object, not with a Status */
-    const char *(*name_check)(struct str); /* of metadata.name; as in names.h */
+    const char *const *short_names; /* The short names, as a NULL-terminated array. */
+    const char *const *categories;  /* The categories, as a NULL-terminated array. */
+    /* Whether objects are namespaced. It is always true in the identity of a custom resource (see kind_identity). */
+    bool namespaced;
+    bool custom;         /* The kind is defined by a CustomResourceDefinition. */
+    bool has_generation; /* Changes to the spec increment metadata.generation. */
+    /* Like has_generation, but objects store the number of changes, starting at 0, and object_generation derives
+     * metadata.generation from it. */
+    bool counts_changes;
+    /* Changes to annotations also increment metadata.generation. */
+    bool annotations_bump_generation;
+    bool has_status;            /* The status can be written only through the status subresource. */
+    bool put_creates;           /* A PUT creates the object if it does not exist. */
+    bool put_versioned;         /* A PUT must specify the resourceVersion that it replaces. */
+    bool delete_returns_object; /* A DELETE responds with the object instead of a Status. */
+    /* Validates metadata.name. Like the checks in names.h, it returns NULL or an error message. */
+    const char *(*name_check)(struct str);
     uint32_t verbs;
     const struct subresource *subresources;
     uint8_t subresource_count;
-    const struct kind_version *versions; /* the preferred (and storage) version first */
+    /* The served versions. The first is both the preferred version and the storage version. */
+    const struct kind_version *versions;
     uint8_t version_count;
     const struct column *columns;
     uint8_t column_count;
 };
 
-/* The built-in kinds come first, then the identities of custom kinds. kind_by_key makes an identity
- * when it first sees the key. An identity is never freed, and holds only what cannot change: key,
- * group, resource and index. Any thread; only making an identity takes a lock. */
+/* Kinds are numbered: the built-in kinds come first, followed by the identities of custom resources. An identity is a
+ * struct kind that holds only what cannot change: the key, group, resource and index. kind_by_key creates it when it
+ * first sees the key, and it is never freed. Any thread may look up kinds; only creating an identity takes a lock. */
 enum { CUSTOM_KINDS_MAX = 32768 };
 unsigned kind_count(void);
 unsigned kind_builtin_count(void);
 const struct kind *kind_at(unsigned index);
-/* The kind as the core knows it: of a kind in a definition the identity, else the kind itself. */
+/* Returns the struct kind by which the core thread identifies `k`. For a kind that comes from a CRD, this is the
+ * permanent identity of the custom resource. A built-in kind is its own identity. */
 static inline const struct kind *kind_identity(const struct kind *k)
 {
     return k->custom ? kind_at(k->index) : k;
 }
-/* NULL: the key is neither that of a built-in kind nor of the form "plural.group" with a dot in the
- * group, or there are too many custom kinds. */
+/* Returns the built-in kind or custom resource identity with this key, creating the identity if necessary. Returns NULL
+ * if the key is neither built in nor of the form "plural.group" with a dot in the group, or if there are too many
+ * custom resources. */
 const struct kind *kind_by_key(struct str key);
-bool kind_known(struct str key);         /* never makes an identity */
-bool kind_key_is_custom(struct str key); /* has the form of a custom kind's key */
-/* By the names in a path: ("apps", "v1", "replicasets"). *out_version may be NULL. */
+/* Returns whether a kind with this key exists already. Unlike kind_by_key, it never creates an identity. */
+bool kind_known(struct str key);
+/* Returns whether the key has the form of a custom resource's key, such as "crontabs.stable.example.com". */
+bool kind_key_is_custom(struct str key);
+/* Returns the built-in kind for the names in a URL path, such as ("apps", "v1", "replicasets"), or NULL if there is
+ * none. `out_version` may be NULL. */
 const struct kind *kind_by_path(struct str group, struct str version, struct str resource,
                                 const struct kind_version **out_version);
-/* By the names in a body: ("apps/v1", "ReplicaSet"). */
+/* Returns the built-in kind for the apiVersion and kind in a body, such as ("apps/v1", "ReplicaSet"), or NULL if there
+ * is none. */
 const struct kind *kind_by_gvk(struct str api_version, struct str kind,
                                const struct kind_version **out_version);
-const struct type *type_by_name(const char *name); /* "core.v1.Pod"; NULL if unknown */
+/* Returns the type with a name such as "core.v1.Pod", or NULL if there is none. */
+const struct type *type_by_name(const char *name);
 const struct field *type_field(const struct type *type, struct str name);
 
-/* The rules of the default roles: default_roles.tsv. Lists are comma-separated. */
+/* One rule of a default RBAC role, from default_roles.tsv. All lists are comma-separated. */
 struct schema_role_rule {
-    const char *role;   /* "name" or "namespace/name"; the rules of a role are neighbours */
-    const char *verbs;  /* empty: the role aggregates others */
-    const char *groups; /* "-": the resources are URL paths */
+    /* The role, as "name" or "namespace/name". The rules of one role are adjacent in the table. */
+    const char *role;
+    const char *verbs; /* The allowed verbs, or "" if the role aggregates other roles. */
+    /* The API groups, or "-" if `resources` lists non-resource URL paths. */
+    const char *groups;
     const char *resources, *names;
 };
 extern const struct schema_role_rule schema_role_rules[];
 extern const unsigned schema_role_rule_count;
 
-/* Other objects that every cluster has from the start: bootstrap_objects.tsv. */
+/* An object, other than a default role, that every cluster has from the start (bootstrap_objects.tsv). */
 struct schema_bootstrap_object {
     const struct kind *kind;
     const char *name;
-    const char *restored_part; /* this part of the body is restored after changes; NULL: none */
-    bool new_cluster_only;     /* not made again after it was deleted */
+    /* The part of the body that is restored if someone changes it, or NULL if there is none. */
+    const char *restored_part;
+    /* The object is created only in a new cluster, and is not recreated after a deletion. */
+    bool new_cluster_only;
     const char *bytes;
     uint32_t len;
 };
 extern const struct schema_bootstrap_object schema_bootstrap_objects[];
 extern const unsigned schema_bootstrap_object_count;
 
-/* The kinds that code refers to; schema_init sets them. */
+/* The built-in kinds that code refers to directly. schema_init sets these pointers. */
 extern const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicaset, *kind_rc,
     *kind_secret, *kind_configmap, *kind_serviceaccount, *kind_service, *kind_endpoints,
     *kind_event, *kind_lease, *kind_crd, *kind_limitrange, *kind_quota, *kind_pvc, *kind_pv,
@@ -202,6 +239,7 @@ extern const struct kind *kind_pod, *kind_node, *kind_namespace, *kind_replicase
     *kind_clusterrole, *kind_binding, *kind_clusterbinding, *kind_flowschema, *kind_flowlevel,
     *kind_daemonset, *kind_deployment, *kind_statefulset, *kind_cronjob, *kind_controllerrevision,
     *kind_nodemetrics, *kind_podmetrics, *kind_csr, *kind_networkpolicy;
-void schema_init(void); /* at the start of the process; idempotent */
+/* Sets the kind_ pointers. Call it when the process starts; further calls do nothing. */
+void schema_init(void);
 
 #endif

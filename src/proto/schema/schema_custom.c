@@ -1,4 +1,4 @@
-/* The identities of custom kinds: an append-only table that is read without locks. */
+/* Keeps the identities of custom resources in an append-only table that is read without locks. */
 #include "proto/schema/schema_custom.h"
 #include "base/mem.h"
 #include "proto/scalar/names.h"
@@ -8,12 +8,15 @@
 #include <stdatomic.h>
 #include <xxhash.h>
 
-enum { CUSTOM_SLOTS = 4 * CUSTOM_KINDS_MAX }; /* a power of two, never more than a quarter full */
+/* The size of the hash table. It is a power of two, and the table is never more than a quarter full. */
+enum { CUSTOM_SLOTS = 4 * CUSTOM_KINDS_MAX };
 
-static pthread_mutex_t custom_lock = PTHREAD_MUTEX_INITIALIZER; /* held while an identity is made */
+/* This lock is held while an identity is created. */
+static pthread_mutex_t custom_lock = PTHREAD_MUTEX_INITIALIZER;
 static atomic_uint custom_count;
 static _Atomic(const struct kind *) custom_kinds[CUSTOM_KINDS_MAX];
-static _Atomic(const struct kind *) custom_slots[CUSTOM_SLOTS]; /* by hash of the key */
+/* The hash table that finds an identity by its key. */
+static _Atomic(const struct kind *) custom_slots[CUSTOM_SLOTS];
 
 unsigned schema_custom_count(void)
 {
@@ -26,7 +29,7 @@ const struct kind *schema_custom_at(unsigned i)
     return atomic_load_explicit(&custom_kinds[i], memory_order_acquire);
 }
 
-/* The kind, or NULL and the slot where it would be. */
+/* Returns the kind with this key. If there is none, returns NULL and sets *slot to the free slot where it belongs. */
 static const struct kind *custom_find(struct str key, size_t *slot)
 {
     for (size_t i = XXH3_64bits(key.p, key.n) % CUSTOM_SLOTS;; i = (i + 1) % CUSTOM_SLOTS) {
@@ -37,7 +40,7 @@ static const struct kind *custom_find(struct str key, size_t *slot)
     }
 }
 
-/* "crontabs.stable.example.com": a label, then a domain of two labels or more. */
+/* A key such as "crontabs.stable.example.com" is a DNS label followed by a domain of at least two labels. */
 bool kind_key_is_custom(struct str key)
 {
     const char *dot = key.n ? memchr(key.p, '.', key.n) : NULL;
@@ -62,7 +65,8 @@ static const struct kind *custom_make(struct str key, unsigned index)
     k->index = (uint16_t)index;
     k->key = whole;
     k->resource = mem_strndup(whole, resource);
-    k->kind = k->singular = k->resource; /* for messages without a definition at hand */
+    /* Messages use the resource name when the CRD, which has the real names, is not available. */
+    k->kind = k->singular = k->resource;
     k->group = whole + resource + 1;
     k->namespaced = k->custom = k->has_generation = true;
     k->name_check = name_check_dns_subdomain;
@@ -76,7 +80,8 @@ const struct kind *schema_custom(struct str key)
     if (k || !kind_key_is_custom(key)) return k;
     pthread_mutex_lock(&custom_lock);
     unsigned count = schema_custom_count();
-    k = custom_find(key, &slot); /* another thread may have made it */
+    /* Another thread may have created the identity in the meantime. */
+    k = custom_find(key, &slot);
     if (!k && count < CUSTOM_KINDS_MAX) {
         k = custom_make(key, kind_builtin_count() + count);
         atomic_store_explicit(&custom_kinds[count], k, memory_order_release);

@@ -1,4 +1,5 @@
-/* The identities of custom kinds, behind the functions in schema.h. Private to schema*.c. */
+/* The table of custom resource identities, which are the permanent struct kind values behind the lookups in schema.h.
+ * This header is private to schema*.c. */
 #ifndef LOGSHIP_PROTO_SCHEMA_SCHEMA_CUSTOM_H
 #define LOGSHIP_PROTO_SCHEMA_SCHEMA_CUSTOM_H
 
@@ -7,6 +8,7 @@
 unsigned schema_custom_count(void);
 const struct kind *schema_custom_at(unsigned i);
 bool schema_custom_known(struct str key);
-const struct kind *schema_custom(struct str key); /* finds or makes it; NULL as kind_by_key */
+/* Returns the identity with this key, creating it if necessary. Returns NULL in the same cases as kind_by_key. */
+const struct kind *schema_custom(struct str key);
 
 #endif

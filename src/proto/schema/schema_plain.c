@@ -31,7 +31,7 @@ static bool is_missing(const struct field *f, struct mp v)
     return is_zero(v);
 }
 
-/* Of a field that is always there. */
+/* Appends the zero value of a field that is written even when it is missing. */
 static void put_zero(const struct field *f, struct buf *out)
 {
     bool number = f->scalar == SCALAR_INT32 || f->scalar == SCALAR_INT64 ||
@@ -92,8 +92,8 @@ static void put_value(const struct field *f, struct mp v, struct buf *out)
     }
 }
 
-/* Kubernetes wrote a missing creationTimestamp as null until 1.33. Stored ControllerRevisions have that form, and their
- * names follow from it. */
+/* Until 1.33, Kubernetes wrote a missing creationTimestamp as null. Stored ControllerRevisions have that form, and
+ * their names are derived from it. */
 static bool is_always_written(const struct field *f)
 {
     return f->always_present || strcmp(f->name, "creationTimestamp") == 0;

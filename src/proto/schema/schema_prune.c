@@ -94,7 +94,7 @@ static int prune_bytes(struct pruner *p, struct mp v)
     if (!base64_decode_lenient(v.s, &bytes))
         return error_set(p->err, E_INVALID, "%s: the text is not valid base64",
                          path_text(&p->path));
-    /* Encode again: the client's text may have line breaks. */
+    /* The bytes are encoded again, because the client's text may contain line breaks. */
     struct buf text buf_auto = BUF_INIT;
     base64_encode(buf_str(&bytes), &text);
     mp_put_str(p->out, buf_str(&text));
@@ -202,8 +202,8 @@ static int prune_field(struct pruner *p, const struct field *f, struct mp v)
     return prune_element(p, f, v);
 }
 
-/* Null, and values that Kubernetes cannot tell from a missing field: an empty list or map, and the
- * zero of a plain field. */
+/* Returns whether the value is null, or is one that Kubernetes cannot distinguish from a missing field: an empty list
+ * or map, or the zero value of a plain scalar field. */
 static bool is_absent(const struct field *f, struct mp v)
 {
     if (v.type == MP_NIL) return true;

@@ -1,32 +1,35 @@
-/* The tables that tools/schemagen.py makes, and the types of the functions that defaults.tsv,
- * rules.tsv and conversions.tsv name. For the interpreters of the tables in src/proto; all other
- * code uses schema.h. */
+/* Declares the tables that tools/schemagen.py generates, and the types of the functions that defaults.tsv, rules.tsv
+ * and conversions.tsv refer to. Only code that interprets these tables, such as defaulting, validation and conversion,
+ * needs this header. All other code uses schema.h. */
 #ifndef LOGSHIP_PROTO_SCHEMA_SCHEMA_TABLES_H
 #define LOGSHIP_PROTO_SCHEMA_SCHEMA_TABLES_H
 
 #include "proto/codec/mp.h"
 #include "proto/schema/schema.h"
 
-enum { SCHEMA_FIELDS_MAX = 64 }; /* of one type; schemagen.py checks it */
+/* The maximum number of fields in one type. schemagen.py enforces it. */
+enum { SCHEMA_FIELDS_MAX = 64 };
 
-/* The object that gets defaults, and those around it. */
+/* The object that is being defaulted, with a link to the objects that enclose it. */
 struct default_scope {
-    const struct default_scope *outer; /* NULL at the root */
+    const struct default_scope *outer; /* The enclosing object, or NULL at the root. */
     const struct type *type;
-    struct mp object; /* before its defaults */
-    bool is_legacy;   /* pod templates get the defaults of Kubernetes 1.20 */
+    struct mp object; /* The object before its defaults are applied. */
+    bool is_legacy;   /* Pod templates get the defaults of Kubernetes 1.20. */
 };
 
-/* Appends the field's value. False: the field is left out. `given` is the value in the document, or
- * MP_END. */
+/* Appends the default value of a field, or returns false if the field is to be omitted. `given` is the value in the
+ * document, or MP_END if there is none. */
 typedef bool default_fn(const struct default_scope *at, struct mp given, struct buf *out);
 
 struct type_default {
     const struct field *field;
-    bool always; /* compute is also called for given values, and may replace them */
+    /* `compute` is called even if the document has a value, and may replace that value. */
+    bool always;
     const char *bytes;
     uint16_t len;
-    default_fn *compute; /* or NULL: the value is bytes */
+    /* The function that computes the default, or NULL if the default is the constant in `bytes`. */
+    default_fn *compute;
 };
 
 enum rule_kind {
@@ -51,53 +54,61 @@ enum rule_kind {
 struct checker;
 struct check_scope;
 typedef void check_fn(struct checker *c, const struct check_scope *at);
-typedef const char *name_fn(struct str text); /* NULL: valid, else the error */
+/* Returns NULL if the text is valid, or else the error message. */
+typedef const char *name_fn(struct str text);
 
 struct type_rule {
-    const struct field *field; /* NULL: the whole object */
+    /* The field to check, or NULL if the rule is about the whole object. */
+    const struct field *field;
     enum rule_kind rule;
-    int64_t low, high;  /* RULE_RANGE; `high` also for RULE_MAX_ITEMS and _MAX_LENGTH */
-    bool zero_is_unset; /* RULE_RANGE: zero means unset, and is valid */
-    /* RULE_NAME, _ENUM and _UNIQUE: an empty text is checked, too. RULE_QUANTITIES: the keys are
-     * checked, too. */
+    /* The bounds of RULE_RANGE. `high` is also the limit of RULE_MAX_ITEMS and RULE_MAX_LENGTH. */
+    int64_t low, high;
+    bool zero_is_unset; /* For RULE_RANGE, zero means unset and is always valid. */
+    /* RULE_NAME, RULE_ENUM and RULE_UNIQUE also check empty strings, and RULE_QUANTITIES also checks the keys. */
     bool strict;
-    /* What nodes can do, and not what is valid: only new pods have to keep to it. */
+    /* The rule is about what the nodes support, not about validity. Only new pods have to satisfy it. */
     bool of_nodes;
-    bool newer;                 /* earlier releases lacked the rule: see validate_inherited */
-    const char *const *choices; /* RULE_ENUM and _UNSUPPORTED: NULL-terminated */
-    /* RULE_UNIQUE: the field by which items differ. RULE_REQUIRED: the field to report.
-     * RULE_WILDCARD_ALONE: what "*" stands for all of. */
+    /* Older versions of Logship did not have this rule, so validate_inherited skips it. */
+    bool newer;
+    /* The allowed values for RULE_ENUM and RULE_UNSUPPORTED, as a NULL-terminated array. */
+    const char *const *choices;
+    /* For RULE_UNIQUE, the field in which the items must differ. For RULE_REQUIRED, the field to report. For
+     * RULE_WILDCARD_ALONE, the plural noun that the error message uses for the items. */
     const char *key;
-    /* RULE_REQUIRED, _RANGE, _IMMUTABLE: replaces the usual one; or NULL. RULE_UNSUPPORTED: why, and
-     * what to do instead. */
+    /* For RULE_REQUIRED, RULE_RANGE and RULE_IMMUTABLE, a message that replaces the standard one, or NULL. For
+     * RULE_UNSUPPORTED, why the value is not supported and what to do instead. */
     const char *message;
-    name_fn *name;   /* RULE_NAME */
-    check_fn *check; /* RULE_CHECK */
+    name_fn *name;   /* The function that RULE_NAME calls. */
+    check_fn *check; /* The function that RULE_CHECK calls. */
 };
 
 enum conversion { TO_STORED, FROM_STORED };
-/* Appends the object in its other form. The values in it have the stored form in both cases. */
+/* Appends the object, converted to or from the stored form. In both directions, the values nested in the object are in
+ * the stored form. */
 typedef void convert_fn(enum conversion how, struct mp object, struct buf *out);
 
 struct type_conversion {
-    const struct field *field; /* NULL: `convert` converts the whole object */
-    const char *outer;         /* the field is inside this object in the stored form; or NULL */
-    const char *stored;        /* the field's name in the stored form */
-    convert_fn *convert;       /* or NULL */
+    /* The field that differs in the stored form, or NULL if `convert` converts the whole object. */
+    const struct field *field;
+    /* The name of the nested object that holds the field in the stored form, or NULL. */
+    const char *outer;
+    const char *stored;  /* The field's name in the stored form. */
+    convert_fn *convert; /* The function that converts the whole object, or NULL. */
 };
 
-struct path_entry { /* sorted by group, version, resource */
+/* An entry of schema_paths, which is sorted by group, version and resource. */
+struct path_entry {
     const char *group, *version, *resource;
     uint16_t kind, at;
 };
-struct gvk_entry { /* sorted by api_version, kind */
+struct gvk_entry { /* An entry of schema_gvks, which is sorted by apiVersion and kind name. */
     const char *api_version, *name;
     uint16_t kind, at;
 };
 
-extern const struct type schema_types[]; /* sorted by name */
+extern const struct type schema_types[]; /* All types, sorted by name. */
 extern const unsigned schema_type_count;
-extern const struct kind schema_kinds[]; /* sorted by key */
+extern const struct kind schema_kinds[]; /* All built-in kinds, sorted by key. */
 extern const unsigned schema_kind_count;
 extern const struct path_entry schema_paths[];
 extern const unsigned schema_path_count;

@@ -1,4 +1,4 @@
-/* What the level baseline forbids: ways around the walls of a container. */
+/* The checks of the baseline Pod Security Standard, which forbids ways of escaping a container's isolation. */
 #include "kube/admission/pod_security/violation.h"
 
 #include "base/mem.h"
@@ -91,7 +91,7 @@ bool breaks_host_ports(struct pod_check *c)
         if (ports.count > before) texts_add(&names, mp_str(mp_get(it.value, "name")));
     }
     if (!names.count) return false;
-    texts_sort(&ports); /* as texts, as Kubernetes does */
+    texts_sort(&ports); /* The ports are sorted as strings, as in Kubernetes. */
     texts_put_containers(&names, &c->detail);
     buf_puts(&c->detail, plural(names.count, " uses ", " use "));
     buf_puts(&c->detail, plural(ports.count, "hostPort ", "hostPorts "));

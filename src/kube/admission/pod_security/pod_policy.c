@@ -1,4 +1,4 @@
-/* Reads the labels of a namespace. */
+/* Reads the Pod Security labels of a namespace. */
 #include "kube/admission/pod_security/pod_security.h"
 
 #include <stdio.h>
@@ -17,7 +17,7 @@ static void report(struct causes *wrong, const char *label, struct str value, co
     causes_add(wrong, "FieldValueInvalid", field, "Invalid value: %s: %s", shown.data, why);
 }
 
-/* "latest" or "v1.36", without zeros in front. */
+/* Parses "latest" or a version such as "v1.36". Leading zeros are not allowed. */
 static bool read_version(struct str text, unsigned *out)
 {
     uint64_t minor = 0;
@@ -31,8 +31,8 @@ static bool read_version(struct str text, unsigned *out)
 }
 
 struct mode {
-    const char *level, *version; /* labels */
-    enum pod_level otherwise;    /* if the level is wrong */
+    const char *level, *version; /* The keys of the mode's level label and version label. */
+    enum pod_level otherwise;    /* The level that applies if the level label is invalid. */
     bool has_level, has_version;
 };
 
@@ -66,7 +66,8 @@ void pod_policy_read(struct mp labels, struct pod_policy *out, struct causes *wr
     read_mode(labels, &enforce, &out->enforce, wrong);
     read_mode(labels, &audit, &out->audit, wrong);
     read_mode(labels, &warn, &out->warn, wrong);
-    /* Who makes a Deployment wants to know that its pods will be refused. */
+    /* Without a warn label, warnings follow the enforced level: a user who creates a Deployment wants to know that its
+     * pods will be rejected. */
     if (mp_get(labels, warn.level).type != MP_END || !enforce.has_level) return;
     out->warn.level = out->enforce.level;
     if (!warn.has_version) out->warn.version = out->enforce.version;

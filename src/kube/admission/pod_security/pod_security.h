@@ -1,10 +1,11 @@
-/* The Pod Security Standards: what pods may ask of their node, by the labels of their namespace.
+/* The Pod Security Standards limit what pods may request from their node. Namespace labels select the standard:
  *
  *     pod-security.kubernetes.io/enforce: restricted
  *     pod-security.kubernetes.io/enforce-version: v1.36
  *
- * `enforce` refuses pods, `warn` warns whoever makes them, `audit` marks them. Each has a level and
- * the version of Kubernetes whose rules count. Pure; the words are Kubernetes' own. */
+ * The `enforce` mode rejects violating pods, `warn` warns the client that creates them, and `audit` marks them for
+ * auditing. Each mode has a level and the Kubernetes version whose rules apply. The messages are those of Kubernetes.
+ * This module does no I/O. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POD_SECURITY_POD_SECURITY_H
 #define LOGSHIP_KUBE_ADMISSION_POD_SECURITY_POD_SECURITY_H
 
@@ -15,24 +16,28 @@ enum { POD_VERSION_LATEST = 1000000 };
 
 struct pod_standard {
     enum pod_level level;
-    unsigned version; /* the minor one: 36 for v1.36 */
+    /* The minor Kubernetes version, such as 36 for v1.36, or POD_VERSION_LATEST. */
+    unsigned version;
 };
 struct pod_policy {
     struct pod_standard enforce, audit, warn;
 };
 
-/* From the labels of a namespace. Without labels everything is allowed. A wrong value becomes a cause,
- * unless `wrong` is NULL, and stands for the strictest level, or for no warnings. */
+/* Reads the policy from the labels of a namespace. Without labels, everything is allowed. An invalid label is added to
+ * `wrong`, which may be NULL. An invalid level counts as restricted for `enforce`, and as privileged for `audit` and
+ * `warn`. */
 void pod_policy_read(struct mp labels, struct pod_policy *out, struct causes *wrong);
-void pod_standard_put(const struct pod_standard *s, struct buf *out); /* restricted:latest */
-/* Is a pod that keeps the standard `a` allowed to break `b`? */
+/* Appends the standard as "level:version", such as "restricted:latest". */
+void pod_standard_put(const struct pod_standard *s, struct buf *out);
+/* Returns whether a pod that satisfies the standard `a` could violate the standard `b`. */
 bool pod_standard_is_stricter(const struct pod_standard *b, const struct pod_standard *a);
 
-/* Whether the pod is new (`old` is MP_END), or has other images or more containers. Nothing else of what the standards
- * look at can change. */
+/* Returns whether the pod is new (`old` is MP_END), or has different images or additional containers. Nothing else that
+ * the standards check can change in an update. */
 bool pod_needs_security_check(struct mp pod, struct mp old);
-/* Whether a pod keeps the standard. Else `out` gets the reasons: "hostPort (container "c" uses hostPort
- * 80), privileged (...)", or without what stands in parentheses if not `detailed`. */
+/* Returns whether a pod satisfies the standard. If it does not, the violations are appended to `out`, as in 'hostPort
+ * (container "c" uses hostPort 80), privileged (...)'. The parts in parentheses are included only if `detailed` is
+ * set. */
 bool pod_standard_allows(const struct pod_standard *s, struct mp metadata, struct mp spec,
                          bool detailed, struct buf *out);
 

@@ -1,18 +1,19 @@
-/* Which check belongs to which level, since which version. */
+/* Assigns each Pod Security check to its level and Kubernetes versions, and runs the checks. */
 #include "kube/admission/pod_security/violation.h"
 
 #include "base/mem.h"
 
 enum { NEVER = POD_VERSION_LATEST + 1 };
 
-/* In the order of the messages. */
+/* The checks, in the order in which their violations are reported. */
 static const struct {
     violation_fn *breaks;
     enum pod_level level;
     unsigned since;
-    /* From this version on, a stricter check takes its place at the level restricted. */
+    /* From this minor version on, a stricter check replaces this one at the restricted level. */
     unsigned replaced;
-    unsigned spares_windows; /* since this version */
+    /* From this minor version on, Windows pods are exempt from the check. */
+    unsigned spares_windows;
 } checks[] = {
     {.breaks = breaks_apparmor,
      .level = POD_BASELINE,

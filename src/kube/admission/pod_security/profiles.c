@@ -1,9 +1,10 @@
-/* Profiles of AppArmor and seccomp: fields, and the annotations that came before them. */
+/* Checks AppArmor and seccomp profiles, both in securityContext fields and in the annotations that preceded them. */
 #include "kube/admission/pod_security/violation.h"
 
 struct profiles {
-    struct texts values, setters,
-        silent; /* what they set; containers that set it, or set nothing */
+    /* The forbidden profile types that were found, the containers that set them, and the containers that set no
+     * profile. */
+    struct texts values, setters, silent;
     bool pod_is_wrong, pod_is_set;
 };
 
@@ -40,7 +41,7 @@ static void free_profiles(struct profiles *p)
     texts_free(&p->silent);
 }
 
-/* Adds the annotations with this prefix whose value is not allowed, as k="v". */
+/* Adds every annotation that has this prefix and a forbidden value to `out`, formatted as key="value". */
 static void add_annotations(struct pod_check *c, const char *prefix,
                             bool (*is_safe)(struct str value), struct texts *out)
 {
@@ -88,7 +89,7 @@ static bool seccomp_is_safe(struct str value)
            str_starts(value, "localhost/");
 }
 
-/* Before the field existed. */
+/* Checks the seccomp annotations, which apply to standards from before the seccompProfile field existed (v1.19). */
 static bool seccomp_annotations(struct pod_check *c)
 {
     texts_auto struct texts found = {0};

@@ -1,4 +1,4 @@
-/* What the level restricted asks for in addition: no way to become root. */
+/* The checks that the restricted Pod Security Standard adds to baseline. They leave a pod no way to become root. */
 #include "kube/admission/pod_security/violation.h"
 
 #include "base/mem.h"
@@ -51,7 +51,7 @@ bool breaks_strict_capabilities(struct pod_check *c)
     return keeping.count || adding.count;
 }
 
-/* The first field beside the name: a volume has one source. */
+/* Returns the name of the volume's source. A volume has only one source, so it is the first field other than "name". */
 static struct str volume_type(struct mp volume)
 {
     for (struct mp_iter it = mp_items(volume); mp_iter_next(&it);)
@@ -86,7 +86,7 @@ bool breaks_volume_types(struct pod_check *c)
     return true;
 }
 
-/* Root in a user namespace of the pod's own is nobody on the node. */
+/* Root inside the pod's own user namespace has no privileges on the node. */
 static bool root_is_harmless(const struct pod_check *c)
 {
     return c->version >= 35 && !mp_bool(mp_get(c->spec, "hostUsers"), true);

@@ -1,4 +1,5 @@
-/* What a check of a pod finds, and texts for it. Private to this folder. */
+/* The individual Pod Security checks, and helpers that build their messages. This header is private to this
+ * directory. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POD_SECURITY_VIOLATION_H
 #define LOGSHIP_KUBE_ADMISSION_POD_SECURITY_VIOLATION_H
 
@@ -8,11 +9,13 @@
 struct pod_check {
     struct mp metadata, spec;
     unsigned version;
-    const char *reason; /* out: "hostPort" */
-    struct buf detail;  /* out: "container \"c\" uses hostPort 80" */
+    /* The short name of the violation, such as "hostPort". The check sets it. */
+    const char *reason;
+    /* The details that the check writes, such as 'container "c" uses hostPort 80'. */
+    struct buf detail;
 };
 
-/* True: the pod is not allowed; reason and detail say why. */
+/* Returns true if the pod violates the check. c->reason and c->detail then describe the violation. */
 typedef bool violation_fn(struct pod_check *c);
 
 violation_fn breaks_apparmor, breaks_capabilities, breaks_namespaces, breaks_host_paths,
@@ -21,7 +24,8 @@ violation_fn breaks_apparmor, breaks_capabilities, breaks_namespaces, breaks_hos
 violation_fn breaks_escalation, breaks_strict_capabilities, breaks_strict_proc_mount,
     breaks_volume_types, breaks_non_root, breaks_root_user, breaks_strict_seccomp;
 
-/* Init containers, containers and ephemeral ones:
+/* Iterates over the init containers, regular containers and ephemeral containers of a pod:
+ *
  *     for (struct each_container it = each_container(spec); each_container_next(&it);) ... it.value */
 struct each_container {
     struct mp spec, value;
@@ -31,26 +35,29 @@ struct each_container {
 struct each_container each_container(struct mp spec);
 bool each_container_next(struct each_container *it);
 
-/* Texts as they were found, for a message. */
+/* A list of strings that are collected for a message, in the order in which they were found. */
 struct texts {
     struct str *items;
     size_t count, cap;
-    struct arena *memory; /* of copies, or NULL */
+    /* The arena for the copies that texts_add_copy makes, or NULL if there are none. */
+    struct arena *memory;
 };
 #define texts_auto __attribute__((cleanup(texts_free)))
 void texts_free(struct texts *t);
 void texts_add(struct texts *t, struct str text);
 void texts_add_copy(struct texts *t, struct str text);
-void texts_sort(struct texts *t);                        /* and drops what is repeated */
-void texts_put(const struct texts *t, struct buf *out);  /* "a", "b" */
-void texts_join(const struct texts *t, struct buf *out); /* a, b */
+void texts_sort(struct texts *t); /* Sorts the strings and removes duplicates. */
+/* Appends the strings quoted and comma-separated: "a", "b". */
+void texts_put(const struct texts *t, struct buf *out);
+/* Appends the strings comma-separated, without quotes. */
+void texts_join(const struct texts *t, struct buf *out);
 static inline const char *plural(size_t count, const char *one, const char *many)
 {
     return count == 1 ? one : many;
 }
-/* container "a", or containers "a", "b" */
+/* Appends 'container "a"' or 'containers "a", "b"'. */
 void texts_put_containers(const struct texts *names, struct buf *out);
-/* pod and container "a": those whose security context says what it must not */
+/* Appends the owners of the security contexts that set a forbidden value, as in 'pod and container "a"'. */
 void texts_put_setters(bool pod, const struct texts *names, struct buf *out);
 
 #endif

@@ -8,7 +8,7 @@
     {                                                                                              \
         {name, sizeof(name) - 1}, {name, sizeof(name) - 1}, &(type)                                \
     }
-/* The fields are in the order of their names. */
+/* Defines a CEL object type. The fields must be listed in the order of their names. */
 #define OBJECT(type, ...)                                                                          \
     static const struct cel_field type##_fields[] = {__VA_ARGS__};                                 \
     static const struct cel_type type = {.kind = CEL_OBJECT,                                       \
@@ -56,7 +56,7 @@ bool expression_is_stored(const struct expression_terms *terms, struct str text_
 int expression_compile(const struct expression_terms *terms, struct str text_of,
                        struct cel_program **out, struct error *err)
 {
-    /* A variable without a name cannot be used. */
+    /* Entries that stay without a name are variables that the expression cannot use. */
     struct cel_variable variables[POLICY_VARIABLE_COUNT] = {
         [POLICY_OBJECT] = {.name = STR("object"),
                            .type = terms->object_type ? terms->object_type : &any},
@@ -88,7 +88,7 @@ int expression_compile(const struct expression_terms *terms, struct str text_of,
 
 /* --- evaluating --- */
 
-/* What authorizer.requestResource asks for: the resource that the client named. */
+/* Returns the value of authorizer.requestResource, which describes the resource that the client requested. */
 static struct cel_value request_resource(struct cel_run *run, struct mp of)
 {
     struct mp resource = mp_get(of, "requestResource");

@@ -1,7 +1,8 @@
-/* The variables of expressions in webhooks and policies, and their types.
+/* Declares the variables of CEL expressions in admission webhooks and policies, and compiles and evaluates those
+ * expressions.
  *
- * `object`, `oldObject` and `params` may be of any kind, so that mistakes in their fields are only
- * found when an expression runs. `request` and `namespaceObject` have declared fields. */
+ * `object`, `oldObject` and `params` may be of any kind, so a wrong field name in them is detected only when the
+ * expression runs. `request` and `namespaceObject` have declared fields. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_EXPRESSION_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_EXPRESSION_H
 
@@ -21,32 +22,36 @@ enum policy_variable {
     POLICY_VARIABLE_COUNT
 };
 
-/* What an expression may use. */
+/* The variables and language features that are available to an expression. */
 struct expression_terms {
     bool authorizer, params;
-    /* Types of the documents, if they are known; or NULL. */
+    /* The types of `object` and `params`, or NULL if they are not known. */
     const struct cel_type *object_type, *params_type;
-    bool changes;                     /* for mutations: it may make objects and patches */
-    const struct cel_type *variables; /* those of the policy, as fields of an object; or NULL */
-    /* Stricter, as in struct cel_environment, but for texts that were stored already; or NULL. */
+    /* The expression is a mutation, so it may construct objects and JSON patches. */
+    bool changes;
+    /* An object type with one field for each variable of the policy, or NULL. */
+    const struct cel_type *variables;
+    /* The expression is being submitted, so it is compiled with cel_environment.strict unless it is in `stored`. */
     bool is_new;
+    /* The set of expression texts that are already stored, or NULL. */
     const struct map *stored;
 };
 
-/* E_INVALID: "compilation failed: ERROR: <input>:1:5: ...". */
+/* Compiles an expression. If it is invalid, returns E_INVALID with a message such as "compilation failed: ERROR:
+ * <input>:1:5: ...". */
 int expression_compile(const struct expression_terms *terms, struct str text,
                        struct cel_program **out, struct error *err);
 
-/* Whether the text was stored before, and so stays good. */
+/* Returns whether the text is in terms->stored. Such an expression was accepted before and must remain valid. */
 bool expression_is_stored(const struct expression_terms *terms, struct str text);
 
-/* The values of the variables, but for those of the policy, which become null. */
+/* Fills `out` with the values of the variables for one request. The policy's own `variables` object is set to null. */
 void expression_values(struct cel_run *run, const struct policy_input *in,
                        struct cel_value out[POLICY_VARIABLE_COUNT]);
 
-/* Evaluates one expression. E_INVALID: appends "expression 'E' resulted in error: ..." to `wrong`. One
- * that costs too much does not stop the next, as long as something is left for all of them; E_TOOBIG:
- * nothing is left. */
+/* Evaluates one expression. If it fails, appends "expression 'E' resulted in error: ..." to `wrong` and returns
+ * E_INVALID. An expression that exceeds its own cost limit does not prevent later ones from running. Returns E_TOOBIG
+ * once the total cost budget of the run is used up. */
 int expression_evaluate(struct cel_run *run, const struct cel_program *p, struct str text,
                         const struct cel_value *values, struct cel_value *out, struct buf *wrong);
 

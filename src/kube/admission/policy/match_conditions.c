@@ -6,11 +6,13 @@
 enum { CONDITIONS_MAX = 64, COST_MAX = 2500000 };
 
 struct match_conditions {
-    struct arena *memory; /* holds all of it */
+    /* The arena that owns this struct and everything that it points to. */
+    struct arena *memory;
     unsigned count;
     struct condition {
         struct str text;
-        struct cel_program *program; /* NULL: it does not compile */
+        /* The compiled expression, or NULL if it does not compile. */
+        struct cel_program *program;
         struct error why;
     } items[];
 };

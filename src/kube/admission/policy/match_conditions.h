@@ -1,8 +1,8 @@
-/* The matchConditions of webhooks and policies: expressions that all must be true, else the webhook is
- * not called, or the policy not evaluated.
+/* The matchConditions of admission webhooks and policies. All of these CEL expressions must be true for the webhook to
+ * be called or the policy to be evaluated.
  *
- * They are compiled once, never change, and may be shared by threads. One that does not compile, since
- * it was stored by a server that knew more, counts as an error when it is evaluated. */
+ * The conditions are compiled once and are then immutable, so threads may share them. A condition that does not
+ * compile, because a server with more features stored it, counts as an error when it is evaluated. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_MATCH_CONDITIONS_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_MATCH_CONDITIONS_H
 
@@ -11,23 +11,25 @@
 
 struct match_conditions;
 
-/* `list`: the field matchConditions. NULL with err->code 0: it is empty, and everything matches.
- * Conditions of webhooks see no params. */
+/* Compiles the matchConditions field of a webhook, whose expressions cannot use `params`. If the list is empty, returns
+ * NULL with err->code set to 0, and every request matches. If the list is too long, returns NULL with an error. */
 struct match_conditions *match_conditions_compile(struct mp list, struct error *err);
-/* The same for a policy, which may have a paramKind. */
+/* Like match_conditions_compile, but for a policy. `has_params` says whether the policy has a paramKind. */
 struct match_conditions *match_conditions_of_policy(struct mp list, bool has_params,
                                                     struct error *err);
-void match_conditions_free(struct match_conditions *m); /* or NULL */
+void match_conditions_free(struct match_conditions *m); /* `m` may be NULL. */
 
 enum match_result {
     MATCH_YES,
-    MATCH_NO,    /* at least one is false, whatever the others are */
-    MATCH_ERROR, /* none is false, but not all could be evaluated: the failurePolicy decides */
+    MATCH_NO, /* At least one condition is false, even if others fail with errors. */
+    /* No condition is false, but at least one could not be evaluated. The failurePolicy decides what happens. */
+    MATCH_ERROR,
 };
-/* `m`: or NULL, which always matches. `err` gets the errors in Kubernetes' words. */
+/* Evaluates the conditions for a request. If `m` is NULL, every request matches. For MATCH_ERROR, `err` receives the
+ * errors, worded as in Kubernetes. */
 enum match_result match_conditions_evaluate(const struct match_conditions *m,
                                             const struct policy_input *in, struct error *err);
-/* The same with errors of any length. */
+/* Like match_conditions_evaluate, but appends the errors to `wrong`, so that their length is not limited. */
 enum match_result match_conditions_explain(const struct match_conditions *m,
                                            const struct policy_input *in, struct buf *wrong);
 

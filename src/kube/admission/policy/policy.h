@@ -1,16 +1,16 @@
-/* A ValidatingAdmissionPolicy or MutatingAdmissionPolicy.
+/* A compiled ValidatingAdmissionPolicy or MutatingAdmissionPolicy.
  *
- * It is compiled once from its document and never changes, so that threads can share it. It acts where a
- * binding names it, and is evaluated for each binding and each object of parameters. Whether its rules
- * match the request is decided before. An expression that does not compile, since a server that knew
- * more stored it, gives an error in each evaluation: then failurePolicy decides.
+ * A policy is compiled once from its document and is then immutable, so threads can share it. It takes effect through
+ * the bindings that refer to it, and is evaluated once for each binding and parameter object. The caller first decides
+ * whether the policy's rules match the request. An expression that does not compile, because a server with more
+ * features stored it, fails in every evaluation, and failurePolicy decides what happens.
  *
  *     struct policy_result result = {0};
- *     policy_validate(p, &binding, &input, &result);    for all that match
+ *     policy_validate(p, &binding, &input, &result);    for each matching policy and binding
  *     if (result.code) ...
  *     policy_result_free(&result);
  *
- * Mutations are in mutation/mutation.h. */
+ * Mutations are applied by mutation/mutation.h. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_H
 
@@ -19,21 +19,22 @@
 
 struct policy;
 
-/* `spec`: that of a policy of either kind. */
+/* Compiles the spec of a validating or mutating policy. The caller frees the result with policy_free. */
 struct policy *policy_compile(struct str name, struct mp spec);
-void policy_free(struct policy *p); /* or NULL */
+void policy_free(struct policy *p); /* `p` may be NULL. */
 
 struct policy_binding {
     struct str name;
-    struct mp actions; /* validationActions */
+    struct mp actions; /* The binding's validationActions. */
 };
 
-/* Adds what the validations and audit annotations say. */
+/* Evaluates the policy's validations and audit annotations for one binding, and adds the outcome to `result`. */
 void policy_validate(const struct policy *p, const struct policy_binding *b,
                      const struct policy_input *in, struct policy_result *result);
 
-/* The policy cannot be evaluated: its kind of parameters is unknown, or the binding finds none. Refuses
- * the request, unless failurePolicy is Ignore. `b`: NULL if it follows from the policy itself. */
+/* Reports that the policy cannot be evaluated, because its paramKind is unknown or the binding finds no parameter
+ * object. This denies the request, unless failurePolicy is Ignore. `b` is NULL if the problem is in the policy
+ * itself. */
 void policy_misconfigured(const struct policy *p, const struct policy_binding *b, const char *why,
                           struct policy_result *result);
 

@@ -1,21 +1,22 @@
-/* What expressions of admission see: those of policies, and the match conditions of webhooks.
+/* The input to CEL expressions in admission, which are those of policies and the match conditions of webhooks.
  *
- * The documents have the form of the API, in the version that the policy or webhook asked for, and
- * live longer than whatever is evaluated. */
+ * The documents are in their API form, in the version that the policy or webhook requested. They must outlive the
+ * evaluation. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_INPUT_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_INPUT_H
 
 #include "kube/cel/authorizer.h"
 #include "proto/codec/mp.h"
 
-/* A document that does not exist is MP_END, and null in expressions. */
+/* A document that does not exist is MP_END here, and null in expressions. */
 struct policy_input {
-    struct mp object;     /* none when an object is deleted */
-    struct mp old_object; /* none when one is created */
-    struct mp request;    /* the AdmissionRequest without uid, object and oldObject */
-    struct mp params;     /* only for policies with a paramKind */
+    struct mp object;     /* The new object. It is absent for a deletion. */
+    struct mp old_object; /* The existing object. It is absent for a creation. */
+    struct mp request;    /* The AdmissionRequest, without uid, object and oldObject. */
+    struct mp params;     /* The parameter object. Only policies with a paramKind have one. */
     struct mp namespace_object;
-    const struct cel_authorizer *authorizer; /* what the one who asks may do; or NULL */
+    /* Checks the permissions of the requesting user. It may be NULL. */
+    const struct cel_authorizer *authorizer;
 };
 
 #endif

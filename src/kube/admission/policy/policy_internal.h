@@ -1,4 +1,5 @@
-/* A compiled policy. Private to src/kube/admission/policy and the folder in it. */
+/* The representation of a compiled policy. This header is private to src/kube/admission/policy and its
+ * subdirectories. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_INTERNAL_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_INTERNAL_H
 
@@ -7,8 +8,8 @@
 #include "kube/admission/policy/variables.h"
 
 struct policy_expression {
-    struct str text;             /* "": there is none */
-    struct cel_program *program; /* NULL: it does not compile */
+    struct str text; /* The source text, or "" if the policy does not have this expression. */
+    struct cel_program *program; /* The compiled expression, or NULL if it does not compile. */
     const char *why;
 };
 
@@ -22,16 +23,17 @@ struct policy_annotation {
     struct policy_expression value;
 };
 struct policy_mutation {
-    bool is_patch; /* JSONPatch, else ApplyConfiguration */
+    bool is_patch; /* The patchType is JSONPatch rather than ApplyConfiguration. */
     struct policy_expression change;
 };
 
 struct policy {
-    struct arena *memory; /* holds all of it */
+    struct arena *memory; /* The arena that owns the policy and its compiled expressions. */
     struct str name;
-    bool ignores_errors; /* failurePolicy: Ignore */
+    bool ignores_errors; /* The failurePolicy is Ignore. */
     bool is_mutating;
-    struct match_conditions *conditions; /* or NULL */
+    /* The compiled matchConditions, or NULL if there are none. */
+    struct match_conditions *conditions;
     struct variables variables;
     uint32_t validation_count, annotation_count, mutation_count;
     struct policy_validation *validations;
@@ -39,7 +41,7 @@ struct policy {
     struct policy_mutation *mutations;
 };
 
-/* One evaluation of a policy. */
+/* The state of one evaluation of a policy. */
 struct policy_run {
     struct cel_run *run;
     struct cel_value values[POLICY_VARIABLE_COUNT];
@@ -47,11 +49,13 @@ struct policy_run {
 };
 void policy_run_begin(struct policy_run *r, const struct policy *p, const struct policy_input *in);
 void policy_run_end(struct policy_run *r);
-/* As expression_evaluate. */
+/* Evaluates one of the policy's expressions, with the same results as expression_evaluate. An expression that did not
+ * compile gives E_INVALID. */
 int policy_run_expression(struct policy_run *r, const struct policy_expression *e,
                           struct cel_value *out, struct buf *wrong);
 
-/* `b`: NULL if it follows from the policy itself. */
+/* These functions deny the request, in the wording of a validating or a mutating policy. `b` is NULL if the denial is
+ * caused by the policy itself and not by a binding. */
 void policy_refuse_validation(const struct policy *p, const struct policy_binding *b,
                               const char *reason, struct str why, struct policy_result *result);
 void policy_refuse_mutation(const struct policy *p, const struct policy_binding *b,

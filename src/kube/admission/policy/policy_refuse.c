@@ -1,4 +1,4 @@
-/* Refusals in the words of both kinds of policies. */
+/* Formats denials, which validating and mutating policies word differently. */
 #include "kube/admission/policy/policy_internal.h"
 
 void policy_refuse_validation(const struct policy *p, const struct policy_binding *b,
@@ -22,7 +22,7 @@ void policy_refuse_mutation(const struct policy *p, const struct policy_binding 
     else
         policy_result_refuse(result, reason, "policy \"%.*s\" denied request: %.*s",
                              STR_ARGS(p->name), STR_ARGS(why));
-    result->code = 403; /* whatever the reason is */
+    result->code = 403; /* A mutating policy denies with 403, whatever the reason is. */
     result->is_whole = true;
 }
 

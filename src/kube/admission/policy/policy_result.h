@@ -1,28 +1,33 @@
-/* What all policies together say to one request. */
+/* The combined outcome of all admission policies for one request. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_RESULT_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_POLICY_RESULT_H
 
 #include "proto/schema/causes.h"
 
-/* {0} is an empty one: the request is allowed. */
+/* {0} is an empty result, which allows the request. */
 struct policy_result {
-    unsigned code;      /* of the first refusal: 422; 0: nobody refuses */
-    const char *reason; /* "Invalid" */
+    /* The HTTP status code of the first denial, such as 422, or 0 if no policy denied the request. */
+    unsigned code;
+    const char *reason; /* The Status reason of the first denial, such as "Invalid". */
     struct buf message;
-    bool is_whole;             /* the message needs no `pods "x" is forbidden: ` in front */
-    struct causes warnings;    /* their messages */
-    struct causes annotations; /* for audits: a key in `field`, one of its values in `message` */
-    struct buf failures;       /* JSON objects, with commas between them */
+    /* The message is complete, and does not need the prefix `pods "x" is forbidden: `. */
+    bool is_whole;
+    /* The warnings for the client. Only the `message` of each cause is used. */
+    struct causes warnings;
+    /* The audit annotations. Each cause has a key in `field`, and one value of that key in `message`. */
+    struct causes annotations;
+    /* The validation failures for the Audit action, as comma-separated JSON objects. */
+    struct buf failures;
     unsigned failure_count;
 };
 
-/* Keeps the first refusal. */
+/* Records a denial, unless the result already has one. */
 void policy_result_refuse(struct policy_result *r, const char *reason, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* A value for an audit: each only once. */
+/* Adds a value to the audit annotation "policy/key", unless the annotation already has that value. */
 void policy_result_annotate(struct policy_result *r, struct str policy, struct str key,
                             struct str value);
-/* Appends a map of all annotations. Values of one key are joined by ", ". */
+/* Appends all audit annotations as a map. Several values of one key are joined with ", ". */
 void policy_result_put_annotations(const struct policy_result *r, struct buf *out);
 void policy_result_free(struct policy_result *r);
 

@@ -5,7 +5,7 @@
 
 enum { MESSAGE_MAX = 5120, FAILURES_MAX = 50 };
 
-/* One evaluation of a policy for one binding. */
+/* The state of one evaluation of a policy for one binding. */
 struct validation {
     const struct policy *policy;
     const struct policy_binding *binding;
@@ -13,7 +13,7 @@ struct validation {
     struct policy_result *result;
 };
 
-/* For audits: a JSON object. */
+/* Records a failed validation as a JSON object, for the Audit action. */
 static void note_failure(struct validation *v, unsigned index, struct str message)
 {
     if (v->result->failure_count++ >= FAILURES_MAX) return;
@@ -30,7 +30,7 @@ static void refuse(struct validation *v, const char *reason, struct str message)
     policy_refuse_validation(v->policy, v->binding, reason, message, v->result);
 }
 
-/* What follows is the binding's choice. */
+/* Handles a failed validation according to the binding's validationActions. */
 static void act(struct validation *v, unsigned index, const char *reason, struct str message)
 {
     for (struct mp_iter it = mp_items(v->binding->actions); mp_iter_next(&it);) {
@@ -44,13 +44,15 @@ static void act(struct validation *v, unsigned index, const char *reason, struct
     }
 }
 
-/* An expression could not be evaluated. */
+/* Handles an expression that could not be evaluated. It counts as a failed validation unless failurePolicy is
+ * Ignore. */
 static void fail(struct validation *v, unsigned index, const struct buf *why)
 {
     if (!v->policy->ignores_errors) act(v, index, "Invalid", buf_str(why));
 }
 
-/* The text of the message expression; false: it gives none that can be shown. E_TOOBIG ends the check. */
+/* Appends the result of the rule's messageExpression, or nothing if it gives no usable message. If the cost budget is
+ * used up, appends that error instead and returns E_TOOBIG. */
 static int put_computed(struct validation *v, const struct policy_validation *rule, struct buf *out)
 {
     struct cel_value text;
@@ -92,7 +94,8 @@ static void check_rules(struct validation *v)
     }
 }
 
-/* Errors refuse the request, whatever the binding's actions are. */
+/* Evaluates the audit annotations. An error that failurePolicy does not ignore denies the request, regardless of the
+ * binding's validationActions. */
 static void annotate(struct validation *v)
 {
     for (unsigned i = 0; i < v->policy->annotation_count; i++) {
@@ -124,7 +127,7 @@ void policy_validate(const struct policy *p, const struct policy_binding *b,
     check_rules(&v);
     policy_run_end(&v.run);
     if (!p->annotation_count) return;
-    policy_run_begin(&v.run, p, in); /* with a budget of their own */
+    policy_run_begin(&v.run, p, in); /* The audit annotations have a separate cost budget. */
     annotate(&v);
     policy_run_end(&v.run);
 }

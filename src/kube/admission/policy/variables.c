@@ -4,17 +4,18 @@
 
 #include <stdlib.h>
 
-/* Each waits on the stack for the next. */
+/* The limit on variables that use other variables in a chain, because each one is evaluated recursively on the
+ * stack. */
 enum { DEPTH_MAX = 32 };
 
 struct variable {
-    struct cel_program *program; /* NULL: it does not compile */
+    struct cel_program *program; /* The compiled expression, or NULL if it does not compile. */
     const char *why;
 };
 
 struct named {
     struct str name;
-    uint32_t declared; /* its place in the list */
+    uint32_t declared; /* The variable's position in spec.variables. */
 };
 
 static int by_name(const void *a, const void *b)
@@ -24,14 +25,15 @@ static int by_name(const void *a, const void *b)
     return order ? order : (x->declared > y->declared) - (x->declared < y->declared);
 }
 
-/* Types with declared fields are not passed on: Kubernetes takes such a value for dyn. */
+/* Returns the type under which other expressions see a variable. As in Kubernetes, object types with declared fields
+ * become dyn, and so do optional and library types. */
 static const struct cel_type *type_of(const struct cel_program *p)
 {
     const struct cel_type *t = p ? cel_program_type(p) : cel_type_of(CEL_DYN);
     return t->kind == CEL_OBJECT || t->kind > CEL_DURATION ? cel_type_of(CEL_DYN) : t;
 }
 
-/* Compiles one, and declares it for those behind it. */
+/* Compiles one variable and sets the type of its field, which makes it visible to the variables after it. */
 static void compile(struct arena *memory, struct str text, const struct expression_terms *terms,
                     struct variable *out, struct cel_field *field)
 {
@@ -51,8 +53,8 @@ void variables_compile(struct arena *memory, struct mp list, struct expression_t
     struct cel_field *fields = arena_array(memory, struct cel_field, count + 1);
     struct variable *variables = arena_array(memory, struct variable, count + 1);
     mem_auto struct named *sorted = mem_zalloc((count + 1) * sizeof *sorted);
-    mem_auto uint32_t *place =
-        mem_zalloc((count + 1) * sizeof *place); /* by the place in the list */
+    /* This maps a position in the list to the index of the sorted field. */
+    mem_auto uint32_t *place = mem_zalloc((count + 1) * sizeof *place);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++)
         sorted[i] = (struct named){mp_str(mp_get(it.value, "name")), i};
     qsort(sorted, count, sizeof *sorted, by_name);
@@ -99,7 +101,8 @@ static struct cel_value evaluate(struct cel_run *run, struct variables_run *v, u
 static void compute(struct cel_run *run, struct cel_late *late, uint32_t i)
 {
     struct variables_run *v = (struct variables_run *)late;
-    late->fields[i] = cel_fail(run, "a variable cannot use itself"); /* by dyn(variables) */
+    /* This placeholder catches a variable that refers to itself, which is possible through dyn(variables). */
+    late->fields[i] = cel_fail(run, "a variable cannot use itself");
     late->fields[i] = evaluate(run, v, i);
 }
 

@@ -1,5 +1,5 @@
-/* The variables of a policy: `variables.x` is evaluated when it is first used, once for each request.
- * Each sees those before it. */
+/* The variables that an admission policy declares. `variables.x` is evaluated on first use, and the value is reused for
+ * the rest of that evaluation. Each variable can refer to those declared before it. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_VARIABLES_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_VARIABLES_H
 
@@ -7,26 +7,30 @@
 #include "kube/admission/policy/expression.h"
 
 struct variables {
-    const struct cel_type *type;   /* an object with a field for each */
-    const struct variable *fields; /* in the same order */
+    const struct cel_type *type; /* An object type with one field for each variable. */
+    /* The compiled variables, in the same order as the fields of `type`. */
+    const struct variable *fields;
 };
 
-/* `list`: the field variables. One that does not compile gives an error when it is used. `terms` gets
- * the type, so that other expressions see them. */
+/* Compiles a policy's spec.variables, given as `list`, and sets terms->variables so that other expressions can use
+ * them. A variable that does not compile causes an error only when it is used. */
 void variables_compile(struct arena *memory, struct mp list, struct expression_terms *terms,
                        struct variables *out);
 
-/* Why the variable does not compile, or NULL. */
+/* Returns the compilation error of the named variable, or NULL if it has none. */
 const char *variables_wrong(const struct variables *v, struct str name);
 
-/* The values in one evaluation. */
+/* The values of the variables during one evaluation. */
 struct variables_run {
-    struct cel_late late; /* the first member */
+    /* This must be the first member, because its address is cast back to the enclosing struct. */
+    struct cel_late late;
     const struct variables *variables;
     const struct cel_value *values;
-    unsigned depth; /* variables that wait for others */
+    /* The number of variables whose evaluation is in progress, each waiting for the next. */
+    unsigned depth;
 };
-/* Sets values[POLICY_VARIABLES]. `v` and `values` must live as long as the evaluation. */
+/* Prepares the variables for lazy evaluation and sets values[POLICY_VARIABLES]. `v` and `values` must live as long as
+ * the evaluation. */
 void variables_begin(struct variables_run *v, const struct variables *variables,
                      struct cel_run *run, struct cel_value *values);
 

@@ -10,7 +10,7 @@ enum { WRITES = RULE_CREATE | RULE_UPDATE | RULE_DELETE };
 #define POLICIES            "changes of admission policies and their bindings"
 #define REVIEWS             "token and access reviews"
 
-/* Rows with the same description are neighbors. */
+/* Rows with the same description must be adjacent, so that a warning lists each description once. */
 static const struct exemption {
     const char *description;
     const char *kind;
@@ -42,7 +42,7 @@ static const struct exemption {
      .operations = WRITES,
      .from = FROM_BOTH,
      .is_own = true},
-    /* The rest is exempt in Kubernetes, too. */
+    /* The remaining rows are exempt in Kubernetes too. */
     {.description = CONFIGURATIONS,
      .kind = ADMISSION("mutatingwebhookconfigurations"),
      .operations = WRITES,

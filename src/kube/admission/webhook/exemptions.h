@@ -1,16 +1,18 @@
-/* The few writes that admission webhooks and policies do not see, so that a cluster can recover from a broken one.
- * docs/concepts/admission.md lists them for users. Pure. */
+/* The few writes that bypass admission webhooks and policies, so that a cluster can recover from a broken webhook or
+ * policy. docs/concepts/admission.md lists them for users. This module does no I/O. */
 #ifndef LOGSHIP_KUBE_ADMISSION_WEBHOOK_EXEMPTIONS_H
 #define LOGSHIP_KUBE_ADMISSION_WEBHOOK_EXEMPTIONS_H
 
 #include "kube/admission/webhook/rules.h"
 #include "proto/schema/causes.h"
 
-/* Whether such a write is exempt if the cluster makes it itself. `subresource` and `ns` may be NULL. */
+/* Returns whether a write to this kind, subresource and namespace is exempt when the cluster itself makes it.
+ * `subresource` and `ns` may be NULL. */
 bool exemptions_cover_own_write(const struct kind *kind, const char *subresource, const char *ns);
-/* Whether all writes of the kind are exempt from webhooks, or else from policies, whoever makes them. */
+/* Returns whether all writes to the kind are exempt, no matter who makes them. `from_webhooks` selects exemption from
+ * webhooks (true) or from policies (false). */
 bool exemptions_cover_kind(const struct kind *kind, bool from_webhooks);
-/* Adds a warning if the document is a webhook configuration or a policy, and a rule of it matches exempt writes. */
+/* Adds a warning if the document is a webhook configuration or a policy with a rule that matches exempt writes. */
 void exemptions_warn(const struct kind *kind, struct mp doc, struct causes *warnings);
 
 #endif

@@ -13,8 +13,8 @@ static bool list_takes(struct mp list, struct str text)
     return mp_list_has(list, STR("*")) || mp_list_has(list, text);
 }
 
-/* "pods", "pods/status"; "*" is all resources without their subresources, "pods/" followed by "*" a resource
- * with all of them, and both together is everything. */
+/* Matches a resource pattern such as "pods" or "pods/status". A lone "*" matches every resource but no subresource. A
+ * "*" after the slash matches the resource and all of its subresources. A "*" on both sides matches everything. */
 static bool takes_resource(struct str pattern, const struct rule_request *r)
 {
     struct str resource = {0}, subresource = {0};

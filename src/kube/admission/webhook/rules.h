@@ -1,5 +1,5 @@
-/* Which requests the rules of webhooks and admission policies are for (admissionregistration.k8s.io/v1:
- * operations, apiGroups, apiVersions, resources, scope). Pure. */
+/* Matches requests against the rules of admission webhooks and policies: the operations, apiGroups, apiVersions,
+ * resources and scope of admissionregistration.k8s.io/v1. It does no I/O. */
 #ifndef LOGSHIP_KUBE_ADMISSION_WEBHOOK_RULES_H
 #define LOGSHIP_KUBE_ADMISSION_WEBHOOK_RULES_H
 
@@ -12,29 +12,32 @@ enum rule_operation {
     RULE_DELETE = 1 << 2,
     RULE_CONNECT = 1 << 3,
 };
-/* "CREATE" */
+/* Returns the operation's name in the API, such as "CREATE". */
 const char *rule_operation_name(enum rule_operation operation);
 
 struct rule_request {
     enum rule_operation operation;
-    struct str group, version; /* version.p == NULL: any */
-    struct str resource;       /* "pods" */
-    struct str subresource;    /* "status"; empty: none */
-    struct str name;           /* of the object; p == NULL: any */
+    /* The API group and version. If version.p is NULL, any version matches. */
+    struct str group, version;
+    struct str resource;    /* The resource, such as "pods". */
+    struct str subresource; /* The subresource, such as "status", or empty if there is none. */
+    struct str name;        /* The object's name. If name.p is NULL, any name matches. */
     bool namespaced;
-    bool any_scope; /* it is not known whether its objects are in namespaces */
+    /* It is not known whether the resource is namespaced, so any scope matches. */
+    bool any_scope;
 };
 bool rule_matches(struct mp rule, const struct rule_request *r);
 bool rules_match(struct mp rules, const struct rule_request *r);
-/* The same for the request in any group and version that serves the kind. Those of `r` are not read. */
+/* Returns whether any rule matches the request in any group and version that serves the kind. The group and version of
+ * `r` are ignored. */
 bool rules_match_kind(struct mp rules, const struct rule_request *r, const struct kind *kind);
-/* Turns a request for "pods/binding" into one for "bindings", which does the same. */
+/* Turns a request for "pods/binding" into the equivalent request for "bindings". */
 void rule_request_for_bindings(struct rule_request *r);
 
-/* The version in which a webhook or policy wants to see the request: with matchPolicy Equivalent, the
- * default, a rule for one version is also for requests in the others. `versions` are those that the kind
- * is served in, `used` is the one that the client used, or NULL. NULL: no rule is for the request. The
- * group and version of `r` are not read. */
+/* Returns the version in which a webhook or policy is to see the request, or NULL if no rule matches. With the default
+ * matchPolicy Equivalent (`exact` is false), a rule for one version also matches requests in other versions. `versions`
+ * lists the versions in which the kind is served, and `used` is the one that the client used, or NULL. The group and
+ * version of `r` are ignored. */
 const struct kind_version *rules_choose_version(struct mp rules, bool exact,
                                                 const struct rule_request *r,
                                                 const struct kind_version *const *versions,

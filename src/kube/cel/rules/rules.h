@@ -1,11 +1,11 @@
-/* The validation rules of a schema: x-kubernetes-validations.
+/* The CEL validation rules in a CRD's schema (x-kubernetes-validations).
  *
- * They are compiled once with their schema, and then checked on every object that is written. A rule
- * sees its value as `self`, and on updates the value before as `oldSelf`: that is found along
- * properties, keys of maps, and the items of lists of type map, which their keys identify.
+ * The rules are compiled once with their schema, and are then checked on every object that is written. A rule sees its
+ * value as `self` and, in an update, the previous value as `oldSelf`. The previous value is found by following
+ * properties, map keys, and the keys of items in lists of type map.
  *
- * What was broken before may stay so: if a value did not change, or lies in one that did not change,
- * a rule that fails, or gives an error, is a warning. Rules about the change itself are always errors. */
+ * Validation ratchets, so existing violations may remain: if a value or one that encloses it did not change, a rule
+ * that fails or gives an error causes only a warning. Transition rules, which use `oldSelf`, always cause errors. */
 #ifndef LOGSHIP_KUBE_CEL_RULES_RULES_H
 #define LOGSHIP_KUBE_CEL_RULES_RULES_H
 
@@ -15,34 +15,39 @@
 
 struct cel_rules;
 
-/* What expressions may use. */
+/* The options for compiling validation rules. */
 struct cel_rules_terms {
-    unsigned version; /* and `strict`: as in struct cel_environment; strict also limits the cost */
+    /* `version` and `strict` have the same meaning as in struct cel_environment. `strict` also enforces the limits on
+     * estimated cost. */
+    unsigned version;
     bool strict;
-    /* Texts of expressions for which neither counts, since they are stored already; or NULL. */
+    /* The set of expression texts that are already stored, or NULL. They are compiled without the restrictions of
+     * `version` and `strict`, but the cost limits still apply to them. */
     const struct map *stored;
 };
 
-/* NULL: the schema has no rules. `path` leads to the schema within its definition. What is wrong with
- * rules, or makes them too dear, becomes a cause in Kubernetes' words. Everything lies in `memory` and
- * refers to the schema. */
+/* Compiles all rules in a schema, and returns NULL if it has none. `path` is the location of the schema within its CRD.
+ * Rules that are invalid or too expensive are added to `wrong`, worded as in Kubernetes. The result is allocated in
+ * `memory` and points into the schema. */
 const struct cel_rules *cel_rules_compile(struct arena *memory, struct mp schema,
                                           const struct structural *structural,
                                           const struct cel_rules_terms *terms, const char *path,
                                           struct causes *wrong);
-/* Puts the texts of all expressions in a schema, or in several, into a set: slices of it. */
+/* Adds the texts of all expressions in a schema, or in a list of schemas, to the set `out`. The keys point into
+ * `schema`. */
 void cel_rules_texts(struct mp schema, struct map *out);
 
-/* `old`: the object before the update; MP_END for a new one. The object fits its schema. */
+/* Checks an object against the rules. The object must already conform to its schema. `old` is the object before the
+ * update, or MP_END for a new object. */
 void cel_rules_check(const struct cel_rules *rules, struct mp object, struct mp old,
                      struct causes *errors, struct causes *warnings);
 
-/* The same for each default value in the schema that `path` leads to. */
+/* Checks each default value in the schema against the rules. `path` is the location of the schema within its CRD. */
 void cel_rules_check_defaults(const struct cel_rules *rules, const char *path,
                               struct causes *wrong);
 
-/* Appends the path of a field below a value, as errors show it: ".a['b']" is "a[b]" if a is a map.
- * E_INVALID: it leads nowhere. */
+/* Resolves a rule's fieldPath against the schema, and appends it as error messages show it: ".a['b']" becomes "a[b]" if
+ * a is a map. Returns E_INVALID if the path is malformed or refers to no field. */
 int cel_rules_field_path(const struct structural *s, struct str path, struct buf *out,
                          struct error *err);
 

@@ -1,4 +1,4 @@
-/* Checks the rules of an object, from the root down. */
+/* Checks an object against the CEL validation rules of its CRD, from the root down. */
 #include "base/text_file.h"
 #include "kube/cel/rules/rules_internal.h"
 #include "kube/structural/previous.h"
@@ -7,10 +7,11 @@
 
 enum { MESSAGE_MAX = 5120 };
 
-/* A value on the way from the root, with the one before the update. */
+/* One value on the path from the root to the value being checked, together with its previous value. */
 struct level {
     struct level *above;
-    struct mp value, old; /* old: MP_END if there is none */
+    /* The new and the previous value. `old` is MP_END if there is none. */
+    struct mp value, old;
     enum { NOT_COMPARED, SAME, CHANGED } state;
 };
 
@@ -18,13 +19,13 @@ struct checker {
     struct cel_run *run;
     struct buf path;
     struct causes *errors, *warnings;
-    bool ended; /* no budget is left */
+    bool ended; /* The cost budget is used up, so no further rules run. */
 };
 
 static void check_level(struct checker *c, const struct cel_rules *r, struct level *at);
 
-/* Of the metadata rules see only the name, which cannot change. So an object that breaks a rule at its root
- * can still get labels, and lose its finalizers. */
+/* Compares two objects while ignoring their metadata, of which rules see only the immutable name. An object that
+ * already violates a rule at its root can therefore still get labels and lose its finalizers. */
 static bool same_but_for_metadata(struct mp object, struct mp old)
 {
     if (object.type != MP_MAP || old.type != MP_MAP) return mp_same(object, old);
@@ -41,7 +42,7 @@ static bool is_same(const struct level *at)
     return at->above ? mp_same(at->value, at->old) : same_but_for_metadata(at->value, at->old);
 }
 
-/* The value did not change, or lies in one that did not. */
+/* Returns whether the update left this value, or any value that encloses it, unchanged. */
 static bool is_unchanged(struct level *at)
 {
     for (; at; at = at->above) {
@@ -51,20 +52,20 @@ static bool is_unchanged(struct level *at)
     return false;
 }
 
-/* As errors name it. The object as a whole has no name. */
+/* Returns the current path as errors show it. The root has no name and is shown as "<nil>". */
 static const char *field_name(const struct checker *c)
 {
     return c->path.len ? c->path.data : "<nil>";
 }
 
-/* The object's own version and kind are always checked. */
+/* Returns whether the current field is the object's own apiVersion or kind, for which violations are always errors. */
 static bool is_identity(const struct checker *c)
 {
     return strcmp(path_text(&c->path), "apiVersion") == 0 ||
            strcmp(path_text(&c->path), "kind") == 0;
 }
 
-/* Where a broken rule is reported: one that was broken before is only a warning. */
+/* Returns the list that a violation is added to. A violation in an unchanged value is only a warning. */
 static struct causes *causes_for(struct checker *c, const struct cel_rule *r, struct level *at)
 {
     bool shielded = !r->uses_old && !c->ended && !is_identity(c) && is_unchanged(at);
@@ -82,7 +83,7 @@ static bool is_usable(struct cel_value message)
     return false;
 }
 
-/* The rule's own message, or "failed rule: ...". */
+/* Appends the rule's computed or static message, or "failed rule: ..." if it has neither. */
 static void put_message(struct checker *c, const struct cel_rule *r, const struct cel_value *values,
                         struct buf *out)
 {
@@ -99,7 +100,8 @@ static void put_message(struct checker *c, const struct cel_rule *r, const struc
                r->message.n ? r->message.n : r->text.n);
 }
 
-/* "Invalid value: 3: must be even". Some reasons leave out the value, and a duplicate the message. */
+/* Appends an error such as "Invalid value: 3: must be even". Some reasons omit the value, and FieldValueDuplicate omits
+ * the message. */
 static void put_error(struct checker *c, const struct cel_rule *r, struct mp value,
                       const struct cel_value *values, struct buf *out)
 {
@@ -138,7 +140,7 @@ static void report_failed(struct checker *c, const struct cel_rule *r, struct le
     path_cut(&c->path, mark);
 }
 
-/* A rule that could not be evaluated shows no value, only its type. */
+/* Returns the name of the schema type, which errors show in place of the value if a rule could not be evaluated. */
 static const char *type_name(const struct cel_rules *node)
 {
     static const char *const names[] = {
@@ -154,7 +156,7 @@ static const char *type_name(const struct cel_rules *node)
     return names[node->schema->type];
 }
 
-/* The rule gave an error instead of an answer. */
+/* Reports a rule that evaluated to an error instead of true or false. */
 static void report_error(struct checker *c, const struct cel_rule *r, const struct cel_rules *node,
                          struct level *at, struct str why)
 {

@@ -7,29 +7,35 @@
 
 #include <stdio.h>
 
-enum { CONTRIBUTING = 4 }; /* rules that are named if all together cost too much */
+/* The number of rules that the error names if the total cost is too high. */
+enum { CONTRIBUTING = 4 };
 enum { RULE_COST_MAX = 10000000, TOTAL_COST_MAX = 100000000, REQUEST_MAX = 3 * 1024 * 1024 };
-enum { NAMED_COST_MIN = TOTAL_COST_MAX / 100 }; /* cheaper rules are not named */
+/* A rule that costs less than this is never named as contributing to the total. */
+enum { NAMED_COST_MIN = TOTAL_COST_MAX / 100 };
 
 struct compiler {
     struct arena *memory;
     const struct cel_rules_terms *terms;
     struct buf path;
     struct causes *wrong;
-    uint64_t total; /* cost of all rules together */
+    uint64_t total; /* The estimated cost of all rules together. */
+    /* The most expensive rules so far, in descending order of cost. */
     struct {
         uint64_t cost;
         const char *path;
-    } dearest[CONTRIBUTING]; /* the most expensive first */
+    } dearest[CONTRIBUTING];
 };
 
-/* Where the walk through the schema is. */
+/* The compiler's current position in the schema. */
 struct place {
     const struct cel_type *type;
-    /* How many such values an object can have by the limits of the lists and maps around it. */
+    /* The maximum number of values that an object can have at this position, given the limits of the enclosing lists
+     * and maps. */
     uint64_t times;
-    bool unlimited; /* one of them has no limit: only the size of a request counts */
-    /* The path of the list in whose items no old value can be found; or NULL. */
+    /* An enclosing list or map has no limit, so only the maximum request size bounds the number of values. */
+    bool unlimited;
+    /* The path of an enclosing list whose items cannot be matched with their previous values, or NULL if there is
+     * none. */
     const char *uncorrelated;
 };
 
@@ -86,7 +92,7 @@ static void check_cost(struct compiler *c, const char *field, const struct cel_p
     path_cut(&c->path, mark);
 }
 
-/* All rules together, with the most expensive ones. */
+/* Reports an error, and names the most expensive rules, if all rules together cost too much. */
 static void check_total(struct compiler *c)
 {
     if (c->total <= TOTAL_COST_MAX || !c->terms->strict) return;
@@ -132,7 +138,8 @@ static struct cel_program *compile_expression(struct compiler *c, const char *fi
     return p;
 }
 
-/* Transition rules need a value before the update. */
+/* Checks that oldSelf is used only where a previous value can be found, and that optionalOldSelf is set only if the
+ * rule uses oldSelf. */
 static void check_old_self(struct compiler *c, struct mp rule, const struct cel_rule *r,
                            struct place at)
 {
@@ -193,7 +200,8 @@ static void compile_rules(struct compiler *c, struct mp list, const struct struc
     path_cut(&c->path, mark);
 }
 
-/* A part of the type above if that has one: values of an unknown type have parts of known ones. */
+/* Returns the type of a nested value, taken from the enclosing type if possible. Otherwise it is derived from the
+ * schema, because a value of an unknown type can have parts of known types. */
 static const struct cel_type *type_below(struct compiler *c, const struct cel_type *above,
                                          struct str key, const struct structural *s)
 {
@@ -225,7 +233,8 @@ static void compile_properties(struct compiler *c, struct mp schema, const struc
     path_cut(&c->path, mark);
 }
 
-/* Rules of items and of values of maps run once for each. */
+/* Compiles the rules for list items or map values. They run once per element, so their cost is multiplied by `limit`,
+ * which is negative if there is no limit. */
 static const struct cel_rules *compile_many(struct compiler *c, struct mp schema, const char *field,
                                             const struct structural *s, struct place at,
                                             int64_t limit)

@@ -1,4 +1,4 @@
-/* fieldPath of a rule: ".a.b['x.y']". */
+/* Parses the fieldPath of a validation rule, such as ".a.b['x.y']". */
 #include "kube/cel/rules/rules.h"
 #include "kube/cel/utf8.h"
 #include "proto/schema/field_path.h"
@@ -8,7 +8,7 @@ static int cut_off(struct error *err)
     return error_set(err, E_INVALID, "unexpected end of JSON path");
 }
 
-/* A name in brackets and quotes, in which a backslash stands before quotes and backslashes. */
+/* Parses a name of the form ['name'], in which a backslash escapes quotes and backslashes. */
 static int read_quoted(struct str *rest, struct buf *name, struct error *err)
 {
     size_t i = 2;

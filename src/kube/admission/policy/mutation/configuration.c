@@ -11,7 +11,7 @@ static bool is_made_object(struct cel_value v)
     return v.kind == CEL_OBJECT && !v.in_place;
 }
 
-/* Lists and maps have no names of their own. */
+/* Lists and maps have no type names, so their items add nothing to the expected path. */
 static int check_names(struct cel_run *run, struct cel_value v, struct buf *path, struct buf *wrong)
 {
     bool named = is_made_object(v);
@@ -41,7 +41,7 @@ int configuration_check_names(struct cel_run *run, struct cel_value v, struct bu
     return check_names(run, v, &path, wrong);
 }
 
-/* Lists, maps and objects that are one value: appends their paths, with commas between them. */
+/* Appends the comma-separated paths of all atomic lists, maps and objects in `v` to `found`. */
 static void find_atomic(struct typed_view view, struct mp v, struct buf *path, struct buf *found)
 {
     if (v.type != MP_MAP && v.type != MP_ARRAY) return;
@@ -63,7 +63,7 @@ static void find_atomic(struct typed_view view, struct mp v, struct buf *path, s
     }
 }
 
-/* Version and kind stay those of the object. */
+/* Appends the configuration without apiVersion and kind, so that the object keeps its own. */
 static void put_without_kind(struct mp configuration, struct buf *out)
 {
     record_write(

@@ -1,16 +1,19 @@
-/* The result of an expression of the type ApplyConfiguration: Object{spec: Object.spec{replicas: 3}}. */
+/* Applies the result of a mutation with the patchType ApplyConfiguration, such as Object{spec: Object.spec{replicas:
+ * 3}}. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_MUTATION_CONFIGURATION_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_MUTATION_CONFIGURATION_H
 
 #include "kube/apply/typed_view.h"
 #include "kube/cel/run.h"
 
-/* Appends the object with all fields of the configuration set in it. E_INVALID: `wrong` says why not. */
+/* Appends `object` with all fields of the configuration merged into it. On failure, appends the reason to `wrong` and
+ * returns E_INVALID. */
 int configuration_apply(struct cel_run *run, struct cel_value configuration, struct typed_view root,
                         struct mp object, struct buf *out, struct buf *wrong);
 
-/* Whether the types of objects within the value are named by their paths: `Object.spec` has `replicas`
- * of the type Object.spec.replicas. The value is one that cel_write can write. */
+/* Checks that the type of each object nested in the value is named after its field path. For example, an object in the
+ * field `spec` of an Object must have the type Object.spec. On a mismatch, appends the reason to `wrong` and returns
+ * E_INVALID. The value must be one that cel_write can write. */
 int configuration_check_names(struct cel_run *run, struct cel_value v, struct buf *wrong);
 
 #endif

@@ -6,7 +6,7 @@
 #include "kube/cel/write.h"
 #include "kube/patch/patch.h"
 
-/* One mutation of one object. */
+/* The state of applying one mutation to one object. */
 struct change {
     struct policy_run run;
     const struct mutation_target *target;
@@ -20,7 +20,7 @@ static int fail(struct change *c, const char *context, const struct error *err)
     return E_INVALID;
 }
 
-/* The operations as a document. Texts that are empty were not given. */
+/* Appends the CEL list of operations as a JSON Patch document. An empty `from` counts as not given. */
 static int put_operations(struct change *c, struct cel_value list, struct buf *out)
 {
     static const char *const fields[] = {"op", "path", "from", "value"};

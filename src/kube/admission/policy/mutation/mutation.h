@@ -1,8 +1,8 @@
-/* The mutations of a MutatingAdmissionPolicy: patches that expressions make.
+/* Applies the mutations of a MutatingAdmissionPolicy, which are patches computed by CEL expressions.
  *
- * `JSONPatch` gives a list of operations; if a `test` among them fails, nothing changes. `ApplyConfiguration`
- * gives the fields to set, which are merged into the object as by server-side apply; lists, maps and objects
- * that are one value cannot be set, since whatever the expression left out would be lost. */
+ * A `JSONPatch` expression returns a list of operations. If a `test` operation among them fails, nothing changes. An
+ * `ApplyConfiguration` expression returns the fields to set, which are merged into the object as in server-side apply.
+ * It cannot set atomic lists, maps or objects, because any member that it left out would be lost. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_MUTATION_MUTATION_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_MUTATION_MUTATION_H
 
@@ -10,19 +10,20 @@
 #include "kube/admission/policy/policy.h"
 #include "proto/schema/schema.h"
 
-/* What is changed. */
+/* Describes the object that mutations are applied to. */
 struct mutation_target {
-    const struct type *type; /* of the objects, in the version that the policy asked for */
-    /* Appends the object as it would be stored: checked, with defaults; each mutation sees what the one
-     * before made. NULL: it is taken as it is. */
+    const struct type *type; /* The object's type, in the version that the policy requested. */
+    /* Checks and defaults the result of a mutation, and appends the object as it would be stored. The next mutation
+     * starts from that object. If this is NULL, each result is used as it is. */
     int (*adopt)(void *context, struct mp changed, struct buf *out, struct error *err);
     void *context;
-    /* A configuration may change parts of what atomic.tsv lists, as in earlier releases. Kubernetes refuses that. */
+    /* An ApplyConfiguration may change parts of the values that atomic.tsv lists, as older versions of Logship allow.
+     * Kubernetes rejects such changes. */
     bool has_legacy_behavior;
 };
 
-/* Applies all mutations to in->object. `out`: gets the changed object; stays empty if it is as before.
- * Without an object there is nothing to do. */
+/* Applies all mutations of the policy to in->object and appends the changed object to `out`. Nothing is appended if the
+ * object is unchanged, or if the request has no object. */
 void mutation_apply(const struct policy *p, const struct policy_binding *b,
                     const struct policy_input *in, const struct mutation_target *target,
                     struct buf *out, struct policy_result *result);

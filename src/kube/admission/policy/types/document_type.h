@@ -1,4 +1,4 @@
-/* The types of the kinds' documents (proto/schema) as expressions see them. */
+/* Converts the schema types of API kinds (proto/schema) into the CEL types that expressions see. */
 #ifndef LOGSHIP_KUBE_ADMISSION_POLICY_TYPES_DOCUMENT_TYPE_H
 #define LOGSHIP_KUBE_ADMISSION_POLICY_TYPES_DOCUMENT_TYPE_H
 
@@ -6,13 +6,13 @@
 #include "kube/cel/type.h"
 #include "proto/schema/schema.h"
 
-/* Types that were made already, since types can contain themselves. */
+/* A cache of converted types, which is needed because types can be recursive. */
 struct document_types {
     struct arena *memory;
-    struct map made; /* the caller frees it */
+    struct map made; /* Maps schema types to their CEL types. The caller frees this map. */
 };
 
-/* It lives as long as the memory and the type that it is made from. */
+/* Returns the CEL type for a schema type. The result is valid as long as both all->memory and `type` exist. */
 const struct cel_type *document_type(struct document_types *all, const struct type *type);
 
 #endif

@@ -11,10 +11,10 @@ enum { KINDS_MAX = 10 };
 
 struct type_checker {
     const struct type_check_kinds *custom;
-    const struct kind_version *kinds[KINDS_MAX]; /* that the policy is for */
+    const struct kind_version *kinds[KINDS_MAX]; /* The kinds that the policy's rules match. */
     unsigned count;
     struct document_types types;
-    /* For each kind what its expressions may use. */
+    /* The compilation options for each entry of `kinds`. */
     struct expression_terms terms[KINDS_MAX];
 };
 
@@ -46,7 +46,7 @@ static bool has_wildcard(struct mp list)
     return false;
 }
 
-/* Rules with wildcards may be for kinds that nobody knows yet. */
+/* Adds the kinds that a rule names. Wildcards are skipped, because they may match kinds that do not exist yet. */
 static void add_rule(struct type_checker *c, struct mp rule)
 {
     struct mp groups = mp_get(rule, "apiGroups"), versions = mp_get(rule, "apiVersions");
@@ -81,7 +81,7 @@ static const struct cel_type *params_type(struct type_checker *c, struct mp para
 
 /* --- the expressions --- */
 
-/* Appends a warning for the field if the expression is wrong for any kind. */
+/* Adds a warning for the field to `out` if its expression fails to compile for any of the kinds. */
 static void check(struct type_checker *c, const char *at, unsigned index, const char *field,
                   struct mp text, struct record_list *out)
 {
