@@ -1,6 +1,6 @@
-/* GET /logship/network: what nodes need to know to serve the cluster's network.
+/* The handler of GET /logship/network, which gives nodes the data that they need to implement the cluster's network.
  *
- * The handler answers the request, now or later. */
+ * The handler responds to the request, either immediately or later. */
 #ifndef LOGSHIP_API_NETWORK_HANDLERS_H
 #define LOGSHIP_API_NETWORK_HANDLERS_H
 

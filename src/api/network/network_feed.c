@@ -1,16 +1,20 @@
-/* Follows the changes of the cluster for the streams of nodes. */
+/* Keeps the record indexes up to date with the cluster's changes, for the network streams of nodes. */
 #include "api/network/network_feed.h"
 
 #include "base/mem.h"
 #include "kube/network/network_record.h"
 
 enum {
-    GATHER_MS = 20,          /* changes are told at most so often */
-    PAUSE_BYTES = 64 * 1024, /* to all nodes: a millisecond's pause for so much, */
-    PAUSE_MAX_MS = 1000,     /* so that more is gathered while much changes */
-    REVISION_MS = 100,       /* that nothing changed for nodes, at most so often */
-    UNUSED_MS = 60 * 1000,   /* the records are kept so long after the last stream */
-    RECALL_MAX = 500 * 1000  /* with more changes since, it is cheaper to tell everything */
+    GATHER_MS = 20, /* The minimum interval between two rounds of sending changes. */
+    /* For each PAUSE_BYTES sent to all nodes together, the next round is delayed by one millisecond, so that a busy
+     * cluster sends larger batches. */
+    PAUSE_BYTES = 64 * 1024,
+    PAUSE_MAX_MS = 1000, /* The upper limit of the delay between two rounds. */
+    /* The minimum interval between rounds that only report a new revision, because nothing changed for nodes. */
+    REVISION_MS = 100,
+    UNUSED_MS = 60 * 1000, /* How long the records are kept after the last stream has ended. */
+    /* If catching up would scan more revisions than this, it is cheaper to send the node all records. */
+    RECALL_MAX = 500 * 1000
 };
 
 static bool record_set_holds(const struct record_set *t, const struct kind *kind)
@@ -34,7 +38,7 @@ struct record_set_query {
     uint64_t revision;
 };
 
-/* Core thread. */
+/* Runs on the core thread. */
 static void load_on_core(struct gate_query *a, struct system *s)
 {
     struct record_set_query *q = container_of(a, struct record_set_query, query);
@@ -56,7 +60,7 @@ static void record_set_serve(struct record_set *t)
     list_each_safe(it, &t->streams) node_stream_serve(container_of(it, struct node_stream, link));
 }
 
-/* Batches of the feed and this result arrive in the order in which the core made them. */
+/* This result and the feed's batches arrive in the order in which the core produced them, so no change is missed. */
 static void load_done(struct gate_query *a, int status)
 {
     struct record_set_query *q = container_of(a, struct record_set_query, query);
@@ -91,7 +95,7 @@ static void record_set_unload(struct record_set *t)
     if (t->phase == RECORD_SET_READY) t->phase = RECORD_SET_IDLE;
 }
 
-/* --- what had gone before --- */
+/* --- deletions from before the index was loaded --- */
 
 static void record_set_catch_up_batch(struct record_set *t, const struct feed_batch *b,
                                       uint64_t from, uint64_t to)
@@ -112,7 +116,7 @@ static int catch_up_batch(struct history_query *h, struct feed_batch *b)
     return t->phase != RECORD_SET_READY;
 }
 
-/* Streams for which the log does not go back far enough get everything. */
+/* If the log does not go back far enough for a stream, that stream is sent all records. */
 static void catch_up_done(struct history_query *h, int status)
 {
     struct record_set *t = container_of(h, struct record_set, history);
@@ -161,7 +165,8 @@ static void feed_on_timer(uv_timer_t *timer)
     f->pause_ms = pause_ms < PAUSE_MAX_MS ? (unsigned)pause_ms : PAUSE_MAX_MS;
 }
 
-/* The first change after a pause is told at once, and then what has gathered meanwhile. */
+/* Schedules the next round of sending. The first change after a quiet period is sent immediately, and later ones are
+ * batched. */
 static void feed_tell_soon(struct network_feed *f, unsigned gap_ms)
 {
     uint64_t now = uv_now(f->api->options.loop);
@@ -207,7 +212,7 @@ static void feed_follow(struct hub_follower *follower, const struct feed_batch *
     }
 }
 
-/* --- the edge's own --- */
+/* --- lifecycle --- */
 
 struct network_feed *network_feed_new(struct api *a)
 {
@@ -234,7 +239,7 @@ void network_feed_tick(struct network_feed *f, uint64_t now_ms)
         bool unused =
             t->phase == RECORD_SET_READY && !t->catching_up && now_ms - t->used_ms > UNUSED_MS;
         if (unused) record_set_unload(t);
-        record_set_serve(t); /* repeats the revision in silent streams */
+        record_set_serve(t); /* This repeats the REVISION record on idle streams. */
     }
 }
 

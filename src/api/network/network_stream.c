@@ -1,4 +1,4 @@
-/* The streams of nodes. */
+/* Serves the network stream of one node: decides how it starts, and sends its records. */
 #include "api/network/network_feed.h"
 
 #include "api/auth/authorize.h"
@@ -13,11 +13,13 @@
 #include <stdio.h>
 
 enum {
-    STREAM_AHEAD = 256 * 1024, /* so much may be buffered for a node */
+    /* The number of buffered bytes at which sending to a node pauses. */
+    STREAM_AHEAD = 256 * 1024,
     STREAM_PIECE = 64 * 1024,
-    STREAM_SILENT_MS = 10 * 1000, /* then the revision is repeated */
-    /* A stream ends after this time, or up to twice of it: nodes spread over the masters again after
-     * one was away, and must show a valid token. */
+    /* The idle time after which the REVISION record is repeated. */
+    STREAM_SILENT_MS = 10 * 1000,
+    /* A stream ends after a random time between this value and twice this value. Reconnecting spreads the nodes over
+     * the masters again after one was down, and makes each node present a valid token. */
     STREAM_LIFE_MS = 15 * 60 * 1000
 };
 
@@ -49,7 +51,7 @@ static void stream_put_revision(struct node_stream *s, struct buf *out)
     s->spoken_ms = now_ms;
 }
 
-/* Leaves only the records about objects that the client may list. */
+/* Removes the records of objects that the client may not list. */
 static void stream_filter(const struct viewer *viewer, struct buf *records)
 {
     struct network_record r;
@@ -70,7 +72,7 @@ static void stream_tell(struct node_stream *s)
     const struct record_index *index = &s->records->index;
     buf_auto struct buf piece = BUF_INIT;
     if (record_index_lost(index, &s->reader) || !viewer_is_ready(s->viewer)) {
-        node_stream_end(s); /* the node asks again, and gets everything */
+        node_stream_end(s); /* The node reconnects and then receives all records. */
         return;
     }
     s->behind = true;
@@ -90,7 +92,7 @@ static void stream_drained(struct http_exchange *x)
     if (s->behind) stream_tell(s);
 }
 
-/* --- beginning --- */
+/* --- starting a stream --- */
 
 static void stream_begin(struct node_stream *s)
 {
@@ -108,16 +110,18 @@ static void stream_begin(struct node_stream *s)
     http_stream_on_drain(x, stream_drained);
 }
 
-/* The quorum has confirmed the revision that this master has. */
+/* Called when a linearizable read has confirmed this master's current revision. */
 static void stream_confirmed(struct request *r, struct fetch *f)
 {
     struct node_stream *s = r->state;
     s->quorum = QUORUM_CONFIRMED;
-    if (f->revision < s->since) s->whole = true; /* the node has seen another past than ours */
+    /* A node that is still ahead has seen a different history from ours, so it needs all records. */
+    if (f->revision < s->since) s->whole = true;
     node_stream_serve(s);
 }
 
-/* Can the stream begin now? If not, node_stream_serve is called again when more is known. */
+/* Returns whether the stream can start now. If it cannot, node_stream_serve is called again when the missing data has
+ * arrived. */
 static bool stream_can_begin(struct node_stream *s)
 {
     struct record_set *t = s->records;
@@ -126,7 +130,8 @@ static bool stream_can_begin(struct node_stream *s)
     if (t->phase != RECORD_SET_READY || s->quorum == QUORUM_ASKED) return false;
     if (s->whole) return true;
     if (s->since > t->index.revision) {
-        if (s->quorum == QUORUM_CONFIRMED) return false; /* the changes are on their way */
+        /* If the revision is confirmed to exist, wait for the feed to deliver it. */
+        if (s->quorum == QUORUM_CONFIRMED) return false;
         s->quorum = QUORUM_ASKED;
         fetch_start(s->request, NULL, none, none, FRESH_LINEARIZABLE, stream_confirmed);
         return false;
@@ -145,8 +150,9 @@ void node_stream_serve(struct node_stream *s)
         if (not_serving || !stream_can_begin(s)) return;
         stream_begin(s);
     }
+    /* A master that is not serving may have a wrong state, so the node should use another one. */
     if (not_serving)
-        node_stream_end(s); /* the state may be wrong: the node asks another master */
+        node_stream_end(s);
     else if (!s->behind && uv_now(s->request->api->options.loop) >= s->end_ms)
         node_stream_end(s);
     else

@@ -6,9 +6,11 @@
 #include <assert.h>
 #include <xxhash.h>
 
-enum { GONE_MAX = 16384 }; /* and a quarter of the other records */
+/* The index keeps at most this many tombstones, plus one for every four live records. */
+enum { GONE_MAX = 16384 };
 
-/* Behind its length a record has type, namespace and name, so these bytes name the object. */
+/* The offset of the key in a record. The type, namespace and name follow the record's length and identify the
+ * object. */
 enum { KEY_AT = 4 };
 struct record_entry {
     struct tree_node node;
@@ -28,7 +30,7 @@ static int entry_compare(const void *key, const struct tree_node *node)
     return wanted < revision ? -1 : wanted > revision;
 }
 
-/* The body is a nil, which takes one byte. */
+/* The body of a tombstone is a msgpack nil, which takes one byte. */
 static bool entry_is_gone(const struct record_entry *e)
 {
     return e->len == e->body_at + 1;
@@ -60,7 +62,7 @@ static uint32_t index_encode(struct record_index *x, const struct ident *id, con
     return (uint32_t)(c.p - x->scratch.data);
 }
 
-/* The entry about the object of x->scratch, or NULL. */
+/* Returns the entry for the object whose record is in x->scratch, or NULL. */
 static struct record_entry *index_find(const struct record_index *x, uint32_t body_at)
 {
     return map_get(&x->by_object, x->scratch.data + KEY_AT, body_at - KEY_AT);
@@ -73,7 +75,7 @@ static void index_remove(struct record_index *x, struct record_entry *e)
     mem_free(e);
 }
 
-/* Puts the record of x->scratch in the place of `old`, if there is one. */
+/* Inserts the record in x->scratch, replacing `old` unless that is NULL. */
 static void index_put(struct record_index *x, struct record_entry *old, uint32_t body_at,
                       uint64_t revision)
 {
@@ -88,7 +90,8 @@ static void index_put(struct record_index *x, struct record_entry *old, uint32_t
     x->gone += entry_is_gone(e);
 }
 
-/* Forgets the older half, so that not every change looks for the oldest one. */
+/* Drops the oldest tombstones if there are too many. It drops at least half, so that the scan does not run on every
+ * change. */
 static void index_limit_gone(struct record_index *x)
 {
     if (x->gone <= GONE_MAX + (x->by_revision.count - x->gone) / 4) return;

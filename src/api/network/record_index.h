@@ -1,9 +1,9 @@
-/* The newest record of each object that nodes have to know (kube/network/network_record.h), in the
- * order of their last changes. A reader who has everything up to some revision gets each object that
- * has changed since once, however often it changed; so slow readers cost no memory.
+/* An index that holds the latest network record (kube/network/network_record.h) of each object that nodes need, ordered
+ * by the revision of its last change. A reader that is up to date as of some revision receives each object that has
+ * changed since then exactly once, however often it changed. Slow readers therefore cost no memory.
  *
- * Objects that have gone leave a record without body. The oldest of these are forgotten when there
- * are many: readers from before that have to begin anew. Pure. */
+ * A deleted object leaves a tombstone, which is a record without a body. When there are many tombstones, the oldest are
+ * dropped, and readers that have not seen them must start from scratch. The index does no I/O. */
 #ifndef LOGSHIP_API_NETWORK_RECORD_INDEX_H
 #define LOGSHIP_API_NETWORK_RECORD_INDEX_H
 
@@ -14,40 +14,44 @@
 struct record_index {
     struct map by_object;
     struct tree by_revision;
-    uint64_t revision;  /* every change up to it is in here */
-    uint64_t since;     /* all objects that have gone after this revision are known */
-    uint64_t forgotten; /* the last that was forgotten went at this revision */
-    size_t gone;        /* records without body */
+    uint64_t revision; /* The index reflects every change up to this revision. */
+    /* The index has a tombstone for every object that was deleted after this revision. */
+    uint64_t since;
+    uint64_t forgotten; /* The revision of the last tombstone that was dropped. */
+    size_t gone;        /* The number of tombstones. */
     struct buf scratch;
 };
 
 void record_index_init(struct record_index *x);
 void record_index_free(struct record_index *x);
 
-/* Fills an empty index: each object, and then the revision at which they were like this. */
+/* These two functions fill an empty index. Call record_index_load for each object, and then record_index_loaded with
+ * the revision at which the objects were read. */
 void record_index_load(struct record_index *x, const struct object *o);
 void record_index_loaded(struct record_index *x, uint64_t revision);
-/* A change after x->revision; `after` NULL: the object has gone. False: it is none for nodes, whose
- * record would be the same. */
+/* Applies a change that is newer than x->revision. `after` is NULL if the object was deleted. Returns false if the
+ * object's record stays the same, so that nodes need no update. */
 bool record_index_change(struct record_index *x, const struct ident *id, const struct object *after,
                          uint64_t revision);
 void record_index_advance(struct record_index *x, uint64_t revision);
 
-/* Learns of objects that went before the index was made, from the changes after an earlier revision
- * `from` up to x->since: each of them, and then `from`, to which x->since goes back if none was
- * forgotten meanwhile. */
+/* These two functions add tombstones for objects that were deleted before the index was loaded. Call
+ * record_index_add_earlier for each change after the revision `from` up to x->since. Then call
+ * record_index_earlier_done, which moves x->since back to `from`, but not past a tombstone that was dropped in the
+ * meantime. */
 void record_index_add_earlier(struct record_index *x, const struct ident *id, uint64_t revision);
 void record_index_earlier_done(struct record_index *x, uint64_t from);
 
-/* A reader's place: {x->revision, 0} for one that begins anew, else {0, the revision that it
- * has}. */
+/* The position of a reader. A reader that starts from scratch is {x->revision, 0}; one that resumes is {0, its
+ * revision}. */
 struct record_reader {
-    uint64_t unborn; /* what went up to this revision it has never heard of */
-    uint64_t at;     /* it has all changes up to this revision */
+    /* The reader never saw the objects that were deleted up to this revision, so their tombstones are skipped. */
+    uint64_t unborn;
+    uint64_t at; /* The reader has received all changes up to this revision. */
 };
-/* Has the index forgotten objects of which the reader must hear that they are gone? */
+/* Returns whether the index lacks tombstones that the reader still needs. */
 bool record_index_lost(const struct record_index *x, const struct record_reader *r);
-/* Appends the next records, up to about `limit` bytes. True: these were all. */
+/* Appends the reader's next records to `out`, up to about `limit` bytes. Returns true if no records remain. */
 bool record_index_read(const struct record_index *x, struct record_reader *r, size_t limit,
                        struct buf *out);
 

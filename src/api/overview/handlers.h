@@ -1,7 +1,9 @@
-/* GET /logship/overview: nodes, workloads, Services and pods in a few bytes each, for the page that shows the
- * cluster (ui/). Parameters: after, a revision that the client has; the answer is short if nothing changed
- * since. fresh=true: with a leader's word that this is the newest state, else 503. The handler answers the
- * request, now or later. */
+/* The handler of GET /logship/overview, which returns nodes, workloads, Services and pods in a few bytes each for the
+ * web UI (ui/).
+ *
+ * The parameter `after` names a revision that the client already has; the response is short if nothing has changed
+ * since. With `fresh=true`, a leader must confirm that the state is current, and the request fails with 503 if none
+ * does. The handler responds either immediately or later. */
 #ifndef LOGSHIP_API_OVERVIEW_HANDLERS_H
 #define LOGSHIP_API_OVERVIEW_HANDLERS_H
 

@@ -8,21 +8,23 @@
 #include "proto/record/record.h"
 
 enum { OVERVIEW_PIECE = 64 * 1024, OVERVIEW_AHEAD = 1024 * 1024 };
-enum { OVERVIEW_COMPRESS_ABOVE = 100 }; /* objects: less fits a few packets */
+/* An overview with fewer objects fits in a few packets, and is not compressed. */
+enum { OVERVIEW_COMPRESS_ABOVE = 100 };
 
 struct overview {
     struct gate_query query;
     struct request *request;
-    uint64_t known; /* the revision that the client has; 0: none */
+    uint64_t known; /* The revision that the client already has, or 0. */
     uint64_t revision;
     int64_t time_ms;
     struct object **objects;
     size_t count, at;
     struct viewer *viewer;
-    const struct object *judged; /* the last one whose kind and namespace were checked */
-    bool visible;                /* may the client list those? */
+    /* The last object whose kind and namespace were checked against the client's permissions. */
+    const struct object *judged;
+    bool visible; /* The client may list objects with the kind and namespace of `judged`. */
     struct overview_rows rows;
-    struct gzip *gzip; /* or NULL */
+    struct gzip *gzip; /* The compressor of the response, or NULL. */
 };
 
 static void overview_free(void *state)
@@ -35,7 +37,7 @@ static void overview_free(void *state)
     mem_free(v);
 }
 
-/* Core thread. */
+/* Runs on the core thread. */
 static void overview_on_core(struct gate_query *q, struct system *s)
 {
     struct overview *v = container_of(q, struct overview, query);
@@ -52,7 +54,8 @@ static void overview_on_core(struct gate_query *q, struct system *s)
             v->objects[v->count++] = object_ref(a->object);
 }
 
-/* Objects come in order of kind and namespace, so few of them need a decision. */
+/* Returns whether the client may see the object. Objects are ordered by kind and namespace, so the previous decision
+ * can usually be reused. */
 static bool overview_shows(struct overview *v, const struct object *o)
 {
     const struct object *last = v->judged;
@@ -70,7 +73,8 @@ static void overview_drained(struct http_exchange *x)
     request_run_later(http_data(x), overview_step);
 }
 
-/* Writes some more objects, so that a large cluster blocks nobody else. */
+/* Writes the next piece of the response. The work is split into steps so that a large cluster does not block other
+ * requests. */
 static void overview_step(struct task *t)
 {
     struct request *r = container_of(t, struct request, task);
@@ -117,7 +121,7 @@ static void overview_begin(struct request *r, struct overview *v)
                       RECORD(FIELD_TEXT("kind", "Overview"), FIELD_UINT("revision", v->revision),
                              FIELD_TIME_MS("time", v->time_ms),
                              FIELD_TEXT("cluster", r->api->options.cluster)));
-    json->data[json->len - 1] = ','; /* the rows follow */
+    json->data[json->len - 1] = ','; /* Replace the closing brace, because the rows follow. */
     if (v->count > OVERVIEW_COMPRESS_ABOVE) v->gzip = reply_compress(r);
     http_stream_begin(r->x, 200, "application/json", reply_headers(r));
     overview_step(&r->task);

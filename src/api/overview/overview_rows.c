@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-/* Where a kind says how many pods it wants and has. */
+/* The fields in which a workload kind stores its desired and ready numbers of pods. */
 struct workload {
     const struct kind **kind;
     const char *wanted, *wanted_status, *ready;
@@ -18,7 +18,7 @@ static const struct workload workloads[] = {
     {.kind = &kind_statefulset, .wanted = "spec.replicas", .ready = "readyReplicas"},
     {.kind = &kind_daemonset, .wanted_status = "desiredNumberScheduled", .ready = "numberReady"},
     {.kind = &kind_cronjob},
-    /* Those above may own those below. */
+    /* The kinds above may own the kinds below, so they must get their rows first. */
     {.kind = &kind_job, .wanted_status = "active", .ready = "ready"},
     {.kind = &kind_replicaset, .wanted = "spec.replicas", .ready = "readyReplicas"},
     {.kind = &kind_rc, .wanted = "spec.replicas", .ready = "readyReplicas"},
@@ -34,9 +34,9 @@ const struct kind *overview_kind(unsigned index)
     return index == WORKLOADS + 3 ? kind_pod : NULL;
 }
 
-/* --- the places of rows --- */
+/* --- row numbers --- */
 
-/* The next object of this map gets the next row. */
+/* Assigns the next row number in this map to `key`. */
 static void row_remember(struct overview_rows *rows, struct map *m, struct str key)
 {
     uint32_t *row = arena_new_of(rows->memory, uint32_t);
@@ -102,7 +102,7 @@ static void put_workload(struct overview_rows *rows, const struct object *o)
     row_remember(rows, &rows->owners, uid_key(&o->id->uid));
 }
 
-/* Its Service has the same. */
+/* Returns "namespace/name", which is the same for a Service and its Endpoints. */
 static struct str endpoints_key(struct overview_rows *rows, const struct object *o)
 {
     mem_auto char *key = mem_printf("%s/%s", o->id->ns, o->id->name);
@@ -137,7 +137,7 @@ static void put_pod(struct overview_rows *rows, const struct object *o)
     if (rows->body != o->body) rows->owner = row_of_owner(rows, o->body);
     rows->body = o->body;
     table_read_pod(&rows->table, o, &state);
-    /* What is told to end often does so with an error, which is nobody's problem. */
+    /* A pod that is being deleted often exits with an error, which should not be shown as a problem. */
     if (o->deleted_s && strcmp(state.text, "Unknown") != 0)
         snprintf(state.text, sizeof state.text, "Terminating");
     int64_t node = o->node ? row_find(&rows->nodes, istr_str(o->node)) : -1;
@@ -216,7 +216,7 @@ void overview_rows_hide(struct overview_rows *rows, const struct object *o)
     const struct kind *kind = o->id->kind;
     struct uid owner;
     if (kind == kind_endpoints) return;
-    /* People count a Deployment with its ReplicaSets as one. */
+    /* Users think of a Deployment and its ReplicaSets as one workload, so owned workloads are not counted. */
     if (part_of(kind) == PART_WORKLOADS && body_controller_uid(o->body, &owner)) return;
     rows->hidden[part_of(kind)]++;
 }

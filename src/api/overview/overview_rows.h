@@ -1,16 +1,16 @@
-/* The rows of an overview: objects as short JSON arrays. Pure.
+/* Encodes objects as the rows of the web UI's overview. Each row is a short JSON array. This module does no I/O.
  *
- *   a node       ["n1","Ready"], and "SchedulingDisabled"
- *   a workload   ["Deployment","default","web",OWNER,WANTED,READY], and its state if it is not well
- *   a pod        ["web-1-x",NODE,OWNER], and what kubectl shows unless it runs and never restarted:
- *                [..,STATE,READY,CONTAINERS,RESTARTS,SINCE]
- *   a Service    ["default","web",READY,NOT_READY]: its addresses; missing if it has no Endpoints
+ *   node       ["n1","Ready"], plus "SchedulingDisabled" if the node is cordoned
+ *   workload   ["Deployment","default","web",OWNER,WANTED,READY], plus "Terminating", "Failed" or "Complete"
+ *   pod        ["web-1-x",NODE,OWNER]; unless it is running, ready and never restarted, kubectl's columns follow:
+ *              [..,STATE,READY,CONTAINERS,RESTARTS,SINCE]
+ *   Service    ["default","web",READY,NOT_READY]; the address counts are omitted if it has no Endpoints
  *
- * OWNER is the row of the workload that controls the object, and NODE that of the pod's node; -1:
- * there is none. NODE is a name if the node has no row. SINCE is how many seconds ago the pod restarted
- * last; missing: unknown. The rows of pods stand in an array for each namespace.
+ * OWNER is the row number of the workload that controls the object, and NODE is the row number of the pod's node; -1
+ * means that there is none. NODE is a name if the node has no row. SINCE is the number of seconds since the pod's last
+ * restart, and is omitted if unknown. Pod rows are grouped into one array per namespace.
  *
- * Behind the rows, "hidden" says how many objects of each array the client may not see, if there are any. */
+ * If the client may not see some objects, a "hidden" field after the rows gives their number for each array. */
 #ifndef LOGSHIP_API_OVERVIEW_OVERVIEW_ROWS_H
 #define LOGSHIP_API_OVERVIEW_OVERVIEW_ROWS_H
 
@@ -21,26 +21,31 @@ enum overview_part { PART_NODES, PART_WORKLOADS, PART_SERVICES, PART_PODS, OVERV
 
 struct overview_rows {
     struct buf json;
-    unsigned begun; /* parts */
-    bool empty;     /* the last of them has no row yet */
+    unsigned begun; /* The number of parts that have been opened. */
+    bool empty;     /* The array that was opened last has no row yet. */
     size_t hidden[OVERVIEW_PARTS];
-    struct map endpoints;     /* by namespace and name: those that were added */
-    istr ns;                  /* of the last pod */
-    struct map nodes, owners; /* by name, and by uid: the number of the row, in `memory` */
+    struct map endpoints; /* The Endpoints objects that were added, by namespace and name. */
+    istr ns;              /* The namespace of the last pod. */
+    /* The row numbers of nodes by name, and of workloads by UID. The numbers are stored in `memory`. */
+    struct map nodes, owners;
     struct arena *memory;
     struct table table;
-    const struct doc *body; /* of the last pod: pods of one owner share it */
+    /* The body of the last pod. Pods of one owner share a body, so `owner` can be reused. */
+    const struct doc *body;
     int64_t owner;
 };
 
-/* The kinds that an overview holds, in the order in which overview_rows_add needs their objects. */
-const struct kind *overview_kind(unsigned index); /* NULL after the last one */
+/* Enumerates the kinds in an overview, in the order in which their objects must be passed to overview_rows_add. Returns
+ * NULL after the last kind. */
+const struct kind *overview_kind(unsigned index);
 
 void overview_rows_init(struct overview_rows *rows, int64_t now_s);
-/* The object must live as long as the rows. */
+/* Adds the object to the overview. The object must stay alive as long as `rows`. */
 void overview_rows_add(struct overview_rows *rows, const struct object *o);
-void overview_rows_hide(struct overview_rows *rows, const struct object *o); /* only counts it */
-void overview_rows_end(struct overview_rows *rows);                          /* closes the arrays */
+/* Counts the object as hidden instead of adding a row. */
+void overview_rows_hide(struct overview_rows *rows, const struct object *o);
+/* Closes the arrays and appends the "hidden" counts. */
+void overview_rows_end(struct overview_rows *rows);
 void overview_rows_free(struct overview_rows *rows);
 
 #endif

@@ -6,14 +6,14 @@
 #include "api/server/request.h"
 #include "net/http_server/http_server.h"
 
-/* Names and messages that users chose are shown as text. Should a mistake ever let markup through, the
- * browser still runs no script, and loads and sends nothing elsewhere. */
+/* The web UI shows user-supplied names and messages as text. If a bug ever lets markup through, this policy still keeps
+ * the browser from running injected scripts and from exchanging data with other origins. */
 #define PAGE_POLICY                                                                                \
     "Content-Security-Policy: default-src 'none'; script-src 'self'; img-src 'self'; "             \
     "connect-src 'self'; base-uri 'none'; form-action 'none'; "                                    \
     "require-trusted-types-for 'script'; trusted-types 'none'; "
 #define POLICY_OF_PAGE PAGE_POLICY "style-src 'self'; frame-src 'self'; frame-ancestors 'none'\r\n"
-/* The terminal writes style sheets of its own, so it has a frame of its own within the page. */
+/* The terminal emulator writes inline style sheets, so it runs in a separate frame with a looser policy. */
 #define POLICY_OF_SHELL PAGE_POLICY "style-src 'self' 'unsafe-inline'; frame-ancestors 'self'\r\n"
 #define PAGE_HEADERS                                                                               \
     "X-Content-Type-Options: nosniff\r\n"                                                          \
@@ -50,7 +50,8 @@ void page_reply(struct http_exchange *x, struct str path)
         page_plain(x, 404, NULL, page_missing);
         return;
     }
-    if (path.n < root.n) { /* without the slash, the page's own addresses would lead elsewhere */
+    if (path.n < root.n) {
+        /* Without the trailing slash, the UI's relative URLs would be wrong. */
         page_plain(x, 307, "Location: " PAGE_ROOT "\r\n", "");
         return;
     }

@@ -1,6 +1,6 @@
-/* The page that shows the cluster (ui/): its files are part of the program. Masters serve them below
- * PAGE_ROOT, and so does `logship ui`. They hold nothing of the cluster, so anybody may get them; the page
- * then asks for its data with the reader's credentials. */
+/* Serves the static files of the web UI (ui/), which are embedded in the binary. Masters and `logship ui` serve them
+ * below PAGE_ROOT. The files contain no cluster data, so they need no authentication; the web UI then requests its data
+ * with the user's credentials. */
 #ifndef LOGSHIP_API_PAGE_PAGE_H
 #define LOGSHIP_API_PAGE_PAGE_H
 
@@ -11,9 +11,9 @@
 struct http_exchange;
 struct request;
 
-/* Answers a request for one of the files, which came with this path. */
+/* Responds with the file that `path` names. */
 void page_reply(struct http_exchange *x, struct str path);
-/* Is the page in this build? It is missing where npm was, see scripts/build-page. */
+/* Returns whether this build contains the web UI. It is left out if npm was not available (see scripts/build-page). */
 bool page_exists(void);
 void serve_page(struct request *r);
 

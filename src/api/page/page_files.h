@@ -1,18 +1,18 @@
-/* The built files of the page, which scripts/build-page writes as C. */
+/* The built files of the web UI, which scripts/build-page generates as C source. */
 #ifndef LOGSHIP_API_PAGE_PAGE_FILES_H
 #define LOGSHIP_API_PAGE_PAGE_FILES_H
 
 #include <stddef.h>
 
 struct page_file {
-    const char *name, *type; /* "page.js", its media type */
-    const char *etag;        /* changes with the content */
+    const char *name, *type; /* The file name, such as "page.js", and its media type. */
+    const char *etag;        /* The ETag, which changes with the content. */
     const char *bytes;
     size_t size;
-    const char *packed; /* the same with gzip */
+    const char *packed; /* The content, compressed with gzip. */
     size_t packed_size;
 };
-extern const struct page_file
-    page_files[]; /* the first one is the document; ends with a NULL name */
+/* The first file is the main HTML document. An entry with a NULL name ends the array. */
+extern const struct page_file page_files[];
 
 #endif

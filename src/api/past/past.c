@@ -17,7 +17,8 @@ enum { PAST_INSTANCE_IDLE_MS = 10 * 1000 };
 
 /* --- instances --- */
 
-/* It shares what does not depend on the state. */
+/* Creates the instance for a historical state. It shares all parts that do not depend on the state with the live
+ * instance. */
 static struct api *past_instance_open(struct api *a, const struct past_query *q)
 {
     struct api *v = mem_new(struct api);
@@ -81,13 +82,13 @@ static struct api *past_instance_of(struct api *a, const struct past_query *q)
     return past_instance_open(a, q);
 }
 
-/* --- the way of a request --- */
+/* --- request handling --- */
 
 struct past_opening {
     struct past_query query;
     struct request *request;
     char *moment;
-    char *rest; /* of the path */
+    char *rest; /* The part of the path after the point in time. */
 };
 
 static void opening_free(struct past_opening *o)
@@ -98,13 +99,13 @@ static void opening_free(struct past_opening *o)
     mem_free(o);
 }
 
-/* Beside the API itself: what clients read before they use it. */
+/* Returns whether this is one of the paths outside /api and /apis that clients read before they use the API. */
 static bool is_about_the_api(struct str path)
 {
     return str_is(path, "/") || str_is(path, "/version") || str_starts(path, "/openapi/");
 }
 
-/* "pods in default", "configmaps default/web" */
+/* The record describes the read in a form such as "pods in default" or "configmaps default/web". */
 bool past_record(struct request *r, void (*again)(struct request *r))
 {
     const struct route *route = &r->route;
@@ -126,7 +127,7 @@ bool past_record(struct request *r, void (*again)(struct request *r))
     return true;
 }
 
-/* The instance knows its custom kinds now. */
+/* Called after a round trip to the core, by which time the instance has loaded its CRDs and can route the request. */
 static void past_ready(struct request *r, struct fetch *f)
 {
     (void)f;
@@ -144,7 +145,7 @@ static void past_ready(struct request *r, struct fetch *f)
         queue_request(r);
 }
 
-/* From now on the request is for the rest of its path. */
+/* Strips /logship/at/MOMENT from the request's path and routes the request again. */
 static void past_cut_path(struct past_opening *o)
 {
     struct request *r = o->request;
@@ -154,8 +155,8 @@ static void past_cut_path(struct past_opening *o)
     request_route(r);
 }
 
-/* kubectl reads discovery first and hides the reason when that fails. So discovery is answered by the
- * present, and the read that follows is refused with the reason. */
+/* Handles a state that could not be opened. kubectl reads discovery first and hides the reason if that fails. Discovery
+ * is therefore served from the current state, and the read that follows is rejected with the reason. */
 static void past_refuse(struct past_opening *o, int status)
 {
     struct request *r = o->request;
@@ -184,7 +185,8 @@ static void past_opened(struct past_query *q, int status)
     } else if (!status && !r->x) {
         gate_release(r->api->options.gate, q->gate);
     } else if (!status) {
-        r->api = past_instance_of(r->api, q); /* the request gives the gate back at its end */
+        /* The request releases the gate when it is freed. */
+        r->api = past_instance_of(r->api, q);
         r->api->readers++;
         r->now_s = q->time_ms / 1000;
         past_cut_path(o);

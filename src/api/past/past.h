@@ -1,22 +1,24 @@
-/* `/logship/at/MOMENT/PATH`: any read of the API as of an earlier moment.
+/* Serves `/logship/at/MOMENT/PATH`, which performs any read of the API as of an earlier point in time.
  *
- * Each moment that clients read has an instance of the API of its own, without sockets, on a gate to that
- * state. Clients, rights, flow control and audit are those of the instance that listens, so nobody gets
- * rights back. Everything runs on the instance's thread. */
+ * Each historical state that clients read gets a separate API instance, which has no sockets and uses a gate to that
+ * state. Authentication, authorization, flow control and auditing are shared with the live instance, so nobody regains
+ * revoked permissions. Everything runs on the live instance's thread. */
 #ifndef LOGSHIP_API_PAST_PAST_H
 #define LOGSHIP_API_PAST_PAST_H
 
 #include "api/server/request.h"
 
-/* For paths below /logship/at/: answers the request, or queues it for the instance of its moment. */
+/* Handles a path below /logship/at/. It either responds itself, or queues the request on the instance for the requested
+ * point in time. */
 void past_enter(struct request *r);
 
-/* Records who reads an earlier state; for requests that are allowed. False: the record has to be in
- * the log before the answer, and `again` is called when it is. */
+/* Records that the client of an authorized request reads a historical state. Returns false if the record must be
+ * committed to the log before the response is sent; `again` is called once it is. */
 bool past_record(struct request *r, void (*again)(struct request *r));
 
-/* Instances without readers are closed after some seconds. */
+/* Closes the historical instances that have had no readers for some seconds. */
 void past_tick(struct api *a, uint64_t now_ms);
-void past_close(struct api *a); /* all instances; there are no requests any more */
+/* Closes all historical instances. No request may still be using them. */
+void past_close(struct api *a);
 
 #endif

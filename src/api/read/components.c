@@ -1,5 +1,5 @@
-/* componentstatuses: the scheduler and the controllers, which run on the leader, and every master's
- * copy of the log as "etcd". They are not stored: each master reports what it sees. */
+/* Serves componentstatuses: the scheduler and the controller manager, which run on the leader, and each master's copy
+ * of the log, which is listed as "etcd-N". These objects are not stored; each master reports its own view. */
 #include "api/read/filter.h"
 #include "api/read/handlers.h"
 #include "api/read/list.h"
@@ -19,7 +19,7 @@ static struct doc *component_body(const char *error)
     return RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE), FIELD_ARRAY("conditions", healthy));
 }
 
-/* `error`: why it is unhealthy, or NULL. */
+/* `error` says why the component is unhealthy, and is NULL if it is healthy. */
 static struct object *component_new(const char *name, const char *error)
 {
     struct ident *id = ident_new(kind_component, NULL, str_of(name));
@@ -35,12 +35,12 @@ static struct object *component_master(const struct gate_status *info, unsigned 
     return component_new(name, m->up ? NULL : error);
 }
 
-/* Sorted by name. */
+/* Stores the components in `out`, sorted by name, and returns their number. */
 static size_t components_make(const struct gate_status *info, struct object **out)
 {
     size_t count = 0;
     const char *error = info->leader[0] ? NULL : "there is no leader among the masters";
-    if (!info->member_count) return 0; /* a past state has no members */
+    if (!info->member_count) return 0; /* A historical state has no members. */
     out[count++] = component_new("controller-manager", error);
     for (unsigned i = 0; i < info->member_count; i++) out[count++] = component_master(info, i);
     out[count++] = component_new("scheduler", error);
@@ -77,7 +77,7 @@ static void components_answer(struct request *r, struct fetch *f)
     list_reply(r, f->revision, objects, kept);
 }
 
-/* Works without a leader, too. */
+/* This handler also works while there is no leader. */
 void serve_components(struct request *r)
 {
     fetch_start(r, NULL, (struct str){0}, (struct str){0}, FRESH_ANY,

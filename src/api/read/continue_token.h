@@ -1,6 +1,6 @@
-/* The continue token of a paged list: its revision, and the object after which the next page
- * begins. Base64url over msgpack [1, revision, namespace or nil, name, expiry]. Earlier releases
- * neither write nor read the last element. */
+/* The continue token of a paginated list, which holds the list's revision and the object after which the next page
+ * starts. It is the msgpack array [1, revision, namespace or nil, name, expiry] in base64url. Older versions neither
+ * write nor read the last element. */
 #ifndef LOGSHIP_API_READ_CONTINUE_TOKEN_H
 #define LOGSHIP_API_READ_CONTINUE_TOKEN_H
 
@@ -9,16 +9,20 @@
 
 #include <stdbool.h>
 
-/* In place of a revision: continue in the newest state, whatever it is by then. */
+/* A special value of a token's revision: the list continues in whatever state is the newest at that time. */
 #define CONTINUE_NEWEST INT64_MAX
 
 struct continue_token {
     uint64_t revision;
-    struct str ns, name; /* ns.p == NULL: cluster-scoped */
-    int64_t expires_s;   /* by the cluster's clock; 0: it is good as long as its revision is kept */
+    /* The last object of the previous page. ns.p is NULL if it is cluster-scoped. */
+    struct str ns, name;
+    /* The expiry time by the cluster's clock, or 0 if the token is valid for as long as its revision is kept. */
+    int64_t expires_s;
 };
-char *continue_token_encode(const struct continue_token *t); /* freed with mem_free */
-/* Decodes into `memory`, which the slices of `out` point to. False: not one of our tokens. */
+/* Returns the encoded token. The caller frees it with mem_free. */
+char *continue_token_encode(const struct continue_token *t);
+/* Decodes a token into `memory`, which the strings in `out` then point into. Returns false if `text` is not a valid
+ * token. */
 bool continue_token_decode(struct str text, struct buf *memory, struct continue_token *out);
 
 #endif

@@ -8,14 +8,15 @@
 struct request;
 
 struct filter {
-    struct selector *labels;       /* NULL: all */
-    struct field_selector *fields; /* NULL: all */
+    struct selector *labels;       /* The label selector, or NULL to match all objects. */
+    struct field_selector *fields; /* The field selector, or NULL to match all objects. */
 };
-/* From ?labelSelector= and ?fieldSelector=; false: answered with 400. */
+/* Parses ?labelSelector= and ?fieldSelector=. If either is invalid, it responds with 400 and returns false. */
 bool filter_parse(struct request *r, struct filter *out);
 void filter_free(struct filter *f);
 bool filter_matches(const struct filter *f, const struct object *o);
-/* The only name that can match, so that one object has to be read instead of all; or p == NULL. */
+/* Returns the only name that the filter can match, which lets the caller read one object instead of all. The result has
+ * p == NULL if the filter does not require a name. */
 struct str filter_name(const struct filter *f);
 
 #endif

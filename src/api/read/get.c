@@ -1,4 +1,5 @@
-/* GET of one object, of its status (which is the same object) and of its scale. */
+/* Serves GET for one object, for its status subresource (which returns the same object) and for its scale
+ * subresource. */
 #include "api/encoding/scale.h"
 #include "api/read/handlers.h"
 #include "api/read/list.h"
@@ -6,7 +7,8 @@
 #include "api/server/conversion.h"
 #include "api/server/reply.h"
 
-/* ?resourceVersion=N means "not older than N". True: the state has not reached N yet; answered. */
+/* ?resourceVersion=N means "not older than N". If the state has not reached N yet, this sends an error and returns
+ * true. */
 static bool get_is_too_early(struct request *r, const struct fetch *f)
 {
     uint64_t wanted = 0;

@@ -1,6 +1,6 @@
-/* The reading verbs, and subresources that are read.
+/* The handlers of the get and list verbs, and of read-only resources and subresources.
  *
- * Each handler answers the request, now or later. */
+ * Each handler responds to the request, either immediately or later. */
 #ifndef LOGSHIP_API_READ_HANDLERS_H
 #define LOGSHIP_API_READ_HANDLERS_H
 
@@ -9,7 +9,7 @@ struct request;
 void serve_get(struct request *r);
 void serve_list(struct request *r);
 void serve_get_scale(struct request *r);
-void serve_components(struct request *r); /* componentstatuses */
-void serve_usage(struct request *r);      /* nodes and pods of metrics.k8s.io */
+void serve_components(struct request *r); /* Serves componentstatuses. */
+void serve_usage(struct request *r);      /* Serves the nodes and pods of metrics.k8s.io. */
 
 #endif

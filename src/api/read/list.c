@@ -1,5 +1,5 @@
-/* GET of a collection: finds the state to list, selects the page, and writes it piece by piece, so
- * that the text of a hundred thousand objects never fills the memory, nor blocks other requests. */
+/* Serves GET for a collection: finds the state to list, selects the page, and writes it in pieces. This way the JSON of
+ * a hundred thousand objects neither fills the memory nor blocks other requests. */
 #include "api/read/list.h"
 
 #include "api/auth/access_events.h"
@@ -15,10 +15,12 @@
 #include "proto/log/erased_entry.h"
 
 enum {
-    LIST_PIECE = 64 * 1024,       /* written in one step */
-    LIST_FILTERED = 1024,         /* objects filtered in one step */
-    LIST_AHEAD = 128 * 1024,      /* may be buffered: so little fits a buffer that is used again */
-    LIST_WHOLE = 2 * 1024 * 1024, /* sent with its length, not as a stream */
+    LIST_PIECE = 64 * 1024, /* The number of bytes written in one step. */
+    LIST_FILTERED = 1024,   /* The number of objects filtered in one step. */
+    /* The number of buffered bytes above which the list pauses. It is small enough to fit in a reusable buffer. */
+    LIST_AHEAD = 128 * 1024,
+    /* The size limit of a response that has to be built in one piece instead of being streamed. */
+    LIST_WHOLE = 2 * 1024 * 1024,
     LIST_PROTOBUF = 16 * 1024 * 1024,
 };
 
@@ -34,7 +36,7 @@ static void listing_free(void *state)
     mem_free(l);
 }
 
-/* Sends what was encoded; returns how much the stream has buffered. */
+/* Sends the encoded output, and returns the number of bytes that the stream has buffered. */
 static size_t list_flush(struct request *r, struct listing *l, bool last)
 {
     buf_auto struct buf pretty = BUF_INIT;
@@ -85,7 +87,8 @@ static void list_write(struct request *r, struct listing *l)
         request_run_later(r, list_continue);
 }
 
-/* An answer that has begun can only be cut off; the client then knows that something is missing. */
+/* Once the response has started, an error can only be signaled by aborting the stream, so that the client knows the
+ * list is incomplete. */
 static void list_fail(struct request *r, const struct listing *l, const struct error *err)
 {
     if (!l->streaming) {
@@ -97,11 +100,11 @@ static void list_fail(struct request *r, const struct listing *l, const struct e
     http_stream_break(r->x);
 }
 
-/* One step. */
+/* Encodes and sends the next piece of the page. */
 static void list_encode(struct request *r, struct listing *l)
 {
-    /* YAML and protobuf are made from the whole JSON. Secrets may fail to decrypt, which the client
-     * gets to know as long as nothing was sent. */
+    /* YAML and protobuf are converted from the complete JSON. Secrets are not streamed either, because decryption may
+     * fail and the error can only be reported while nothing has been sent. */
     bool at_once = r->form.yaml || r->form.protobuf || r->route.kind == kind_secret;
     size_t whole = r->form.protobuf ? LIST_PROTOBUF : LIST_WHOLE;
     /* The first piece shows whether the answer is large enough to be compressed. */
@@ -134,17 +137,18 @@ void list_reply(struct request *r, uint64_t revision, struct object **objects, s
 
 static bool list_matches(struct listing *l, const struct request *r, const struct object *o)
 {
-    /* A snapshot from the log holds all namespaces. */
+    /* A snapshot that was read from the log contains all namespaces. */
     if (r->route.ns.p && !str_eq(istr_str(o->id->ns), r->route.ns)) return false;
-    if (l->filter.labels && o->body != l->labelled) { /* neighbours mostly share their body */
+    if (l->filter.labels && o->body != l->labelled) {
+        /* Adjacent objects usually share their body. */
         l->labelled = o->body;
         l->labels_match = selector_matches(l->filter.labels, object_labels(o));
     }
     return (!l->filter.labels || l->labels_match) && field_selector_matches(l->filter.fields, o);
 }
 
-/* Filters some more objects for the page. True: the page is complete, and `next` is where the next
- * page would start. */
+/* Filters the next group of objects into the page. Returns true when the page is complete; l->next is then the start of
+ * the next page. */
 static bool list_choose(struct listing *l, const struct request *r)
 {
     const struct snapshot *s = l->snapshot;
@@ -207,8 +211,8 @@ static void list_converted(struct request *r, struct conversion *c)
     list_present(r, objects, c->count, l->listed);
 }
 
-/* Selectors look at the client's version, so with one all the rest is converted. Else the page is, and one
- * more object, which tells that there is another page. */
+/* Selectors apply to the client's API version, so a list with a selector converts all remaining objects. Without one,
+ * it converts only the page plus one more object, which shows that another page follows. */
 static void list_convert(struct request *r, struct listing *l)
 {
     struct snapshot *s = l->snapshot;
@@ -223,7 +227,8 @@ static void list_convert(struct request *r, struct listing *l)
     request_convert(r, objects, count, list_converted);
 }
 
-/* Selectors and tables would show nothing of them, as if nothing had happened. */
+/* Warns if the content of some listed Events or Leases is no longer kept. Selectors and tables would otherwise show
+ * nothing of them, as if they had never happened. */
 static void list_warn_of_expired(struct request *r, const struct snapshot *s)
 {
     if (s->kind != kind_event && s->kind != kind_lease) return;
@@ -348,7 +353,8 @@ static void list_old_secrets(struct request *r)
         list_from_past(r, revision);
 }
 
-/* The objects of a quiet kind are still as they were: so at another master, too, a list goes on at once. */
+/* If no object of the kind has changed since the requested revision, the current state is used instead of the log. A
+ * paginated list can then continue without delay, even on another master. */
 static void list_if_unchanged(struct request *r, struct fetch *f)
 {
     struct rbac_access old_secrets = access_to_old_secrets(r->route.ns, r->route.name);
@@ -371,7 +377,9 @@ static void list_if_unchanged(struct request *r, struct fetch *f)
     }
 }
 
-/* Who lists the present page by page may go on with it. Any other list of Secrets may be one of old ones. */
+/* Lists the state at exactly `revision`. A client that is paginating through current Secrets may continue from the
+ * cached snapshot. Any other list of Secrets may expose old values, so it has to go through the checks in
+ * list_if_unchanged. */
 static void list_exact(struct request *r, uint64_t revision)
 {
     const struct listing *l = r->state;
@@ -382,8 +390,8 @@ static void list_exact(struct request *r, uint64_t revision)
         fetch_unchanged(r, r->route.kind, r->route.ns, revision, list_if_unchanged);
 }
 
-/* A page, unless an earlier list has collected the same objects already. The leases of nodes also change
- * without an event. */
+/* Lists the current state. A paginated list reuses the snapshot of an earlier list if nothing has changed since. Leases
+ * are excluded, because those of nodes also change without an event. */
 static void list_from_present(struct request *r, struct listing *l)
 {
     enum freshness freshness = l->moment == LIST_ANY ? FRESH_ANY : FRESH_LINEARIZABLE;

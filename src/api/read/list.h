@@ -1,5 +1,4 @@
-/* Lists: the parameters that a list and a watch share, and the state of a list while it is
- * written. */
+/* The query parameters that lists and watches share, and the state of a list while its response is being written. */
 #ifndef LOGSHIP_API_READ_LIST_H
 #define LOGSHIP_API_READ_LIST_H
 
@@ -10,58 +9,67 @@
 #include "api/server/core_access.h"
 #include "proto/codec/json_indent.h"
 
-/* Which state is listed, by ?resourceVersion and ?resourceVersionMatch. */
+/* The state that a list reads, as selected by ?resourceVersion and ?resourceVersionMatch. */
 enum list_moment {
-    LIST_NEWEST,    /* linearizable */
-    LIST_ANY,       /* whatever this master has */
-    LIST_NOT_OLDER, /* any that has reached `revision` */
-    LIST_EXACT,     /* the one at `revision` */
+    LIST_NEWEST,    /* The newest state, with a linearizable read. */
+    LIST_ANY,       /* Whatever state this master has. */
+    LIST_NOT_OLDER, /* Any state that has reached `revision`. */
+    LIST_EXACT,     /* The state at exactly `revision`. */
 };
 
 struct listing {
     struct filter filter;
     struct buf token_memory;
-    struct continue_token token; /* revision 0: the first page */
+    /* The token from ?continue=. Its revision is 0 for the first page. */
+    struct continue_token token;
     enum list_moment moment;
-    uint64_t revision; /* ?resourceVersion */
-    uint64_t listed;   /* the revision of the answer */
-    uint64_t limit;    /* 0: all */
+    uint64_t revision; /* The value of ?resourceVersion. */
+    uint64_t listed;   /* The revision that the response reports. */
+    uint64_t limit;    /* The page size, or 0 for no limit. */
     struct snapshot_query query;
     struct request *request;
     struct snapshot *snapshot;
-    struct object **page;       /* borrowed from the snapshot */
-    const struct doc *labelled; /* the body whose labels were looked at last */
+    struct object **page; /* The objects of the page, borrowed from the snapshot. */
+    /* The last body that was matched against the label selector. `labels_match` caches the result. */
+    const struct doc *labelled;
     bool labels_match;
-    size_t next;      /* index in the snapshot: the next to be filtered */
-    size_t count, at; /* of the page; how many of them are written */
+    size_t next; /* The index in the snapshot of the next object to filter. */
+    /* The number of objects in the page, and how many of them have been written. */
+    size_t count, at;
     struct encoder encoder;
     struct buf out;
     struct json_indent indent;
-    struct gzip *gzip; /* of an answer in pieces, or NULL */
-    bool chosen;       /* the page is complete */
-    bool streaming;    /* the answer has begun, and is sent in pieces */
-    bool converted;    /* the snapshot is its own, with objects in the client's version */
+    struct gzip *gzip; /* The compressor of a streamed response, or NULL. */
+    bool chosen;       /* All objects of the page have been selected. */
+    bool streaming;    /* The response has started, and is being sent in pieces. */
+    /* The snapshot is private to this list, and holds objects converted to the client's API version. */
+    bool converted;
 };
 
-/* Answers with these objects as a list. Takes over the array and its references, and replaces the
- * state of the verb. */
+/* Responds with a list of these objects. It takes ownership of the array and its references, and replaces r->state. */
 void list_reply(struct request *r, uint64_t revision, struct object **objects, size_t count);
 
-/* list_expiry.c */
-int64_t list_token_expiry(struct request *r,
-                          const struct listing *l); /* for the next page's token */
+/* --- list_expiry.c --- */
+/* Returns the expiry time for the next page's token, or 0 if it does not expire. */
+int64_t list_token_expiry(struct request *r, const struct listing *l);
 bool list_token_is_old(struct request *r, const struct listing *l);
-/* Both answer with 410: for a token that is too old, and for one whose revision cannot be read. */
+/* Both functions respond with 410 Gone. list_expire_token is for a token that is past its expiry time, and list_expired
+ * for one whose revision cannot be read. */
 void list_expire_token(struct request *r);
 void list_expired(struct request *r, const struct listing *l);
 
-/* list_options.c. A function that returns false has answered the request. */
-bool list_parse(struct request *r, struct listing *l); /* filter, limit, token, moment, revision */
-/* Parts of it, for watches too. */
-bool list_check(struct request *r); /* do the parameters fit together? */
-bool list_number(struct request *r, const char *param, int64_t *out); /* 0 when it is absent */
-bool list_version(struct request *r, uint64_t *out); /* ?resourceVersion; unchanged when absent */
-/* ?resourceVersion=0 accepts whatever this master has. */
+/* The following functions are in list_options.c. If one returns false, it has already sent an error response. */
+/* Parses the query parameters into the filter, limit, token, moment and revision of `l`. */
+bool list_parse(struct request *r, struct listing *l);
+/* The remaining functions are the steps of list_parse that watches use too. */
+/* Checks that ?resourceVersionMatch and ?sendInitialEvents are consistent with the other parameters. */
+bool list_check(struct request *r);
+/* Parses an integer parameter. `*out` is 0 if the parameter is absent. */
+bool list_number(struct request *r, const char *param, int64_t *out);
+/* Parses ?resourceVersion. `*out` is left unchanged if the parameter is absent. */
+bool list_version(struct request *r, uint64_t *out);
+/* Returns FRESH_ANY for ?resourceVersion=0, which accepts whatever state this master has, and FRESH_LINEARIZABLE
+ * otherwise. */
 enum freshness list_freshness(struct request *r);
 
 #endif

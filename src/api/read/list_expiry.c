@@ -1,15 +1,15 @@
-/* The expiry of continue tokens. The log could serve their revision for much longer, but clients of
- * Kubernetes count on a paged list of the present not being older than some minutes. */
+/* The expiry of continue tokens. The log could serve a token's revision for much longer, but Kubernetes clients rely on
+ * a paginated list of the current state being at most a few minutes old. */
 #include "api/read/list.h"
 
 #include "api/server/reply.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
-enum { TOKEN_LIFETIME_S = 5 * 60 }; /* the interval of Kubernetes' compaction */
+enum { TOKEN_LIFETIME_S = 5 * 60 }; /* This equals the compaction interval of Kubernetes. */
 
-/* A client that has asked for an earlier state may take as long as it likes. The list of a token without
- * an expiry may be such a one. */
+/* Only lists of the current state expire; a client that asked for a historical state may take as long as it likes. A
+ * token without an expiry time may belong to a historical list, so it is treated as one. */
 static bool lists_the_present(struct request *r, const struct listing *l)
 {
     if (r->api->options.gate->read_only) return false;
@@ -28,7 +28,7 @@ bool list_token_is_old(struct request *r, const struct listing *l)
            gate_wall_s(r->api->options.gate) > l->token.expires_s;
 }
 
-/* The answer has a token with which the client can continue in the newest state. */
+/* The response includes a token with which the client can continue in the newest state. */
 void list_expired(struct request *r, const struct listing *l)
 {
     struct continue_token now = {CONTINUE_NEWEST, l->token.ns, l->token.name, 0};
@@ -54,7 +54,7 @@ static void expiry_recorded(struct command *c, const struct result *result)
     request_unref(r);
 }
 
-/* The Event's name is the same for a whole lifetime of tokens, so readers cannot fill the log. */
+/* The Event's name stays the same for one token lifetime, so that readers cannot fill the log with these Events. */
 static struct command *expiry_event(int64_t now_s)
 {
     mem_auto char *name = mem_printf("list-expired.%lld", (long long)(now_s / TOKEN_LIFETIME_S));
@@ -72,8 +72,9 @@ static struct command *expiry_event(int64_t now_s)
     return c;
 }
 
-/* Clients expect the rest of the list to have another resourceVersion than the expired one. In Kubernetes
- * the compaction itself takes a revision. Here an idle cluster writes nothing, so an Event takes one. */
+/* Clients expect the rest of the list to have a different resourceVersion from the expired one. In Kubernetes, the
+ * compaction itself consumes a revision. An idle Logship cluster writes nothing, so an Event is created to advance the
+ * revision. */
 static void expire_at_revision(struct request *r, struct fetch *f)
 {
     const struct listing *l = r->state;

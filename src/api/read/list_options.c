@@ -1,4 +1,4 @@
-/* The parameters of a list or a watch. */
+/* Parses and validates the query parameters of a list or a watch. */
 #include "api/read/list.h"
 
 #include "api/server/reply.h"
@@ -19,7 +19,7 @@ static void list_refuse_match(struct causes *c, struct str match, const char *su
                text.data, supported);
 }
 
-/* The rules for ?resourceVersionMatch= of a list. */
+/* Validates ?resourceVersionMatch= and ?sendInitialEvents= for a list. */
 static void list_check_match(struct request *r, struct causes *c)
 {
     struct str match = http_param(r->x, MATCH), version = http_param(r->x, "resourceVersion");
@@ -91,7 +91,8 @@ static enum list_moment list_moment(struct request *r, const struct listing *l)
     if (!http_param(r->x, "resourceVersion").n) return LIST_NEWEST;
     if (str_is(match, "Exact")) return LIST_EXACT;
     if (l->revision == 0) return LIST_ANY;
-    /* Without a match, a page is of exactly this revision, as in older versions of Kubernetes. */
+    /* Without ?resourceVersionMatch, a paginated list reads exactly this revision, as in older versions of
+     * Kubernetes. */
     return !match.n && l->limit ? LIST_EXACT : LIST_NOT_OLDER;
 }
 
@@ -114,7 +115,7 @@ bool list_parse(struct request *r, struct listing *l)
         !filter_parse(r, &l->filter) || !list_check(r) || !list_version(r, &l->revision) ||
         !list_parse_page(r, l))
         return false;
-    l->limit = limit > 0 ? (uint64_t)limit : 0; /* 0: no limit, as in Kubernetes */
+    l->limit = limit > 0 ? (uint64_t)limit : 0; /* 0 means no limit, as in Kubernetes. */
     l->moment = list_moment(r, l);
     return true;
 }

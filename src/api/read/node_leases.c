@@ -5,8 +5,9 @@
 #include "proto/scalar/timefmt.h"
 
 struct lease_reading {
-    struct usage_query query; /* heartbeats bring the figures of usage, and these have a time */
-    struct request *request;  /* a reference */
+    /* Heartbeats carry usage reports, so the time of a node's last report is that of its last heartbeat. */
+    struct usage_query query;
+    struct request *request; /* Holds a reference. */
     struct object **objects;
     size_t count;
     uint64_t revision;
@@ -18,7 +19,7 @@ static bool is_of_node(const struct object *o)
     return o->id->kind == kind_lease && str_is(istr_str(o->id->ns), "kube-node-lease");
 }
 
-/* Takes over the lease and returns the one with this time. */
+/* Releases `lease` and returns a copy whose spec.renewTime is `at_ms`. */
 static struct object *renewed(struct object *lease, int64_t at_ms)
 {
     char text[TIME_TEXT];

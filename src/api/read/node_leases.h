@@ -1,16 +1,17 @@
-/* The leases of nodes: their spec.renewTime is the last heartbeat, which only the leader knows. */
+/* Fills in spec.renewTime when node Leases are read. That field is the time of the node's last heartbeat, which only
+ * the leader knows. */
 #ifndef LOGSHIP_API_READ_NODE_LEASES_H
 #define LOGSHIP_API_READ_NODE_LEASES_H
 
 #include "api/server/core_access.h"
 
-/* Takes over the objects. */
+/* The callback of node_leases_read. It takes ownership of the array and its references. */
 typedef void node_leases_fn(struct request *r, struct object **objects, size_t count,
                             uint64_t revision);
 
-/* Asks the leader for the heartbeats of the nodes whose leases were fetched, and calls `then` with
- * the leases as they are now; if no leader answers, as they are stored. False: there are none among the
- * objects; the caller goes on. */
+/* Queries the leader for the heartbeats of the nodes whose Leases are in `f`, and calls `then` with the updated
+ * objects. If no leader responds, `then` gets the objects as they are stored. Returns false without calling `then` if
+ * there is no node Lease to update. */
 bool node_leases_read(struct request *r, struct fetch *f, node_leases_fn *then);
 
 #endif

@@ -1,6 +1,7 @@
 #include "api/read/snapshot.h"
 
-/* In the memory of a master: a reference, and about what an object takes that nothing else refers to. */
+/* The memory cost of one object in a snapshot: a pointer, plus the approximate size of the object if it was read from
+ * the log and is not shared. */
 enum { REFERENCE_BYTES = 8, OWN_OBJECT_BYTES = 512 };
 
 struct snapshot *snapshot_new(const struct kind *kind, struct str ns, uint64_t revision,

@@ -1,6 +1,6 @@
-/* metrics.k8s.io: how much CPU and memory nodes and pods use, for `kubectl top`. Nothing of it is
- * stored: this master reads the nodes or pods that were asked for, gets the last reports of their
- * nodes from the leader, and makes the answer from both. */
+/* Serves metrics.k8s.io, the CPU and memory usage of nodes and pods that `kubectl top` shows. None of it is stored.
+ * This master reads the requested nodes or pods, gets the latest reports of their nodes from the leader, and builds the
+ * response from both. */
 #include "api/read/filter.h"
 #include "api/read/handlers.h"
 #include "api/read/list.h"
@@ -11,11 +11,11 @@
 
 #include <stdio.h>
 
-/* The state of the verb. `objects`: nodes or pods; report_of: the place of each one's report among
- * those of the query, which has each node once. */
+/* The handler's state. `objects` holds the nodes or pods. report_of[i] is the index of the report for objects[i] in the
+ * query, which lists each node only once. */
 struct usage_reading {
     struct usage_query query;
-    struct request *request; /* a reference while the query is under way */
+    struct request *request; /* Holds a reference while the query is in progress. */
     struct filter filter;
     struct object **objects;
     size_t *report_of;
@@ -35,7 +35,7 @@ static void reading_free(void *state)
     mem_free(u);
 }
 
-/* --- the objects of the answer --- */
+/* --- the objects of the response --- */
 
 static void put_usage(struct buf *out, const struct usage_sample *f)
 {
@@ -46,7 +46,7 @@ static void put_usage(struct buf *out, const struct usage_sample *f)
     record_write(out, RECORD(FIELD_TEXT("cpu", f->cpu ? cpu : "0"), FIELD_TEXT("memory", &memory)));
 }
 
-/* NULL: there are no figures of this node or pod. */
+/* Returns the NodeMetrics or PodMetrics for the object, or NULL if the report has no samples for it. */
 static struct object *metrics_new(const struct kind *kind, const struct object *o,
                                   const struct usage_report *r)
 {
@@ -85,9 +85,9 @@ static void usage_reply(struct request *r, struct usage_reading *u)
             metrics_new(r->route.kind, u->objects[i], u->query.reports[u->report_of[i]]);
         if (o) found[count++] = o;
     }
-    r->form.protobuf = false; /* as for custom kinds, whose clients take JSON, too */
+    r->form.protobuf = false; /* As with custom resources, clients also accept JSON. */
     if (!r->route.name.p) {
-        list_reply(r, u->revision, found, count); /* takes the objects */
+        list_reply(r, u->revision, found, count); /* This takes ownership of `found`. */
         return;
     }
     if (count)
@@ -116,10 +116,11 @@ static istr node_of(const struct object *o)
     return o->id->kind == kind_pod ? o->node : istr_get(object_name(o));
 }
 
-/* Fills in the nodes to ask for, each once; pods without a node leave the list. */
+/* Fills query.nodes with each needed node once. It drops pods without a node, and objects that do not match the
+ * filter. */
 static void choose_nodes(struct usage_reading *u)
 {
-    struct map seen = {0}; /* node -> its place in query.nodes */
+    struct map seen = {0}; /* Maps a node to its element of query.nodes. */
     size_t kept = 0;
     u->query.nodes = mem_alloc((u->count + 1) * sizeof *u->query.nodes);
     u->report_of = mem_alloc((u->count + 1) * sizeof *u->report_of);

@@ -52,7 +52,7 @@ static int service_order(const struct api_service *s, struct str group, struct s
     return order || !version.p ? order : str_cmp(str_of(s->version), version);
 }
 
-/* True: it is at this index. Else it would be inserted there. */
+/* Returns true if the service is at index `*at`. Otherwise `*at` is the index at which it would be inserted. */
 static bool services_search(const struct api_services *t, struct str group, struct str version,
                             size_t *at)
 {
@@ -68,7 +68,7 @@ static bool services_search(const struct api_services *t, struct str group, stru
     return low < t->count && service_order(t->all[low], group, version) == 0;
 }
 
-/* An APIService is named VERSION.GROUP. */
+/* Adds, updates or removes a service. The group and version come from the APIService's name, which is VERSION.GROUP. */
 static void services_change(struct api_services *t, struct object *o, bool exists)
 {
     struct mp spec = doc_path(o->body, "spec");

@@ -1,8 +1,8 @@
-/* The aggregated APIs that this instance of the API passes on: the APIServices with a server of their own
- * (kube/aggregation/api_service.h), and what these servers have said of themselves.
+/* The table of aggregated APIs that this API instance proxies. It holds the APIServices that have an extension server
+ * (kube/aggregation/api_service.h), and the discovery and OpenAPI documents of those servers.
  *
- * Belongs to the instance's thread, and follows the feed as definitions.h does. Every function that only reads takes
- * NULL for an empty table. */
+ * The table belongs to the instance's thread and is updated from the feed, like the one in definitions.h. The read-only
+ * functions accept NULL as an empty table. */
 #ifndef LOGSHIP_API_ROUTING_API_SERVICES_H
 #define LOGSHIP_API_ROUTING_API_SERVICES_H
 
@@ -18,13 +18,14 @@ enum service_document {
     SERVICE_DOCUMENTS
 };
 
-/* The last one that the server has given. api/aggregation/documents.c renews it. */
+/* The latest copy of one document from an extension server. api/aggregation/documents.c refreshes it. */
 struct service_copy {
-    struct buf
-        content;       /* resources and OpenAPI 3: JSON; OpenAPI 2: msgpack. Empty: there is none */
-    uint64_t stamp;    /* changes with the content */
-    uint64_t asked_ms; /* 0: not since the APIService has changed */
-    bool failed;       /* that time */
+    /* The document, as msgpack for OpenAPI v2 and as JSON otherwise. It is empty if there is none. */
+    struct buf content;
+    uint64_t stamp; /* A hash of `content`. */
+    /* The time of the last request for the document, or 0 if there was none since the APIService changed. */
+    uint64_t asked_ms;
+    bool failed; /* The last request for the document failed. */
     bool asking;
 };
 
@@ -39,17 +40,17 @@ struct api_service {
 struct api_service *api_service_ref(struct api_service *s);
 void api_service_unref(struct api_service *s);
 
-/* It shows nothing while the gate says that extensions wait. */
+/* Creates a table. It appears empty until all masters have FEATURE_EXTENSIONS, according to `gate`. */
 struct api_services *api_services_new(const struct gate *gate);
 void api_services_free(struct api_services *t);
 void api_services_clear(struct api_services *t);
 void api_services_put(struct api_services *t, struct object *service);
 void api_services_follow(struct api_services *t, const struct feed_batch *b);
 
-/* Sorted by group and version. Borrowed. */
+/* These two functions enumerate the services, sorted by group and version. The returned pointers are borrowed. */
 size_t api_services_count(const struct api_services *t);
 struct api_service *api_services_at(const struct api_services *t, size_t i);
-/* version.p == NULL: any of the group. NULL: there is none. */
+/* Returns the service for this group and version, or NULL. If version.p is NULL, any version of the group matches. */
 struct api_service *api_services_find(const struct api_services *t, struct str group,
                                       struct str version);
 

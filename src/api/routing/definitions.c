@@ -6,7 +6,7 @@
 struct definitions {
     definitions_changed_fn *changed;
     void *changed_arg;
-    struct definition **all; /* sorted by group, then resource */
+    struct definition **all; /* Sorted by group and then by resource. */
     size_t count, cap;
 };
 
@@ -38,7 +38,7 @@ static int definitions_order(const struct definition *d, struct str group, struc
     return order ? order : str_cmp(resource, str_of(d->identity->resource));
 }
 
-/* The index of a kind, or the one where it would be inserted. */
+/* Returns the index of the resource, or the index at which it would be inserted. */
 static size_t definitions_index(const struct definitions *d, struct str group, struct str resource,
                                 bool *found)
 {
@@ -92,7 +92,8 @@ void definitions_put(struct definitions *d, const struct object *crd)
 {
     bool found;
     struct definition *new;
-    if (definition_share(crd, &new, NULL)) { /* an older build accepted it: serve nothing */
+    if (definition_share(crd, &new, NULL)) {
+        /* An older version accepted this CRD, but it does not compile, so it is not served. */
         definitions_remove(d, object_name(crd));
         return;
     }

@@ -10,7 +10,8 @@ struct segments {
     bool too_many;
 };
 
-/* Slashes at both ends are ignored. Two slashes in a row enclose an empty name. */
+/* Splits the path into segments. Slashes at both ends are ignored, and two consecutive slashes yield an empty
+ * segment. */
 static struct segments route_segments(struct str path)
 {
     struct segments s = {.count = 0};
@@ -76,7 +77,7 @@ const struct connect_subresource *route_connections(const struct kind *kind, uns
     return kind == kind_pod ? of_pods : kind == kind_node ? &of_nodes : &of_services;
 }
 
-/* Any path may follow a connection. */
+/* Returns whether `name` is a connect subresource of the kind, which may be followed by any path. */
 static bool route_connects(const struct kind *kind, struct str name)
 {
     unsigned count;
@@ -86,7 +87,7 @@ static bool route_connects(const struct kind *kind, struct str name)
     return false;
 }
 
-/* resource[/name[/subresource]], without the namespace. */
+/* Parses the segments resource[/name[/subresource]]. The caller has already consumed the namespace. */
 static bool route_resource(struct route *r, const struct definitions *d, const struct str *rest,
                            unsigned count)
 {
@@ -119,7 +120,7 @@ static bool route_below_version(struct route *r, const struct definitions *d,
     if (in_namespace && count == 3 && r->group.n == 0 && route_subresource(kind_namespace, rest[2]))
         in_namespace = false;
     if (in_namespace) {
-        if (rest[1].n) r->ns = rest[1]; /* an empty name stands for all namespaces */
+        if (rest[1].n) r->ns = rest[1]; /* An empty name means all namespaces. */
         rest += 2;
         count -= 2;
     }

@@ -1,45 +1,50 @@
-/* Parses a path of the API: which group, version, kind and object it names. Pure. */
+/* Parses an API path into the group, version, kind and object that it names. This module does no I/O. */
 #ifndef LOGSHIP_API_ROUTING_ROUTE_H
 #define LOGSHIP_API_ROUTING_ROUTE_H
 
 #include "api/routing/definitions.h"
 
 enum route_type {
-    ROUTE_OTHER,    /* not under /api or /apis */
-    ROUTE_CORE,     /* /api */
-    ROUTE_GROUPS,   /* /apis */
-    ROUTE_GROUP,    /* /apis/apps */
-    ROUTE_VERSION,  /* /api/v1, /apis/apps/v1 */
-    ROUTE_RESOURCE, /* a collection, an object or a subresource */
-    ROUTE_UNKNOWN,  /* under /api or /apis, but not served */
+    ROUTE_OTHER,    /* A path that is not under /api or /apis. */
+    ROUTE_CORE,     /* The path /api. */
+    ROUTE_GROUPS,   /* The path /apis. */
+    ROUTE_GROUP,    /* A group, such as /apis/apps. */
+    ROUTE_VERSION,  /* A version, such as /api/v1 or /apis/apps/v1. */
+    ROUTE_RESOURCE, /* A collection, an object or a subresource. */
+    ROUTE_UNKNOWN,  /* A path under /api or /apis that is not served. */
 };
 
 struct route {
     enum route_type type;
-    struct str group, version; /* group is empty for the core */
+    struct str group, version; /* `group` is empty for the core API group. */
     const struct kind *kind;
     const struct kind_version *served;
-    const struct subresource *sub; /* or NULL */
-    struct str ns;                 /* p == NULL: all namespaces, or cluster-scoped */
-    struct str name;               /* p == NULL: a collection */
-    bool watch;                    /* the deprecated paths below /watch/ */
-    /* "exec", "proxy": a connection to a pod or node, or n == 0. What follows it in the path is the
-     * rest of the path there. */
+    const struct subresource *sub; /* The subresource, or NULL. */
+    /* The namespace. ns.p is NULL for all namespaces and for cluster-scoped kinds. */
+    struct str ns;
+    struct str name; /* The object's name. name.p is NULL for a collection. */
+    bool watch;      /* The path is one of the deprecated ones below /watch/. */
+    /* The name of a connect subresource, such as "exec" or "proxy", or empty if there is none. Anything that follows it
+     * in the path is the path on the target pod or node. */
     struct str connect;
-    bool aggregated; /* ROUTE_UNKNOWN: another server has this group and version */
-    bool bindings;   /* POST .../bindings: the pod's name is in the body */
+    /* The type is ROUTE_UNKNOWN because an extension server serves this group and version. */
+    bool aggregated;
+    bool bindings; /* The path is .../bindings, for which the pod's name is in the POST body. */
 };
 
-/* `path` is percent-decoded; slices of the route point into it. `d` has the custom kinds, or is
- * NULL; the route of one points into its definition. */
+/* Parses a percent-decoded path. The strings of the returned route point into `path`. `d` holds the custom resources
+ * and may be NULL. The route of a custom resource also points into its definition. */
 struct route route_parse(struct str path, const struct definitions *d);
-/* The connections that the kind's objects offer. */
+/* A subresource that opens a connection to a pod, node or Service. */
 struct connect_subresource {
-    const char *name;    /* "exec" */
-    const char *options; /* the kind that discovery names for it */
+    const char *name; /* The name in the path, such as "exec". */
+    /* The kind that discovery lists for the subresource, such as "PodExecOptions". */
+    const char *options;
     uint32_t verbs;
 };
+/* Returns the connect subresources of the kind, and stores their number in `*count`. */
 const struct connect_subresource *route_connections(const struct kind *kind, unsigned *count);
-const struct subresource *route_subresource(const struct kind *kind, struct str name); /* or NULL */
+/* Returns the kind's subresource with this name, or NULL. */
+const struct subresource *route_subresource(const struct kind *kind, struct str name);
 
 #endif

@@ -1,15 +1,17 @@
-/* The names of the verbs (enum kind_verb), as discovery and roles have them. */
+/* The names of the API verbs (enum kind_verb), as they appear in discovery and in RBAC rules. */
 #ifndef LOGSHIP_API_ROUTING_VERBS_H
 #define LOGSHIP_API_ROUTING_VERBS_H
 
 #include "proto/schema/schema.h"
 
 enum { VERB_NAMES = 8 };
+/* Sorted by name. */
 extern const struct verb_name {
     uint32_t bit;
     const char *name;
-} verb_names[VERB_NAMES]; /* sorted by name */
+} verb_names[VERB_NAMES];
 
-const char *verb_name(uint32_t verb); /* of one verb; "": it is none */
+/* Returns the name of a single verb, or "" if `verb` is not one. */
+const char *verb_name(uint32_t verb);
 
 #endif

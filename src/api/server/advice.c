@@ -1,7 +1,8 @@
 #include "api/server/advice.h"
 
-/* The comment above each row names the tests that follow it in the situation that prints it. tests/tidy.py checks that
- * they exist and wait for that row, whose text tests/e2e/advice.py reads from here. Commands stand in single quotes. */
+/* The comment above each row names the tests that provoke the problem and then carry out the advice. tests/tidy.py
+ * checks that these tests exist and wait for that row, whose text tests/e2e/advice.py reads from this file. Commands
+ * are written in single quotes. */
 static const char *const texts[ADVICE_COUNT] = {
     /* test_status.Masters.test_masters_that_are_down */
     [ADVICE_START_MASTER] = "Start it; its log says why it ended",

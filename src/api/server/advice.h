@@ -1,5 +1,6 @@
-/* Everything that `logship status` advises an operator to do. A problem is described where it is found, and names a
- * row of the table in advice.c as its remedy. Each row names the end-to-end tests that follow it. Pure. */
+/* All remedies that `logship status` suggests to an operator. The code that detects a problem describes it, and names a
+ * row of the table in advice.c as the remedy. Each row lists the end-to-end tests that carry out its advice. This
+ * module does no I/O. */
 #ifndef LOGSHIP_API_SERVER_ADVICE_H
 #define LOGSHIP_API_SERVER_ADVICE_H
 
@@ -63,16 +64,18 @@ enum advice_id {
 
 struct advice {
     enum advice_id id;
-    const char *subject;       /* stands for each {} in the text */
-    const struct advice *then; /* what to do if this does not help, or NULL */
+    const char *subject; /* The string that replaces each {} in the advice text. */
+    /* Further advice for the case that this one does not help, or NULL. */
+    const struct advice *then;
 };
-/* ADVICE(ADVICE_START_AGENT, .subject = name). It lives until the end of the enclosing block. */
+/* Builds a struct advice that lives until the end of the enclosing block, as in ADVICE(ADVICE_START_AGENT, .subject =
+ * name). */
 #define ADVICE(...) (&(const struct advice){.id = __VA_ARGS__})
 
-/* Appends the sentences, without a period after the last one. */
+/* Appends the text of the advice and of any that is chained to it, without a final period. */
 void advice_put(const struct advice *a, struct buf *out);
-/* Appends a line: the problem, then the advice, which may be NULL. Line breaks in either become spaces, because they
- * may come from users and would look like further problems. */
+/* Appends one line with the formatted problem, followed by the advice unless `a` is NULL. Line breaks in either become
+ * spaces, because they may come from user input and would look like additional problems. */
 void advice_put_problem(struct buf *lines, const struct advice *a, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void advice_vput_problem(struct buf *lines, const struct advice *a, const char *format,

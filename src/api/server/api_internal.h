@@ -1,5 +1,5 @@
-/* The instance behind api.h. Its parts belong to the folders that define them; everything runs on
- * the thread of the instance's loop. */
+/* The state of one API server instance, which api/api.h keeps opaque. Each part is managed by the directory that
+ * defines its type. Everything runs on the thread of the instance's event loop. */
 #ifndef LOGSHIP_API_SERVER_API_INTERNAL_H
 #define LOGSHIP_API_SERVER_API_INTERNAL_H
 
@@ -26,49 +26,60 @@ struct api {
     struct api_options options;
     struct http_server *server;
     struct auth *auth;
-    struct authorizer *authorizer; /* NULL: every client may do everything */
+    struct authorizer *authorizer; /* If this is NULL, every client is allowed everything. */
     struct watch_hub *watches;
-    struct network_feed *network; /* for nodes */
+    struct network_feed *network; /* The network streams of nodes. */
     struct definitions *definitions;
-    struct api_services *api_services; /* NULL: no aggregated API is served */
-    struct backends *backends;         /* their servers; NULL: none was called yet */
-    struct list document_waits;        /* clients that wait for these (aggregation/documents.c) */
-    struct converter *converter;       /* NULL: no conversion webhook is called */
+    /* The aggregated APIs, or NULL if this instance serves none. */
+    struct api_services *api_services;
+    /* The extension servers of the aggregated APIs, or NULL until one is called. */
+    struct backends *backends;
+    /* The requests that wait for documents from extension servers (api/aggregation/documents.c). */
+    struct list document_waits;
+    /* Calls conversion webhooks. It is NULL if this instance calls none. */
+    struct converter *converter;
     struct pod_policies *pod_policies;
-    bool legacy_disabled;     /* read it with legacy_setting_is_enabled */
-    uint64_t legacy_revision; /* of the object from which that was taken */
+    bool legacy_disabled; /* Read this through legacy_setting_is_enabled. */
+    /* The revision of the object from which `legacy_disabled` was read. */
+    uint64_t legacy_revision;
     struct snapshots *snapshots;
     struct openapi_cache *openapi;
     struct flows *flows;
     struct caller_cache *callers;
     struct equal_pods *equal_pods;
     struct request_metrics *metrics;
-    struct access_events *access_events; /* NULL: nothing is recorded */
-    unsigned char id[8];                 /* random: the ids of all requests begin with it */
-    uint64_t requests;                   /* so far */
+    /* Records accesses in the log. It is NULL if none are recorded. */
+    struct access_events *access_events;
+    unsigned char id[8]; /* The random prefix of all request IDs of this instance. */
+    uint64_t requests;   /* The number of requests so far. */
     struct task_queue tasks;
-    uv_timer_t tick; /* once a second: deadlines, bookmarks, old snapshots */
-    /* Records that webhooks or policies have refused to write this object (api/auth/access_events.h); or NULL. */
+    /* Fires once per second, to enforce deadlines, send bookmarks and expire snapshots. */
+    uv_timer_t tick;
+    /* Records that admission webhooks or policies denied a write to the named object (api/auth/access_events.h). It may
+     * be NULL. */
     void (*refused)(struct request *r, struct str name, struct mp by);
-    void (*serve)(struct request *r); /* calls the request's handler, once it has its seat */
+    /* Calls the request's handler once flow control has given the request a seat. */
+    void (*serve)(struct request *r);
     const struct plain_path *plain_paths;
-    struct list past_instances; /* one for each earlier moment that clients read (past/past.h) */
-    /* In such an instance: the one that listens; the revision; the number of the replayed state, whose gate
-     * may only be used by readers; these, and when it had the last one. */
+    /* One instance for each historical state that clients are reading (api/past/past.h). */
+    struct list past_instances;
+    /* The fields from `live` to `read_ms` are set only in an instance for a historical state. `live` is the instance
+     * that accepts the connections. `revision` and `state` identify the replayed state, whose gate is valid only while
+     * requests use it. `readers` counts those requests, and `read_ms` is the last time that there was one. */
     struct api *live;
     uint64_t revision, state;
     struct list past_link;
     unsigned readers;
     uint64_t read_ms;
     bool draining, stopping;
-    unsigned parts_running; /* of those that api_stop waits for */
+    unsigned parts_running; /* The number of parts that api_stop is still waiting for. */
     void (*stopped)(void *arg);
     void *stopped_arg;
 };
 
-/* The version of Kubernetes that this instance names to clients, with our own. */
+/* The Kubernetes version that this instance reports to clients, which includes the Logship version. */
 struct api_version {
-    const char *minor, *git; /* "36", "v1.36.0+logship.0.1.0" */
+    const char *minor, *git; /* For example, "36" and "v1.36.0+logship.0.1.0". */
 };
 struct api_version api_version(const struct api *a);
 

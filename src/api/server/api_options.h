@@ -1,4 +1,4 @@
-/* What an instance of the API server is started with; see api.h. */
+/* The options with which an API server instance is started (see api/api.h). */
 #ifndef LOGSHIP_API_SERVER_API_OPTIONS_H
 #define LOGSHIP_API_SERVER_API_OPTIONS_H
 
@@ -18,11 +18,11 @@ struct tls_config;
 struct uv_loop_s;
 struct webhook_failures;
 
-/* Runs on the loop's thread and answers the request, now or later. */
+/* A handler runs on the event loop's thread and responds to the request, either immediately or later. */
 typedef void request_handler(struct request *r);
 
-/* What only a master can answer (api/plain_paths.c). It is asked as soon as the client has the right
- * to the path, without flow control. */
+/* The endpoints that only a master can serve (see api/plain_paths.c). Their handlers are called as soon as the client
+ * is authorized for the path, and bypass flow control. */
 enum master_handler {
     MASTER_LOG = 1,
     MASTER_BACKUP,
@@ -38,30 +38,43 @@ enum master_handler {
     MASTER_HANDLERS
 };
 
-/* What the pointers refer to must live until api_free. */
+/* Everything that these pointers refer to must stay alive until api_free. */
 struct api_options {
     struct uv_loop_s *loop;
-    struct inbox *home; /* of this thread, for what the gate sends back */
+    struct inbox *home; /* This thread's inbox, which receives the results from the gate. */
     struct gate *gate;
-    struct tls_config *tls; /* NULL: plain HTTP, every client is system:admin (replay, tests) */
-    const char *address;    /* host:port; port 0: any free one */
+    /* If this is NULL, the server uses plain HTTP and treats every client as system:admin. Replays and tests do
+     * that. */
+    struct tls_config *tls;
+    const char *address; /* The listen address as host:port. Port 0 picks any free port. */
     bool reuse_port;
-    bool open_access;  /* every authenticated client may do everything: no roles */
-    bool version_1_20; /* clients are told that this is Kubernetes 1.20 */
-    unsigned audit;    /* what is recorded beside changes (api/auth/access_events.h) */
-    struct audit_trail *audit_trail;      /* of all instances, for Kubernetes' audit log; or NULL */
-    const char *tokens_file;              /* CSV: token,user,uid,"group1,group2"; NULL: none */
-    const char *cluster;                  /* the cluster's id */
-    const char *master;                   /* this master's name */
-    const struct seal_keys *seal_key;     /* for Secrets; NULL: they stay sealed */
-    const struct jwt_key *account_key;    /* signs service accounts' tokens; NULL: there are none */
-    struct tls_config *node_tls;          /* for calls to nodes; NULL: logs are not served */
-    const struct derived_ca *front_proxy; /* for aggregated APIs; NULL: they are not served */
-    const struct flow_limits *flow;       /* one for each class (flow.h); NULL: the default */
-    struct request_metrics *metrics;      /* of all instances of a master; NULL: its own */
-    struct webhook_failures *webhook_failures;         /* of all instances of a master; or NULL */
-    request_handler *master_handlers[MASTER_HANDLERS]; /* NULL: there is none */
-    void *master_ctx;                                  /* for these */
+    bool open_access;  /* RBAC is off, so every authenticated client is allowed everything. */
+    bool version_1_20; /* The server reports its version as Kubernetes 1.20. */
+    /* The kinds of access that the log records in addition to changes (api/auth/access_events.h). */
+    unsigned audit;
+    /* The Kubernetes audit log, which all instances share, or NULL. */
+    struct audit_trail *audit_trail;
+    /* A CSV file with lines of the form token,user,uid,"group1,group2", or NULL. */
+    const char *tokens_file;
+    const char *cluster; /* The cluster's ID. */
+    const char *master;  /* This master's name. */
+    /* The keys that encrypt Secrets. If this is NULL, Secrets are not decrypted. */
+    const struct seal_keys *seal_key;
+    /* The key that signs service account tokens, or NULL if there are no such tokens. */
+    const struct jwt_key *account_key;
+    /* The TLS configuration for calls to nodes. If it is NULL, pod logs are not served. */
+    struct tls_config *node_tls;
+    /* The front proxy CA for aggregated APIs. If it is NULL, they are not served. */
+    const struct derived_ca *front_proxy;
+    /* An array with the limits for each flow class (flow.h), or NULL for the defaults. */
+    const struct flow_limits *flow;
+    /* The metrics that all instances of a master share. If this is NULL, the instance creates its own. */
+    struct request_metrics *metrics;
+    /* The record of failing webhooks that all instances of a master share, or NULL. */
+    struct webhook_failures *webhook_failures;
+    /* An element is NULL if that endpoint is not served. */
+    request_handler *master_handlers[MASTER_HANDLERS];
+    void *master_ctx; /* The context for `master_handlers`. */
 };
 
 #endif

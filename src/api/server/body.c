@@ -9,9 +9,9 @@
 #include "proto/codec/yaml.h"
 #include "proto/record/record.h"
 
-/* Other faults of a body are unknown fields. */
+/* The cause reasons for duplicate fields. A cause with any other reason is an unknown field. */
 #define REPEATED     "FieldValueDuplicate"
-#define REPEATED_KEY "DuplicateKey" /* of YAML: it has a line instead of a path */
+#define REPEATED_KEY "DuplicateKey" /* YAML duplicates have a line number instead of a path. */
 
 static void options_refuse(struct request *r, const char *param, struct str value,
                            const char *supported)
@@ -58,7 +58,8 @@ int body_parse(struct request *r, bool yaml, struct buf *out, struct error *err)
 static struct str body_media(struct request *r)
 {
     struct str header = http_header(r->x, "Content-Type");
-    struct media media = {STR("application/json"), {0}}; /* some clients send no Content-Type */
+    /* Some clients send no Content-Type. */
+    struct media media = {STR("application/json"), {0}};
     media_next(&header, &media);
     return media.type;
 }
@@ -68,7 +69,7 @@ static int body_decode(struct request *r, struct str body, const struct type *ty
 {
     struct str media = body_media(r);
     if (str_is(media, "application/json")) return body_parse(r, false, out, err);
-    /* The fields of custom kinds have no protobuf numbers. */
+    /* Custom resources have no protobuf field numbers. */
     bool numbered = !r->route.kind->custom || type != r->route.served->type;
     if (numbered && str_is(media, "application/vnd.kubernetes.protobuf"))
         return protobuf_decode(body, type, out, err);
@@ -79,7 +80,7 @@ static int body_decode(struct request *r, struct str body, const struct type *ty
                      numbered ? ", application/vnd.kubernetes.protobuf" : "");
 }
 
-/* The name of the body's format in error messages. */
+/* Returns the name of the body's format for error messages. */
 static const char *body_format(struct request *r)
 {
     struct str media = body_media(r);
@@ -96,7 +97,7 @@ bool body_read(struct request *r, const struct type *type, bool may_be_empty, st
     int rc = body_decode(r, body, type, out, &err);
     if (rc == 0 && mp_read_buf(out).type == MP_NIL) {
         buf_clear(out);
-        record_write(out, RECORD(FIELD_NONE)); /* null stands for an empty object */
+        record_write(out, RECORD(FIELD_NONE)); /* A null body counts as an empty object. */
     }
     if (rc == 0 && mp_read_buf(out).type == MP_MAP) {
         request_audit_body(r, mp_read_buf(out), true);
@@ -141,7 +142,7 @@ bool body_check_kind(struct request *r, struct mp doc)
     struct str kind = mp_str(mp_get(doc, "kind"));
     if (!served->kind->custom || !kind.n || str_is(kind, served->kind->kind))
         return body_check_type(r, doc, served->api_version, served->kind->kind);
-    /* Kubernetes reads any kind into a custom object, so only its validation finds the mistake. */
+    /* Kubernetes decodes a body of any kind as a custom resource, so it reports a wrong kind as a validation error. */
     buf_auto struct buf message = BUF_INIT;
     mem_auto char *given = mem_strndup(kind.p, kind.n);
     buf_puts(&message, "Invalid value: ");
@@ -186,7 +187,7 @@ bool body_check_path(struct request *r, struct mp doc)
     return false;
 }
 
-/* The text up to `most` bytes, not cut within a character. */
+/* Truncates the text to at most `most` bytes, without splitting a UTF-8 character. */
 static struct str body_cut(struct str s, size_t most)
 {
     if (s.n <= most) return s;
@@ -212,7 +213,7 @@ static void body_refuse_undeclared(struct request *r, const struct causes *unkno
     body_refuse_config(r, why.data);
 }
 
-/* Adds the fields that the body gives twice to the unknown ones. */
+/* Adds the body's duplicate fields to `faults`, which already lists the unknown ones. */
 static void body_add_repeated(const struct request *r, struct causes *faults)
 {
     if (!r->repeated.len) return;
@@ -266,7 +267,8 @@ static bool body_report_faults(struct request *r, enum strictness how, const str
     return true;
 }
 
-/* Like Kubernetes, names the patch as the invalid field where one was sent, else the object. */
+/* Reports a field of the wrong type. As in Kubernetes, the error blames the patch if one was sent, and the object
+ * otherwise. */
 static void body_refuse_structure(struct request *r, bool patched, const char *why)
 {
     enum { SHOWN_MAX = 1000 };

@@ -1,44 +1,48 @@
-/* The body of a writing request, from bytes to a document that fits the schema of its kind.
+/* Decodes and checks the body of a write request, producing a document that fits the schema of its kind.
  *
- * Functions that return false have answered the request. */
+ * A function that returns false has already sent an error response. */
 #ifndef LOGSHIP_API_SERVER_BODY_H
 #define LOGSHIP_API_SERVER_BODY_H
 
 #include "api/server/request.h"
 
-/* What happens to fields that the schema does not have, or that a body gives twice. */
+/* How unknown and duplicate fields in a body are handled (?fieldValidation). */
 enum strictness {
-    FIELDS_WARN,   /* dropped, with a warning */
-    FIELDS_IGNORE, /* dropped */
-    FIELDS_STRICT, /* refused */
-    FIELDS_OWNED,  /* refused, in the words for an applied configuration: nothing can own them */
+    FIELDS_WARN,   /* The fields are dropped with a warning. */
+    FIELDS_IGNORE, /* The fields are dropped silently. */
+    FIELDS_STRICT, /* The request is rejected. */
+    /* Unknown fields are rejected with the error message of server-side apply, because no field manager can own
+     * them. */
+    FIELDS_OWNED,
 };
 
 struct write_options {
     bool dry_run;
-    bool patched; /* the document is the result of a patch */
-    bool applied; /* the document is an applied configuration, or the result of applying it */
+    bool patched; /* The document is the result of a patch. */
+    bool applied; /* The document is an apply configuration, or the result of applying one. */
     enum strictness unknown_fields;
 };
-bool write_options_parse(struct request *r, struct write_options *out); /* from the parameters */
+/* Parses ?dryRun and ?fieldValidation. */
+bool write_options_parse(struct request *r, struct write_options *out);
 
-/* Decodes the body (JSON, YAML or protobuf) to msgpack. `type` is for protobuf; NULL: the type of
- * the kind that the body names. An empty body leaves `out` empty if `may_be_empty`. */
+/* Decodes a JSON, YAML or protobuf body to msgpack. `type` is the schema for protobuf; if it is NULL, the schema of the
+ * kind that the body names is used. If `may_be_empty` is set, an empty body is accepted and leaves `out` empty. */
 bool body_read(struct request *r, const struct type *type, bool may_be_empty, struct buf *out);
-/* Reads JSON or YAML, and remembers fields that it gives twice for body_check_structure. */
+/* Parses the body as JSON or YAML, and records duplicate fields in r->repeated for body_check_structure. */
 int body_parse(struct request *r, bool yaml, struct buf *out, struct error *err);
-/* apiVersion and kind, where given, must be those of the route. */
+/* Checks that the document's apiVersion and kind, if present, match the route. */
 bool body_check_kind(struct request *r, struct mp doc);
-/* The same for a body of another kind than the route's. */
+/* Checks apiVersion and kind against the given values, for a body whose kind differs from the route's. */
 bool body_check_type(struct request *r, struct mp doc, const char *api_version, const char *kind);
-bool body_check_named(struct request *r, struct mp doc); /* metadata.name must be there */
-/* metadata.namespace, and metadata.name where the path has a name, must match the path if given. */
+bool body_check_named(struct request *r, struct mp doc); /* Checks that metadata.name is set. */
+/* Checks that metadata.namespace and metadata.name, if present, match the path. The name is only checked if the path
+ * has one. */
 bool body_check_path(struct request *r, struct mp doc);
-/* Checks types and appends the document without unknown fields. These are reported as the options
- * say, and so are fields that the body gives twice. */
+/* Checks the types of the fields and appends the document to `out` without its unknown fields. Unknown and duplicate
+ * fields are reported according to o->unknown_fields. */
 bool body_check_structure(struct request *r, const struct write_options *o, struct mp doc,
                           struct buf *out);
-/* Answers that a configuration cannot be applied, with Kubernetes' code and words. */
+/* Responds that an apply configuration is invalid, with the status code and message that Kubernetes uses. */
 void body_refuse_config(struct request *r, const char *why);
 
 #endif

@@ -8,7 +8,7 @@ bool master_answers(const struct gate_member *m)
     return m->up && m->silent_ms < MASTER_SILENT_MS;
 }
 
-/* Each master tells the others what is wrong with it. */
+/* Returns whether the master is responsive and lists `text` among the health problems that it sends to its peers. */
 static bool master_says(const struct gate_member *m, struct str text)
 {
     struct str rest = m->health_problems, line;
@@ -17,7 +17,8 @@ static bool master_says(const struct gate_member *m, struct str text)
     return false;
 }
 
-/* "m1, m3: TEXT", unless a master before this one says the same. */
+/* Appends a line such as "m1, m3: TEXT" that names all masters with this problem, unless a master before index `at` has
+ * it too. Returns the number of lines appended. */
 static unsigned put_once(const struct gate_member *const *masters, unsigned count, unsigned at,
                          struct str text, struct buf *lines)
 {
@@ -33,7 +34,7 @@ static unsigned put_once(const struct gate_member *const *masters, unsigned coun
 
 static unsigned put_of_masters(const struct gate_status *s, struct buf *lines)
 {
-    const struct gate_member *masters[GATE_MEMBERS_MAX]; /* the one that was asked is the first */
+    const struct gate_member *masters[GATE_MEMBERS_MAX]; /* The queried master comes first. */
     unsigned count = 0, put = 0;
     for (int others = 0; others < 2; others++)
         for (unsigned i = 0; i < s->member_count; i++)
@@ -78,8 +79,8 @@ static void put_down(const struct gate_status *s, const struct gate_member *m, b
     advice_put_problem(lines, &advice, "%s", problem.data);
 }
 
-/* A restore beside a majority that still runs would make a second cluster. So a master that cannot tell whether the
- * others are stopped asks the operator to find that out first. */
+/* Restoring while a majority is still running would create a second cluster. A master that cannot tell whether the
+ * others are stopped therefore asks the operator to check that first. */
 static void put_no_majority(const struct gate_status *s, unsigned up, unsigned voters,
                             unsigned unexplained, struct buf *lines)
 {
@@ -118,7 +119,7 @@ static unsigned put_down_masters(const struct gate_status *s, struct buf *lines)
     return down + 1;
 }
 
-/* What an agent reports may end with a command, so it stands last, where no punctuation follows it. */
+/* The agent's message may end with a command, so it is placed last, where no punctuation follows it. */
 static void put_condition(const char *node, const struct gate_condition *c, struct buf *lines)
 {
     buf_auto struct buf problem = BUF_INIT;

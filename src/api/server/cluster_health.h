@@ -1,17 +1,18 @@
-/* What is wrong with the cluster, as one master sees it. Pure. */
+/* Describes the cluster's health problems, as one master sees them. This module does no I/O. */
 #ifndef LOGSHIP_API_SERVER_CLUSTER_HEALTH_H
 #define LOGSHIP_API_SERVER_CLUSTER_HEALTH_H
 
 #include "actors/system/gate_status.h"
 #include "base/buf.h"
 
-enum { MASTER_SILENT_MS = 5000 }; /* longer than a restart takes */
+/* A master that is silent for this long counts as down. A restart takes less time. */
+enum { MASTER_SILENT_MS = 5000 };
 
-/* Connected, and heard of lately. */
+/* Returns whether the master is connected and has been heard from recently. */
 bool master_answers(const struct gate_member *m);
 
-/* Appends a line for each problem: what is wrong, and what to do. Those that the asked master has itself come
- * first. Nothing: all is well. Returns their number. */
+/* Appends one line per problem, which says what is wrong and what to do, and returns the number of problems. The
+ * problems of the queried master come first. A healthy cluster produces no output. */
 unsigned cluster_health_put(const struct gate_status *s, struct buf *lines);
 
 #endif

@@ -37,7 +37,8 @@ bool request_must_convert(const struct request *r, const struct object *o)
     return request_converts(r) && conversion_is_needed(definition_of(r->route.kind), o);
 }
 
-/* The address and the authority of an earlier time may be of no use any more. */
+/* Returns a reference to the current definition of a historical one, or NULL if no current one has a webhook. The
+ * webhook address and CA in the historical definition may no longer work. */
 static struct definition *present_definition(const struct api *live, const struct definition *d)
 {
     for (unsigned i = 0; i < d->version_count; i++) {

@@ -1,5 +1,6 @@
-/* Requests for custom kinds whose versions a webhook converts (kube/crd/conversion.h). The core stores what it gets;
- * the edge converts whatever it reads into the client's version, and whatever it writes into the storage version. */
+/* Support for custom resources whose versions are converted by a webhook (kube/crd/conversion.h). The core stores
+ * objects as it receives them. The edge thread converts the objects that it reads to the client's version, and those
+ * that it writes to the storage version. */
 #ifndef LOGSHIP_API_SERVER_CONVERSION_H
 #define LOGSHIP_API_SERVER_CONVERSION_H
 
@@ -7,40 +8,49 @@
 
 struct request;
 
-/* Some objects on their way into one version. */
+/* A group of objects that are being converted to the version `to`. */
 struct conversion {
     const struct definition_version *to;
-    struct definition *asked; /* whose webhook is called; a reference. NULL: that of `to` */
-    struct object **objects;  /* references, which are replaced */
+    /* A reference to the definition whose webhook is called. If it is NULL, the definition of `to` is used. */
+    struct definition *asked;
+    /* References to the objects. Each one is replaced by its converted version. */
+    struct object **objects;
     size_t count;
-    bool once;               /* nobody will ask for these again */
-    struct request *request; /* it stops when this one's client leaves; or NULL */
+    bool once; /* These objects will not be converted again, so the cache is bypassed. */
+    /* The request whose client's disconnect cancels the conversion, or NULL. */
+    struct request *request;
     struct error err;
-    void (*done)(struct conversion *c); /* now or later; c->err says whether all are converted */
+    /* Called when the conversion ends, possibly synchronously. c->err is set unless all objects were converted. */
+    void (*done)(struct conversion *c);
     void *data;
 };
 
-/* Belongs to one thread. api/webhooks/converter.h has the one that calls webhooks. */
+/* The interface that performs conversions. A converter belongs to one thread. api/webhooks/converter.h has the
+ * implementation that calls webhooks. */
 struct converter {
     void (*convert)(struct converter *self, struct conversion *c);
-    void (*forget)(struct converter *self); /* drops what it has cached */
+    void (*forget)(struct converter *self); /* Drops all cached results. */
 };
 
-/* Takes references to the objects, and to the definition. */
+/* Creates a conversion, which takes its own references to the objects and to the definition of `to`. */
 struct conversion *conversion_new(const struct definition_version *to,
                                   struct object *const *objects, size_t count,
                                   void (*done)(struct conversion *c), void *data);
-void conversion_free(struct conversion *c); /* `objects` may have been taken, and set to NULL */
+/* Frees the conversion. The caller may have taken `objects` and set that field to NULL. */
+void conversion_free(struct conversion *c);
 
-/* Is the request for such a kind, and do all masters know conversion? */
+/* Returns whether the request is for a custom resource with a conversion webhook, and all masters support
+ * conversion. */
 bool request_converts(const struct request *r);
-/* Is the object in another version than the client wants? */
+/* Returns whether a webhook has to convert the object to the version that the client requested. */
 bool request_must_convert(const struct request *r, const struct object *o);
-/* Starts it for this request, which it holds until conversion_free. */
+/* Starts the conversion on behalf of the request. It holds a reference to the request until conversion_free. */
 void request_start_conversion(struct request *r, struct conversion *c);
-/* False: it has failed, and the client was told so, or has left. */
+/* Returns true if the conversion succeeded and the client is still connected. If it failed, this sends the error
+ * response. */
 bool request_is_converted(struct conversion *c);
-/* Into the client's version. `then` is called on success only, and may take the objects. */
+/* Converts the objects to the client's version. `then` is called only on success, and may take ownership of
+ * c->objects. */
 void request_convert(struct request *r, struct object *const *objects, size_t count,
                      void (*then)(struct request *r, struct conversion *c));
 

@@ -59,7 +59,7 @@ static void fetch_all(struct fetch *f, struct world *w, istr ns)
     }
 }
 
-/* Core thread. */
+/* Runs on the core thread. */
 static void fetch_on_core(struct gate_query *a, struct system *s)
 {
     struct fetch *f = container_of(a, struct fetch, query);
@@ -74,7 +74,7 @@ static void fetch_on_core(struct gate_query *a, struct system *s)
         return;
     }
     istr ns = f->ns ? istr_find(str_of(f->ns)) : NULL;
-    if (f->ns && !ns) return; /* no object was ever in a namespace of that name */
+    if (f->ns && !ns) return; /* No object has ever been in a namespace with that name. */
     f->unchanged = f->known && f->known <= w->revision && world_changed(w, f->kind) <= f->known;
     if (f->known && f->unchanged != f->if_unchanged) return;
     if (f->name)
@@ -184,8 +184,8 @@ void request_send_command(struct request *r, struct command *c,
 void request_command(struct request *r, struct command *c,
                      void (*then)(struct request *r, const struct result *result))
 {
-    /* Every master folds what is committed, again at every start. A document that a bug of ours has
-     * damaged must be stopped here, where it costs one request. */
+    /* Every master folds a committed event, and does so again on every start. A document that a bug has damaged must
+     * therefore be stopped here, where it fails only one request. */
     if (!command_doc_is_valid(c->body) || !command_doc_is_valid(c->status)) {
         command_free(c);
         reply_error(r, 500, NULL, "the object to be stored is damaged");

@@ -1,54 +1,61 @@
-/* Requests and the core: reading its state, and sending commands. */
+/* Lets request handlers read the core's state and send commands to it. */
 #ifndef LOGSHIP_API_SERVER_CORE_ACCESS_H
 #define LOGSHIP_API_SERVER_CORE_ACCESS_H
 
 #include "actors/system/gate_status.h"
 #include "api/server/request.h"
 
-/* Sends a query whose on_core and done are set. */
+/* Sends a query to the core. The caller must have set its `on_core` and `done`. */
 void api_query(struct api *a, struct gate_query *query, enum freshness freshness);
 
-/* Reads `count` objects in order, or none. They keep a reference until the fetch is freed, which is
- * after `then` has returned; `then` may take `objects` over by setting the field to NULL. */
+/* A read of objects from the core, which yields `count` objects in sorted order, possibly none. The fetch holds
+ * references to them until it is freed, which happens after `then` returns. `then` may take ownership of `objects` by
+ * setting the field to NULL. */
 struct fetch {
     struct gate_query query;
     struct request *request;
     const struct kind *kind;
-    char *ns;   /* NULL: all namespaces, or cluster-scoped */
-    char *name; /* NULL: all objects */
+    char *ns;   /* The namespace, or NULL for all namespaces and for cluster-scoped kinds. */
+    char *name; /* The object's name, or NULL to read all objects. */
     struct object **objects;
     size_t count;
-    uint64_t known;    /* an earlier revision; 0: it does not matter */
-    bool if_unchanged; /* read only if the objects are as they were then; else only if not */
-    bool unchanged;    /* they are */
-    uint64_t revision; /* of the state that was read */
-    struct gate_status *status; /* when `kind` is NULL, else NULL */
+    uint64_t known; /* An earlier revision to compare with, or 0 for an unconditional read. */
+    /* If set, the objects are read only if none has changed since `known`. If clear, they are read only if some
+     * have. */
+    bool if_unchanged;
+    /* The result of the comparison: no object of the kind has changed since `known`. */
+    bool unchanged;
+    uint64_t revision;          /* The revision of the state that was read. */
+    struct gate_status *status; /* The master's status if `kind` is NULL, and NULL otherwise. */
     void (*then)(struct request *r, struct fetch *f);
 };
-/* `then` is not called when the client has disconnected, nor when no leader confirms the read; that
- * is answered here. */
+/* Reads the named object, all objects if name.p is NULL, or the master's status if `kind` is NULL, and then calls
+ * `then`. It is not called if the client has disconnected, or if no leader confirms the read, in which case an error
+ * response is sent. */
 void fetch_start(struct request *r, const struct kind *kind, struct str ns, struct str name,
                  enum freshness freshness, void (*then)(struct request *r, struct fetch *f));
-/* The same for all objects of a kind, unless they are as they were at the revision `known`. */
+/* Like fetch_start for all objects of a kind, but reads nothing if none has changed since the revision `known`. */
 void fetch_changed(struct request *r, const struct kind *kind, struct str ns, uint64_t known,
                    enum freshness freshness, void (*then)(struct request *r, struct fetch *f));
-/* Fetches them only if none has changed since the revision `known`. */
+/* Like fetch_start for all objects of a kind, but reads them only if none has changed since the revision `known`. */
 void fetch_unchanged(struct request *r, const struct kind *kind, struct str ns, uint64_t known,
                      void (*then)(struct request *r, struct fetch *f));
+/* Releases each object and frees the array, which may be NULL. */
 void objects_free(struct object **objects, size_t count);
 
-/* Sends the command. `then` gets the result if the client is still connected. A command with a
- * document that no master could read is answered with 500 instead. */
+/* Sends the command, and passes its result to `then` if the client is still connected. If the command has a malformed
+ * document, which no master could read, it is not sent and the client gets a 500. */
 void request_command(struct request *r, struct command *c,
                      void (*then)(struct request *r, const struct result *result));
-/* The same without the check, and for several commands at a time: `done` runs in any case. The
- * command's data is the request, with a reference that `done` gives back. */
+/* Sends a command without checking its documents. Several such commands may be in flight for one request. `done` runs
+ * even if the client has disconnected. c->data holds a reference to the request, which `done` must release. */
 void request_send_command(struct request *r, struct command *c,
                           void (*done)(struct command *c, const struct result *result));
-/* Passes on what a review of the object with this name adds: warnings for the client, annotations and refusals for the
- * audit log. */
+/* Passes on the notes from the admission review of the named object: warnings go to the client, and annotations and
+ * denials are recorded for auditing. */
 void request_pass_notes(struct request *r, const struct doc *notes, struct str name, bool dry_run);
-/* True: the leader has returned the command because it lacks admission, and the request has begun again. */
+/* Restarts the request and returns true if the leader rejected its command because it has not been through admission. A
+ * request is restarted at most once. */
 bool request_admits_again(struct request *r, const struct result *result);
 
 #endif

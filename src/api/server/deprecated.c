@@ -5,9 +5,11 @@
 #include "api/server/request_audit.h"
 
 static const struct {
-    const char *group, *version, *kind; /* NULL: all kinds without a line of their own */
-    unsigned since;                     /* Kubernetes 1.N */
-    const char *replacement;            /* the group that has the kind in v1; NULL: none has */
+    /* A NULL kind matches all kinds that have no row of their own. */
+    const char *group, *version, *kind;
+    unsigned since; /* The Kubernetes minor version that deprecated the API. */
+    /* The group that serves the kind in v1, or NULL if there is none. */
+    const char *replacement;
 } deprecated[] = {
     {.group = "", .version = "v1", .kind = "ComponentStatus", .since = 19},
     {.group = "storage.k8s.io",

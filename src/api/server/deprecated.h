@@ -1,5 +1,5 @@
-/* Warns of deprecated versions. Legacy behavior leaves out what Kubernetes deprecated after 1.20, since clients can
- * be told to fail on warnings. */
+/* Warns clients that use deprecated API versions. While legacy behavior is enabled, deprecations after Kubernetes 1.20
+ * are not reported, because clients can be configured to fail on warnings. */
 #ifndef LOGSHIP_API_SERVER_DEPRECATED_H
 #define LOGSHIP_API_SERVER_DEPRECATED_H
 

@@ -5,10 +5,8 @@
 
 const struct flow_limits flow_limits_default[FLOW_CLASSES] = {
     [FLOW_READ] = {.seats = 256, .per_flow = 128, .queue = 256, .wait_ms = 15000},
-    [FLOW_LIST] = {.seats = 64,
-                   .per_flow = 16,
-                   .queue = 256,
-                   .wait_ms = 15000}, /* each may hold a snapshot and a full send buffer */
+    /* Each list may hold a snapshot and a full send buffer. */
+    [FLOW_LIST] = {.seats = 64, .per_flow = 16, .queue = 256, .wait_ms = 15000},
     [FLOW_WRITE] = {.seats = 512, .per_flow = 256, .queue = 256, .wait_ms = 15000},
     [FLOW_STREAM] = {.seats = 16384, .per_flow = 8192, .queue = 0},
 };
@@ -19,16 +17,16 @@ struct flow_pool {
     unsigned taken;
     struct map by_key;
     struct list seated, by_age;
-    struct list
-        *eligible;   /* flows that wait and may take more seats, by the number that they hold */
-    unsigned lowest; /* no eligible flow holds fewer */
-    bool seating;    /* flow_pool_serve is running */
+    /* Lists of the flows that are waiting and may take another seat, indexed by the number of seats that they hold. */
+    struct list *eligible;
+    unsigned lowest; /* No eligible flow holds fewer seats than this. */
+    bool seating;    /* flow_pool_serve is running. */
 };
 
 struct flow {
     struct flow_pool *pool;
-    struct list eligible; /* in the pool's list */
-    struct list waiting;  /* tickets, the oldest first */
+    struct list eligible; /* Links the flow into one of the pool's `eligible` lists. */
+    struct list waiting;  /* The waiting tickets, oldest first. */
     unsigned taken, waiting_count;
     size_t key_len;
     char key[];
@@ -42,7 +40,7 @@ struct flows {
 static const struct {
     const char *prefix;
     enum flow_level level;
-    bool by_namespace; /* the flow ends at the next colon */
+    bool by_namespace; /* The flow's key ends at the first colon after the prefix. */
 } flow_levels[] = {
     {.prefix = "system:serviceaccount:kube-system:", .level = FLOW_SYSTEM},
     {.prefix = "system:serviceaccount:", .level = FLOW_WORKLOAD, .by_namespace = true},
@@ -124,8 +122,7 @@ static struct flow *flow_find(struct flow_pool *p, struct str key)
     return flow;
 }
 
-/* After its seats or its queue have changed: files the flow where the next free seat finds it. An
- * idle flow is freed. */
+/* Moves the flow to the right `eligible` list after its seats or its queue have changed. An idle flow is freed. */
 static void flow_refile(struct flow *flow)
 {
     struct flow_pool *p = flow->pool;
@@ -162,8 +159,8 @@ static struct flow *flow_next_eligible(struct flow_pool *p)
     return container_of(p->eligible[p->lowest].next, struct flow, eligible);
 }
 
-/* Gives free seats to waiting tickets. A callback may free or take seats; the outer loop continues
- * then. */
+/* Gives free seats to waiting tickets. If a callback releases a seat, the nested call returns immediately and the outer
+ * loop hands that seat out. */
 static void flow_pool_serve(struct flow_pool *p)
 {
     if (p->seating) return;

@@ -1,6 +1,6 @@
-/* Paths about this server itself: health, version, metrics, status.
+/* The handlers of the endpoints that describe this server itself: health, version, metrics and status.
  *
- * Each handler answers the request, now or later. */
+ * Each handler responds to the request, either immediately or later. */
 #ifndef LOGSHIP_API_SERVER_HANDLERS_H
 #define LOGSHIP_API_SERVER_HANDLERS_H
 

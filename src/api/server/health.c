@@ -1,4 +1,4 @@
-/* /version, and the probes /healthz, /livez and /readyz. */
+/* Serves /version and the probes /healthz, /livez and /readyz. */
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
 #include "api/server/reply.h"
@@ -42,10 +42,10 @@ void health_version(struct request *r)
 
 struct health_check {
     const char *name;
-    const char *failure; /* NULL: it passes */
+    const char *failure; /* Why the check fails, or NULL if it passes. */
 };
 
-/* "etcd" of "/readyz/etcd"; n == 0: all checks. */
+/* Returns the check that the path names, such as "etcd" for "/readyz/etcd". An empty result means all checks. */
 static struct str health_check_name(struct request *r)
 {
     struct str rest = http_path(r->x), tree;
@@ -70,7 +70,7 @@ static bool health_excluded(struct request *r, const struct health_check *c)
     return false;
 }
 
-/* "ok", or the list of checks if one has failed or the client asked for it (?verbose). */
+/* Responds with "ok", or with the list of checks if one has failed or the client passed ?verbose. */
 static void health_reply(struct request *r, const struct health_check *checks, unsigned count)
 {
     bool failed = false;
@@ -86,21 +86,21 @@ static void health_reply(struct request *r, const struct health_check *checks, u
             buf_printf(&text, "[+]%s ok\n", c->name);
         failed = failed || (c->failure && !excluded);
     }
-    struct str path = http_path(r->x); /* "/readyz" */
+    struct str path = http_path(r->x); /* For example, "/readyz". */
     buf_printf(&text, "%.*s check %s\n", (int)path.n - 1, path.p + 1, failed ? "failed" : "passed");
     bool all = failed || http_param(r->x, "verbose").p;
     reply_text(r, failed ? 500 : 200, all ? text.data : "ok");
 }
 
-/* Ready means that a quorum confirms reads and that the first objects of a cluster exist, so that a
- * client can create a pod. The checks have the names that Kubernetes' probes use. */
+/* A master is ready when a quorum confirms reads and the cluster's bootstrap objects exist, so that a client can create
+ * a pod. The checks have the same names as in Kubernetes. */
 struct readiness {
     struct gate_query query;
     struct request *request;
     bool bootstrapped;
 };
 
-/* concern: why this master does not serve, or NULL. */
+/* `health_problem` says why this master is not serving, and is NULL if it is serving. */
 static void health_answer(struct request *r, bool quorum, bool bootstrapped,
                           const char *health_problem)
 {
@@ -134,7 +134,7 @@ static void health_done(struct gate_query *a, int status)
     request_unref(r);
 }
 
-/* Core thread. */
+/* Runs on the core thread. */
 static void health_on_core(struct gate_query *a, struct system *s)
 {
     struct readiness *h = container_of(a, struct readiness, query);

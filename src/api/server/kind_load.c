@@ -12,7 +12,7 @@ struct load {
     size_t count;
 };
 
-/* Core thread. */
+/* Runs on the core thread. */
 static void load_on_core(struct gate_query *a, struct system *s)
 {
     struct load *l = container_of(a, struct load, query);

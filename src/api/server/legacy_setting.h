@@ -1,6 +1,7 @@
-/* This instance's copy of the cluster's setting for legacy behavior (proto/object/legacy_behavior.h).
+/* This API instance's copy of the cluster-wide setting for legacy behavior (proto/object/legacy_behavior.h).
  *
- * Belongs to the API's thread. The copy follows the feed, so another master may obey a change a moment earlier. */
+ * The copy belongs to the instance's thread. It is updated from the feed, so another master may apply a change slightly
+ * earlier. */
 #ifndef LOGSHIP_API_SERVER_LEGACY_SETTING_H
 #define LOGSHIP_API_SERVER_LEGACY_SETTING_H
 
@@ -9,8 +10,8 @@
 void legacy_setting_load(struct api *a);
 void legacy_setting_follow(struct api *a, const struct feed_batch *b);
 
-/* An instance for an earlier moment serves the same API as the live one, so that clients need one discovery for
- * both. */
+/* Returns whether legacy behavior is enabled. An instance for a historical state uses the live instance's setting, so
+ * that the same discovery data is valid for both. */
 static inline bool legacy_setting_is_enabled(const struct api *a)
 {
     return !(a->live ? a->live : a)->legacy_disabled;

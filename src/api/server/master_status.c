@@ -1,4 +1,5 @@
-/* /logship/status and /logship/digest: what this master knows about itself and its state. */
+/* Serves /logship/status and /logship/digest, which report this master's view of the cluster and the digest of its
+ * state. */
 #include "api/server/cluster_health.h"
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
@@ -84,7 +85,7 @@ static void master_status_answer(struct request *r, struct fetch *f)
     reply_json(r, 200, &json);
 }
 
-/* Works without a leader, too. */
+/* This handler also works while there is no leader. */
 void logship_status(struct request *r)
 {
     fetch_start(r, NULL, (struct str){0}, (struct str){0}, FRESH_ANY, master_status_answer);

@@ -1,5 +1,4 @@
-/* /metrics: figures in the text format of Prometheus, with the names that Kubernetes' dashboards
- * use. */
+/* Serves /metrics in the Prometheus text format, with the metric names that Kubernetes dashboards use. */
 #include "api/audit/audit_trail.h"
 #include "api/server/cluster_health.h"
 #include "api/server/core_access.h"
@@ -34,7 +33,7 @@ static void metrics_put_masters(struct buf *out, const struct gate_status *info)
     }
 }
 
-/* Core thread. */
+/* Runs on the core thread. */
 static void metrics_on_core(struct gate_query *a, struct system *s)
 {
     struct metrics *m = container_of(a, struct metrics, query);
@@ -52,7 +51,7 @@ static void metrics_on_core(struct gate_query *a, struct system *s)
     }
 }
 
-/* The figures of this process that Prometheus' client libraries export. */
+/* Appends the process metrics that the Prometheus client libraries export. */
 static void metrics_put_process(int64_t now_s, struct buf *out)
 {
     enum { FIRST = 3, USER = 14, SYSTEM = 15, START = 22, RESIDENT = 24 };
@@ -63,7 +62,7 @@ static void metrics_put_process(int64_t now_s, struct buf *out)
     size_t n = fread(line, 1, sizeof line - 1, f);
     fclose(f);
     line[n] = '\0';
-    char *p = strrchr(line, ')'); /* the program's name may hold anything */
+    char *p = strrchr(line, ')'); /* The program name before it may contain any character. */
     if (!p) return;
     struct str rest = str_of(p + 2), word;
     for (int at = FIRST; at <= RESIDENT && str_split(&rest, ' ', &word); at++) {
@@ -88,7 +87,7 @@ static void metrics_put_disk(struct buf *out, const struct gate_status *s)
                (double)s->disk_bytes);
 }
 
-/* Left out for a disk that does not fill. */
+/* Appends the time until each master's disk is full. Disks that are not filling up are omitted. */
 static void metrics_put_forecast(struct buf *out, const struct gate_status *s)
 {
     static const char name[] = "logship_disk_full_in_seconds";
@@ -173,7 +172,7 @@ static void metrics_done(struct gate_query *a, int status)
     request_unref(r);
 }
 
-/* Works without a leader, too. */
+/* This handler also works while there is no leader. */
 void serve_metrics(struct request *r)
 {
     struct metrics *m = mem_new(struct metrics);

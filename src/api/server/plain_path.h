@@ -1,4 +1,5 @@
-/* Paths that are no resources: health, OpenAPI, and all of /logship. api/plain_paths.c has their table. */
+/* Describes the non-resource paths, such as health checks, OpenAPI and everything under /logship. Their table is in
+ * api/plain_paths.c. */
 #ifndef LOGSHIP_API_SERVER_PLAIN_PATH_H
 #define LOGSHIP_API_SERVER_PLAIN_PATH_H
 
@@ -7,7 +8,7 @@
 
 struct api;
 
-/* The questions about the past that one handler of the master answers. */
+/* The history queries that the master's MASTER_QUESTION handler serves. */
 enum master_question {
     QUESTION_UNKNOWN,
     QUESTION_ACTIVITY,
@@ -26,26 +27,32 @@ enum master_question {
 };
 
 struct plain_path {
-    const char
-        *path; /* one that ends in a slash stands for everything below it, too; NULL ends a table */
+    /* A path that ends in a slash also matches everything below it. A NULL path ends the table. */
+    const char *path;
     request_handler *serve;
-    enum master_handler
-        by_master; /* instead of `serve`; without that handler the path does not exist */
-    enum master_question question; /* for MASTER_QUESTION */
-    const char *params;            /* of that question, each between spaces */
-    bool open;                     /* also for clients that are not authenticated */
-    bool
-        checks_permissions; /* the handler shows what the client may list: no right on the path is needed */
-    bool takes_body;           /* if it is open: a small one from them, too */
-    bool shows_objects;        /* refused while this master does not serve its state */
-    bool streams;              /* the answer goes on for long, and does not begin with a list */
-    bool has_past;             /* also below /logship/at/MOMENT */
-    bool reads_past;           /* who asks is recorded (api/auth/access_events.h) */
-    bool refuses_with_message; /* see plain_path_refuse */
+    /* The master's handler to use instead of `serve`. If the instance lacks that handler, the path does not exist. */
+    enum master_handler by_master;
+    enum master_question question; /* The history query, if `by_master` is MASTER_QUESTION. */
+    /* The parameters that the history query accepts, each with a space before and after it. */
+    const char *params;
+    bool open; /* Unauthenticated clients may use the path too. */
+    /* The path itself needs no permission, because the handler shows only objects that the client may list. */
+    bool checks_permissions;
+    /* Unauthenticated clients of an `open` path may send a small request body. */
+    bool takes_body;
+    bool shows_objects; /* The path is rejected while this master is not serving its state. */
+    /* The response is long-running and, unlike a watch, does not start with a list. */
+    bool streams;
+    bool has_past; /* The path is also served below /logship/at/MOMENT. */
+    /* The path reads history, so its callers are recorded (api/auth/access_events.h). */
+    bool reads_past;
+    /* plain_path_refuse sends errors as {"message": ...} instead of a Status or plain text. */
+    bool refuses_with_message;
 };
 
-request_handler *plain_path_handler(const struct api *a,
-                                    const struct plain_path *p); /* NULL: it has none */
-const struct plain_path *plain_path_find(const struct api *a, struct str path); /* or NULL */
+/* Returns the handler for the path, or NULL if this instance has none. */
+request_handler *plain_path_handler(const struct api *a, const struct plain_path *p);
+/* Returns the first table entry that matches `path` and has a handler, or NULL. */
+const struct plain_path *plain_path_find(const struct api *a, struct str path);
 
 #endif

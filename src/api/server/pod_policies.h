@@ -1,6 +1,7 @@
-/* What namespaces ask of their pods (kube/admission/pod_security), for warnings: the core refuses pods itself.
+/* A table of the Pod Security levels that namespaces require (kube/admission/pod_security.h). The API server uses it
+ * for warnings and audit annotations; the core enforces the levels itself.
  *
- * Belongs to the API's thread. The table follows the feed, so it may be a moment late. */
+ * The table belongs to the instance's thread. It is updated from the feed, so it may lag slightly. */
 #ifndef LOGSHIP_API_SERVER_POD_POLICIES_H
 #define LOGSHIP_API_SERVER_POD_POLICIES_H
 
@@ -11,9 +12,9 @@ struct feed_batch;
 
 struct pod_policies *pod_policies_new(void);
 void pod_policies_free(struct pod_policies *p);
-void pod_policies_load(struct api *a); /* reads all namespaces again */
+void pod_policies_load(struct api *a); /* Clears the table and reads all namespaces again. */
 void pod_policies_follow(struct pod_policies *p, const struct feed_batch *b);
-/* NULL: the namespace asks for nothing. */
+/* Returns the namespace's policy, or NULL if it sets no level. */
 const struct pod_policy *pod_policies_find(const struct pod_policies *p, struct str ns);
 
 #endif

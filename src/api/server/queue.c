@@ -5,7 +5,7 @@
 
 enum { QUEUE_LARGE_BODY = 64 * 1024 };
 
-/* An answer that goes on for long, and does not begin with a list. */
+/* Returns whether the response is long-running and, unlike a watch, does not start with a list. */
 static bool queue_is_stream(const struct request *r)
 {
     const struct route *route = &r->route;
@@ -36,7 +36,7 @@ static void queue_serve_large(struct task *t)
     r->api->serve(r);
 }
 
-/* A large body takes long to read and check, so each is a task of its own. */
+/* A large body takes a long time to parse and validate, so its request runs as a separate task. */
 static void queue_seated(struct flow_ticket *t)
 {
     struct request *r = container_of(t, struct request, seat);
@@ -65,7 +65,7 @@ void queue_request(struct request *r)
     enum flow_verdict verdict = FLOW_SEATED;
     if (class != FLOW_STREAM) request_is_worked_on(r, class == FLOW_WRITE);
     if (class == FLOW_STREAM) verdict = flow_enter(flows, &client, class, &r->stream, now);
-    /* A watch begins like a list, with the objects that exist. */
+    /* A watch also needs a list seat, because it starts by sending the existing objects. */
     if (verdict == FLOW_SEATED && !queue_is_stream(r))
         verdict =
             flow_enter(flows, &client, class == FLOW_STREAM ? FLOW_LIST : class, &r->seat, now);

@@ -52,7 +52,7 @@ void reply_bytes(struct request *r, int code, const char *content_type, struct s
     http_reply(r->x, code, content_type, reply_headers(r), body.p, body.n);
 }
 
-/* YAML is made from the finished JSON, which is slow but simple: few clients ask for it. */
+/* YAML is converted from the finished JSON. That is slow but simple, and few clients request YAML. */
 static bool reply_as_yaml(struct request *r, int code, const struct buf *json)
 {
     buf_auto struct buf doc = BUF_INIT, yaml = BUF_INIT;
@@ -62,7 +62,7 @@ static bool reply_as_yaml(struct request *r, int code, const struct buf *json)
     return true;
 }
 
-/* False: the value has no form in protobuf, and stays JSON. */
+/* Returns false if the value has no protobuf encoding, in which case the caller sends JSON. */
 static bool reply_as_protobuf(struct request *r, int code, const struct buf *json)
 {
     buf_auto struct buf doc = BUF_INIT, bytes = BUF_INIT;
@@ -82,7 +82,8 @@ void reply_json(struct request *r, int code, struct buf *json)
         json_indent(&(struct json_indent){.depth = 0}, buf_str(json), &pretty);
         json = &pretty;
     } else {
-        buf_putc(json, '\n'); /* Go's encoder ends a value like this; some clients read lines */
+        /* Go's encoder also ends a value with a newline, and some clients read by line. */
+        buf_putc(json, '\n');
     }
     reply_bytes(r, code, "application/json", buf_str(json));
 }
@@ -152,7 +153,7 @@ void reply_status(struct request *r, const struct status *s)
     reply_json(r, s->code, &json);
 }
 
-/* A status whose details name the route's resource. */
+/* Returns a status whose details name the route's resource. */
 static struct status reply_about_route(const struct request *r, int code, const char *reason)
 {
     struct status s = {.code = code, .reason = reason};
@@ -258,15 +259,15 @@ void reply_result(struct request *r, int code, const struct result *result)
 {
     if (result->object)
         reply_object(r, code, result->object);
-    else /* removed before this master folded the result */
+    else /* The object was removed before this master folded the result. */
         reply_status(r, &(struct status){.code = code,
                                          .name = r->route.name,
                                          .group = r->route.served->group,
                                          .kind = r->route.kind->resource});
 }
 
-/* A denial has only the reason and details that its webhook or policy gave, except where kubectl prints the details in
- * place of the message. */
+/* A denial carries only the reason and details that its webhook or policy gave. The exception is an Invalid status, for
+ * which kubectl prints the details instead of the message. */
 static bool reply_needs_details(const struct result *denial)
 {
     return denial->http == 422 || str_is(str_of(denial->reason), "Invalid");
@@ -277,7 +278,8 @@ void reply_refusal(struct request *r, struct str name, const struct result *resu
     struct status s = reply_about_route(
         r, result->http, result->reason && result->reason[0] ? result->reason : NULL);
     if (name.p) s.name = name;
-    if (result->http == 422) s.kind = r->route.kind->kind; /* the message names the kind, too */
+    /* A 422 names the kind instead of the resource, as its message does. */
+    if (result->http == 422) s.kind = r->route.kind->kind;
     if (result_is_denial(result) && !reply_needs_details(result))
         s = (struct status){.code = result->http, .reason = s.reason ? s.reason : ""};
     s.message = result->message;
@@ -285,7 +287,8 @@ void reply_refusal(struct request *r, struct str name, const struct result *resu
     struct cause cause = {result->cause.reason, (char *)result->cause.field,
                           (char *)result->cause.message};
     struct causes causes = {&cause, 1, 1};
-    /* A cause that has filled its array was cut. The status then takes one from the whole message. */
+    /* A cause message that fills its array was truncated. It is left out, and the status derives a cause from the full
+     * message. */
     bool cut = result->http == 422 && strlen(cause.message) + 1 == sizeof result->cause.message;
     if (cause.reason && !cut) s.causes = &causes;
     struct mp refusal = doc_path(result->notes, "refusal");
@@ -301,16 +304,18 @@ void reply_refusal(struct request *r, struct str name, const struct result *resu
 
 void reply_warn(struct request *r, struct str text)
 {
-    enum { TEXT_MAX = 1024, HEADERS_MAX = 4096 }; /* Node.js refuses more than 16 KB in all */
+    /* Node.js rejects more than 16 KB of headers in total. */
+    enum { TEXT_MAX = 1024, HEADERS_MAX = 4096 };
     buf_auto struct buf shown = BUF_INIT, line = BUF_INIT;
     size_t n = text.n < TEXT_MAX ? text.n : TEXT_MAX;
     r->warned = true;
     if (r->headers.len >= HEADERS_MAX) return;
-    while (n && n < text.n && ((unsigned char)text.p[n] & 0xc0) == 0x80) n--; /* whole characters */
+    /* Do not split a UTF-8 character. */
+    while (n && n < text.n && ((unsigned char)text.p[n] & 0xc0) == 0x80) n--;
     buf_append(&shown, text.p, n);
     if (n < text.n) buf_puts(&shown, "...");
     status_put_warning(buf_str(&shown), &line);
-    /* A request that begins again, such as an apply that becomes a creation, repeats its warnings. */
+    /* Skip duplicates: a restarted request, such as an apply that turns into a create, repeats its warnings. */
     if (!r->headers.len || !strstr(r->headers.data, line.data))
         buf_append(&r->headers, line.data, line.len);
 }

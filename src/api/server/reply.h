@@ -1,54 +1,61 @@
-/* Answers. Each function here ends the exchange, except those from reply_warn on. */
+/* Sends responses. Each function ends the HTTP exchange, except for reply_warn and those declared after it. */
 #ifndef LOGSHIP_API_SERVER_REPLY_H
 #define LOGSHIP_API_SERVER_REPLY_H
 
 #include "api/encoding/status.h"
 #include "api/server/request.h"
 
-/* The value, in the form that the client asked for. Changes `json`. */
+/* Responds with the JSON value, converted to the format that the client requested. It may modify `json`. */
 void reply_json(struct request *r, int code, struct buf *json);
 void reply_doc(struct request *r, int code, struct mp doc);
-/* These two may have to ask a conversion webhook first. */
+/* Responds with the object. It may have to call a conversion webhook first. */
 void reply_object(struct request *r, int code, struct object *o);
-void reply_scale(struct request *r, struct object *o); /* the object's Scale */
+/* Responds with the object's Scale. It may have to call a conversion webhook first. */
+void reply_scale(struct request *r, struct object *o);
 void reply_bytes(struct request *r, int code, const char *content_type, struct str body);
 void reply_text(struct request *r, int code, const char *text);
 void reply_status(struct request *r, const struct status *s);
 
-/* A Status with this message. `reason` NULL: the usual one for the code. Where Kubernetes does so,
- * the details name the route's resource. */
+/* Responds with a Status that has the formatted message. If `reason` is NULL, the usual reason for `code` is used. The
+ * details name the route's resource for the codes where Kubernetes does so. */
 void reply_error(struct request *r, int code, const char *reason, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-void reply_not_found(struct request *r); /* the route's object */
-/* Another object that the request needs: `resource` like "namespaces". */
+/* Responds with 404 for the object that the route names. */
+void reply_not_found(struct request *r);
+/* Responds with 404 for another object that the request depends on. `resource` is a name such as "namespaces". */
 void reply_missing(struct request *r, const char *resource, struct str name);
-/* The client named a resourceVersion that is higher than the current one. */
+/* Responds with 504, because the client named a resourceVersion that is higher than the current one. */
 void reply_version_too_large(struct request *r, uint64_t wanted, uint64_t current);
 void reply_no_such_path(struct request *r);
 void reply_no_such_method(struct request *r);
 
-/* 422, of the route's kind or of another one. */
+/* These three functions respond with 422 Invalid. reply_invalid names the route's kind, and the other two the given
+ * kind. */
 void reply_invalid(struct request *r, struct str name, const struct causes *causes);
 void reply_invalid_as(struct request *r, const char *group, const char *kind, struct str name,
                       const struct causes *causes);
 void reply_invalid_field(struct request *r, const char *group, const char *kind, struct str name,
                          const char *reason, const char *field, const char *message);
-/* A query parameter is wrong. Kubernetes has a kind for the parameters of each method. */
+/* Responds with 422 for an invalid query parameter. As in Kubernetes, the error names the options kind of the HTTP
+ * method, such as CreateOptions. */
 void reply_invalid_param(struct request *r, const char *reason, const char *param,
                          const char *message);
 
-/* The object that a command made; a Status when it has been removed since. */
+/* Responds with the object that a command produced, or with a Status if that object has already been removed. */
 void reply_result(struct request *r, int code, const struct result *result);
-/* Why a command was refused. `name`: of the object in the details; p == NULL: the route's. */
+/* Responds with the reason why a command was rejected. `name` is the object name for the details; if name.p is NULL,
+ * the route's name is used. */
 void reply_refusal(struct request *r, struct str name, const struct result *result);
 
-/* Adds a Warning header to the answer. Long texts are cut, and only the first warnings are sent. */
+/* Adds a Warning header to the response. Long texts are truncated, and further warnings are dropped once the headers
+ * are large. */
 void reply_warn(struct request *r, struct str text);
-/* The header lines for an answer that the caller writes itself. Call it once. */
+/* Returns the header lines for a response that the caller writes itself. Call it only once per request. */
 const char *reply_headers(struct request *r);
 
-/* For a large answer that the caller writes in pieces. reply_compress comes before the answer begins, and
- * returns NULL if the client takes no compressed one. reply_piece returns how many bytes are queued. */
+/* The following functions are for a large response that the caller writes in pieces. Call reply_compress before the
+ * response starts; it returns NULL if the client does not accept gzip. reply_piece returns the number of bytes that are
+ * queued for the client. */
 struct gzip;
 bool reply_may_compress(const struct request *r);
 struct gzip *reply_compress(struct request *r);

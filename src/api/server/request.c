@@ -10,7 +10,7 @@
 #include <ctype.h>
 #include <strings.h>
 
-/* An aggregated API goes before custom kinds of its group and version. */
+/* An aggregated API takes precedence over custom resources of the same group and version. */
 static void request_route_aggregated(struct route *route, const struct api_services *services)
 {
     if (!api_services_find(services, route->group, route->version)) return;
@@ -42,7 +42,8 @@ static void request_disconnected(struct http_exchange *x, void *data)
     r->x = NULL;
     if (r->left) atomic_store(r->left, true);
     task_queue_remove(&r->task);
-    if (!r->seat.seated) flow_leave(&r->seat); /* work that has begun goes on, and keeps its seat */
+    /* A queued request leaves its queue. Work that has started continues, and keeps its seat. */
+    if (!r->seat.seated) flow_leave(&r->seat);
     request_unref(r);
 }
 
@@ -53,7 +54,7 @@ void request_id_text(const struct request *r, char out[UID_TEXT])
     uid_text(&id, out);
 }
 
-/* Unique, since the instance's part is random. */
+/* Assigns the request's ID, which is a counter after the instance's random prefix and therefore unique. */
 static void request_identify(struct request *r)
 {
     char text[UID_TEXT];
@@ -98,7 +99,8 @@ struct request *request_ref(struct request *r)
     return r;
 }
 
-/* The instance stays for later readers, the state behind it may go. */
+/* Releases the request's hold on a historical state, which may then be freed. The API instance stays for later
+ * readers. */
 static void replayed_state_leave(struct api *instance)
 {
     instance->readers--;
@@ -179,7 +181,7 @@ bool request_watches(struct request *r)
     return r->route.watch || (!r->route.name.p && request_flag(r, "watch"));
 }
 
-/* Is it made of what host names and addresses consist of? */
+/* Returns whether the text has only characters that can occur in a host name or address with a port. */
 static bool is_host(struct str text)
 {
     static const char marks[] = ".-_:[]";

@@ -1,9 +1,9 @@
-/* One request: what its client asked for, and what was found out about it so far.
+/* The state of one API request: what the client asked for, and what the server has determined about it so far.
  *
- * A request lives as long as its exchange and everything under way for it (a query, a command): it
- * is counted by references. When the client disconnects, `x` turns NULL, and results that arrive
- * later are dropped. Slices of the exchange (body, parameters) are valid exactly while `x` is not
- * NULL. Everything runs on the instance's thread. */
+ * A request is reference-counted. It lives as long as its HTTP exchange and any query or command that is in flight for
+ * it. When the client disconnects, `x` becomes NULL and results that arrive later are dropped. Strings that point into
+ * the exchange, such as the body and parameters, are valid only while `x` is not NULL. Everything runs on the
+ * instance's thread. */
 #ifndef LOGSHIP_API_SERVER_REQUEST_H
 #define LOGSHIP_API_SERVER_REQUEST_H
 
@@ -18,78 +18,100 @@
 struct request {
     unsigned refs;
     struct api *api;
-    struct http_exchange *x; /* NULL: the client has disconnected */
-    char *path;              /* what the route's slices point into */
+    struct http_exchange *x; /* The HTTP exchange, or NULL if the client has disconnected. */
+    char *path;              /* A copy of the path, which the strings in `route` point into. */
     struct route route;
-    const struct plain_path *plain; /* of ROUTE_OTHER, or NULL */
-    struct definition *definition;  /* a reference: what the route of a custom kind points into */
-    struct form form;               /* of the answer */
-    int64_t now_s;                  /* by which ages are counted; 0: the clock */
+    /* The table entry of a non-resource path (ROUTE_OTHER), or NULL. */
+    const struct plain_path *plain;
+    /* For a custom resource, a reference to the definition that `route` points into. */
+    struct definition *definition;
+    struct form form; /* The format of the response. */
+    /* The time from which the ages of objects are computed, or 0 for the current time. */
+    int64_t now_s;
     istr user;
-    bool masters;          /* the user is in system:masters */
-    bool impersonates;     /* `user` is the one that the client acts as (impersonate.h) */
-    bool is_account;       /* authenticated by the token of a service account */
-    bool is_node;          /* authenticated by the token of a node */
-    istr own_user;         /* impersonates: the user that was authenticated */
-    struct buf own_groups; /* impersonates: its groups, as a msgpack list */
-    char *credential;      /* names the token of a service account or node; NULL: another one */
-    struct buf account;    /* the UserInfo of such a token, unless the request only reads */
-    struct request_id id;  /* the client gets it as Audit-Id */
-    uint32_t commands;     /* sent so far; each has an id of its own */
-    struct doc *client;    /* the caller of its commands, for the log, or NULL */
-    /* For admission (api/admission/admit.h). */
-    struct doc *requester; /* or NULL */
-    unsigned admitted;     /* the phases that are over */
-    bool is_readmitted;    /* The leader knew a rule that this master did not, so it began again. */
-    struct request_audit *audited; /* for Kubernetes' audit log (request_audit.h), or NULL */
-    struct flow_ticket seat;       /* held while the request is worked on, or queued for that */
-    struct flow_ticket stream;     /* of a watch or a log: held until it ends */
-    struct task task;              /* the next step of long work */
-    bool warned;                   /* `headers` has a warning */
-    bool traced;    /* the log says that it reads old Secrets (api/auth/access_events.h) */
-    bool refreshed; /* it began again after a linearizable read (dispatch.c) */
-    void *state;    /* of the verb, freed with the request */
+    bool masters; /* The user is in the group system:masters. */
+    /* `user` is an identity that the client impersonates (api/auth/impersonate.h). */
+    bool impersonates;
+    bool is_account; /* The client authenticated with a service account token. */
+    bool is_node;    /* The client authenticated with a node token. */
+    istr own_user;   /* If `impersonates` is set, the user that was authenticated. */
+    /* If `impersonates` is set, the authenticated user's groups as a msgpack array. */
+    struct buf own_groups;
+    /* Identifies the service account token or node token that was used. It is NULL for other credentials. */
+    char *credential;
+    /* The UserInfo of a service account token or node token. It is empty for a GET, unless that opens a connection. */
+    struct buf account;
+    struct request_id id; /* The ID that the client receives in the Audit-Id header. */
+    /* The number of commands sent so far, which gives each command a distinct ID. */
+    uint32_t commands;
+    /* The description of the caller that the log records with the request's commands, or NULL. */
+    struct doc *client;
+    /* The user and options that admission sees (api/admission/admit.h), or NULL. */
+    struct doc *requester;
+    unsigned admitted; /* The admission phases that are complete, as a bit mask. */
+    /* The request was restarted because the leader knew an admission rule that this master did not. */
+    bool is_readmitted;
+    /* The state for the Kubernetes audit log (request_audit.h), or NULL. */
+    struct request_audit *audited;
+    /* The flow control ticket that the request holds while it is queued or being processed. */
+    struct flow_ticket seat;
+    /* The flow control ticket that a stream, such as a watch or a log, holds until it ends. */
+    struct flow_ticket stream;
+    struct task task; /* The next step of long-running work. */
+    bool warned;      /* `headers` contains a warning. */
+    /* The request's read of history, such as old Secrets, has already been recorded (api/auth/access_events.h). */
+    bool traced;
+    bool refreshed; /* The request was restarted after a linearizable read (api/dispatch.c). */
+    void *state;    /* The handler's state, which is freed with the request. */
     void (*state_free)(void *state);
-    void (*on_result)(struct request *r, const struct result *result); /* of its command */
-    atomic_bool *left; /* set when the client disconnects: for work on other threads; or NULL */
-    uint64_t began_us; /* this and the next line: see request_metrics.h */
+    /* The callback for the result of request_command. */
+    void (*on_result)(struct request *r, const struct result *result);
+    /* A flag that is set when the client disconnects, to cancel work on other threads. It may be NULL. */
+    atomic_bool *left;
+    /* The start time, and the in-flight gauge that counts this request (see request_metrics.h). */
+    uint64_t began_us;
     atomic_uint *counted;
-    struct buf headers;  /* further header lines of the answer, such as warnings */
-    struct buf repeated; /* fields that the body gives twice, as from json_parse_noting */
+    struct buf headers; /* Additional header lines for the response, such as warnings. */
+    /* The duplicate fields in the body, in the format of json_parse_noting. */
+    struct buf repeated;
 };
 
-/* A new request, with its route but without a user. The exchange holds the only reference. */
+/* Creates a request that is routed but not yet authenticated. The exchange holds the only reference. */
 struct request *request_new(struct api *a, struct http_exchange *x);
 struct request *request_ref(struct request *r);
 void request_unref(struct request *r);
-/* The id of its next command: that of the request, apart from REQUEST_ID_COUNTER bytes at the end,
- * which are zero in the Audit-Id. */
+/* Returns the ID for the request's next command. It equals the request's ID except for the last REQUEST_ID_COUNTER
+ * bytes, which count the commands and are zero in the Audit-Id. */
 struct request_id request_next_id(struct request *r);
-void request_id_text(const struct request *r, char out[UID_TEXT]); /* as in the Audit-Id */
-/* Finds the route again, among the kinds that are served now. */
+/* Formats the request's ID as it appears in the Audit-Id header. */
+void request_id_text(const struct request *r, char out[UID_TEXT]);
+/* Routes the request again, against the kinds that are served now. */
 void request_route(struct request *r);
-/* Gives the exchange to somebody else, who answers it or returns it. Until then the request is like
- * one whose client has disconnected, and lives only by the caller's own reference. */
+/* Hands the exchange over to another owner, who must either respond or give it back with request_return_exchange. Until
+ * then the request behaves as if its client had disconnected, and only the caller's own reference keeps it alive. */
 struct http_exchange *request_lend_exchange(struct request *r);
 void request_return_exchange(struct request *r, struct http_exchange *x);
-/* For long work on other threads, which should end with its client: sets `left` when that one closes its
- * side or disconnects. NULL: the work is done. */
+/* Registers a flag that is set when the client disconnects or closes its side, so that long work on another thread can
+ * stop. Pass NULL when the work is done. */
 void request_tell_left(struct request *r, atomic_bool *left);
-/* The request waits for another server, which must not keep others waiting: gives its seat up. */
+/* Releases the request's seat while it waits for another server, so that a slow server does not hold up other
+ * requests. */
 void request_wait_outside(struct request *r);
-/* Runs a step of long work in a later turn of the loop; see task_queue.h. */
+/* Schedules a step of long-running work for a later iteration of the event loop (see task_queue.h). */
 void request_run_later(struct request *r, void (*step)(struct task *t));
-/* Frees the state of the verb, for another verb to take over. */
+/* Frees the handler's state, so that another handler can take over the request. */
 void request_clear_state(struct request *r);
 
-/* A parameter like ?watch=true: as in Kubernetes, everything but "false" and "0" means yes. */
+/* Returns the value of a boolean parameter such as ?watch=true. As in Kubernetes, any value other than "false" and "0"
+ * is true. An absent parameter is false. */
 bool request_flag(struct request *r, const char *param);
-/* Is it a watch, by a deprecated path below /watch/ or by ?watch=true? With a name in the path, the
- * parameter has no effect. */
+/* Returns whether the request is a watch, through either ?watch=true or a deprecated path below /watch/. The parameter
+ * has no effect if the path names an object. */
 bool request_watches(struct request *r);
-/* The host and port that the client has asked, which it can reach whatever lies between. */
+/* Returns the host and port that the client addressed, which it can reach even through a proxy or load balancer.
+ * Without a valid Host header, it returns the listen address. */
 struct str request_host(const struct request *r);
-/* Encodes objects of the route in the form that the client asked for. */
+/* Returns an encoder for the route's objects in the format that the client requested. */
 struct encoder request_encoder(const struct request *r);
 
 #endif

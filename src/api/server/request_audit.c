@@ -8,26 +8,27 @@
 #include "proto/record/record.h"
 
 enum {
-    AGENT_MAX = 1024,            /* bytes, as in Kubernetes */
-    DOCUMENT_MAX = 10 << 20,     /* bytes of an answer that an event holds */
-    ANNOTATIONS_MAX = 256 << 10, /* bytes */
+    AGENT_MAX = 1024,        /* The length limit of the User-Agent in bytes, as in Kubernetes. */
+    DOCUMENT_MAX = 10 << 20, /* The size limit of the response in an event, in bytes. */
+    ANNOTATIONS_MAX = 256 << 10, /* The limit on the total size of the annotations, in bytes. */
     ANNOTATION_COUNT_MAX = 500,
 };
 
 struct request_audit {
     struct http_observer observer;
-    unsigned refs; /* of the request, and of the exchange */
+    unsigned refs; /* The request and the exchange each hold a reference. */
     struct audit_trail *trail;
-    struct gate *gate; /* for its clock */
+    struct gate *gate; /* The gate is needed only for its clock. */
     struct audit_verdict how;
     struct audit_event event;
-    struct arena *texts; /* what the event points into, but for the following */
+    /* The memory for the event's strings, except for those in the buffers below. */
+    struct arena *texts;
     struct buf request, answer, status, annotations, reason;
     bool is_long, decided, allowed, too_long, failed;
-    bool is_answered; /* `answer` is a whole document */
+    bool is_answered; /* `answer` holds a complete document. */
     bool lacks_annotations;
     unsigned annotation_count;
-    bool is_stranger; /* the client could not be authenticated */
+    bool is_stranger; /* The client could not be authenticated. */
 };
 
 void request_audit_unref(struct request_audit *a)
@@ -50,14 +51,15 @@ static void put_annotation(struct buf *out, const char *key, struct str value)
     mp_put_str(out, value);
 }
 
-/* The answer as it is recorded: without the fields that the policy omits, or not at all. */
+/* Adds the response to the event, without the fields that the policy omits. An incomplete response is left out. */
 static void add_answer(struct request_audit *a, struct buf *reduced)
 {
     buf_auto struct buf document = BUF_INIT;
     if (!a->is_answered) return;
     a->event.response = buf_str(&a->answer);
+    /* The event must be a single line. */
     while (a->event.response.n && a->event.response.p[a->event.response.n - 1] == '\n')
-        a->event.response.n--; /* the event is a single line */
+        a->event.response.n--;
     if (!a->how.omits_managed_fields || !a->answer.len) return;
     if (json_parse(a->answer.data, a->answer.len, &document, NULL)) return;
     audit_put_document(mp_read_buf(&document), true, reduced);
@@ -88,7 +90,8 @@ static void send_event(struct request_audit *a, enum audit_stage stage)
     audit_trail_send(a->trail, buf_str(&line));
 }
 
-/* A Status of the client's own was noted already. */
+/* Sets the event's responseStatus from the HTTP code, unless the Status that was sent to the client is already
+ * recorded. */
 static void set_status(struct request_audit *a, int code)
 {
     if (a->status.len) return;
@@ -113,20 +116,21 @@ static void answer_ended(struct http_observer *o, int status)
     struct request_audit *a = container_of(o, struct request_audit, observer);
     set_status(a, status);
     send_event(a, a->failed        ? AUDIT_STAGE_PANIC
-                  : a->is_stranger ? AUDIT_STAGE_STARTED /* as in Kubernetes */
+                  : a->is_stranger ? AUDIT_STAGE_STARTED /* As in Kubernetes. */
                                    : AUDIT_STAGE_COMPLETE);
     a->trail = NULL;
     request_audit_unref(a);
 }
 
-/* --- the beginning --- */
+/* --- the start of a request --- */
 
 static struct str keep(struct request_audit *a, struct str text)
 {
     return text.n ? (struct str){arena_text(a->texts, text), text.n} : (struct str){0};
 }
 
-/* Headers and targets may hold any bytes, JSON may not. */
+/* Copies the text, and replaces its non-ASCII bytes if it is not valid UTF-8. Headers and request targets may contain
+ * any bytes, but JSON may not. */
 static struct str keep_foreign(struct request_audit *a, struct str text)
 {
     struct str kept = keep(a, text);
@@ -209,9 +213,9 @@ void request_audit_begin(struct request *r, struct audit_subject *s, struct mp u
     if (!a->is_stranger) send_event(a, AUDIT_STAGE_RECEIVED);
 }
 
-/* --- on the way --- */
+/* --- during a request --- */
 
-/* NULL: not recorded, or its last event was sent. */
+/* Returns NULL if the request is not audited, or if its last event has been sent. */
 static struct request_audit *audit_of(const struct request *r)
 {
     return r->audited && r->audited->trail ? r->audited : NULL;
@@ -241,7 +245,8 @@ static bool has_annotation(const struct request_audit *a, const char *key)
     return false;
 }
 
-/* A webhook's keys begin with its name, so one that is named like Kubernetes' own keys could overwrite them. */
+/* Returns whether an annotation with this key is recorded. A webhook's keys start with its name, so a webhook named
+ * like one of Kubernetes' own prefixes could otherwise overwrite those annotations. */
 static bool takes_annotation(const struct request_audit *a, struct str key)
 {
     if (str_starts(key, "authorization.k8s.io/") || str_starts(key, "audit.k8s.io/")) return false;
@@ -313,7 +318,8 @@ void request_audit_status(struct request *r, const struct status *s)
     buf_puts(&a->status, "{");
     buf_append(&a->status, json.data + sizeof type, json.len - sizeof type);
     if (s->code != 200) return;
-    a->status.data[--a->status.len] = '\0'; /* the answer itself has no code then */
+    /* Reopen the JSON object to add the code, which a Status with 200 omits. */
+    a->status.data[--a->status.len] = '\0';
     buf_puts(&a->status, ",\"code\":200}");
 }
 

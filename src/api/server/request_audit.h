@@ -1,5 +1,5 @@
-/* What Kubernetes' audit log tells of a request: gathered on its way, and sent at each stage
- * (api/audit/audit_policy.h). All of this does nothing for requests that the policy leaves out. */
+/* Collects a request's data for the Kubernetes audit log while the request is processed, and sends an audit event at
+ * each stage (api/audit/audit_policy.h). These functions do nothing for requests that the audit policy excludes. */
 #ifndef LOGSHIP_API_SERVER_REQUEST_AUDIT_H
 #define LOGSHIP_API_SERVER_REQUEST_AUDIT_H
 
@@ -7,30 +7,32 @@
 #include "api/encoding/status.h"
 #include "api/server/request.h"
 
-/* Adds an annotation to the request's event, such as "policy.example.com/decision". The key is copied; of two
- * values for one key the first stays. Possible until the answer is sent. */
+/* Adds an annotation, such as "policy.example.com/decision", to the request's audit event. The key is copied. If a key
+ * is added twice, the first value is kept. Annotations can be added until the response has been sent. */
 void request_annotate(struct request *r, const char *key, struct str value);
 
-/* Decides whether the request is recorded, and sends its first event. `user`: the UserInfo of the authenticated
- * user, or MP_END. */
+/* Decides whether the request is audited, and if so sends its first event. `user` is the UserInfo of the authenticated
+ * user, or MP_END if authentication failed. */
 void request_audit_begin(struct request *r, struct audit_subject *s, struct mp user);
-/* The user acts as this other one. */
+/* Records the user that the client impersonates. */
 void request_audit_acts_as(struct request *r, struct mp user);
 void request_audit_decided(struct request *r, bool allowed, struct str reason);
 
-/* The document that the client sent. `is_object`: it may name the object that the path does not name. */
+/* Records the document that the client sent. If `is_object` is set, its metadata supplies the object name and namespace
+ * where the path has none. */
 void request_audit_body(struct request *r, struct mp document, bool is_object);
-/* The name of the object, if neither path nor document had it. */
+/* Records the object's name, if neither the path nor the document supplied one. */
 void request_audit_name(struct request *r, struct str name);
-/* Does the event tell more than what equal requests have in common: the document, or a pod's violations? */
+/* Returns whether the audit event has details that are specific to this request's body: the document itself, or Pod
+ * Security violations. */
 bool request_audit_is_detailed(const struct request *r);
-/* The next part of the answer, in JSON. An answer whose `last` part never comes is left out. */
+/* Records the next part of the JSON response. A response whose `last` part never arrives is omitted from the event. */
 void request_audit_answer(struct request *r, struct str json, bool last);
-/* The answer is this Status. */
+/* Records that the response is this Status. */
 void request_audit_status(struct request *r, const struct status *s);
-/* The server cannot complete an answer that has begun. */
+/* Records that the server cannot complete a response that it has started. */
 void request_audit_failed(struct request *r, const char *why);
 
-void request_audit_unref(struct request_audit *a); /* NULL is fine */
+void request_audit_unref(struct request_audit *a); /* Releases a reference. `a` may be NULL. */
 
 #endif

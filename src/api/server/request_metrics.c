@@ -11,12 +11,13 @@
 #include <stdio.h>
 
 enum {
-    SERIES_MAX = 1000, /* sorts of requests; all others are counted together */
+    /* The limit on distinct label sets. Requests with further ones are counted together. */
+    SERIES_MAX = 1000,
     SLOTS = 2048,
     NAME = 64,
 };
 
-/* Statuses by which requests are counted; the last one stands for all that are not listed. */
+/* The HTTP status codes that are counted separately. The last element stands for all other codes. */
 static const int codes[] = {200, 201, 101, 301, 304, 400, 401, 403, 404, 405, 406, 408,
                             409, 410, 413, 415, 422, 429, 500, 501, 502, 503, 504, 0};
 enum { CODES = COUNT_OF(codes) };
@@ -33,7 +34,8 @@ struct series {
 };
 
 struct request_metrics {
-    _Atomic(struct series *) slots[SLOTS]; /* by hash, linear probing; nothing is removed */
+    /* A hash table with linear probing. Series are never removed. */
+    _Atomic(struct series *) slots[SLOTS];
     pthread_mutex_t adding;
     atomic_uint count;
     struct series others;
@@ -41,7 +43,7 @@ struct request_metrics {
     atomic_uint reading, changing;
 };
 
-/* The bounds of Kubernetes, from half an hour to a year. */
+/* The bucket bounds that Kubernetes uses, from half an hour to a year. */
 static const struct histogram_scale certificate_scale = {1,
                                                          {1800, 3600, 7200, 21600, 43200, 86400,
                                                           172800, 345600, 604800, 2592000, 7776000,
@@ -88,7 +90,7 @@ static void put_text(char *out, size_t size, const char *text)
     memcpy(out, text, n < size ? n : size - 1);
 }
 
-/* All bytes count: they are compared and hashed as a whole. */
+/* Computes the request's labels. The struct is zeroed first, because all its bytes are hashed and compared. */
 static void sort_of(struct request *r, struct sort *out)
 {
     const struct route *route = &r->route;
@@ -109,7 +111,7 @@ static void sort_of(struct request *r, struct sort *out)
         memcpy(out->subresource, route->connect.p, route->connect.n);
 }
 
-/* NULL: there is none, and *free_slot is where it belongs. */
+/* Returns the series with these labels. If there is none, it returns NULL and sets *free_slot to the slot for it. */
 static struct series *series_find(struct request_metrics *m, const struct sort *sort, uint64_t hash,
                                   unsigned *free_slot)
 {
@@ -128,7 +130,7 @@ static struct series *series_of(struct request_metrics *m, const struct sort *so
     struct series *s = series_find(m, sort, hash, &at);
     if (s) return s;
     pthread_mutex_lock(&m->adding);
-    s = series_find(m, sort, hash, &at); /* another thread may have been faster */
+    s = series_find(m, sort, hash, &at); /* Another thread may have added the series first. */
     if (!s && m->count < SERIES_MAX) {
         s = mem_new(struct series);
         s->hash = hash;
@@ -152,7 +154,7 @@ void request_begins(struct request *r)
 
 void request_is_worked_on(struct request *r, bool changes)
 {
-    if (r->counted) return; /* it begins again */
+    if (r->counted) return; /* A restarted request is already counted. */
     r->counted = changes ? &r->api->metrics->changing : &r->api->metrics->reading;
     atomic_fetch_add_explicit(r->counted, 1, memory_order_relaxed);
 }
@@ -174,7 +176,7 @@ void request_ends(struct request *r)
     histogram_add(&s->times, clock_now_us() - r->began_us);
 }
 
-/* --- telling --- */
+/* --- output --- */
 
 static void put_labels(const struct sort *s, struct buf *out)
 {

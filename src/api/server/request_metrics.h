@@ -1,5 +1,6 @@
-/* Counts and times the requests of a master's API, for /metrics, under the names that Kubernetes' dashboards and rules
- * read. Any thread counts, without a lock or memory but for the first request of its sort. */
+/* Counts and times a master's API requests for /metrics, under the names that Kubernetes dashboards and alerting rules
+ * use. Any thread may record a request. That takes no lock and allocates nothing, except for the first request with a
+ * given set of labels. */
 #ifndef LOGSHIP_API_SERVER_REQUEST_METRICS_H
 #define LOGSHIP_API_SERVER_REQUEST_METRICS_H
 
@@ -11,13 +12,14 @@ struct request;
 struct request_metrics;
 
 struct request_metrics *request_metrics_new(void);
-void request_metrics_free(struct request_metrics *m); /* NULL is fine */
+void request_metrics_free(struct request_metrics *m); /* Frees the metrics. `m` may be NULL. */
 
 void request_begins(struct request *r);
-/* It waits for a seat, or has one, until request_is_over. */
+/* Counts the request as in flight, which means waiting for a seat or holding one, until request_is_over is called.
+ * `changes` says that the request is mutating. */
 void request_is_worked_on(struct request *r, bool changes);
 void request_is_over(struct request *r);
-/* It was answered, or its client has left. r->x is still there. */
+/* Records the request's status and duration once it was answered or its client disconnected. r->x must still be set. */
 void request_ends(struct request *r);
 
 void request_metrics_put(struct request_metrics *m, struct buf *out);

@@ -1,6 +1,6 @@
-/* The watch verb.
+/* The handler of the watch verb.
  *
- * Each handler answers the request, now or later. */
+ * The handler responds to the request, either immediately or later. */
 #ifndef LOGSHIP_API_WATCH_HANDLERS_H
 #define LOGSHIP_API_WATCH_HANDLERS_H
 

@@ -1,4 +1,4 @@
-/* GET ?watch=true: parses the request and starts the watch. */
+/* Serves GET with ?watch=true: parses the request and starts the watch. */
 #include "api/watch/watch.h"
 
 #include "api/auth/access_events.h"
@@ -45,7 +45,7 @@ static char *watch_text(struct str s)
     return s.p ? mem_strndup(s.p, s.n) : NULL;
 }
 
-/* A history query that is running holds the request a while longer. */
+/* Ends the watch. A running history query has its own reference, and keeps the request alive until it is done. */
 static void watch_disconnected(struct http_exchange *x, void *data)
 {
     (void)x;
@@ -57,7 +57,7 @@ static void watch_disconnected(struct http_exchange *x, void *data)
     request_unref(r);
 }
 
-/* Has the definition of the kind changed since the request was routed? */
+/* Returns whether the kind's CRD has changed since the request was routed. */
 static bool watch_is_outdated(const struct request *r)
 {
     const struct kind *k = r->route.kind;
@@ -72,7 +72,8 @@ static void watch_begin(struct watch *w)
 {
     struct request *r = w->request;
     bool protobuf = r->form.protobuf;
-    if (http_wants_websocket(r->x)) /* as Kubernetes: one event a message, whatever the protocol */
+    /* As in Kubernetes, each event is one WebSocket message, whatever the subprotocol. */
+    if (http_wants_websocket(r->x))
         http_stream_begin_websocket(r->x, http_websocket_offer(r->x, 0), !protobuf,
                                     reply_headers(r));
     else
@@ -83,8 +84,9 @@ static void watch_begin(struct watch *w)
     http_set_data(r->x, r, watch_disconnected);
     list_push(&w->hub->watches, &w->link);
     watch_hub_note_watches(w->hub);
+    /* An outdated watch ends immediately, so that the client reconnects and sees the current CRD. */
     if (watch_is_outdated(r))
-        watch_end(w); /* the client reconnects and sees the kind as it is now */
+        watch_end(w);
     else
         watch_pump(w);
 }
@@ -94,7 +96,8 @@ static void watch_traced(struct request *r)
     watch_begin(r->state);
 }
 
-/* Without the right to old Secrets, the watch itself says that they are too old. */
+/* A read of old Secrets is recorded before the watch starts. A client without that permission needs no record, because
+ * its watch fails with "too old resource version". */
 static void watch_compared(struct request *r, struct fetch *f)
 {
     struct watch *w = r->state;
@@ -126,7 +129,7 @@ static void watch_fetched(struct request *r, struct fetch *f)
         f->objects = NULL;
         w->at = f->revision;
     }
-    if (!w->at) w->at = f->revision; /* only what happens from now on */
+    if (!w->at) w->at = f->revision; /* The watch sends only future changes. */
     watch_open(w);
 }
 
@@ -137,7 +140,8 @@ static bool watch_parse_times(struct request *r, struct watch *w)
     uint64_t now = uv_now(r->api->options.loop);
     if (!list_number(r, "limit", &limit) || !list_number(r, "timeoutSeconds", &seconds))
         return false;
-    /* Half an hour to an hour, so that clients do not all reconnect at the same time. */
+    /* The default timeout is random, between 30 and 60 minutes, so that clients do not all reconnect at the same
+     * time. */
     if (!seconds) seconds = DEFAULT_S + randombytes_uniform(DEFAULT_S);
     if (seconds > DAY_S) seconds = DAY_S;
     w->end_ms = now + (seconds > 0 ? (uint64_t)seconds * 1000 : 0);

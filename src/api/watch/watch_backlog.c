@@ -1,15 +1,18 @@
-/* Watches of kinds that a webhook converts: their events wait here, in order, until the objects are in the client's
- * version. What waits counts as buffered for the client, so a slow webhook is like a slow reader. */
+/* The backlog of a watch on a custom resource with a conversion webhook. Events wait here, in order, until their
+ * objects have been converted to the client's version. The backlog counts as data buffered for the client, so a slow
+ * webhook has the same effect as a slow reader. */
 #include "api/watch/watch.h"
 
 #include "api/server/conversion.h"
 #include "base/mem.h"
 
 struct watch_backlog {
-    struct feed_change *items; /* with references. Without objects: the end of the initial ones */
+    /* The waiting changes, which hold references to their objects. One without objects marks the end of the initial
+     * events. */
+    struct feed_change *items;
     size_t count, cap, bytes;
-    size_t converting; /* the first ones */
-    bool pumps;        /* the watch has paused for them */
+    size_t converting; /* The number of leading items that are being converted. */
+    bool pumps;        /* The watch is paused until the current conversion finishes. */
 };
 
 struct watch_backlog *watch_backlog_new(void)
@@ -109,7 +112,7 @@ void watch_backlog_add(struct watch *w, const struct feed_change *c)
     struct watch_backlog *b = w->backlog;
     struct object *any = c->after ? c->after : c->before;
     if (w->failed || (any && !watch_is_about(w, any))) return;
-    /* Only selectors look at the version before a change. */
+    /* Only selectors need the version before the change, so it is not converted for a watch without them. */
     bool selects = w->filter.labels || w->filter.fields;
     struct object *before = c->before && !selects ? any : c->before;
     mem_grow(b->items, b->count, b->cap, 4);

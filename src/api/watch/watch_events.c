@@ -1,11 +1,11 @@
-/* Events as text: {"type":"ADDED","object":{...}} and a newline, or the same as a frame of protobuf. An
- * event is encoded once for all watches that need it in the same form. */
+/* Encodes watch events, either as {"type":"ADDED","object":{...}} followed by a newline, or as the equivalent protobuf
+ * frame. An event is encoded once for all watches that need it in the same format. */
 #include "api/watch/watch.h"
 
 #include "kube/protobuf/protobuf.h"
 #include "proto/codec/json.h"
 
-/* These are compared by address. */
+/* These strings are compared by address. */
 static const char type_added[] = "ADDED", type_modified[] = "MODIFIED", type_deleted[] = "DELETED";
 
 void encoded_events_free(struct encoded_events *r)
@@ -59,7 +59,7 @@ static size_t line_send(struct watch *w, struct buf *line)
     return line_write(w, line);
 }
 
-/* The event, or an ERROR that says why the object cannot be shown (false). */
+/* Appends the event. If the object cannot be encoded, it appends an ERROR event with the reason and returns false. */
 static bool line_encode(const struct watch *w, const char *type, struct object *o, struct buf *line)
 {
     struct error err = {0};
@@ -154,7 +154,8 @@ void watch_write_bookmark(struct watch *w, uint64_t revision, bool initial_end)
     line_send(w, &line);
 }
 
-/* A bookmark must not overtake events. */
+/* A bookmark must not overtake events in the backlog. While some are waiting, a periodic bookmark is skipped, and the
+ * one that ends the initial events is queued. */
 void watch_send_bookmark(struct watch *w, uint64_t revision, bool initial_end)
 {
     if (!watch_backlog_bytes(w))

@@ -1,4 +1,4 @@
-/* The hub: puts the feed's batches into the ring, and sends them to the live watches. */
+/* The watch hub, which stores the feed's batches in the ring and sends their changes to the live watches. */
 #include "api/watch/watch.h"
 
 #include "api/auth/authorizer.h"
@@ -120,7 +120,8 @@ static void hub_reset(struct watch_hub *h, const struct feed_batch *b)
     authorizer_load(h->api->authorizer);
 }
 
-/* Who wants earlier versions gets them from the log, where old values are erased. */
+/* Drops all cached old versions after an erasure. Clients that need them then read the log, from which the values have
+ * been erased. */
 static void hub_forget(struct watch_hub *h, const struct feed_batch *b)
 {
     while (h->batches) hub_drop_oldest(h);
@@ -188,7 +189,7 @@ static void hub_send_bookmark(struct watch *w)
     watch_send_bookmark(w, w->hub->last > w->at ? w->hub->last : w->at, false);
 }
 
-/* With a last bookmark, clients can continue at another master. */
+/* Each watch gets a final bookmark, from which its client can resume on another master. */
 void watch_hub_end_all(struct watch_hub *h)
 {
     list_each_safe(it, &h->watches)
@@ -231,7 +232,8 @@ void watch_hub_tick(struct watch_hub *h, uint64_t now_ms)
     list_each_safe(it, &h->watches)
     {
         struct watch *w = container_of(it, struct watch, link);
-        bool outdated = !w->backlog && request_converts(w->request); /* by the last upgrade */
+        /* An upgrade has enabled conversion since the watch started. */
+        bool outdated = !w->backlog && request_converts(w->request);
         bool ends = now_ms >= w->end_ms || w->failed || not_serving || outdated;
         if (ends || now_ms >= w->bookmark_ms) {
             hub_send_bookmark(w);

@@ -1,4 +1,4 @@
-/* The phases of a watch until it is live. */
+/* The phases that a watch goes through until it is live. */
 #include "api/watch/watch.h"
 
 #include "api/auth/authorize.h"
@@ -25,7 +25,8 @@ static void watch_drained(struct http_exchange *x)
 
 enum { OBJECTS_PER_STEP = 1024 };
 
-/* True: enough is buffered for this client. The pump continues when it has been read. */
+/* Returns true if enough is buffered for the client, and arranges for the watch to resume when that data has
+ * drained. */
 static bool watch_pauses(struct watch *w)
 {
     if (watch_queued(w) <= WATCH_AHEAD) return false;
@@ -54,7 +55,7 @@ static bool pump_objects(struct watch *w)
     return true;
 }
 
-/* True: enough is buffered for this client, and the rest has to wait. */
+/* Sends the batch's changes. Returns true if it stopped because enough is buffered for the client. */
 static bool pump_batch(struct watch *w, const struct feed_batch *b)
 {
     for (size_t i = 0; i < b->count; i++) {
@@ -84,8 +85,8 @@ static void history_done(struct history_query *h, int status)
     bool over = w->phase == WATCH_OVER;
     w->history_running = false;
     if (!over && (status == 0 || w->history_cut)) {
-        /* After a cut, it continues after the last event. Otherwise everything up to `to` has been
-         * sent. */
+        /* If the query was cut short, the watch resumes after the last event sent. Otherwise everything up to `to` has
+         * been sent. */
         if (!w->history_cut) w->at = h->to;
         w->phase = WATCH_RING;
         if (!watch_pauses(w)) watch_pump(w);
@@ -94,7 +95,7 @@ static void history_done(struct history_query *h, int status)
     } else if (!over) {
         watch_fail(w, &(struct status){.code = 500, .message = "the log cannot be read"});
     }
-    request_unref(r); /* the reference of the history query */
+    request_unref(r); /* Release the history query's reference. */
 }
 
 static bool pump_history(struct watch *w)
@@ -113,8 +114,9 @@ static bool pump_history(struct watch *w)
     return false;
 }
 
-/* Old versions of Secrets need a right of their own, and leave a trace. Without it a client can go back
- * as far as in Kubernetes, which forgets changes after five minutes. */
+/* Returns whether the batch has unsent changes to Secrets that are older than five minutes. Reading those needs a
+ * separate permission and is recorded. Without the permission, a client can go back only as far as in Kubernetes, which
+ * compacts changes after five minutes. */
 static bool has_old_secrets(const struct watch *w, const struct feed_batch *b)
 {
     enum { RECENT_MS = 5 * 60 * 1000 };
@@ -172,8 +174,8 @@ void watch_pump(struct watch *w)
     if (!w->request->x || (w->phase == WATCH_RING && watch_pauses(w))) return;
     while (w->hub->started && w->request->x && w->phase < WATCH_LIVE && pump[w->phase](w))
         ;
-    if (w->phase != WATCH_OBJECTS)
-        flow_leave(&w->request->seat); /* only listing the objects is work that needs a seat */
+    /* Only the initial listing needs a seat. */
+    if (w->phase != WATCH_OBJECTS) flow_leave(&w->request->seat);
 }
 
 void watch_end(struct watch *w)

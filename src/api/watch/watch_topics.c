@@ -1,4 +1,4 @@
-/* Topics: finds the live watches that a change is for. */
+/* Indexes live watches by topic (kind, namespace and name), to find the watches that a change affects. */
 #include "api/watch/watch.h"
 
 #include "base/mem.h"
@@ -9,8 +9,8 @@ struct topic {
     char key[];
 };
 
-/* Kind, namespace and name; the texts end with a NUL, which no name can hold. "*" stands for
- * any. */
+/* Builds a key from the kind, namespace and name. Each string ends with a NUL, which no name can contain. "*" is the
+ * wildcard. */
 static void topic_key(struct buf *out, const struct kind *kind, const char *ns, const char *name)
 {
     buf_clear(out);
@@ -52,7 +52,7 @@ void topic_each(struct watch_hub *h, const struct feed_change *c,
     const struct ident *id = (c->after ? c->after : c->before)->id;
     const char *keys[2][2] = {{id->ns ? id->ns : "*", "*"}, {id->name, "*"}};
     buf_auto struct buf key = BUF_INIT;
-    /* A cluster-scoped object has only the key "*" as its namespace. */
+    /* A cluster-scoped object is looked up only under the namespace "*". */
     for (unsigned p = id->ns ? 0 : 1; p < 2; p++)
         for (unsigned n = 0; n < 2; n++) {
             topic_key(&key, id->kind, keys[0][p], keys[1][n]);

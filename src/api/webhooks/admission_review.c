@@ -10,7 +10,8 @@ void admission_review_uid(char out[UID_TEXT])
 {
     struct uid uid;
     randombytes_buf(&uid, sizeof uid);
-    uid.bytes[6] = (uid.bytes[6] & 0x0f) | 0x40; /* RFC 4122, version 4 */
+    /* Mark the UID as an RFC 4122 version 4 UUID. */
+    uid.bytes[6] = (uid.bytes[6] & 0x0f) | 0x40;
     uid.bytes[8] = (uid.bytes[8] & 0x3f) | 0x80;
     uid_text(&uid, out);
 }
@@ -87,7 +88,7 @@ void admission_review_put(const struct subject *s, const struct kind_version *sh
                               FIELD_VALUE("object", &object), FIELD_VALUE("oldObject", &old))));
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 void admission_answer_free(struct admission_answer *a)
 {
@@ -95,7 +96,8 @@ void admission_answer_free(struct admission_answer *a)
     buf_free(&a->text);
 }
 
-/* In v1beta1, Kubernetes ignores the uid, the kind, the patchType and the patch of a validating webhook. */
+/* Only v1 responses are checked strictly. In v1beta1, Kubernetes ignores the uid, the kind, the patchType, and a patch
+ * from a validating webhook. */
 static bool is_strict(const char *review_version)
 {
     return strcmp(review_version, "v1") == 0;
@@ -135,7 +137,7 @@ static int read_patch(struct mp response, const char *review_version, struct adm
                          "webhook returned response.patchType of \"%.*s\", must be "
                          "\"JSONPatch\"",
                          STR_ARGS(mp_str(type)));
-    /* A refusal counts, however broken its patch is. */
+    /* A denial takes effect even if its patch is malformed. */
     if (!mp_bool(mp_get(response, "allowed"), false)) return 0;
     if (!base64_decode(mp_str(patch), &json))
         return error_set(err, E_INVALID, "response.patch is no Base64");

@@ -1,29 +1,32 @@
-/* AdmissionReview (admission.k8s.io): what a webhook is sent, and what it answers. Without I/O. */
+/* Encodes the AdmissionReview (admission.k8s.io) that is sent to a webhook, and parses its response. This module does
+ * no I/O. */
 #ifndef LOGSHIP_API_WEBHOOKS_ADMISSION_REVIEW_H
 #define LOGSHIP_API_WEBHOOKS_ADMISSION_REVIEW_H
 
 #include "api/webhooks/subject.h"
 
-/* The first of the webhook's admissionReviewVersions that is known: "v1", "v1beta1", or NULL. */
+/* Returns the first supported entry of a webhook's admissionReviewVersions, which is "v1" or "v1beta1", or NULL if
+ * there is none. */
 const char *admission_review_version(struct mp versions);
 
-void admission_review_uid(char out[UID_TEXT]); /* a new, random one */
+void admission_review_uid(char out[UID_TEXT]); /* Generates a random UID for a review. */
 
-/* Appends the request as JSON. `shown`: the version that the webhook wants. */
+/* Appends the AdmissionReview request as JSON. `shown` is the API version in which the webhook wants the objects. */
 void admission_review_put(const struct subject *s, const struct kind_version *shown,
                           const char *review_version, const char *uid, struct buf *out);
-/* Appends the value of `request` alone, without uid, object and oldObject, as msgpack: for conditions. */
+/* Appends only the review's `request` value as msgpack, without uid, object and oldObject. CEL expressions use it. */
 void admission_request_put(const struct subject *s, const struct kind_version *shown,
                            struct buf *out);
 
-/* Points into `text`. */
+/* A webhook's parsed response. Its strings and msgpack values point into `text`. */
 struct admission_answer {
     bool allowed;
-    int code; /* of a refusal; 0: not given */
+    int code; /* The HTTP code of a denial, or 0 if the webhook gave none. */
     struct str reason, message;
     struct mp details, warnings, annotations;
-    struct buf patch; /* JSON patch as msgpack; empty: none. The caller frees it */
-    struct buf text;  /* that the others point into; likewise */
+    /* The JSON patch as msgpack, which is empty if there is none. admission_answer_free frees it. */
+    struct buf patch;
+    struct buf text; /* The whole response as msgpack. admission_answer_free frees it. */
 };
 int admission_answer_read(struct str json, const char *review_version, const char *uid,
                           bool may_patch, struct admission_answer *out, struct error *err);

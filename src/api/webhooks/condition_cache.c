@@ -6,7 +6,7 @@
 
 struct cached_conditions {
     struct match_conditions *compiled;
-    char list[]; /* the key */
+    char list[]; /* The msgpack of the conditions, which is the map key. */
 };
 
 void condition_cache_clear(struct condition_cache *cache)
@@ -24,7 +24,8 @@ const struct match_conditions *condition_cache_get(struct condition_cache *cache
 {
     struct cached_conditions *c = map_get(&cache->compiled, list.raw.p, list.raw.n);
     if (c) return c->compiled;
-    /* A full cache has mostly conditions of changed or deleted webhooks. The others are soon compiled again. */
+    /* A full cache holds mostly conditions of changed or deleted webhooks, so it is simply cleared. Those still in use
+     * are soon compiled again. */
     if (cache->compiled.count >= CONDITION_CACHE_MAX) condition_cache_clear(cache);
     c = mem_alloc(sizeof *c + list.raw.n);
     c->compiled = match_conditions_compile(list, NULL);

@@ -1,4 +1,4 @@
-/* The compiled matchConditions of webhooks, by their text. Belongs to one thread. */
+/* A cache of the compiled matchConditions of webhooks, keyed by their source. A cache belongs to one thread. */
 #ifndef LOGSHIP_API_WEBHOOKS_CONDITION_CACHE_H
 #define LOGSHIP_API_WEBHOOKS_CONDITION_CACHE_H
 
@@ -7,13 +7,13 @@
 
 enum { CONDITION_CACHE_MAX = 1024 };
 
-/* {0} is an empty one. */
+/* A zeroed struct is an empty cache. */
 struct condition_cache {
     struct map compiled;
 };
-/* Returns the result of match_conditions_compile, which is valid until the next call. */
+/* Returns the cached result of match_conditions_compile for `list`. It is valid until the next call. */
 const struct match_conditions *condition_cache_get(struct condition_cache *cache, struct mp list);
-/* Frees all that it holds. It can be used again afterwards. */
+/* Frees all entries. The cache can be used again afterwards. */
 void condition_cache_clear(struct condition_cache *cache);
 
 #endif

@@ -9,7 +9,7 @@
 enum {
     CACHE_BYTES = 32 * 1024 * 1024,
     BATCH_OBJECTS = 500,
-    BATCH_BYTES = 512 * 1024, /* the answer may be six times as long */
+    BATCH_BYTES = 512 * 1024, /* The response may be up to six times this size. */
     JOBS_MAX = 4096,
     CALL_MS = 30 * 1000,
 };
@@ -17,28 +17,31 @@ enum {
 struct cache_key {
     struct digest body, status;
     struct uid uid;
-    uint64_t definition, version; /* its revision; the number of the version */
+    /* The revision of the CRD, and the index of the target version in it. */
+    uint64_t definition, version;
 };
 
 struct cached {
     struct cache_key key;
-    struct list link;  /* by last use, once it has its documents */
-    struct job *asker; /* NULL: it has them */
+    struct list link; /* Links the entry into the LRU list once it has been filled. */
+    /* The job that is converting the object, or NULL once the entry has been filled. */
+    struct job *asker;
     struct doc *body, *status;
 };
 
 struct job {
-    struct list link; /* among the waiters of another one */
+    struct list link; /* Links the job into the `waiters` of another job. */
     struct list waiters;
     struct webhook_converter *of;
     struct conversion *conversion;
-    size_t at; /* those before are converted */
+    size_t at; /* All objects before this index have been converted. */
     struct webhook_request call;
     char uid[UID_TEXT];
-    size_t count, cap; /* of the batch under way */
+    /* The length and capacity of `batch`, which holds the objects of the call in progress. */
+    size_t count, cap;
     struct asked {
         size_t index;
-        struct cached *cached; /* or NULL */
+        struct cached *cached; /* The cache entry to fill, or NULL. */
     } * batch;
 };
 
@@ -139,7 +142,8 @@ static void job_add(struct job *j, size_t index, const struct cache_key *key)
     j->batch[j->count++] = (struct asked){index, e};
 }
 
-/* Takes what the cache has, and gathers the next batch. Returns a job that is asking for one of the others, or NULL. */
+/* Replaces the objects whose conversion is cached, and collects the next batch from the rest. Returns a job that is
+ * already converting one of the objects, or NULL. */
 static struct job *job_gather(struct job *j)
 {
     struct conversion *c = j->conversion;
@@ -174,7 +178,7 @@ static struct mp job_webhook(const struct job *j)
     return (c->asked ? c->asked : c->to->definition)->webhook;
 }
 
-/* `objects` gets those of the batch. */
+/* Builds the ConversionReview for the batch, and fills `objects` with the batch's objects. */
 static struct conversion_review job_review(const struct job *j, struct object **objects)
 {
     for (size_t i = 0; i < j->count; i++) objects[i] = j->conversion->objects[j->batch[i].index];
@@ -186,7 +190,8 @@ static struct conversion_review job_review(const struct job *j, struct object **
 
 static void job_step(struct job *j);
 
-/* `converted` NULL: the batch has failed, as `why` says. */
+/* Completes the batch and resumes the waiting jobs. If the batch failed, `converted` is NULL and `why` holds the
+ * error. */
 static void job_settle(struct job *j, struct object **converted, const struct error *why)
 {
     struct conversion *c = j->conversion;
@@ -210,7 +215,8 @@ static void job_settle(struct job *j, struct object **converted, const struct er
     webhook_request_free(&j->call);
     for (struct list *it; (it = list_shift(&j->waiters));) {
         struct job *waiter = container_of(it, struct job, link);
-        if (why->code == E_TIMEOUT) waiter->conversion->err = c->err; /* it has waited as long */
+        /* If the call timed out, the waiter fails too, because it has waited just as long. */
+        if (why->code == E_TIMEOUT) waiter->conversion->err = c->err;
         job_step(waiter);
     }
     cache_shrink(j->of, CACHE_BYTES);
@@ -263,7 +269,8 @@ static void job_step(struct job *j)
         job_ask(j);
     else
         list_push(&other->waiters, &j->link);
-    if (r) request_wait_outside(r); /* last: others may be served at once */
+    /* This comes last, because releasing the seat may run other requests immediately. */
+    if (r) request_wait_outside(r);
     if (r) request_unref(r);
 }
 

@@ -1,8 +1,9 @@
-/* Calls conversion webhooks (api/server/conversion.h), with many objects in a call, and keeps what they answer.
+/* The converter (api/server/conversion.h) that calls conversion webhooks. It sends objects in batches and caches the
+ * results.
  *
- * The cache knows an object by its content, so it serves reads, lists, watches and the past alike. An object that is
- * being converted is not asked for again: a change costs one call, however many clients watch it. Belongs to the
- * thread of its loop. */
+ * The cache is keyed by an object's content, so it serves gets, lists, watches and historical reads equally. An object
+ * that is already being converted is not sent again, so a change costs one call however many clients watch it. A
+ * converter belongs to the thread of its event loop. */
 #ifndef LOGSHIP_API_WEBHOOKS_CONVERTER_H
 #define LOGSHIP_API_WEBHOOKS_CONVERTER_H
 
@@ -11,11 +12,14 @@
 
 struct webhook_failures;
 
-/* Without way->node_tls only webhooks with a URL can be called. */
+/* Creates a converter. If way->node_tls is NULL, it can call only webhooks that have a URL, not those behind a
+ * Service. */
 struct converter *converter_new(const struct service_dialer_options *way,
                                 struct webhook_failures *failures);
-/* Closes its connections when the last conversion is over, and calls `closed` then, which may be NULL. */
+/* Closes the converter's connections once the last conversion has finished, and then calls `closed`, which may be
+ * NULL. */
 void converter_close(struct converter *c, void (*closed)(void *arg), void *arg);
-void converter_free(struct converter *c); /* after that; NULL is fine */
+/* Frees a converter that has been closed. `c` may be NULL. */
+void converter_free(struct converter *c);
 
 #endif

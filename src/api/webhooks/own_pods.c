@@ -1,6 +1,6 @@
-/* A webhook that runs in the cluster may be asked about its own pods. While it is down, a failurePolicy of Fail
- * would keep them from coming back, and with them everything else. The same holds for the workloads that make these
- * pods, for their bindings, and for the endpoints of the webhook's Service. */
+/* Detects requests that concern a webhook's own pods. While a webhook that runs in the cluster is down, a failurePolicy
+ * of Fail would keep its pods from being recreated, and so block everything else too. The same applies to the workloads
+ * that create these pods, to their bindings, and to the endpoints of the webhook's Service. */
 #include "api/webhooks/webhooks_internal.h"
 
 #include "base/mem.h"
@@ -10,12 +10,12 @@ struct own_pods {
     struct gate_query query;
     struct webhook *webhook;
     char *ns, *name;
-    char *bound_pod; /* the name of the pod, if the request is its binding */
+    char *bound_pod; /* The pod's name, if the request is a binding. */
     struct object *service, *pod;
     void (*then)(struct webhook *h, bool own);
 };
 
-/* Core thread. */
+/* Runs on the core thread. */
 static void on_core(struct gate_query *a, struct system *s)
 {
     struct own_pods *p = container_of(a, struct own_pods, query);
@@ -26,7 +26,7 @@ static void on_core(struct gate_query *a, struct system *s)
         p->pod = object_ref(world_get(system_world(s), kind_pod, ns, str_of(p->bound_pod)));
 }
 
-/* The labels of the pods that the request is about. */
+/* Returns the labels of the pod or pod template that the request concerns. */
 static struct mp pod_labels(const struct own_pods *p)
 {
     const struct subject *s = &p->webhook->of->subject;
@@ -55,7 +55,8 @@ static void on_home(struct gate_query *a, int status)
     then(h, own);
 }
 
-/* A client's deletions, evictions and connections bring no pod back, and neither do a client's bindings. */
+/* Returns whether the request can help to bring pods back. Deletions, evictions, connections and bindings that come
+ * from an API client do not. */
 static bool makes_pods(const struct subject *s)
 {
     const struct kind *kind = s->review->kind;

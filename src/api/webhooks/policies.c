@@ -14,7 +14,7 @@
 
 struct compiled_policy {
     unsigned refs;
-    const struct ident *id; /* the key */
+    const struct ident *id; /* The key in the cache's map. */
     struct object *of;
     struct policy *policy;
 };
@@ -27,7 +27,8 @@ static void compiled_unref(struct compiled_policy *c)
     mem_free(c);
 }
 
-/* Drops all policies, or only those that have been deleted or changed, to which nobody else refers any more. */
+/* Drops all entries if `all` is set. Otherwise it drops those whose policy was changed or deleted, which shows in the
+ * cache holding the last reference to the object. */
 static void cache_sweep(struct policy_cache *cache, bool all)
 {
     enum { SWEEP_LEAST = 64 };
@@ -66,7 +67,8 @@ static struct compiled_policy *compiled_get(struct policy_cache *cache, struct o
 
 /* --- which policies match --- */
 
-/* `match`: matchConstraints or matchResources. Without rules it is for all requests. */
+/* `match` is a policy's matchConstraints or a binding's matchResources. Without resourceRules, it matches every
+ * resource. */
 static bool matches(const struct admission_call *v, struct mp match,
                     const struct kind_version **version)
 {
@@ -121,12 +123,12 @@ static void list_uses(struct admission_call *v)
     }
 }
 
-/* --- what is missing: parameters and roles --- */
+/* --- loading parameters and roles from the core --- */
 
 struct policy_query {
     struct gate_query query;
     struct admission_call *v;
-    uint64_t roles_known; /* the revision of the table when the query began */
+    uint64_t roles_known; /* The revision of the cached RBAC table when the query was sent. */
     struct role_update roles;
     void (*then)(struct admission_call *v);
 };
@@ -186,7 +188,7 @@ void policies_free(struct admission_call *v)
 
 /* --- evaluating --- */
 
-/* A parameter as its version shows it. */
+/* Appends parameter object `i` as a document in the API version that paramKind names. */
 static void put_params(const struct admission_call *v, const struct policy_params *p, size_t i,
                        struct buf *out)
 {
@@ -200,7 +202,7 @@ static void put_params(const struct admission_call *v, const struct policy_param
              buf_str(&name));
 }
 
-/* Calls `fn` for each object of parameters, or once without. */
+/* Calls `fn` for each parameter object, or once if the policy has no parameters. */
 static void each_input(struct admission_call *v, struct review_view *w, struct policy_use *u,
                        struct policy_result *result,
                        void (*fn)(struct admission_call *v, struct policy_use *u,
@@ -221,7 +223,7 @@ static void each_input(struct admission_call *v, struct review_view *w, struct p
     }
 }
 
-/* --- what follows --- */
+/* --- applying the results --- */
 
 static void refuse(struct admission_call *v, const struct policy_result *result)
 {
@@ -264,7 +266,7 @@ struct adoption {
     const struct kind_version *version;
 };
 
-/* What a mutation has made becomes the object, and the next one sees it with its defaults. */
+/* Makes the result of a mutation the current object, so that the next mutation sees it with defaults applied. */
 static int adopt(void *context, struct mp changed, struct buf *out, struct error *err)
 {
     const struct adoption *a = context;

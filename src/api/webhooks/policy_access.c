@@ -3,7 +3,8 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
-/* Updates arrive in the order in which the core made them, but several may have begun at the same revision. */
+/* Updates arrive in the order in which the core produced them, but several may start from the same revision, so changes
+ * that are already applied are skipped. */
 void policy_cache_update_roles(struct policy_cache *c, struct role_update *u)
 {
     if (u->is_whole && u->revision > c->roles_revision) {

@@ -14,7 +14,7 @@ static struct object *find_definition(struct world *w, struct str group, struct 
     return NULL;
 }
 
-/* The kind as the core knows it, or NULL. */
+/* Returns the core's kind for paramKind, or NULL if there is none. */
 static const struct kind *find_kind(struct policy_params *p, struct world *w, bool *namespaced)
 {
     struct str api_version = mp_str(mp_get(p->kind, "apiVersion")), group = {0};
@@ -33,7 +33,8 @@ static const struct kind *find_kind(struct policy_params *p, struct world *w, bo
     return kind_by_key(object_name(crd));
 }
 
-/* The namespace that is searched; NULL with p->wrong NULL: the kind has none. */
+/* Returns the namespace in which to look for parameters. NULL means that the kind is cluster-scoped, unless p->wrong
+ * was set. */
 static istr choose_namespace(struct policy_params *p, bool namespaced, istr ns)
 {
     struct str given = mp_str(mp_get(p->reference, "namespace"));

@@ -1,11 +1,11 @@
-/* Reviews of objects that a conversion webhook converts. Each admission webhook and policy wants its own version, so
- * the object is converted before their turn if it is shown in another; what they changed goes back into the stored
- * version at the end. */
+/* Admission for custom resources with a conversion webhook. Each admission webhook or policy wants a particular API
+ * version, so the object is converted before its turn if it is currently in another one. At the end, a mutated object
+ * is converted back to the stored version. */
 #include "api/webhooks/webhooks_internal.h"
 
 #include "api/server/conversion.h"
 
-/* False: the review is refused. */
+/* Returns whether the conversion succeeded. If it failed, the request is denied. */
 static bool is_converted(struct admission_call *v, const struct conversion *c)
 {
     if (c->err.code && v->r->result.http < 400)
@@ -20,7 +20,8 @@ static void convert(struct admission_call *v, const struct definition_version *t
 {
     v->after_conversion = then;
     struct conversion *c = conversion_new(to, objects, count, done, v);
-    c->once = true; /* they change with this command; and no erasure reaches this thread's cache */
+    /* Bypass the cache, because this command changes the objects and erasures do not reach this thread's cache. */
+    c->once = true;
     v->w->converter->convert(v->w->converter, c);
 }
 

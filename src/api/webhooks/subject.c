@@ -79,7 +79,7 @@ static const struct subresource_kind *find_own_kind(const struct review *r)
     return &proxies[r->kind == kind_pod ? 0 : r->kind == kind_service ? 1 : 2];
 }
 
-/* Appends the whole document, or else the Scale if the request is about that. */
+/* Appends the complete document, or the object's Scale if the request is for that subresource. */
 static int put_object(const struct subject *s, struct object *o, struct buf *out, struct error *err)
 {
     if (!o) return 0;
@@ -93,7 +93,8 @@ static int put_object(const struct subject *s, struct object *o, struct buf *out
     return 0;
 }
 
-/* The server fills in its own fields after the mutating phase. The uid follows only from the place in the log. */
+/* Appends a new object without the fields that are not assigned yet. The server sets its own fields after the mutating
+ * phase, and the UID is derived from the object's position in the log. */
 static void put_new_object(const struct review *r, struct mp doc, struct buf *out)
 {
     bool is_early = r->phase == REVIEW_MUTATE;
@@ -105,7 +106,7 @@ static void put_new_object(const struct review *r, struct mp doc, struct buf *ou
                                        FIELD_IF(r->generates_name, FIELD_REMOVED("name")))));
 }
 
-/* Go writes the metadata and the status of a built-in kind even if they are empty, and patches rely on that. */
+/* Go serializes the metadata and status of a built-in kind even if they are empty, and JSON patches rely on that. */
 static void add_empty_parts(struct subject *s)
 {
     struct mp doc = mp_read_buf(&s->now);
@@ -181,7 +182,7 @@ int subject_keep_latest(struct subject *s, const struct kind_version *v, struct 
     return 0;
 }
 
-/* Of the metadata, a conversion changes only labels and annotations. The rest stays as the request has it. */
+/* A conversion may change only the labels and annotations in the metadata, so the rest is kept from the request. */
 static void show_converted(struct subject *s, struct object *next)
 {
     buf_auto struct buf whole = BUF_INIT, before = s->now;
@@ -205,14 +206,14 @@ void subject_show(struct subject *s, const struct kind_version *v, struct object
     if (next) show_converted(s, next);
 }
 
-/* --- as webhooks and policies see it --- */
+/* --- the object as webhooks and policies see it --- */
 
 struct str subject_name(const struct subject *s)
 {
     return s->review->generates_name ? STR("") : str_of(s->review->name);
 }
 
-/* Rules for "pods/binding" also match "bindings", so that a client cannot avoid them by the older path. */
+/* Rules for "pods/binding" also match "bindings", so that a client cannot evade them by using the older path. */
 const struct kind_version *subject_match_rules(const struct subject *s, struct mp rules, bool exact)
 {
     struct rule_request request = {.operation = s->review->operation,

@@ -1,5 +1,5 @@
-/* The object that a review is about, in the versions that webhooks and policies want to see, and with what they have
- * changed. Pure. */
+/* The subject of an admission review, which is the object being admitted. This module presents it in the API versions
+ * that webhooks and policies ask for, and tracks their mutations. It does no I/O. */
 #ifndef LOGSHIP_API_WEBHOOKS_SUBJECT_H
 #define LOGSHIP_API_WEBHOOKS_SUBJECT_H
 
@@ -8,60 +8,66 @@
 
 struct seal_keys;
 
-/* The kind of a subresource that has objects of its own, such as Scale. */
+/* The kind of a subresource that has its own object type, such as Scale. */
 struct subresource_kind {
     const char *subresource, *group, *api_version, *kind;
-    const char *type; /* its name in the schema; NULL: it is the options of a connection */
+    /* The name of the type in the schema, or NULL for the options of a connect request. */
+    const char *type;
 };
 
 struct subject {
     const struct review *review;
-    const struct seal_keys *seal_key;            /* for Secrets; NULL: they stay sealed */
-    struct definition *definition;               /* of a custom kind, or NULL */
-    const struct kind *kind;                     /* with its versions */
-    const struct subresource_kind *own_kind;     /* NULL: the request has an object of `kind` */
-    const struct kind_version **versions, *used; /* served; the one that the client used */
+    /* The keys that encrypt Secrets. If this is NULL, Secrets are not decrypted. */
+    const struct seal_keys *seal_key;
+    struct definition *definition; /* The definition of a custom resource, or NULL. */
+    const struct kind *kind;       /* The object's kind, including its API versions. */
+    /* The subresource's kind, or NULL if the request carries an object of `kind`. */
+    const struct subresource_kind *own_kind;
+    /* The served API versions, and the one that the client used. */
+    const struct kind_version **versions, *used;
     size_t version_count;
-    struct buf now, old; /* whole documents in the stored form; empty: there is none */
+    /* The new and the old object, as complete documents in the stored form. A buffer is empty if there is no such
+     * object. */
+    struct buf now, old;
     bool changed;
-    /* If a webhook converts its kind, `now` and `old` are in the version that was shown last. `latest` has the last
-     * change, in the version in which it was made. */
+    /* `converts` says that the kind has a conversion webhook. `now` and `old` are then in the version `shown`, and
+     * `latest` holds the most recently mutated object, in the version in which it was mutated. */
     bool converts;
     const struct kind_version *shown;
     struct object *latest;
 };
-/* `may_convert` says whether conversion webhooks are called. */
+/* Initializes the subject from the review. `may_convert` says whether conversion webhooks may be called. */
 int subject_open(struct subject *s, const struct review *r, const struct seal_keys *seal_key,
                  bool may_convert, struct error *err);
 void subject_close(struct subject *s);
 
-/* Takes the object before and the latest one (or NULL) in this version. */
+/* Switches the subject to version `v`, given the old and the latest object converted to it. Either may be NULL. */
 void subject_show(struct subject *s, const struct kind_version *v, struct object *old,
                   struct object *next);
 
-/* Returns the version in which these rules want to see the request, or NULL if they do not match it. */
+/* Returns the API version in which these rules want to see the request, or NULL if they do not match it. */
 const struct kind_version *subject_match_rules(const struct subject *s, struct mp rules,
                                                bool exact);
-/* The name that webhooks and policies are told, which is empty until it is generated. */
+/* Returns the name that webhooks and policies see. It is empty while the name has yet to be generated. */
 struct str subject_name(const struct subject *s);
-/* The labels of the object, or of the one before. */
+/* Returns the labels of the new object, or of the old one if `old` is set. */
 struct mp subject_labels(const struct subject *s, bool old);
-/* The type of the request's object in this version; NULL for the options of a connection. */
+/* Returns the schema type of the request's object in version `v`, or NULL for the options of a connect request. */
 const struct type *subject_type(const struct subject *s, const struct kind_version *v);
-/* Appends `object` or `oldObject` as this version has it, or nil. */
+/* Appends the review's `object` or `oldObject` in version `v`, or nil if there is none. */
 void subject_put(const struct subject *s, const struct kind_version *v, bool old, struct buf *out);
 
-/* subject_change.c. Takes an object in the form of this version in place of the present one. */
+/* Replaces the current object with `next`, which is in version `v` (subject_change.c). */
 int subject_take(struct subject *s, const struct kind_version *v, struct mp next,
                  struct error *err);
-/* Applies a JSON patch to the object as this version has it. */
+/* Applies a JSON patch to the object as it appears in version `v`. */
 int subject_patch(struct subject *s, const struct kind_version *v, struct mp operations,
                   struct error *err);
-/* Gives the review what came of the changes. The object of a command is validated, since no API request follows that
- * would do it: with E_INVALID, r->result refuses it. */
+/* Stores the mutated object in the review. The object of a command is also validated, because the API server does not
+ * see it again. If validation fails, this returns E_INVALID and sets a denial in r->result. */
 int subject_store(struct subject *s, struct review *r, struct error *err);
 
-/* For both files: makes `latest` from `now`. */
+/* Rebuilds `latest` from `now`. It is internal to subject.c and subject_change.c. */
 int subject_keep_latest(struct subject *s, const struct kind_version *v, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* What mutating webhooks and policies make of the object of a review. */
+/* Applies the changes of mutating webhooks and policies to the object of a review. */
 #include "api/encoding/scale.h"
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
@@ -19,7 +19,8 @@ static bool subresource_is(const struct review *r, const char *name)
     return str_is(istr_str(r->subresource), name);
 }
 
-/* A deletion has no object, and the options of a connection or of a forwarded eviction have been acted on. */
+/* Returns whether the object may not be mutated. A deletion has no object, and the options of a connect request or of a
+ * forwarded eviction have already been acted on. */
 static bool subject_is_fixed(const struct subject *s)
 {
     const struct review *r = s->review;
@@ -34,7 +35,7 @@ static int refuse_change(struct error *err)
         "it attempted to modify the object, which is not supported for this operation");
 }
 
-/* Appends the stored form of a changed object, without unknown fields and with defaults. */
+/* Appends the stored form of a mutated object, with unknown fields pruned and defaults applied. */
 static int put_decoded(const struct subject *s, const struct kind_version *v, struct mp next,
                        struct buf *out, struct error *err)
 {
@@ -52,7 +53,8 @@ static int put_decoded(const struct subject *s, const struct kind_version *v, st
     return 0;
 }
 
-/* Compares as a webhook would, for which apiVersion and kind are always there. */
+/* Compares `other` with the current object. It ignores apiVersion and kind, which a webhook always sees but the stored
+ * form may lack. */
 static bool subject_equals(const struct subject *s, struct mp other)
 {
     buf_auto struct buf x = BUF_INIT, y = BUF_INIT;
@@ -89,7 +91,7 @@ int subject_patch(struct subject *s, const struct kind_version *v, struct mp ope
 
 /* --- the object of a command --- */
 
-/* Where a controller has generated the name, a mutation may choose one, or another prefix. */
+/* If a controller generated the object's name, a mutation may set a name or change the generateName prefix. */
 static void choose_name(struct review *r, struct mp metadata)
 {
     enum { PREFIX_MAX = 58, SUFFIX = 5 };
@@ -113,7 +115,7 @@ static int check_identity(const struct review *r, struct mp metadata, struct err
     return error_set(err, E_INVALID, "they have changed its name or namespace");
 }
 
-/* Appends the whole object that the command is to store. */
+/* Appends the complete object that the command will store. */
 static int put_stored(const struct subject *s, const struct review *r, struct buf *out,
                       struct error *err)
 {
@@ -151,7 +153,7 @@ static void find_errors(const struct subject *s, struct mp doc, struct causes *e
     causes_free(&warnings);
 }
 
-/* Frees the errors, and refuses the review if there are any. */
+/* If there are errors, this frees them, denies the request and returns E_INVALID. */
 static int refuse_invalid(const struct subject *s, struct causes *errors, struct review *r,
                           struct error *err)
 {
@@ -176,7 +178,8 @@ static int store_parts(const struct subject *s, struct review *r, struct error *
     if (!rc) rc = object_split(s->kind, mp_read_buf(&whole), &parts, err);
     if (rc) return rc;
     if (r->kind == kind_secret) parts.body = seal_close(s->seal_key, parts.body, r->old);
-    struct mp version = doc_path(r->next->body, "apiVersion"); /* kube/crd/conversion.h */
+    /* The body records its version (kube/crd/conversion.h). */
+    struct mp version = doc_path(r->next->body, "apiVersion");
     r->body = s->own_kind && version.type == MP_STR
                   ? replace_field(parts.body, FIELD_VALUE("apiVersion", version))
                   : parts.body;

@@ -12,12 +12,12 @@
 
 enum { TIMEOUT_DEFAULT_S = 10, DENIAL_CODE_LEAST = 400 };
 
-/* --- is it for the object? --- */
+/* --- matching --- */
 
 static bool selects(struct mp selector, struct mp labels)
 {
     struct selector *s = NULL;
-    bool everything = !selector.count; /* missing or {} */
+    bool everything = !selector.count; /* The selector is missing or {}. */
     if (!everything && selector_from_doc(selector, &s, NULL)) return false;
     bool good = everything || selector_matches(s, labels);
     selector_free(s);
@@ -33,7 +33,7 @@ static bool selects_space(const struct admission_call *v, struct mp selector)
     return !r->ns || selects(selector, r->space ? object_labels(r->space) : (struct mp){0});
 }
 
-/* The options of a connection cannot have labels, so no selector but the empty one matches them. */
+/* The options of a connect request have no labels, so only an empty selector matches them. */
 static bool selects_object(const struct admission_call *v, struct mp selector)
 {
     const struct subject *s = &v->subject;
@@ -50,7 +50,8 @@ bool admission_call_selects(const struct admission_call *v, struct mp match)
            selects_object(v, mp_get(match, "objectSelector"));
 }
 
-/* By its matchConditions. If they cannot be evaluated, it may count as called, with a refusal. */
+/* If the matchConditions cannot be evaluated and the failurePolicy is not Ignore, this sets a denial and returns true,
+ * so that the webhook is treated as having denied the request. */
 bool webhook_meets_conditions(struct webhook *h)
 {
     struct mp list = mp_get(h->doc, "matchConditions");
@@ -101,7 +102,7 @@ void admission_call_annotate(struct admission_call *v, struct str key, struct st
 
 void admission_call_name(struct record_list *list, const char *what, struct str name)
 {
-    enum { NAMES_MAX = 32 }; /* the log keeps them */
+    enum { NAMES_MAX = 32 }; /* The list is limited because it is stored in the log. */
     mem_auto char *text = mem_printf("%s %.*s", what, STR_ARGS(name));
     struct mp_cursor at = {list->items.data,
                            list->count ? list->items.data + list->items.len : NULL};
@@ -110,7 +111,7 @@ void admission_call_name(struct record_list *list, const char *what, struct str 
     if (list->count < NAMES_MAX) record_list_add(list, FIELD_TEXT(NULL, text));
 }
 
-/* It could not be asked, or its answer cannot be used. */
+/* Applies the failurePolicy when the webhook could not be called or its response is unusable. */
 static void apply_response_failure(struct webhook *h, const char *what, const struct error *err)
 {
     if (!mp_is(mp_get(h->doc, "failurePolicy"), "Ignore")) {
@@ -129,9 +130,8 @@ static void apply_response_failure(struct webhook *h, const char *what, const st
 void refusal_put(struct result *result, int http, const char *reason, const char *message,
                  struct mp details, struct buf *out)
 {
-    enum {
-        PART_MAX = 64 << 10
-    }; /* of the message and of the details, which go to the master that was asked */
+    /* The size limit of the message and of the details, which are sent on to the master that received the request. */
+    enum { PART_MAX = 64 << 10 };
     struct str text = str_of(message);
     if (text.n > PART_MAX)
         for (text.n = PART_MAX; (message[text.n] & 0xc0) == 0x80;) text.n--;
@@ -168,9 +168,8 @@ static void note_words(struct webhook *h, const struct admission_answer *a)
 
 static void annotate_mutation(struct webhook *h, const char *prefix, struct record_field what)
 {
-    enum {
-        VALUE_MAX = 64 << 10
-    }; /* the annotation goes with the result to the master that was asked */
+    /* The size is limited because the annotation travels with the result to the master that received the request. */
+    enum { VALUE_MAX = 64 << 10 };
     buf_auto struct buf key = BUF_INIT, value = BUF_INIT;
     buf_printf(&key, "%sround_%u_index_%u", prefix, h->of->round, h->number);
     record_write_json(&value, RECORD(FIELD_TEXT("configuration", h->configuration),
@@ -225,7 +224,8 @@ void webhook_apply_response(struct webhook *h, const struct error *err)
     const char *version = admission_review_version(mp_get(h->doc, "admissionReviewVersions"));
     unsigned changes = h->of->changes;
     if (err->code == E_TIMEOUT && h->is_hurried) {
-        /* Earlier calls have used up its time, which must not let the request pass unseen. */
+        /* Earlier calls used up this webhook's time. The failurePolicy is not applied, because that could admit the
+         * request unchecked. */
         result_refuse(&h->result, 504, "Timeout",
                       "request did not complete within requested timeout");
     } else if (err->code) {
@@ -281,7 +281,8 @@ int webhook_call(struct webhook *h)
     h->called = true;
     h->unreached = false;
     h->began_us = clock_now_us();
-    if (h->result.http >= 400) return h->result.http; /* its conditions cannot be evaluated */
+    /* A denial is already set if the matchConditions could not be evaluated. */
+    if (h->result.http >= 400) return h->result.http;
     if (v->r->dry_run && !bears_dry_run(h)) {
         result_refuse(&h->result, 400, "BadRequest",
                       "admission webhook \"%.*s\" does not support dry run", STR_ARGS(h->name));

@@ -6,27 +6,30 @@
 
 #include <uv.h>
 
-/* A burst of calls shares a pool of connections, because a handshake costs more than most calls. But a call must not
- * run out of time behind slow ones, so after a short wait it gets a connection beyond the pool. The callers limit the
- * number of calls, and so that of these connections. */
+/* A burst of calls shares a pool of connections, because a TLS handshake costs more than most calls. A call must not
+ * time out while it is queued after slow ones, though, so after a short wait it opens an extra connection. The callers
+ * limit the number of calls, and with it the number of extra connections. */
 enum {
-    POOL_SIZE = 32,               /* connections to one server */
-    WAIT_DIVISOR = 10,            /* a call waits for the pool for this part of its time */
-    ANSWER_MAX = 3 * 1024 * 1024, /* bytes */
-    UNUSED_MS = 10 * 60 * 1000,   /* then the connections are closed */
+    POOL_SIZE = 32, /* The number of pooled connections per server. */
+    /* A call waits for a pooled connection for its timeout divided by this. */
+    WAIT_DIVISOR = 10,
+    ANSWER_MAX = 3 * 1024 * 1024, /* The size limit of a response, in bytes. */
+    UNUSED_MS = 10 * 60 * 1000,   /* A client that is unused for this long may be closed. */
 };
 
 struct webhook_client {
     struct uv_loop_s *loop;
     struct service_dialer *dialer;
-    char *key; /* the clientConfig's bytes */
+    char *key; /* The msgpack of the clientConfig. */
     size_t key_len;
-    char *address, *path, *ns, *service; /* ns: of a Service, or NULL */
+    /* `ns` and `service` are NULL for a webhook with a URL. */
+    char *address, *path, *ns, *service;
     unsigned port;
     struct tls_config *tls;
     struct http_client *idle[POOL_SIZE];
     unsigned idle_count, busy_count;
-    struct list waiting; /* calls, the oldest first; only while no connection is idle */
+    /* The calls that wait for a connection, oldest first. It is empty whenever a connection is idle. */
+    struct list waiting;
     uint64_t used_ms;
 };
 
@@ -47,7 +50,7 @@ void webhook_clients_close(struct webhook_clients *all)
     all->by_key = (struct map){0};
 }
 
-/* --- finding --- */
+/* --- looking up a client --- */
 
 static int read_url(struct webhook_client *c, struct str url, struct error *err)
 {
@@ -77,7 +80,7 @@ static int read_service(struct webhook_client *c, struct mp service, struct erro
     return 0;
 }
 
-/* Without a caBundle, the system's authorities count. */
+/* Without a caBundle, the system's CAs are trusted. */
 static int read_authority(struct webhook_client *c, struct str bundle, struct error *err)
 {
     buf_auto struct buf pem = BUF_INIT;
@@ -102,7 +105,8 @@ struct webhook_client *webhook_client_get(struct webhook_clients *all, struct mp
     struct webhook_client *c = map_get(&all->by_key, client_config.raw.p, client_config.raw.n);
     uint64_t now_ms = uv_now(all->loop);
     if (c) return c;
-    drop_unused(all, now_ms); /* a changed webhook is another one */
+    /* A changed clientConfig gets a new client, so the old ones are cleaned up here. */
+    drop_unused(all, now_ms);
     c = mem_new(struct webhook_client);
     c->loop = all->loop;
     c->dialer = all->dialer;
@@ -163,19 +167,20 @@ static void call_body(struct http_call *h, const void *bytes, size_t n)
     if (c->answer.len > ANSWER_MAX) http_call_cancel(h);
 }
 
-/* The client does not tell a late answer from a lost one. */
+/* The HTTP client does not distinguish a late response from a lost one, so the deadline is checked here. */
 static bool call_is_late(const struct webhook_request *c)
 {
     return uv_now(c->webhook_client->loop) >= c->deadline_ms;
 }
 
-/* It is never 0, which the client takes for no limit. */
+/* Never returns 0, which the HTTP client would treat as no limit. */
 static unsigned call_time_left(const struct webhook_request *c)
 {
     return call_is_late(c) ? 1 : (unsigned)(c->deadline_ms - uv_now(c->webhook_client->loop));
 }
 
-/* Where Go's client has words for it, they are used: people search for them. */
+/* Converts a call's outcome to an error. It uses the wording of Go's client where there is one, because people search
+ * for those messages. */
 static int call_problem(const struct webhook_request *c, const struct error *reason,
                         struct error *err)
 {
@@ -206,8 +211,9 @@ static void call_done(struct http_call *h, const struct error *reason)
     struct webhook_request *c = http_call_data(h);
     struct error err = {0};
     if (reason->code == E_UNKNOWN && !c->repeated && !call_is_late(c)) {
-        c->repeated =
-            true; /* an idle connection was closed just now; webhooks bear being asked twice */
+        /* The server has just closed an idle connection. Retrying is safe, because webhooks tolerate being called
+         * twice. */
+        c->repeated = true;
         call_send(c);
         return;
     }
@@ -227,7 +233,8 @@ static void call_send(struct webhook_request *c)
                         headers, c->question.data, c->question.len, call_time_left(c), &events, c);
 }
 
-/* The client's own limit begins anew with each byte of the answer. */
+/* The HTTP client's own timeout restarts with each byte of the response, so this timer enforces the overall
+ * deadline. */
 static void call_on_deadline(uv_timer_t *timer)
 {
     http_call_cancel(((struct webhook_request *)timer->data)->http);

@@ -1,5 +1,5 @@
-/* The servers that webhooks name (clientConfig: a URL, or a Service of the cluster), with connections that are
- * kept. One thread. */
+/* HTTPS clients with pooled connections for webhook servers, which a clientConfig names by URL or by Service. A set of
+ * clients belongs to one thread. */
 #ifndef LOGSHIP_API_WEBHOOKS_WEBHOOK_CLIENT_H
 #define LOGSHIP_API_WEBHOOKS_WEBHOOK_CLIENT_H
 
@@ -15,36 +15,42 @@ struct webhook_failures;
 
 struct webhook_clients {
     struct uv_loop_s *loop;
-    struct service_dialer *dialer;     /* to Services; NULL: there is no way */
-    struct webhook_failures *failures; /* where callers note outcomes, or NULL */
+    /* Opens connections to Services. If it is NULL, only URLs can be called. */
+    struct service_dialer *dialer;
+    /* The table in which callers record the outcomes of their calls, or NULL. */
+    struct webhook_failures *failures;
     struct map by_key;
 };
-void webhook_clients_close(struct webhook_clients *all); /* after the last call is done */
+/* Closes all clients. No call may still be in progress. */
+void webhook_clients_close(struct webhook_clients *all);
 
 struct webhook_client;
-/* The server of this clientConfig. It lives as long as it is used now and then. NULL: E_INVALID. */
+/* Returns the client for this clientConfig, and creates it if necessary. A client may be freed after some minutes
+ * without a call. Returns NULL with E_INVALID in `err` if the clientConfig is unusable. */
 struct webhook_client *webhook_client_get(struct webhook_clients *all, struct mp client_config,
                                           struct error *err);
 
-/* One call. It is over before `done` is called, which may free it. */
+/* One call to a webhook server. The call has ended by the time `done` runs, so `done` may free it. */
 struct webhook_request {
     struct webhook_client *webhook_client;
-    void (*done)(struct webhook_request *c,
-                 const struct error *err); /* err->code 0: `answer` is whole */
-    char *url;                             /* for error texts */
+    /* If err->code is 0, `answer` holds the complete response body. */
+    void (*done)(struct webhook_request *c, const struct error *err);
+    char *url; /* The full URL, for error messages. */
     char *target;
     struct buf question, answer;
     int status;
     uint64_t deadline_ms;
-    bool is_probe; /* it sends "OPTIONS *", which HTTP servers answer without their handlers */
+    /* The call sends "OPTIONS *", which HTTP servers answer without running their handlers. */
+    bool is_probe;
     bool repeated;
-    struct list link;           /* among those that wait for a connection */
-    struct uv_timer_s *timer;   /* ends the wait, and then the call */
-    struct http_client *client; /* NULL: it waits */
+    struct list link; /* Links the call into the queue of calls that wait for a connection. */
+    /* First limits the wait for a pooled connection, and then the call itself. */
+    struct uv_timer_s *timer;
+    struct http_client *client; /* The connection, or NULL while the call waits for one. */
     struct http_call *http;
 };
-/* Posts JSON; `done` always comes later. timeout_ms is for the whole call, from the wait for a
- * connection to the last byte of the answer; after it the call ends with E_TIMEOUT. */
+/* POSTs the JSON. `done` is always called asynchronously. `timeout_ms` covers the whole call, from waiting for a
+ * connection to the last byte of the response; when it expires, the call fails with E_TIMEOUT. */
 void webhook_client_post(struct webhook_clients *all, struct webhook_client *to,
                          struct webhook_request *c, struct str json, unsigned timeout_ms);
 void webhook_request_free(struct webhook_request *c);

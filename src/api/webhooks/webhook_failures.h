@@ -1,5 +1,6 @@
-/* The webhooks whose last call has failed, for `logship status`. The threads that call webhooks note each outcome, and
- * the core's thread reads them. While no webhook fails, a successful call costs one atomic load. */
+/* Tracks the webhooks whose last call failed, for `logship status`. The threads that call webhooks record each outcome,
+ * and the core thread reads the table. While no webhook is failing, recording a successful call costs one atomic
+ * load. */
 #ifndef LOGSHIP_API_WEBHOOKS_WEBHOOK_FAILURES_H
 #define LOGSHIP_API_WEBHOOKS_WEBHOOK_FAILURES_H
 
@@ -12,13 +13,17 @@
 
 struct webhook_failure {
     char *key;
-    const struct kind *kind; /* of the configuration or definition that has the webhook */
-    char *object, *name;     /* the name of that object, and that of an admission webhook or "" */
-    struct buf settings;     /* the webhook as it was called, in msgpack */
+    /* The kind of the webhook configuration or CRD that declares the webhook. */
+    const struct kind *kind;
+    /* The name of the configuration or CRD, and the name of the admission webhook, which is "" for a conversion
+     * webhook. */
+    char *object, *name;
+    struct buf settings; /* The webhook's settings at the time of the call, as msgpack. */
     struct error reason;
     uint64_t failed_ms;
-    bool is_unreachable; /* no connection could be made, so a successful one ends the failure */
-    bool is_probed;      /* a connection is being tried */
+    /* No connection could be made, so a successful probe clears the failure. */
+    bool is_unreachable;
+    bool is_probed; /* A probe of the server is in progress. */
 };
 
 struct webhook_failures {
@@ -31,12 +36,12 @@ struct webhook_call_outcome {
     const struct kind *kind;
     struct str object, name;
     struct mp settings;
-    const struct error *reason; /* code 0: the call has succeeded */
+    const struct error *reason; /* The error, whose code is 0 if the call succeeded. */
     bool has_answer;
 };
-/* Any thread. `all` may be NULL. */
+/* Records a failure, or clears it if the call succeeded. Any thread may call it. `all` may be NULL. */
 void webhook_failures_note(struct webhook_failures *all, const struct webhook_call_outcome *o);
-/* The caller holds the lock. */
+/* Removes and frees the entry. The caller must hold all->lock. */
 void webhook_failures_remove(struct webhook_failures *all, struct webhook_failure *f);
 
 #endif

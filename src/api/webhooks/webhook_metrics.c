@@ -6,7 +6,8 @@
 
 #include <pthread.h>
 
-enum { SERIES_MAX = 2000 }; /* of each metric: names of webhooks may come and go for years */
+/* The limit on series per metric. Webhook names could otherwise accumulate over years. */
+enum { SERIES_MAX = 2000 };
 
 #define PREFIX "apiserver_admission_webhook_"
 
@@ -29,12 +30,12 @@ enum { DURATION, REQUESTS, REJECTIONS, FAIL_OPEN, METRICS };
 struct series {
     char *labels;
     uint64_t count;
-    struct histogram times; /* DURATION only */
+    struct histogram times; /* Only the DURATION metric uses this. */
 };
 
 struct webhook_metrics {
     pthread_mutex_t lock;
-    struct map series[METRICS]; /* by labels */
+    struct map series[METRICS]; /* The series of each metric, keyed by their labels. */
 };
 
 struct webhook_metrics *webhook_metrics_new(void)

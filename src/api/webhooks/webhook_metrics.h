@@ -1,5 +1,5 @@
-/* Counts and times the calls of webhooks, under the names that rules for Kubernetes read. One thread counts while
- * another one reads. */
+/* Counts and times admission webhook calls, under the metric names that Kubernetes alerting rules use. One thread may
+ * record calls while another reads the metrics. */
 #ifndef LOGSHIP_API_WEBHOOKS_WEBHOOK_METRICS_H
 #define LOGSHIP_API_WEBHOOKS_WEBHOOK_METRICS_H
 
@@ -13,11 +13,11 @@ struct webhook_metrics *webhook_metrics_new(void);
 void webhook_metrics_free(struct webhook_metrics *m);
 
 struct webhook_outcome {
-    struct str name;       /* of the webhook */
-    const char *type;      /* "admit": it may change objects; "validating" */
-    const char *operation; /* "CREATE" */
-    bool failed;           /* it gave no answer that can be used */
-    int code;              /* 200, or of the refusal */
+    struct str name;       /* The name of the webhook. */
+    const char *type;      /* "admit" for a mutating webhook, and "validating" otherwise. */
+    const char *operation; /* The operation, such as "CREATE". */
+    bool failed;           /* The webhook gave no usable response. */
+    int code;              /* 200, or the HTTP code of the denial. */
     uint64_t us;
 };
 void webhook_metrics_count(struct webhook_metrics *m, const struct webhook_outcome *o);

@@ -37,7 +37,7 @@ void webhooks_put_metrics(struct webhooks *w, struct buf *out)
     webhook_metrics_put(w->metrics, out);
 }
 
-/* --- the end --- */
+/* --- finishing a review --- */
 
 static void admission_call_finish(struct admission_call *v)
 {
@@ -91,9 +91,10 @@ static void admission_call_end(struct admission_call *v)
         admission_call_finish(v);
 }
 
-/* --- those that change the object: one after the other --- */
+/* --- mutating webhooks, which are called in sequence --- */
 
-/* In the second round only those that ask for it, and saw an object that others have changed since. */
+/* The second round calls only webhooks with reinvocationPolicy: IfNeeded, and only if the object has changed since
+ * their first call. */
 static bool is_due(struct webhook *h)
 {
     const struct admission_call *v = h->of;
@@ -115,13 +116,13 @@ static void change_next(struct admission_call *v)
             v->next++;
             if (!due || !webhook_meets_conditions(h)) continue;
             if (webhook_call(h)) webhook_settle(h);
-            return; /* admission_call_settled goes on */
+            return; /* admission_call_settled continues the loop. */
         }
     }
     admission_call_end(v);
 }
 
-/* --- those that check it: all at once --- */
+/* --- validating webhooks, which are called in parallel --- */
 
 static void check_done(struct admission_call *v)
 {
@@ -145,11 +146,11 @@ static void check_rest(struct admission_call *v)
 
 static void check_all(struct admission_call *v)
 {
-    v->running = 1; /* check_rest */
+    v->running = 1; /* check_rest releases this count once it has started all calls. */
     check_rest(v);
 }
 
-/* --- answers --- */
+/* --- responses --- */
 
 static void admission_call_settled(struct webhook *h, bool own)
 {
@@ -184,7 +185,7 @@ void admission_call_answered(struct webhook *h, const struct error *err)
     webhook_settle(h);
 }
 
-/* --- the beginning --- */
+/* --- starting a review --- */
 
 static size_t count_webhooks(const struct review *r)
 {

@@ -1,8 +1,9 @@
-/* Calls the admission webhooks that a review is for (actors/objects/command/review.h).
+/* Calls the admission webhooks, and evaluates the admission policies, that match a review
+ * (actors/objects/command/review.h).
  *
- * Those that may change the object are called one after the other, and again if the object has changed
- * since; those that only check it all at once. What they say becomes the answer, with Kubernetes' words.
- * Belongs to the thread of its loop. */
+ * Mutating webhooks are called in sequence, and those that ask for reinvocation are called again if the object has
+ * changed since. Validating webhooks are called in parallel. Their responses become the review's result, with the same
+ * messages as in Kubernetes. An instance belongs to the thread of its event loop. */
 #ifndef LOGSHIP_API_WEBHOOKS_WEBHOOKS_H
 #define LOGSHIP_API_WEBHOOKS_WEBHOOKS_H
 
@@ -17,19 +18,23 @@ struct seal_keys;
 
 struct webhooks_options {
     struct uv_loop_s *loop;
-    struct inbox *home; /* of this thread */
+    struct inbox *home; /* This thread's inbox. */
     struct gate *gate;
-    struct service_dialer *dialer;     /* NULL: only webhooks with a URL can be called */
-    struct tls_config *node_tls;       /* likewise, for conversion webhooks */
-    const struct seal_keys *seal_key;  /* for Secrets */
-    struct webhook_failures *failures; /* or NULL */
+    /* Opens connections to Services. If it is NULL, only admission webhooks with a URL can be called. */
+    struct service_dialer *dialer;
+    /* If this is NULL, only conversion webhooks with a URL can be called. */
+    struct tls_config *node_tls;
+    const struct seal_keys *seal_key; /* The keys that encrypt Secrets. */
+    /* The table in which failed calls are recorded, or NULL. */
+    struct webhook_failures *failures;
 };
 struct webhooks *webhooks_new(const struct webhooks_options *options);
-void webhooks_free(struct webhooks *w); /* no review is under way */
-/* Appends what was counted (base/metric_text.h). Any thread. */
+void webhooks_free(struct webhooks *w); /* Frees the instance. No review may be in progress. */
+/* Appends the webhook metrics (base/metric_text.h). Any thread may call it. */
 void webhooks_put_metrics(struct webhooks *w, struct buf *out);
 
-/* Takes the review until `done` gets it back with its answer, now or later. */
+/* Carries out the review. It owns `r` until it passes it back to `done` with the result, which may happen
+ * synchronously. */
 void webhooks_review(struct webhooks *w, struct review *r,
                      void (*done)(void *ctx, struct review *r), void *ctx);
 

@@ -1,9 +1,9 @@
-/* Shared by the files of this folder: one review that is under way.
+/* The state of an admission review in progress, which the files in this directory share.
  *
- *   webhooks.c    the order of the calls
- *   webhook.c     one webhook: is it for the object, what has it said
- *   review_conversion.c  objects that a conversion webhook converts
- *   own_pods.c    whether an unreachable webhook stands in its own way */
+ *   webhooks.c           decides the order of the calls
+ *   webhook.c            matches one webhook against the request, calls it, and applies its response
+ *   review_conversion.c  converts objects whose kind has a conversion webhook
+ *   own_pods.c           detects an unreachable webhook that would block its own pods */
 #ifndef LOGSHIP_API_WEBHOOKS_WEBHOOKS_INTERNAL_H
 #define LOGSHIP_API_WEBHOOKS_WEBHOOKS_INTERNAL_H
 
@@ -28,17 +28,22 @@ struct webhook {
     struct admission_call *of;
     struct str name, configuration;
     const struct kind *configuration_kind;
-    struct mp doc;                      /* from its configuration */
-    const struct kind_version *version; /* that it wants */
+    struct mp doc; /* The webhook's entry in its configuration. */
+    /* The API version in which the webhook wants to see the object. */
+    const struct kind_version *version;
     char uid[UID_TEXT];
     struct webhook_request call;
     uint64_t began_us;
-    unsigned number; /* among all of the review */
+    unsigned number; /* The webhook's index among all webhooks of the review. */
     bool called, unreached;
-    bool is_hurried;       /* The review ends before its timeoutSeconds would. */
-    unsigned changes_seen; /* of the object, when it had answered */
-    struct result result;  /* http >= 400: its refusal */
-    struct buf refusal;    /* what does not fit into that, from refusal_put */
+    /* The review's deadline comes before the webhook's timeoutSeconds would expire. */
+    bool is_hurried;
+    /* The value of admission_call.changes after the webhook's last response. */
+    unsigned changes_seen;
+    /* The webhook has denied the request if result.http is 400 or higher. */
+    struct result result;
+    /* The full message and details of the denial, which do not fit into `result` (see refusal_put). */
+    struct buf refusal;
 };
 
 struct admission_call {
@@ -51,50 +56,54 @@ struct admission_call {
     unsigned round, running, changes;
     uint64_t deadline_ms;
     struct record_list warnings, annotations;
-    struct record_list changers, refusers; /* "webhook NAME", "policy NAME" */
-    struct buf refusal;                    /* of the review's result, from refusal_put */
-    struct buf object_name;                /* for admission_call_object_name */
+    /* The webhooks and policies that mutated or denied the request, each as "webhook NAME" or "policy NAME". */
+    struct record_list changers, refusers;
+    /* The full message and details of the denial in the review's result (see refusal_put). */
+    struct buf refusal;
+    struct buf object_name; /* The storage for the result of admission_call_object_name. */
     void (*after_conversion)(struct admission_call *v);
     void (*done)(void *ctx, struct review *r);
     void *ctx;
 };
 
-/* webhook.c. Whether its rules and selectors are for the object; sets its version. */
+/* Returns whether the webhook's rules and selectors match the request, and sets h->version (webhook.c). */
 bool webhook_wants(struct webhook *h);
-bool webhook_meets_conditions(struct webhook *h); /* once the object is shown in that version */
-/* Begins its call. Nonzero: there will be none, and it has its result. */
+/* Evaluates the webhook's matchConditions. The subject must already be shown in h->version. */
+bool webhook_meets_conditions(struct webhook *h);
+/* Starts the call to the webhook. Returns nonzero if no call is made, in which case h->result is already final. */
 int webhook_call(struct webhook *h);
-/* Sets the result from the answer, or from why there is none. */
+/* Sets h->result from the webhook's response, or from `err` if the call failed. */
 void webhook_apply_response(struct webhook *h, const struct error *err);
-/* By the namespaceSelector and objectSelector in `match`: of a webhook, or of the rules of a policy. */
+/* Returns whether the request matches the namespaceSelector and objectSelector in `match`, which is a webhook or the
+ * match criteria of a policy or binding. */
 bool admission_call_selects(const struct admission_call *v, struct mp match);
-/* The name of the object in a refusal, which may be its generateName. It is valid until the next call. */
+/* Returns the object's name for a denial message, falling back to its generateName. It is valid until the next call. */
 const char *admission_call_object_name(struct admission_call *v);
-/* Notes an annotation of the audit: "failed-open.validating.webhook.admission.k8s.io/round_0_index_2". */
+/* Adds an audit annotation, with a key such as "failed-open.validating.webhook.admission.k8s.io/round_0_index_2". */
 void admission_call_annotate(struct admission_call *v, struct str key, struct str value);
 
-/* Refuses in `result`, and writes the whole message and the details of the Status to `out`, for the review's notes. */
+/* Sets a denial in `result`, and writes the full message and the Status details to `out`, for the review's notes. */
 void refusal_put(struct result *result, int http, const char *reason, const char *message,
                  struct mp details, struct buf *out);
 
-/* Adds a "webhook" or "policy" to the changers or refusers, once. */
+/* Adds "webhook NAME" or "policy NAME" to the `changers` or `refusers` list, unless it is already there. */
 void admission_call_name(struct record_list *list, const char *what, struct str name);
 
-/* webhooks.c: goes on after an answer. */
+/* Continues the review after a webhook call has ended (webhooks.c). */
 void admission_call_answered(struct webhook *h, const struct error *err);
 
-/* review_conversion.c. True: the subject is shown in this version.
- * Else it is converted, and `then` is called, now or later, perhaps with a refusal in the review. */
+/* Returns true if the subject is already available in this version. Otherwise it starts a conversion and calls `then`,
+ * possibly synchronously; if the conversion failed, the review's result is a denial by then (review_conversion.c). */
 bool admission_call_shows(struct admission_call *v, const struct kind_version *version,
                           void (*then)(struct admission_call *v));
-/* Likewise converts the parameters of the next policy. */
+/* Converts the parameters of the next policy to the version that it needs, and then calls `then`. */
 void admission_call_convert_params(struct admission_call *v, struct policy_params *p,
                                    void (*then)(struct admission_call *v));
-/* Gives the review the changed object in its stored version. */
+/* Converts the mutated object back to its stored version, puts it into the review, and then calls `then`. */
 void admission_call_convert_back(struct admission_call *v, void (*then)(struct admission_call *v));
 
-/* own_pods.c. Calls `then` later: is the object one of the pods behind the webhook's Service, or does it make
- * them? */
+/* Determines whether the object is one of the pods that back the webhook's Service, or something that these pods need
+ * in order to run and be reached. It passes the result to `then`, possibly synchronously (own_pods.c). */
 void own_pods_find(struct webhook *h, void (*then)(struct webhook *h, bool own));
 
 #endif

@@ -1,4 +1,4 @@
-/* POST pods/x/binding and POST bindings: the decision of an external scheduler. */
+/* Serves POST pods/NAME/binding and POST bindings, with which an external scheduler assigns a pod to a node. */
 #include "api/admission/admit.h"
 #include "api/server/reply.h"
 #include "api/write/handlers.h"
@@ -15,7 +15,7 @@ static void bind_answer(struct request *r, const struct result *result)
         reply_status(r, &(struct status){.code = 201});
 }
 
-/* The state of the request: its options, and the pod's name, which a mutation cannot change. */
+/* The handler's state: the request's options, and the pod's name, which admission may not change. */
 struct binding_request {
     struct write_options options;
     char name[];

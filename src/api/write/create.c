@@ -1,4 +1,5 @@
-/* New objects: POST, PUT of some kinds, and apply of an object that does not exist. */
+/* Creates objects, for POST, for PUT of the kinds that allow it, and for server-side apply to an object that does not
+ * exist. */
 #include "api/write/create.h"
 
 #include "api/admission/admit.h"
@@ -26,14 +27,14 @@ enum { CREATE_TRIES = 8, GENERATED_BASE_MAX = 58 };
 
 struct creation {
     struct write_options options;
-    /* The object in the stored form, which fits the schema. Its metadata is still as the client sent it. */
+    /* The object in the stored form, pruned to the schema. Its metadata is still as the client sent it. */
     struct buf doc;
-    struct buf
-        managed; /* its managedFields, if they are known already: after an apply, and after admission */
+    /* The object's managedFields, if they are already known, which is the case after an apply or mutating admission. */
+    struct buf managed;
     bool is_admitted; /* `doc` has been through the mutating phase. */
     struct causes errors;
     unsigned tries;
-    bool generates; /* the name, from metadata.generateName */
+    bool generates; /* The name is generated from metadata.generateName. */
     char name[256];
 };
 
@@ -46,7 +47,7 @@ static void creation_free(void *state)
     mem_free(c);
 }
 
-/* Reads what an earlier step has written. */
+/* Reads a document that an earlier step wrote. */
 static struct mp create_read(const struct buf *b)
 {
     return mp_whole(b->data, b->len);
@@ -82,17 +83,18 @@ static void create_answer(struct request *r, const struct result *result)
         create_begin(r);
     else if (exists && c->options.applied)
         create_apply_again(r);
+    /* A 404 for a creation can only mean that the namespace is missing. */
     else if (result->http == 404 && !is_denied && r->route.ns.p)
-        reply_missing(r, kind_namespace->resource, r->route.ns); /* nothing else can be missing */
+        reply_missing(r, kind_namespace->resource, r->route.ns);
     else if (result->http >= 400)
         reply_refusal(r, str_of(c->name), result);
     else
         reply_result(r, 201, result);
 }
 
-/* Appends `doc` with its managedFields. The client owns the fields that it sent, with their
- * defaults (`sent`), whatever the server makes of them. managedFields in the request are read from
- * the original document, since preparing the metadata removes them. */
+/* Appends `doc` with its managedFields. The client owns the fields in `sent`, which is its document with defaults,
+ * regardless of how the server changes them. Any managedFields in the request are read from the original document,
+ * because prepare_metadata removes them. */
 static void create_track(struct request *r, struct mp sent, struct mp doc, struct buf *out)
 {
     struct creation *c = r->state;
@@ -133,8 +135,8 @@ static void create_refuse_terminating(struct request *r)
                                      .causes = &(struct causes){&cause, 1, 1}});
 }
 
-/* A missing or terminating namespace is reported before errors in the object. `f` has the
- * namespace, or is NULL. */
+/* A missing or terminating namespace is reported in preference to validation errors. `f` is the fetch of the namespace,
+ * or NULL for a cluster-scoped object. */
 static void create_refuse(struct request *r, struct fetch *f)
 {
     const struct creation *c = r->state;
@@ -162,8 +164,8 @@ static bool create_check(struct request *r, struct mp doc)
     return false;
 }
 
-/* Appends the complete document: metadata, initial status, defaults, validation, managedFields.
- * False: answered. */
+/* Appends the complete, validated document, with metadata, initial status, defaults and managedFields. Returns false if
+ * it is invalid, in which case an error response is sent. */
 static bool create_document(struct request *r, struct buf *out)
 {
     struct creation *c = r->state;
@@ -186,7 +188,7 @@ static bool create_document(struct request *r, struct buf *out)
     return true;
 }
 
-/* Takes the references of `parts`. */
+/* Sends the create command, which takes over the references in `parts`. */
 static void create_send(struct request *r, const struct object_parts *parts)
 {
     struct creation *c = r->state;
@@ -204,7 +206,8 @@ static void create_send(struct request *r, const struct object_parts *parts)
     write_send(r, command, NULL, NULL, create_answer);
 }
 
-/* False: the result of this request depends on more than a struct pod_request has. */
+/* Fills in the key for the equal_pods cache. Returns false if the request cannot be cached, because its result depends
+ * on more than that key. */
 static bool create_describe(struct request *r, struct pod_request *out)
 {
     struct str type = http_header(r->x, "Content-Type");
@@ -278,7 +281,8 @@ static void create_mutated(struct request *r, struct mp doc)
     create_try(r);
 }
 
-/* Webhooks and policies see what the client sent with its defaults and owners, but without the server's own fields. */
+/* Webhooks and policies see the client's document with defaults and managedFields, but without the fields that only the
+ * server sets. */
 static void create_mutate(struct request *r)
 {
     struct creation *c = r->state;
@@ -296,7 +300,7 @@ static void create_mutate(struct request *r)
     admit_request(r, &a, REVIEW_MUTATE, create_mutated);
 }
 
-/* Goes on with `doc`, which is still in the form of the route's version. */
+/* Continues with c->doc, which is still in the route's API version. */
 static void create_decoded(struct request *r)
 {
     struct creation *c = r->state;
@@ -326,7 +330,7 @@ static void create_parse(struct request *r)
     if (!body_check_structure(r, &c->options, doc, &c->doc)) return;
     doc = create_read(&c->doc);
     uint64_t version = 0;
-    /* A PUT may name the version of a deleted object. */
+    /* A PUT may carry the resourceVersion of a deleted object. */
     bool stores = !r->route.name.p && !c->options.dry_run;
     if (stores && str_to_u64(mp_str(mp_path(doc, "metadata.resourceVersion")), &version) && version)
         reply_error(r, 400, NULL, "resourceVersion should not be set on objects to be created");

@@ -1,12 +1,11 @@
-/* Creation by other verbs than POST. */
+/* Creates objects on behalf of requests other than POST. */
 #ifndef LOGSHIP_API_WRITE_CREATE_H
 #define LOGSHIP_API_WRITE_CREATE_H
 
 #include "api/write/write.h"
 
-/* Creates the object of an applied configuration. Replaces the state of the verb, and takes over
- * what the buffers hold. If another client creates the object at the same time, the patch starts
- * again. */
+/* Creates the object for a server-side apply. It replaces r->state and takes ownership of the contents of both buffers.
+ * If another client creates the object at the same time, the patch is restarted. */
 void create_applied(struct request *r, const struct write_options *o, struct buf *doc,
                     struct buf *managed);
 

@@ -1,12 +1,12 @@
-/* DELETE of one object. */
+/* Serves DELETE for a single object. */
 #include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
 #include "base/mem.h"
 
-/* The object has the version of its removal, as in the event of a watch. A pod that was removed at once is shown with a
- * grace period of 0. */
+/* Responds with the removed object, which has the resourceVersion of its removal, as in a watch event. A pod that was
+ * removed immediately is shown with a grace period of 0. */
 static void delete_reply_removed(struct request *r, const struct result *result)
 {
     const struct delete_options *options = r->state;
@@ -45,7 +45,7 @@ static void delete_answer(struct request *r, const struct result *result)
                                      .uid = uid});
 }
 
-/* The deprecated orphanDependents=false is answered with 202 while dependents are being deleted. */
+/* With the deprecated orphanDependents=false, the response is 202 Accepted while dependents are still being deleted. */
 static void delete_answer_cascading(struct request *r, const struct result *result)
 {
     if (result->http >= 400 || result->removed || !result->object)
@@ -62,7 +62,7 @@ static void delete_if_found(struct request *r, struct fetch *f)
         reply_not_found(r);
 }
 
-/* The system's own priority classes cannot be deleted. */
+/* The system PriorityClasses cannot be deleted. For those, this sends a 403 and returns true. */
 static bool delete_is_forbidden(struct request *r)
 {
     struct str name = r->route.name;
@@ -83,7 +83,7 @@ void serve_delete(struct request *r)
     if (!delete_options_parse(r, &o) || delete_is_forbidden(r)) return;
     istr ns = NULL;
     if (r->route.ns.p && !(ns = istr_find(r->route.ns))) {
-        /* There is no such namespace, or it has not reached this master yet. */
+        /* The namespace does not exist, or this master has not seen it yet. */
         fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE,
                     delete_if_found);
         return;

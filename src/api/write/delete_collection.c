@@ -1,5 +1,5 @@
-/* DELETE of a collection: deletes all objects that the selectors match, with a limited number of
- * commands at a time, and answers with the list of them when the last command is decided. */
+/* Serves DELETE for a collection. It deletes all objects that match the selectors, with a limited number of commands in
+ * flight, and responds with the list of those objects once the last command is decided. */
 #include "api/read/filter.h"
 #include "api/read/list.h"
 #include "api/server/conversion.h"
@@ -13,11 +13,11 @@ enum { BULK_IN_FLIGHT = 256 };
 struct bulk_delete {
     struct delete_options options;
     struct filter filter;
-    int64_t limit;           /* only the first ones, in the order of a list; 0: all */
-    struct object **objects; /* references */
+    int64_t limit;           /* The number of objects to delete, in list order, or 0 for all. */
+    struct object **objects; /* References to the objects to delete. */
     size_t count, next, in_flight;
     uint64_t revision;
-    struct result worst; /* the first refusal that was not a NotFound */
+    struct result worst; /* The first failure other than NotFound. */
 };
 
 static void bulk_free(void *state)
@@ -53,7 +53,7 @@ static void bulk_answer(struct command *c, const struct result *result)
         s->worst = *result;
         s->worst.object = NULL;
         s->worst.notes = doc_ref(result->notes);
-        s->next = s->count; /* send no more commands */
+        s->next = s->count; /* Send no more commands. */
     }
     if (result->revision > s->revision) s->revision = result->revision;
     bulk_continue(r);
@@ -66,7 +66,8 @@ static void bulk_continue(struct request *r)
     while (s->next < s->count && s->in_flight < BULK_IN_FLIGHT) {
         struct object *o = s->objects[s->next++];
         struct command *c = delete_command(r, &s->options, o->id->ns, object_name(o));
-        if (!c->has_uid) c->uid = o->id->uid; /* not a newer object of the same name */
+        /* The UID precondition protects a newer object with the same name from being deleted. */
+        if (!c->has_uid) c->uid = o->id->uid;
         c->has_uid = true;
         s->in_flight++;
         request_send_command(r, c, bulk_answer);

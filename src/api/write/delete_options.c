@@ -24,7 +24,7 @@ static bool options_refuse_value(struct request *r, const char *field, const cha
     return options_refuse(r, field, message.data);
 }
 
-/* Query parameters only count when there is no body, not even an empty object. */
+/* Query parameters apply only if there is no body. Even an empty object overrides them. */
 static struct str options_param(struct request *r, struct mp body, const char *name)
 {
     return body.type == MP_MAP ? (struct str){0} : http_param(r->x, name);
@@ -45,12 +45,13 @@ static bool options_grace(struct request *r, struct mp body, struct delete_optio
     if (grace > INT32_MAX)
         return options_refuse(r, "gracePeriodSeconds",
                               "Invalid value: must be a number of seconds");
-    o->grace_s = grace < 0 ? 1 : (int32_t)grace; /* as in Kubernetes, a negative number means 1 */
+    /* As in Kubernetes, a negative value means 1. */
+    o->grace_s = grace < 0 ? 1 : (int32_t)grace;
     return true;
 }
 
-/* The deprecated way to choose the propagation. In a query, all but "false" and "0" means yes.
- * True: it was given. */
+/* Reads orphanDependents, the deprecated way to choose the propagation, and returns whether it was set. As a query
+ * parameter, any value other than "false" and "0" is true. */
 static bool options_orphan(struct request *r, struct mp body, struct delete_options *o)
 {
     struct str param = options_param(r, body, "orphanDependents");
@@ -77,7 +78,7 @@ static bool options_propagation(struct request *r, struct mp body, struct delete
         return options_refuse_value(r, "propagationPolicy", "Invalid value", text,
                                     "orphanDependents and deletionPropagation cannot be both "
                                     "set");
-    if (!text.p) return true; /* an empty one is invalid */
+    if (!text.p) return true; /* An empty value is not absent, and is rejected below. */
     for (size_t i = 0; i < COUNT_OF(names); i++)
         if (str_is(text, names[i].name)) {
             o->propagation = names[i].propagation;
@@ -92,11 +93,11 @@ static void options_preconditions(struct mp body, struct delete_options *o)
 {
     struct str uid = mp_str(mp_path(body, "preconditions.uid"));
     struct str version = mp_str(mp_path(body, "preconditions.resourceVersion"));
-    /* An invalid version matches no object: no revision gets that high. */
+    /* An invalid resourceVersion must match no object, and no revision ever reaches INT64_MAX. */
     if (version.n && (!str_to_u64(version, &o->revision) || o->revision > INT64_MAX))
         o->revision = INT64_MAX;
     o->has_uid = uid.n > 0;
-    /* An invalid UID matches no object: all ones is never assigned. */
+    /* An invalid UID must match no object, and the UID with all bits set is never assigned. */
     if (uid.n && !uid_parse(uid, &o->uid)) memset(&o->uid, 0xff, sizeof o->uid);
 }
 

@@ -5,18 +5,18 @@
 
 enum { KEPT = 8, BODY_MAX = 64 * 1024 };
 
-/* A request and its result. The body has the name, if any, between `before` and `after`. */
+/* A cached request and its result. The request body is `before`, then the pod's name if it has one, then `after`. */
 struct equal_pod {
-    struct buf text; /* what the slices below point into */
+    struct buf text; /* The storage for the entry's strings. */
     struct str target, manager, before, after;
     istr user;
     int64_t now_s;
-    struct object_parts made; /* body NULL: nothing is kept here */
+    struct object_parts made; /* The result. made.body is NULL if the entry is unused. */
 };
 
 struct equal_pods {
     struct equal_pod pods[KEPT];
-    unsigned next; /* to be replaced */
+    unsigned next; /* Selects the entry to replace next. */
     uint64_t found;
 };
 
@@ -83,8 +83,8 @@ uint64_t equal_pods_found(const struct equal_pods *e)
     return e->found;
 }
 
-/* Finds "name": "NAME" if the name stands in quotes only there. A text with \u could spell the name of the pod
- * in another way, and the place found would be that of something else. */
+/* Finds the offset of NAME in "name": "NAME", provided that the quoted name occurs nowhere else. A body with \u escapes
+ * is not accepted, because it could spell the pod's name differently, and the match would then be some other field. */
 static bool find_name(struct str body, struct str name, size_t *at)
 {
     buf_auto struct buf quoted = BUF_INIT;
@@ -114,7 +114,7 @@ void equal_pods_keep(struct equal_pods *e, const struct pod_request *r,
     if (r->body.n > BODY_MAX || (made->name.n && !find_name(r->body, made->name, &at))) return;
     struct equal_pod *p = &e->pods[e->next++ % KEPT];
     equal_pod_clear(p);
-    /* Reserved first: the slices point into it. */
+    /* Reserve all the space first, because growing the buffer would invalidate the strings that point into it. */
     buf_reserve(&p->text, r->body.n + r->target.n + r->manager.n + made->name.n +
                               made->generate_name.n + made->node.n + 1);
     struct str body = keep_text(&p->text, r->body);

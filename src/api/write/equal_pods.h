@@ -1,19 +1,19 @@
-/* Pods that clients create one by one from one template: their requests differ in the pod's name only, or in
- * nothing if the name is generated. What was made of the last such requests is kept, so that an equal one
- * costs a comparison instead of parsing, validation and defaults.
+/* A cache for clients that create pods one by one from the same template. Their requests differ only in the pod's name,
+ * or not at all if the name is generated. The results of the last few requests are kept, so that an equal request costs
+ * a comparison instead of parsing, validation and defaulting.
  *
- * managedFields hold the second of the write, so a pod is only equal to others of the same second. Pure, and one
- * thread. */
+ * managedFields contain the time of the write in seconds, so only requests within the same second are equal. The cache
+ * does no I/O and belongs to one thread. */
 #ifndef LOGSHIP_API_WRITE_EQUAL_PODS_H
 #define LOGSHIP_API_WRITE_EQUAL_PODS_H
 
 #include "proto/object/object.h"
 
-/* Everything that the result depends on. */
+/* The cache key, which is everything that the result of a request depends on. */
 struct pod_request {
-    struct str target;  /* path and parameters */
-    struct str manager; /* of the fields */
-    struct str body;    /* JSON */
+    struct str target;  /* The path and the query parameters. */
+    struct str manager; /* The name of the field manager. */
+    struct str body;    /* The JSON request body. */
     istr user;
     int64_t now_s;
 };
@@ -23,12 +23,13 @@ struct equal_pods *equal_pods_new(void);
 void equal_pods_forget(struct equal_pods *e);
 void equal_pods_free(struct equal_pods *e);
 
-/* What is to be stored for this request. The caller owns the references; the name points into the request's
- * body, and the others into `e` until the next call. False: it is not known. */
+/* Looks up the object to store for this request, and returns false on a cache miss. The caller owns the document
+ * references in `out`. The name points into the request's body; the other strings point into `e` and are valid until
+ * the next call. */
 bool equal_pods_find(struct equal_pods *e, const struct pod_request *r, struct object_parts *out);
-/* How many requests were known. */
+/* Returns the number of cache hits. */
 uint64_t equal_pods_found(const struct equal_pods *e);
-/* Remembers what a valid request led to, unless its name is not easily told from the rest. */
+/* Caches the result of a valid request, unless the pod's name cannot be located unambiguously in the body. */
 void equal_pods_keep(struct equal_pods *e, const struct pod_request *r,
                      const struct object_parts *made);
 

@@ -5,10 +5,11 @@
 #include "base/mem.h"
 #include "proto/object/edit.h"
 
-/* A rule grants verbs times names times resources times groups, and each single right is compared
- * with the user's rules. What would take longer is refused, and not checked. */
+/* A rule grants every combination of its verbs, names, resources and groups, and each of these permissions is compared
+ * with the user's rules. A role that exceeds these limits is rejected without being checked in full. */
 enum { GRANTS_MAX = 100 * 1000, COMPARISONS_MAX = 50 * 1000 * 1000 };
-/* Bytes of a refusal that names the missing rights. One right may be as long as a request. */
+/* The size in bytes at which the list of missing permissions in an error is cut off. A single permission can be as long
+ * as a request. */
 enum { MISSING_MAX = 16 * 1024 };
 
 struct escalation {
@@ -16,7 +17,8 @@ struct escalation {
     struct rbac_user *user;
     struct str ns;
     size_t checked, most;
-    /* What is missing: verbs on one resource, or on one path, are a line. */
+    /* The last missing permission, and the text that lists them all. Verbs on the same resource or path share a
+     * line. */
     struct rbac_access last;
     struct buf missing;
 };
@@ -32,7 +34,7 @@ static bool same_object(const struct rbac_access *a, const struct rbac_access *b
            a->name.p == b->name.p;
 }
 
-/* {APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]} */
+/* Adds a missing permission to the text, in the form {APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]}. */
 static void grant_put_missing(struct escalation *g, const struct rbac_access *a)
 {
     struct buf *out = &g->missing;
@@ -59,7 +61,8 @@ static bool grant_check(void *ctx, const struct rbac_access *a)
     struct escalation *g = ctx;
     struct rbac_access in_namespace = *a;
     in_namespace.ns = g->ns;
-    /* Also for paths: a binding in a namespace gives no access to them, so it may be repeated. */
+    /* The namespace applies to non-resource URLs too. A RoleBinding gives no access to them, so a user who has such a
+     * rule through one may safely grant it again. */
     if (!rbac_allows(g->table, g->user, &in_namespace, NULL)) grant_put_missing(g, a);
     return ++g->checked < g->most && g->missing.len < MISSING_MAX;
 }
@@ -70,7 +73,8 @@ static bool next_rule(void *ctx, const struct rbac_rule *rule)
     return true;
 }
 
-/* How many single rights can be compared with the rules that the user has. */
+/* Returns how many individual permissions can be checked within the limits, given the number of rules that the user
+ * has. */
 static size_t grants_most(const struct escalation *g)
 {
     size_t cost = rbac_each_rule(g->table, g->user, g->ns, next_rule, NULL);
@@ -87,7 +91,8 @@ static void put_groups(struct mp groups, struct buf *out)
     buf_putc(out, ']');
 }
 
-/* Does the user have all these rights in the route's namespace? False: answered. */
+/* Returns whether the user has all permissions of these rules in the route's namespace, and sends an error response if
+ * not. */
 static bool has_permissions(struct request *r, struct rbac_user *u, struct str name,
                             const struct rbac_rule *rules, size_t count)
 {
@@ -183,7 +188,8 @@ static bool check_binding(struct request *r, struct rbac_user *u, struct mp next
     return has_permissions(r, u, mp_str(mp_path(next, "metadata.name")), rules, count);
 }
 
-/* Without what the garbage collector changes, and what follows from any change. */
+/* Appends the document without the fields that the garbage collector edits, and without those that change on every
+ * write. */
 static void put_own_content(struct mp doc, struct buf *out)
 {
     static const struct edit of_others[] = {{.key = "finalizers"},

@@ -1,12 +1,13 @@
-/* Users cannot grant rights that they do not have: checks on writing roles and bindings, as in Kubernetes. */
+/* Prevents privilege escalation through RBAC. As in Kubernetes, a user who writes a role or a binding cannot grant
+ * permissions that the user does not have. */
 #ifndef LOGSHIP_API_WRITE_ESCALATION_H
 #define LOGSHIP_API_WRITE_ESCALATION_H
 
 #include "api/server/request.h"
 
-/* May the request's user store `next`, whole documents? A role needs all rights that it grants, or
- * the verb `escalate` on it; a binding needs those of its role, or the verb `bind` on that.
- * `old` of type MP_END: the object is new. False: answered. */
+/* Returns whether the request's user may store `next`, and sends an error response if not. Writing a role requires all
+ * permissions that it grants, or the verb `escalate` on it. Writing a binding requires all permissions of its role, or
+ * the verb `bind` on that role. `old` and `next` are complete documents, and `old` has type MP_END for a new object. */
 bool escalation_check(struct request *r, struct mp old, struct mp next);
 
 #endif

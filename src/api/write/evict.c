@@ -1,6 +1,6 @@
-/* POST pods/x/eviction: a deletion that respects the pod's disruption budget. Before the pod is
- * deleted, the disruptions that the budget's status allows are reduced by one, on condition that
- * the budget has not changed since it was read. A budget without a status allows nothing. */
+/* Serves POST pods/NAME/eviction, a deletion that respects the pod's PodDisruptionBudget. Before the pod is deleted,
+ * status.disruptionsAllowed of the budget is decremented, on the condition that the budget has not changed since it was
+ * read. A budget without a status allows no disruptions. */
 #include "api/admission/admit.h"
 #include "api/server/reply.h"
 #include "api/write/delete_options.h"
@@ -18,8 +18,8 @@ enum { EVICT_TRIES = 20 };
 
 struct eviction {
     struct delete_options options;
-    struct buf doc;     /* the Eviction as posted */
-    struct object *pod; /* a reference, or NULL */
+    struct buf doc;     /* The Eviction that the client posted. */
+    struct object *pod; /* A reference to the pod, or NULL. */
     unsigned tries;
 };
 
@@ -56,7 +56,7 @@ static void evict_delete(struct request *r)
 
 static void evict_start(struct request *r);
 
-/* 409: the pod has changed since it was read. */
+/* A 409 means that the pod has changed since it was read, so the eviction is retried. */
 static void evict_unready_answer(struct request *r, const struct result *result)
 {
     struct eviction *e = r->state;
@@ -66,7 +66,8 @@ static void evict_unready_answer(struct request *r, const struct result *result)
         evict_answer(r, result);
 }
 
-/* On condition that the pod has not changed: it may have become ready, and count for the budget. */
+/* Deletes the pod only if it has not changed, because it may have become ready and would then count toward the
+ * budget. */
 static void evict_unready(struct request *r)
 {
     const struct eviction *e = r->state;
@@ -86,7 +87,7 @@ static void evict_budget_updated(struct request *r, const struct result *result)
         evict_delete(r);
 }
 
-/* The budget's status with one disruption less, and with the pod among the disrupted ones. */
+/* Returns the budget's status with disruptionsAllowed decremented and the pod added to disruptedPods. */
 static struct doc *evict_status(struct request *r, const struct object *budget)
 {
     char now[TIME_TEXT];
@@ -114,7 +115,7 @@ static void evict_update_budget(struct request *r, const struct object *budget)
         command_new(COMMAND_STATUS, budget->id->kind, budget->id->ns, object_name(budget), r->user);
     c->revision = budget->revision;
     c->status = evict_status(r, budget);
-    /* The client needs no right to this write, so admission is told that the API server makes it. */
+    /* The client needs no permission for this write, so admission sees the API server as its user. */
     c->requester =
         RECORD_DOC(FIELD_MAP("user", FIELD_TEXT("username", "system:apiserver"),
                              FIELD_ARRAY("groups", FIELD_TEXT(NULL, "system:authenticated"),
@@ -122,13 +123,13 @@ static void evict_update_budget(struct request *r, const struct object *budget)
     request_command(r, c, evict_budget_updated);
 }
 
-/* The status belongs to an older spec, or there is none yet. */
+/* Returns whether the budget has no status yet, or one that belongs to an older spec. */
 static bool evict_is_stale(const struct object *budget)
 {
     return mp_i64(status_path(budget->status, "observedGeneration"), 0) < budget->generation;
 }
 
-/* Without Retry-After: client libraries that obey it would block in this call for minutes. */
+/* The 429 has no Retry-After header, because client libraries that honor it would block in this call for minutes. */
 static void evict_refuse(struct request *r, const struct object *budget)
 {
     char message[800];
@@ -157,8 +158,8 @@ static void evict_refuse(struct request *r, const struct object *budget)
                                      .causes = &causes});
 }
 
-/* An unready pod can go if the budget has enough healthy pods without it, or if the budget always
- * lets such pods go. */
+/* Returns whether the pod can be evicted without using up a disruption. That holds for an unready pod if the budget has
+ * enough healthy pods without it, or if its policy is AlwaysAllow. */
 static bool evict_is_uncounted(const struct object *budget, const struct object *pod)
 {
     if (status_condition_is_true(pod->status, "Ready")) return false;
@@ -224,7 +225,7 @@ static void evict_pod(struct request *r)
                     (struct str){0}, FRESH_LINEARIZABLE, evict_with_budgets);
 }
 
-/* As in Kubernetes, admission judges the Eviction, and not the deletion that follows from it. */
+/* As in Kubernetes, admission applies to the Eviction and not to the resulting deletion. */
 static void evict_admitted(struct request *r, struct mp doc)
 {
     struct eviction *e = r->state;

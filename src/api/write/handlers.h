@@ -1,6 +1,6 @@
-/* The writing verbs, and subresources that are written.
+/* The handlers of the write verbs, and of the subresources that are only written.
  *
- * Each handler answers the request, now or later. */
+ * Each handler responds to the request, either immediately or later. */
 #ifndef LOGSHIP_API_WRITE_HANDLERS_H
 #define LOGSHIP_API_WRITE_HANDLERS_H
 
@@ -11,7 +11,7 @@ void serve_update(struct request *r);
 void serve_patch(struct request *r);
 void serve_delete(struct request *r);
 void serve_delete_collection(struct request *r);
-void serve_bind(struct request *r);  /* POST pods/x/binding, POST bindings */
-void serve_evict(struct request *r); /* POST pods/x/eviction */
+void serve_bind(struct request *r);  /* Serves POST pods/NAME/binding and POST bindings. */
+void serve_evict(struct request *r); /* Serves POST pods/NAME/eviction. */
 
 #endif

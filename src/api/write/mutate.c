@@ -1,6 +1,6 @@
-/* PUT and PATCH, of an object, its status, its scale or its finalizers: reads the current version,
- * makes the next one from it, and stores it on condition that the object has not changed meanwhile.
- * If it has, this starts again, unless the client named a version. */
+/* Serves PUT and PATCH for an object and for subresources such as status, scale and finalize. It reads the current
+ * version, computes the next one, and stores it on the condition that the object has not changed in the meantime. On a
+ * conflict it starts again, unless the client specified a resourceVersion. */
 #include "api/write/mutate.h"
 
 #include "api/admission/admit.h"
@@ -62,7 +62,8 @@ static void mutate_pods_fetched(struct request *r, struct fetch *f)
     reply_result(r, 200, &done);
 }
 
-/* A namespace that now enforces more tells which of its pods break that. */
+/* If the update makes a Namespace enforce a stricter Pod Security level, this returns true and responds later, with
+ * warnings about the existing pods that violate it. */
 static bool mutate_tightens(struct request *r, const struct result *result)
 {
     struct mutation *m = r->state;
@@ -92,8 +93,8 @@ static void mutate_answer(struct request *r, const struct result *result)
         reply_result(r, 200, result);
 }
 
-/* Removing the last finalizer of an object that is being deleted removes the object. The answer is
- * then its last version, without the finalizer. */
+/* Removing the last finalizer of an object that is being deleted removes the object. The response is then its last
+ * version without the finalizer, so that version is kept here. */
 static void mutate_keep_final_version(struct mutation *m, const struct object *sealed,
                                       const struct command *c)
 {
@@ -112,7 +113,7 @@ static bool mutate_same_metadata(const struct attempt *a, const struct object_pa
     return mp_same(doc_path(a->old->body, "metadata"), doc_path(next->body, "metadata"));
 }
 
-/* Compares only what this target can change. */
+/* Compares only the parts that this write target can change. */
 static bool mutate_is_same(const struct mutation *m, const struct attempt *a,
                            const struct object_parts *next)
 {
@@ -120,17 +121,17 @@ static bool mutate_is_same(const struct mutation *m, const struct attempt *a,
     return status_same(a->old->status, next->status) && mutate_same_metadata(a, next);
 }
 
-/* Moves the changed parts into the command, and frees the others. The command for a status has a
- * body only when metadata has changed. */
+/* Moves the changed parts into the command and frees the others. A status command gets a body only if the metadata
+ * changes too. */
 static void mutate_take_parts(struct request *r, const struct attempt *a,
                               struct object_parts *parts, struct command *c, struct object *sealed)
 {
     bool status = c->op == COMMAND_STATUS;
     bool body = !status || a->managed.len || !mutate_same_metadata(a, parts);
-    if (status)
-        c->status = parts->status ? parts->status : doc_empty();
+    if (status) c->status = parts->status ? parts->status : doc_empty();
+    /* A custom resource may have stored its status in the body before its CRD had a status subresource. */
     else if (r->route.kind->custom && !a->old->status.form)
-        c->status = parts->status; /* stored in the body before the kind had a status subresource */
+        c->status = parts->status;
     else
         doc_unref(parts->status);
     if (!body)
@@ -143,7 +144,7 @@ static void mutate_take_parts(struct request *r, const struct attempt *a,
 
 /* --- admission, and the command --- */
 
-/* The read of the current version was linearizable, so this master knows all rules. */
+/* The current version came from a linearizable read, so this master already knows all admission rules. */
 static void mutate_admit(struct request *r, struct mp doc, enum review_phase phase, admit_fn *then)
 {
     const struct mutation *m = r->state;
@@ -160,7 +161,7 @@ static void mutate_answer_unchanged(struct request *r, struct mp doc)
     mutate_answer(r, &(struct result){.http = 200, .object = m->attempt.sealed});
 }
 
-/* An update that changes nothing sends no command, so its validating phase is here. */
+/* An update that changes nothing sends no command to the leader, so its validating admission phase runs here. */
 static void mutate_unchanged(struct request *r)
 {
     const struct mutation *m = r->state;
@@ -205,7 +206,7 @@ static void mutate_store(struct request *r, struct mp admitted)
     if (m->target == TARGET_STATUS && !parts.status && a->old->status.form)
         parts.status = doc_empty();
     if (m->stored) parts.body = conversion_name_version(parts.body, definition_of(r->route.kind));
-    /* Writing an object unchanged moves it into the storage version. */
+    /* Rewriting an unchanged object migrates it to the storage version. */
     bool moves = m->stored && m->target == TARGET_OBJECT &&
                  conversion_is_needed(r->definition->storage, m->stored);
     if (moves || !mutate_is_same(m, a, &parts) ||
@@ -218,8 +219,8 @@ static void mutate_store(struct request *r, struct mp admitted)
     mutate_unchanged(r);
 }
 
-/* The leader does not have the Scale, so its validating phase is here. It is shown the Scale that will result, since
- * of all that was sent only the number is stored. */
+/* The leader never sees the Scale, so its validating admission phase runs here. Admission is shown the resulting Scale,
+ * because only the replica count from the request is stored. */
 static void mutate_validate_scale(struct request *r, struct mp requested)
 {
     const struct mutation *m = r->state;
@@ -285,7 +286,7 @@ static void mutate_missing(struct request *r)
         reply_not_found(r);
         return;
     }
-    if (!authorize_route(r, VERB_CREATE)) return; /* updating was allowed already */
+    if (!authorize_route(r, VERB_CREATE)) return; /* Only the update was authorized so far. */
     if (applies) {
         mutate_apply_new(r);
         return;
@@ -313,7 +314,7 @@ static void mutate_attempt(struct request *r, struct object *sealed)
 {
     struct mutation *m = r->state;
     struct attempt *a = &m->attempt;
-    object_ref(sealed); /* It may be that of the attempt before. */
+    object_ref(sealed); /* The previous attempt may hold the only reference. */
     attempt_free(a);
     a->sealed = sealed;
     a->old = seal_open(r->api->options.seal_key, sealed, &a->err);
@@ -382,7 +383,7 @@ void serve_update(struct request *r)
     if (!write_options_parse(r, &m->options) || !ownership_check(r, false)) return;
     if (!body_read(r, type, false, &m->input)) return;
     struct mp doc = mp_read_buf(&m->input);
-    /* Kubernetes checks these before it looks for the object. */
+    /* Kubernetes checks the name and namespace before it looks up the object. */
     if (!body_check_named(r, doc) || !body_check_path(r, doc)) return;
     struct str version = mp_str(mp_path(doc, "metadata.resourceVersion"));
     m->has_version = version.n && !str_is(version, "0");
@@ -401,7 +402,7 @@ static bool mutate_patch_type(struct request *r, struct mutation *m)
     struct str header = http_header(r->x, "Content-Type");
     struct media media = {0};
     media_next(&header, &media);
-    /* A strategic merge needs a type that says how to merge lists. */
+    /* A strategic merge patch needs a schema that says how to merge lists, which custom resources lack. */
     bool custom = r->route.kind->custom;
     for (size_t i = 0; i < COUNT_OF(types); i++) {
         m->how = types[i].how;
@@ -416,8 +417,8 @@ static bool mutate_patch_type(struct request *r, struct mutation *m)
     return false;
 }
 
-/* A patch of null changes nothing, except as a merge patch, where it would replace the object by
- * null. */
+/* A null patch changes nothing, so it is replaced with an empty one. A null merge patch is left alone, because it would
+ * replace the object with null. */
 static void mutate_read_null(struct mutation *m)
 {
     if (m->how == MUTATE_MERGE || mp_read_buf(&m->input).type != MP_NIL) return;
@@ -425,7 +426,7 @@ static void mutate_read_null(struct mutation *m)
     (m->how == MUTATE_JSON ? mp_put_array : mp_put_map)(&m->input, 0);
 }
 
-/* An applied configuration is YAML, which includes JSON. */
+/* An apply configuration is parsed as YAML, which is a superset of JSON. */
 static bool mutate_read_patch(struct request *r, struct mutation *m)
 {
     struct error err = {0};

@@ -1,4 +1,5 @@
-/* Updates and patches: makes the next version of an object from the current one. */
+/* The shared state and steps of updates and patches, which compute the next version of an object from the current
+ * one. */
 #ifndef LOGSHIP_API_WRITE_MUTATE_H
 #define LOGSHIP_API_WRITE_MUTATE_H
 
@@ -8,17 +9,18 @@
 
 enum mutation_how { MUTATE_REPLACE, MUTATE_JSON, MUTATE_MERGE, MUTATE_STRATEGIC, MUTATE_APPLY };
 
-/* One attempt, on the version that was current then. */
+/* One attempt at the update, based on the version of the object that was current when the attempt started. */
 struct attempt {
-    struct object *sealed; /* that version */
-    struct object *old;    /* with its secrets opened */
-    struct buf old_doc;    /* in the stored form */
-    struct buf
-        request; /* what admission judges: the requested object in the stored form, or its Scale */
-    struct buf given_owners; /* the managedFields that the client sent */
-    struct buf next_doc;     /* in the stored form */
-    struct buf managed;      /* the next managedFields; empty: none */
-    bool clears_managed; /* the client sent an empty list of managedFields, which removes them */
+    struct object *sealed; /* The current version, with Secret data still encrypted. */
+    struct object *old;    /* The current version, with Secret data decrypted. */
+    struct buf old_doc;    /* The current version as a document in the stored form. */
+    /* The document that admission sees: the requested object in the stored form, or its Scale. */
+    struct buf request;
+    struct buf given_owners; /* The managedFields that the client sent. */
+    struct buf next_doc;     /* The next version as a document in the stored form. */
+    /* The managedFields of the next version. The buffer is empty if there are none. */
+    struct buf managed;
+    bool clears_managed; /* The client sent an empty managedFields list, which removes them. */
     struct error err;
 };
 
@@ -26,42 +28,50 @@ struct mutation {
     enum mutation_how how;
     enum write_target target;
     struct write_options options;
-    struct buf input; /* the new document, the patch, or the configuration */
-    bool has_version; /* the client named a resourceVersion, so a conflict is final */
+    /* The request body, which is the new document, the patch or the apply configuration. */
+    struct buf input;
+    /* The client specified a resourceVersion, so a conflict is not retried. */
+    bool has_version;
     unsigned tries;
     struct attempt attempt;
-    size_t headers; /* length of the answer's headers before the first attempt */
-    /* The next version of an object that is being deleted, or NULL. If this removes the last
-     * finalizer, it is the answer. Sealed. */
+    size_t headers; /* The length of the response headers before the first attempt. */
+    /* The next version of an object that is being deleted, or NULL. It is the response if the update removes the last
+     * finalizer. Its Secret data is encrypted. */
     struct object *final_version;
-    /* A namespace: what it enforced before, and its new version while its pods are checked. */
+    /* For a Namespace, `enforced` is the Pod Security level before the update. `tightened` is the new version of the
+     * Namespace while its existing pods are checked against a stricter level. */
     struct pod_standard enforced;
     struct object *tightened;
-    struct object
-        *stored; /* of a kind that a webhook converts: the current version as it is stored */
-    struct owner_conversions *conversions; /* of such a kind, else NULL */
+    /* For a kind with a conversion webhook, the current object as it is stored. Otherwise it is NULL. */
+    struct object *stored;
+    /* For a kind with a conversion webhook, the conversions for managedFields. Otherwise it is NULL. */
+    struct owner_conversions *conversions;
 };
 
-/* mutate_document.c: makes a->request. False: answered, or owner_conversions_wait. */
+/* Builds a->request (mutate_document.c). Returns false if it has sent an error response, or if a conversion is needed
+ * first (see owner_conversions_wait). */
 bool mutate_request(struct request *r, struct attempt *a);
-/* Makes and validates next_doc from the request as the mutating phase has left it. False: answered. */
+/* Builds and validates a->next_doc from `admitted`, the request after the mutating phase. Returns false if it has sent
+ * an error response. */
 bool mutate_document(struct request *r, struct attempt *a, struct mp admitted);
-/* Whether two whole documents are equal apart from their metadata. */
+/* Returns whether two complete documents are equal apart from their metadata. */
 bool mutate_same_content(struct mp old, struct mp next);
-/* resourceVersion and UID, if given, must be the current ones; false: answered. */
+/* Checks that the resourceVersion and UID in `next`, if present, are the current ones. If not, it sends an error
+ * response and returns false. */
 bool mutate_check_versions(struct request *r, const struct attempt *a, struct mp next);
 
-/* Returns the request's writer, which can convert to the versions of the other managers. */
+/* Returns the request's field manager, with a converter for the API versions that other managers used. */
 struct writer mutate_writer(struct request *r);
 
-/* 409: Operation cannot be fulfilled on pods "x": ... */
+/* Responds with 409 and a message such as 'Operation cannot be fulfilled on pods "x": ...'. */
 void mutate_conflict(struct request *r, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* mutate_apply.c: appends the live object with the configuration applied, both in the form of the
- * route's version, and sets a->managed. False: answered, or owner_conversions_wait. */
+/* Appends the live object with the apply configuration merged in, and sets a->managed (mutate_apply.c). `live` and the
+ * result are in the route's API version. Returns false if it has sent an error response, or if a conversion is needed
+ * first (see owner_conversions_wait). */
 bool mutate_applied(struct request *r, struct attempt *a, struct mp live, struct buf *out);
-/* Creates the object from the configuration. */
+/* Creates a missing object from the apply configuration. */
 void mutate_apply_new(struct request *r);
 
 #endif

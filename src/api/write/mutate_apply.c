@@ -1,4 +1,4 @@
-/* Server-side apply: merges the client's configuration into the object. */
+/* Server-side apply, which merges the client's configuration into the object. */
 #include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/write/create.h"
@@ -31,9 +31,9 @@ static bool apply_check(struct request *r, struct mp doc)
     return false;
 }
 
-/* Must unknown fields be refused? Kubernetes 1.20 cannot type custom kinds that have a field of
- * int-or-string, as most schemas from controller-gen do. It ignores unknown fields of such
- * kinds, and so does legacy behavior. */
+/* Returns whether unknown fields must be rejected. Kubernetes 1.20 cannot build a typed schema for a custom resource
+ * with an int-or-string field, which most schemas from controller-gen have. It ignores unknown fields of such
+ * resources, and legacy behavior does the same. */
 static bool apply_is_typed(const struct request *r)
 {
     const struct kind *kind = r->route.kind;
@@ -44,8 +44,8 @@ static bool apply_is_typed(const struct request *r)
     return true;
 }
 
-/* Appends the configuration with the route's name and namespace. Fields that are null or zero stay:
- * the client owns them, too, and removes their values. */
+/* Appends the configuration with the route's name and namespace. Null and zero fields are kept, because the client owns
+ * those too and uses them to remove values. */
 static bool apply_read_config(struct request *r, struct buf *out)
 {
     struct mutation *m = r->state;

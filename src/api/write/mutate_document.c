@@ -1,5 +1,5 @@
-/* Makes the next version of an object as a document: patched, restricted to what the path can
- * change, with defaults, and validated. */
+/* Computes the document for the next version of an object: applies the patch, keeps only what the subresource may
+ * change, applies defaults, and validates the result. */
 #include "actors/admission/issuers/account_tokens.h"
 #include "api/encoding/scale.h"
 #include "api/encoding/versions.h"
@@ -70,7 +70,7 @@ bool mutate_check_versions(struct request *r, const struct attempt *a, struct mp
     }
     uid_text(&a->old->id->uid, uid);
     const struct mutation *m = r->state;
-    /* For a patched object, validation reports a changed UID. */
+    /* For a patch, validation reports a changed UID instead. */
     bool patched = m->how != MUTATE_REPLACE && m->target == TARGET_OBJECT;
     if (given.n && !patched && !str_is(given, uid)) {
         mutate_conflict(r, "Precondition failed: UID in precondition: %.*s, UID in object meta: %s",
@@ -80,8 +80,8 @@ bool mutate_check_versions(struct request *r, const struct attempt *a, struct mp
     return true;
 }
 
-/* As in Kubernetes, a strategic merge patch may change apiVersion and kind, which has no effect: some
- * clients scale a Deployment with a patch of the kind Deployment. */
+/* As in Kubernetes, a strategic merge patch may set a different apiVersion and kind, which has no effect. Some clients
+ * patch a Deployment's scale with a document of the kind Deployment. */
 static bool mutate_ignores_type(const struct request *r)
 {
     const struct mutation *m = r->state;
@@ -103,7 +103,7 @@ struct writer mutate_writer(struct request *r)
     return w;
 }
 
-/* Appends the next Scale. An apply needs the owners of the replicas in the Scale. */
+/* Appends the next Scale. For an apply, the current Scale first gets the managedFields of the replica count. */
 static bool mutate_next_scale(struct request *r, struct attempt *a, const struct scaled_object *o,
                               struct buf *out)
 {
@@ -147,13 +147,12 @@ static bool mutate_scale(struct request *r, struct attempt *a, struct mp doc)
     else
         managed_track_scale(&o, mp_i64(mp_path(doc, "spec.replicas"), 0), &managed);
     ownership_put(mp_read_buf(&whole), &managed, &a->next_doc);
-    /* The schema of a custom kind may restrict the number. */
+    /* The schema of a custom resource may restrict the replica count. */
     struct mp scaled = mp_read_buf(&a->next_doc);
     return !r->route.kind->custom || write_validate(r, scaled, old);
 }
 
-/* As in Kubernetes, an update of the status also changes these fields of metadata, unless the kind
- * resets them. */
+/* As in Kubernetes, a status update also changes these metadata fields, unless the kind resets them. */
 static void mutate_put_metadata(struct request *r, struct mp old, struct mp next, struct buf *out)
 {
     static const char *const paths[] = {"metadata.labels", "metadata.annotations",
@@ -167,8 +166,8 @@ static void mutate_put_metadata(struct request *r, struct mp old, struct mp next
     edit_map(mp_get(old, "metadata"), edits, count, out);
 }
 
-/* Appends the pod's old spec with the new ephemeral containers. An empty list stands for a missing
- * one: the client has removed them, which validation refuses. */
+/* Appends the pod's old spec with the new ephemeral containers. A missing list becomes an empty one, so that validation
+ * sees that the client removed them and rejects that. */
 static void mutate_put_ephemeral(struct mp next, struct mp old, struct buf *out)
 {
     struct mp list = mp_path(next, "spec.ephemeralContainers");
@@ -176,14 +175,14 @@ static void mutate_put_ephemeral(struct mp next, struct mp old, struct buf *out)
     edit_map(mp_get(old, "spec"), &edit, 1, out);
 }
 
-/* Appends `next`, but everything that this target cannot change is taken from `old`. */
+/* Appends `next`, with everything that this write target cannot change taken from `old`. */
 static void mutate_restrict(struct request *r, enum write_target target, struct mp next,
                             struct mp old, struct buf *out)
 {
     const struct kind *kind = r->route.kind;
     buf_auto struct buf spec = BUF_INIT, metadata = BUF_INIT;
     if (target == TARGET_OBJECT && kind->custom && !kind->has_status) {
-        mp_put(out, next); /* without a status subresource, the status is a field like others */
+        mp_put(out, next); /* Without a status subresource, the status is an ordinary field. */
         return;
     }
     struct edit edit = {"status", mp_get(target == TARGET_STATUS ? next : old, "status").raw};
@@ -206,21 +205,20 @@ static void mutate_restrict(struct request *r, enum write_target target, struct 
         mutate_put_metadata(r, old, next, &metadata);
         edits[count++] = (struct edit){"metadata", buf_str(&metadata)};
     }
-    /* The approval of a signing request changes only the conditions of its status. */
+    /* Approving a CertificateSigningRequest changes only status.conditions. */
     if (target == TARGET_STATUS && strcmp(r->route.sub->name, "approval") == 0) {
         struct edit conditions = {"conditions", mp_path(next, "status.conditions").raw};
         edit_map(mp_get(old, "status"), &conditions, 1, &spec);
         edits[0] = (struct edit){"status", buf_str(&spec)};
     }
-    /* The spec of a signing request is final. */
+    /* The spec of a CertificateSigningRequest is immutable. */
     if (target == TARGET_OBJECT && prepare_is_signing_request(kind))
         edits[count++] = (struct edit){"spec", mp_get(old, "spec").raw};
     bool whole = target == TARGET_OBJECT || target == TARGET_SCALE;
     edit_map(whole ? next : old, edits, count, out);
 }
 
-/* Patches or replaces the object, in the form of the route's version, and checks the result against
- * the schema. */
+/* Patches or replaces the object in the route's API version, and checks the result against the schema. */
 static bool mutate_next(struct request *r, struct attempt *a, struct mp old, struct buf *out)
 {
     struct mutation *m = r->state;
@@ -233,7 +231,7 @@ static bool mutate_next(struct request *r, struct attempt *a, struct mp old, str
     return body_check_structure(r, &m->options, doc, out);
 }
 
-/* A PUT of some kinds must have a resourceVersion. */
+/* Some kinds require a resourceVersion in a PUT. */
 static bool mutate_check_has_version(struct request *r, struct mp next)
 {
     struct str version = mp_str(mp_path(next, "metadata.resourceVersion"));
@@ -245,16 +243,15 @@ static bool mutate_check_has_version(struct request *r, struct mp next)
     return false;
 }
 
-/* Sets a->managed. The client can
- * change managedFields itself (`given`) only when it writes the whole object. */
+/* Computes a->managed. The managedFields that the client sent (`given`) apply only when it writes the whole object. */
 static void mutate_track(struct request *r, struct attempt *a, struct mp old, struct mp sent,
                          struct mp given)
 {
     struct mutation *m = r->state;
     struct writer writer = mutate_writer(r);
     buf_auto struct buf own = BUF_INIT;
-    if (m->how == MUTATE_APPLY) return;                     /* mutate_applied has set it */
-    if (a->clears_managed) given = mp_whole("\x91\x80", 2); /* [{}] */
+    if (m->how == MUTATE_APPLY) return; /* mutate_applied has already set a->managed. */
+    if (a->clears_managed) given = mp_whole("\x91\x80", 2); /* This is [{}] in msgpack. */
     if (m->target != TARGET_OBJECT) given = (struct mp){0};
     managed_track(&writer, old, version_from_stored(r->route.served, sent, &own), given,
                   &a->managed);
@@ -268,7 +265,7 @@ bool mutate_same_content(struct mp old, struct mp next)
     return same;
 }
 
-/* Are they equal, apart from the metadata that the server writes? */
+/* Returns whether the documents are equal, ignoring the metadata that the server maintains. */
 static bool mutate_is_unchanged(struct mp old, struct mp next)
 {
     static const char *const fields[] = {"labels", "annotations", "finalizers", "ownerReferences"};
@@ -279,8 +276,8 @@ static bool mutate_is_unchanged(struct mp old, struct mp next)
     return same;
 }
 
-/* A token Secret without field managers counts as one that the cluster has generated, and so against
- * no quota. A client must not be able to make its own Secret look like that. */
+/* A token Secret without field managers counts as generated by the cluster, and is exempt from quotas. A client must
+ * not be able to make its own Secret look like that. */
 static void mutate_keep_token_owners(struct request *r, struct attempt *a, struct mp old)
 {
     if (r->route.kind != kind_secret || a->managed.len || token_is_generated(old) ||
@@ -291,9 +288,9 @@ static void mutate_keep_token_owners(struct request *r, struct attempt *a, struc
                       "quotas that a client has created the Secret"));
 }
 
-/* Sets a->next_doc. A write may have the current value in another form (1000m, null). It then
- * changes no time in managedFields either, so that nothing is stored, unless the client has edited
- * these itself (`given`). */
+/* Sets a->next_doc. A write may repeat the current value in another form, such as 1000m or null. In that case the
+ * timestamps in managedFields are left unchanged too, so that nothing is stored, unless the client edited managedFields
+ * itself (`given`). */
 static void mutate_put_owners(struct attempt *a, struct mp old, struct mp next, struct mp given)
 {
     struct mp before = mp_path(old, "metadata.managedFields");
@@ -306,7 +303,7 @@ static void mutate_put_owners(struct attempt *a, struct mp old, struct mp next, 
     ownership_put(next, &a->managed, &a->next_doc);
 }
 
-/* `shown` is the old object and `next` the new one, in the form of the route's version. */
+/* `shown` is the old object and `next` the new one, both in the route's API version. */
 static bool mutate_request_object(struct request *r, struct attempt *a, struct mp shown,
                                   struct mp next)
 {

@@ -8,14 +8,14 @@
 #include "proto/codec/base64.h"
 #include "proto/object/pod.h"
 
-/* Is it this domain, or one below it? */
+/* Returns whether `domain` is `top` or one of its subdomains. */
 static bool is_below(struct str domain, const char *top)
 {
     size_t n = strlen(top);
     return str_ends(domain, top) && (domain.n == n || domain.p[domain.n - n - 1] == '.');
 }
 
-/* Labels of Kubernetes' own domains that a kubelet knows by itself. */
+/* Returns whether this is one of the labels in Kubernetes' own domains that a kubelet sets itself. */
 static bool is_kubelet_label(struct str label, struct str domain)
 {
     static const char *const labels[] = {
@@ -39,14 +39,14 @@ static bool label_is_restricted(struct str label)
 {
     struct str rest = label, domain = {0};
     str_split(&rest, '/', &domain);
-    if (!rest.p) return false; /* without a domain */
+    if (!rest.p) return false; /* The label has no domain prefix. */
     if (is_below(domain, "node-restriction.kubernetes.io")) return true;
     return (is_below(domain, "kubernetes.io") || is_below(domain, "k8s.io")) &&
            !is_kubelet_label(label, domain);
 }
 
-/* Appends the restricted labels of `one` that `other` does not have, or (`values`) not with the same
- * value. */
+/* Appends the restricted labels in `one` that are missing from `other`. If `values` is set, it also appends those whose
+ * values differ. */
 static void put_changed(struct mp one, struct mp other, bool values, struct buf *out)
 {
     for (struct mp_iter it = mp_items(one); mp_iter_next(&it);) {
@@ -68,7 +68,7 @@ static void check_labels(struct mp old, struct mp next, struct buf *why)
                    old.type == MP_END ? "set the following" : "modify", changed.data);
 }
 
-/* An empty list is the same as none. */
+/* An empty list equals a missing one. */
 static bool same_list(struct mp old, struct mp next, const char *path)
 {
     struct mp was = mp_path(old, path), is = mp_path(next, path);
@@ -93,7 +93,7 @@ static void put_reference(void *why, const struct kind *kind, struct str name)
                    STR_ARGS(name));
 }
 
-/* With another owner, the pod would count as one of that workload. */
+/* With any owner other than the node, a mirror pod would count as part of that owner's workload. */
 static bool is_owned_by_others(struct str node, struct mp pod)
 {
     for (struct mp_iter it = mp_items(mp_path(pod, "metadata.ownerReferences")); mp_iter_next(&it);)
@@ -104,7 +104,7 @@ static bool is_owned_by_others(struct str node, struct mp pod)
     return false;
 }
 
-/* Nodes may read what their pods refer to, so they may not say what that is. */
+/* A node may read the objects that its pods refer to, so it must not create pods with such references. */
 static void check_mirror(struct str node, struct mp pod, struct buf *why)
 {
     struct mp annotations = mp_path(pod, "metadata.annotations");
@@ -140,7 +140,7 @@ static bool changes_beside(struct mp old, struct mp next, const char *part,
            differs_beside(mp_get(next, part), mp_get(old, part), free_fields);
 }
 
-/* A node finishes the expansion of its volumes, and nothing else. */
+/* A node may update a PersistentVolumeClaim only to complete a volume expansion. */
 static void check_claim_status(struct mp old, struct mp next, struct buf *why)
 {
     static const char *const status[] = {"capacity", "conditions", "allocatedResources",
@@ -152,7 +152,7 @@ static void check_claim_status(struct mp old, struct mp next, struct buf *why)
                       "status.conditions and status.allocatedResources");
 }
 
-/* Whoever approves the requests of kubelets relies on it that no node asks in the name of another. */
+/* Approvers of kubelet CSRs rely on no node being able to request a certificate in another node's name. */
 static void check_certificate_request(struct str node, struct mp spec, struct buf *why)
 {
     struct mp signer = mp_get(spec, "signerName");
@@ -167,7 +167,8 @@ static void check_certificate_request(struct str node, struct mp spec, struct bu
     csr_free(csr);
 }
 
-/* Updates of other names were refused before. */
+/* Checks that a Node, Lease or CSINode has the node's own name. This matters for creations, because updates of other
+ * names were already rejected. */
 static bool names_itself(const struct kind *kind, struct str node, struct str name, struct buf *why)
 {
     bool own = kind == kind_node || kind == kind_lease ||

@@ -16,9 +16,10 @@ struct owner_conversions {
     struct version_converter converter;
     struct object *shown;
     struct owner_conversion items[CONVERSIONS_MAX];
-    unsigned count;  /* of converted items; the next one is missing if `is_waiting` */
-    bool is_waiting; /* a document was missing */
-    bool has_failed; /* the webhook is not asked again */
+    /* The number of converted items. If `is_waiting` is set, items[count] is the missing one. */
+    unsigned count;
+    bool is_waiting; /* There was a cache miss. */
+    bool has_failed; /* A conversion failed, so the webhook is not called again. */
     void (*again)(struct request *r, struct object *shown);
 };
 

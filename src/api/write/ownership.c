@@ -15,7 +15,7 @@ static bool ownership_refuse(struct request *r, const char *reason, const char *
     return false;
 }
 
-/* Refuses control characters, also the two-byte ones of UTF-8. */
+/* Rejects a name with control characters, including the two-byte ones in UTF-8. */
 static bool ownership_printable(struct request *r, struct str name)
 {
     for (size_t i = 0; i < name.n; i++) {

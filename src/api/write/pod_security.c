@@ -9,15 +9,17 @@
 
 #include <stdlib.h>
 
-enum { CHECKED_MAX = 3000 }; /* existing pods, as in Kubernetes */
+/* The limit on the number of existing pods that are checked, as in Kubernetes. */
+enum { CHECKED_MAX = 3000 };
 
-/* The pod itself, or the template of those that a controller will make; MP_END: neither. */
+/* Returns the pod itself, or the pod template of a workload, or MP_END for any other kind. */
 static struct mp pod_of(const struct kind *kind, struct mp doc)
 {
     return kind == kind_pod ? doc : pod_template_in(kind, doc);
 }
 
-/* Appends 'would violate PodSecurity "restricted:latest": ...'. False: the pod may be so. */
+/* If the pod violates the standard, this appends 'would violate PodSecurity "restricted:latest": ...' and returns
+ * true. */
 static bool would_violate(const struct pod_standard *s, struct mp pod, struct buf *text)
 {
     buf_auto struct buf why = BUF_INIT;
@@ -30,7 +32,7 @@ static bool would_violate(const struct pod_standard *s, struct mp pod, struct bu
     return true;
 }
 
-/* The refusal says the same as a warning would. */
+/* Returns whether the core will reject the pod. Its error then makes a warning redundant. */
 static bool will_be_refused(struct request *r, const struct pod_policy *p, struct mp pod)
 {
     buf_auto struct buf unused = BUF_INIT;
@@ -62,10 +64,10 @@ void pod_security_annotate(struct request *r)
     request_annotate(r, "pod-security.kubernetes.io/enforce-policy", buf_str(&text));
 }
 
-/* Pods that break the same rules. */
+/* A group of pods that violate the same rules. */
 struct offenders {
     char *why;
-    struct str first; /* the first name of the alphabet */
+    struct str first; /* The alphabetically first pod name. */
     unsigned count;
 };
 
@@ -96,7 +98,7 @@ static void offenders_warn(struct request *r, const struct offenders *o)
     reply_warn(r, buf_str(&text));
 }
 
-/* Takes them apart. */
+/* Sends the warnings, and frees the map and its entries. */
 static void offenders_report(struct request *r, const struct pod_standard *enforced,
                              struct map *all)
 {
@@ -128,7 +130,7 @@ void pod_security_warn_existing(struct request *r, const struct pod_standard *en
 {
     struct map offenders = {0};
     buf_auto struct buf why = BUF_INIT, text = BUF_INIT;
-    const struct doc *last = NULL; /* pods of one template share it */
+    const struct doc *last = NULL; /* Pods from one template share their body. */
     size_t checked = count < CHECKED_MAX ? count : CHECKED_MAX;
     for (size_t i = 0; i < checked; i++) {
         struct mp body = doc_root(pods[i]->body);

@@ -20,7 +20,7 @@ static const struct kind_version *find_custom(void *context, struct str group, s
     return v ? &v->served : NULL;
 }
 
-/* Whether the change makes a new generation: anything but metadata differs. */
+/* Returns whether the write starts a new generation, which it does if the object is new or its spec differs. */
 static bool is_new_spec(const struct object *old, const struct doc *body)
 {
     return !old || !mp_same(doc_path(old->body, "spec"), doc_path(body, "spec"));

@@ -1,13 +1,13 @@
-/* The status of ValidatingAdmissionPolicies: status.typeChecking says which expressions do not fit the kinds
- * that the policy is for. It is worked out where the policy is written, since that is an edge thread with
- * the definitions of custom kinds, and stored together with it. */
+/* Computes the status of ValidatingAdmissionPolicies, in which status.typeChecking lists the expressions that do not
+ * fit the kinds that the policy matches. The status is computed when the policy is written, because that happens on an
+ * edge thread, which has the CRD schemas. It is stored together with the policy. */
 #ifndef LOGSHIP_API_WRITE_POLICY_TYPES_H
 #define LOGSHIP_API_WRITE_POLICY_TYPES_H
 
 #include "api/write/write.h"
 
-/* Gives the command the policy's new status. `old`: the version that it changes, or NULL. Does nothing for
- * other kinds. */
+/* Adds the policy's new status to the command. `old` is the version that the command replaces, or NULL. It does nothing
+ * for other kinds. */
 void policy_types_check(struct request *r, struct command *c, const struct object *old);
 
 #endif

@@ -5,7 +5,7 @@
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
 
-/* Lists data, overwritten by stringData. */
+/* Collects a Secret's data, with the entries of stringData taking precedence. */
 static void prepare_secret_data(struct mp doc, struct record_list *out)
 {
     struct mp data = mp_get(doc, "data"), clear = mp_get(doc, "stringData");
@@ -20,7 +20,7 @@ static void prepare_secret_data(struct mp doc, struct record_list *out)
     }
 }
 
-/* `data` replaces data and stringData, unless it is NULL. */
+/* Unless `data` is NULL, it replaces both the data and the stringData of the document. */
 static void prepare_put(struct mp doc, struct str name, struct str ns, struct record_list *data,
                         struct buf *out)
 {
@@ -62,7 +62,7 @@ bool prepare_is_signing_request(const struct kind *kind)
     return kind == kind_csr;
 }
 
-/* The client cannot choose these fields itself. */
+/* Overwrites the requester fields of a CertificateSigningRequest, which the client may not choose. */
 static void prepare_requester(struct mp spec, struct mp user, struct buf *out)
 {
     static const char *const fields[] = {"username", "uid", "groups", "extra"};
@@ -98,7 +98,8 @@ void prepare_new(const struct kind *kind, struct mp doc, struct mp user, int64_t
     edit_map(doc, edits, clears ? 1 + (size_t)(spec.len > 0) : 0, out);
 }
 
-/* The last transition of the same condition with the same status; MP_END: there is none. */
+/* Returns the lastTransitionTime of the condition with the same type and status as `one`, or MP_END if there is
+ * none. */
 static struct mp prepare_transition_time(struct mp conditions, struct mp one)
 {
     for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);)

@@ -7,7 +7,7 @@
 #include "net/tls/csr.h"
 #include "proto/codec/base64.h"
 
-/* The signer itself, or all signers of its domain: "example.com/x", or that domain with a star. */
+/* Returns whether the user has the verb on this signer, such as "example.com/x", or on the wildcard for its domain. */
 static bool may(struct request *r, const char *verb, struct str signer)
 {
     buf_auto struct buf all = BUF_INIT;
@@ -29,7 +29,7 @@ static bool may(struct request *r, const char *verb, struct str signer)
     return allowed;
 }
 
-/* Validation is free of cryptography, and has only seen that there is a PEM block. */
+/* Verifies the PEM request. Validation uses no cryptography, so it has only checked that there is a PEM block. */
 static bool signer_check_request(struct request *r, struct mp next, struct str pem)
 {
     struct error err = {0};
@@ -48,9 +48,10 @@ bool signer_check_new(struct request *r, struct mp next)
     if (r->route.kind != kind_csr || !base64_decode(mp_str(mp_path(next, "spec.request")), &pem))
         return true;
     if (!signer_check_request(r, next, buf_str(&pem))) return false;
+    /* An unreadable request is never signed. */
     if (!mp_is(mp_path(next, "spec.signerName"), "kubernetes.io/kube-apiserver-client") ||
         csr_read(buf_str(&pem), &csr, NULL))
-        return true; /* what cannot be read is never signed */
+        return true;
     const struct tls_peer *subject = &csr_info(csr)->subject;
     for (unsigned i = 0; i < subject->organization_count; i++)
         masters |= strcmp(subject->organizations[i], "system:masters") == 0;

@@ -1,15 +1,16 @@
-/* Who may approve and sign requests for certificates: the verbs `approve` and `sign` on the signer
- * that the request names, as in Kubernetes. */
+/* Authorizes the approval and signing of CertificateSigningRequests. As in Kubernetes, these need the verbs `approve`
+ * and `sign` on the signer that the CSR names. */
 #ifndef LOGSHIP_API_WRITE_SIGNER_H
 #define LOGSHIP_API_WRITE_SIGNER_H
 
 #include "api/server/request.h"
 
-/* May the request's user change `old` to `next` (whole documents) through this subresource? False:
- * answered. */
+/* Returns whether the request's user may change `old` to `next` through this subresource, and sends an error response
+ * if not. Both are complete documents. */
 bool signer_check(struct request *r, struct mp old, struct mp next);
-/* May the user create this object? Nobody asks for an administrator's certificate: the signer for
- * clients of the API gets no request for the group system:masters. False: answered. */
+/* Returns whether the object may be created, and sends an error response if not. A CSR must have a valid PEM request,
+ * and may not ask the kube-apiserver-client signer for the group system:masters, which would yield an administrator's
+ * certificate. */
 bool signer_check_new(struct request *r, struct mp next);
 
 #endif

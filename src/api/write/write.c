@@ -16,7 +16,7 @@
 #include "net/tls/pki.h"
 #include "proto/codec/base64.h"
 
-/* By the schema and the rules of its definition. */
+/* Validates a custom resource against the schema and the CEL rules of its CRD. */
 static void write_find_custom_errors(struct request *r, struct mp doc, struct mp old,
                                      const char *sub, struct causes *errors)
 {
@@ -62,7 +62,8 @@ void write_find_errors(struct request *r, struct mp doc, struct mp old, struct c
     version_rename_fields(r->route.served, errors);
 }
 
-/* The pods of a template come later, when nobody looks. */
+/* Warns if the pods of this template will be rejected, because that happens later, when the user is no longer
+ * watching. */
 static void write_warn_template(struct request *r, struct mp doc)
 {
     struct causes causes = {0};
@@ -77,7 +78,7 @@ static void write_warn_template(struct request *r, struct mp doc)
     causes_free(&causes);
 }
 
-/* A server that is given this Secret would fail only when it loads it. */
+/* Warns about a TLS Secret with an invalid key pair, which would otherwise show only when a server loads it. */
 static void write_warn_key_pair(struct request *r, struct mp secret)
 {
     buf_auto struct buf certificate = BUF_INIT, key = BUF_INIT;
@@ -139,7 +140,8 @@ void write_adjust(struct request *r, struct buf *doc, struct mp old)
 const char *write_api_version(const struct request *r)
 {
     const char *version = r->route.served->api_version;
-    return r->route.kind->custom ? istr_of(version) : version; /* a definition may be freed */
+    /* The string is interned, because a definition may be freed. */
+    return r->route.kind->custom ? istr_of(version) : version;
 }
 
 struct command *write_command(struct request *r, enum command_op op, struct str name,

@@ -1,5 +1,5 @@
-/* Writes of kinds that a webhook converts: the command's documents are brought from the client's version into the
- * stored one. */
+/* Writes of custom resources with a conversion webhook. The command's documents are converted from the client's version
+ * to the stored version before it is sent. */
 #include "api/write/write.h"
 
 #include "api/server/conversion.h"
@@ -29,7 +29,7 @@ static void write_on_converted(struct conversion *v)
     conversion_free(v);
 }
 
-/* The object as the command would leave it, in the client's version. */
+/* Returns the object as the command would leave it, in the client's version. */
 static struct object *write_outcome(struct request *r, const struct command *c,
                                     const struct object *shown)
 {
@@ -48,7 +48,7 @@ void write_send(struct request *r, struct command *c, const struct object *shown
         request_command(r, c, then);
         return;
     }
-    /* A new status joins the body that is stored, so it needs that one's version. */
+    /* A new status is combined with the stored body, so it must be converted to that body's version. */
     const struct definition_version *to =
         c->op == COMMAND_STATUS ? conversion_version_of(r->definition, stored) : NULL;
     if (!to && c->op == COMMAND_STATUS) c->op = COMMAND_UPDATE;
