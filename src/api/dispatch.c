@@ -30,7 +30,7 @@ typedef request_handler handler;
 
 /* --- the tables --- */
 
-/* Objects and collections. */
+/* The handler for each verb on objects and collections. */
 static const struct {
     uint32_t verb;
     handler *handle;
@@ -45,7 +45,7 @@ static const struct {
     {.verb = VERB_DELETECOLLECTION, .handle = serve_delete_collection},
 };
 
-/* Subresources that are no part of their object. */
+/* The handlers for subresources that are actions or streams rather than a part of the object. */
 static const struct {
     const char *subresource;
     handler *handle;
@@ -58,7 +58,7 @@ static const struct {
 
 /* --- from a routed request to its handler --- */
 
-/* What the request does, as discovery and access control name it; 0: nothing that is supported. */
+/* Returns the request's verb as discovery and RBAC define it, or 0 if the request matches no supported verb. */
 static uint32_t dispatch_verb(struct request *r)
 {
     static const struct {
@@ -92,13 +92,14 @@ static handler *dispatch_find_subresource(const struct subresource *sub, uint32_
     return verb == VERB_UPDATE ? serve_update : serve_patch;
 }
 
-/* NULL: the method is not allowed on this resource. */
+/* Returns the handler for the verb, or NULL if the resource does not allow it. */
 static handler *dispatch_find(const struct route *route, uint32_t verb)
 {
     if (route->sub) return dispatch_find_subresource(route->sub, verb);
     if (route->bindings) return verb == VERB_CREATE ? serve_bind : NULL;
     if (!(route->kind->verbs & verb)) return NULL;
-    if (route->kind->verbs == VERB_CREATE) return serve_review; /* answered, and not stored */
+    /* A create-only kind is a review, which is answered but never stored. */
+    if (route->kind->verbs == VERB_CREATE) return serve_review;
     if (route->kind == kind_component) return serve_components;
     if (route->kind == kind_nodemetrics || route->kind == kind_podmetrics) return serve_usage;
     size_t i = 0;
@@ -106,7 +107,8 @@ static handler *dispatch_find(const struct route *route, uint32_t verb)
     return dispatch_verbs[i].handle;
 }
 
-/* The linearizable read is done, so this instance has seen everything before it in the feed. */
+/* The linearizable read has completed, so this instance has received all earlier changes from the feed. The request is
+ * routed and queued again. */
 static void dispatch_refreshed(struct request *r, struct fetch *f)
 {
     (void)f;
@@ -116,7 +118,8 @@ static void dispatch_refreshed(struct request *r, struct fetch *f)
     queue_request(r);
 }
 
-/* True: the request begins again when this instance has seen all that was committed before. Once. */
+/* Restarts the request once this instance has seen everything that was committed before it, and returns true. A request
+ * is restarted only once; later calls return false. */
 static bool dispatch_refresh(struct request *r)
 {
     if (r->refreshed) return false;
@@ -125,7 +128,7 @@ static bool dispatch_refresh(struct request *r)
     return true;
 }
 
-/* Without Retry-After: clients should go to another master, and people should see the reason. */
+/* The response has no Retry-After header, because clients should try another master and users should see the reason. */
 static void dispatch_refuse_not_serving(struct request *r, struct fetch *f)
 {
     const char *reason = f->status->not_serving_reason;
@@ -133,7 +136,7 @@ static void dispatch_refuse_not_serving(struct request *r, struct fetch *f)
                                      .message = reason ? reason : "this master begins to serve"});
 }
 
-/* True: this master shows no objects now, and the client gets the reason. */
+/* If this master is currently not serving objects, rejects the request with the reason and returns true. */
 static bool dispatch_refuses_objects(struct request *r)
 {
     if (!atomic_load(&r->api->options.gate->not_serving)) return false;
@@ -141,15 +144,16 @@ static bool dispatch_refuses_objects(struct request *r)
     return true;
 }
 
-/* Old Secrets hold passwords that were changed since, and may still open something. */
+/* Reading a Secret from history needs a separate permission, because it may hold a password that has since been
+ * replaced but still works somewhere. */
 static bool dispatch_allows_past(struct request *r)
 {
     struct rbac_access a = access_to_old_secrets(r->route.ns, r->route.name);
     return !r->api->options.gate->read_only || r->route.kind != kind_secret || authorize(r, &a);
 }
 
-/* User, verb and route are known here, and nothing was done yet. Requests for earlier states and
- * for live ones are decided alike. */
+/* Authorizes and serves a resource request. The user, verb and route are known at this point, and nothing has been done
+ * yet. Requests for earlier states and for the live state are authorized in the same way. */
 static void dispatch_resource(struct request *r)
 {
     const struct route *route = &r->route;
@@ -189,14 +193,15 @@ static void dispatch_discovery(struct request *r)
         by_type[r->route.type](r);
 }
 
-/* Another master may already serve a custom kind that has not reached this one. */
+/* Restarts the request after a linearizable read, because another master may already serve a CRD that has not reached
+ * this one yet. */
 static bool dispatch_refresh_kinds(struct request *r)
 {
     struct str group = r->route.group;
     return group.n && memchr(group.p, '.', group.n) && dispatch_refresh(r);
 }
 
-/* Without ?pretty, JSON is indented for the programs that people use by hand. */
+/* Without a ?pretty parameter, JSON is indented only for interactive clients such as curl and browsers. */
 static bool dispatch_wants_pretty(struct request *r)
 {
     static const char *const interactive[] = {"curl", "Wget", "Mozilla/5.0"};
@@ -209,18 +214,21 @@ static bool dispatch_wants_pretty(struct request *r)
     return false;
 }
 
-/* Sets the form of the answer; false: the client accepts none that there is. */
+/* Negotiates the response format and stores it in r->form. Returns false if the client accepts none of the available
+ * formats. */
 static bool dispatch_choose_form(struct request *r)
 {
     struct str accept = http_header(r->x, "Accept"), include = http_param(r->x, "includeObject");
     bool acceptable = (request_watches(r) ? accept_stream : accept_form)(accept, include, &r->form);
     r->form.without_legacy = r->form.kind == FORM_TABLE && !legacy_setting_is_enabled(r->api);
     r->form.pretty = dispatch_wants_pretty(r);
-    if (r->definition) r->form.protobuf = false; /* custom kinds have no field numbers */
+    /* Custom resources have no protobuf field numbers. */
+    if (r->definition) r->form.protobuf = false;
     return acceptable;
 }
 
-/* This master may not know yet that the server has become available. */
+/* If the aggregated API server appears unavailable, the request is first restarted after a linearizable read, because
+ * this master's view may be out of date. */
 static void dispatch_aggregated(struct request *r)
 {
     const struct api_service *s =
@@ -232,8 +240,8 @@ void dispatch_serve(struct request *r)
 {
     const struct plain_path *plain = r->plain;
     bool acceptable = dispatch_choose_form(r);
-    /* Logs are plain text, connections may carry anything, and OpenAPI documents have media types
-     * of their own. */
+    /* Some responses are not subject to content negotiation. Logs are plain text, connections may carry anything, and
+     * OpenAPI documents have their own media types. */
     bool negotiated = r->route.type == ROUTE_RESOURCE && !r->route.connect.n &&
                       !(r->route.sub && r->route.sub->streams);
     if (negotiated && !acceptable)
@@ -271,7 +279,7 @@ static void dispatch_to_master(struct request *r)
     plain_path_handler(r->api, r->plain)(r);
 }
 
-/* How the log names the token. */
+/* Returns the name under which the log records the token. The caller frees it with mem_free. */
 static char *dispatch_credential(const struct account_user *account)
 {
     if (account->is_node) return mem_strdup("NodeToken");
@@ -288,7 +296,8 @@ static void dispatch_audit(struct request *r, const struct account_user *account
     caller_audit(r, account, &a, open);
 }
 
-/* The message is that of Kubernetes. Why a certificate does not count is in a warning, which kubectl prints. */
+/* Replies with 401 and the same message as Kubernetes. If a client certificate was not accepted, the reason goes into a
+ * warning, which kubectl prints. */
 static void dispatch_refuse_stranger(struct request *r)
 {
     const struct tls_peer *peer = http_peer(r->x);
@@ -302,7 +311,8 @@ static void dispatch_refuse_stranger(struct request *r)
     reply_error(r, 401, NULL, "Unauthorized");
 }
 
-/* `account`: the service account or node that the client has a token of, or NULL. */
+/* Continues after authentication. `account` is the service account or node whose token the client presented, or
+ * NULL. */
 static void dispatch_authenticated(struct request *r, const struct account_user *account)
 {
     if (account) {
@@ -357,12 +367,14 @@ int dispatch_admit(void *ctx, struct http_exchange *x)
         account_token_is_signed(a, auth_bearer_token(authorization)) ||
         dispatch_takes_any_body(a, x))
         return 0;
-    dispatch_audit(request_new(a, x), NULL, false); /* it ends with the exchange */
+    /* The request is freed together with the exchange. */
+    dispatch_audit(request_new(a, x), NULL, false);
     return 401;
 }
 
-/* Leaves a token in the header Authorization only if the client is identified by it, so that no later step can mix
- * the user of a certificate with the groups of a token. Returns what is wrong with a WebSocket's token, or NULL. */
+/* Leaves a token in the Authorization header only if that token identifies the client, so that no later step can
+ * combine the user of a certificate with the groups of a token. Returns an error message if a WebSocket token is
+ * invalid, and NULL otherwise. */
 static const char *dispatch_choose_credential(struct http_exchange *x, int64_t now_s)
 {
     struct str authorization = http_header(x, "Authorization");
@@ -371,7 +383,7 @@ static const char *dispatch_choose_credential(struct http_exchange *x, int64_t n
     return NULL;
 }
 
-/* Watches, followed logs, and connections to pods and nodes go on until their clients leave. */
+/* Watches, followed logs, and connections to pods and nodes last until the client disconnects. */
 static bool dispatch_is_endless(struct request *r)
 {
     if (r->route.connect.n || (r->plain && r->plain->streams)) return true;

@@ -1,4 +1,4 @@
-/* The way of a request: authentication, flow control, and the handler that answers it. */
+/* Takes each HTTP request through authentication and flow control to the handler that serves it. */
 #ifndef LOGSHIP_API_DISPATCH_H
 #define LOGSHIP_API_DISPATCH_H
 
@@ -6,12 +6,13 @@ struct api;
 struct http_exchange;
 struct request;
 
-/* Callbacks of the HTTP server; ctx is the struct api. */
-/* Decides from the head whether the body is worth reading: 0, or the status to refuse it with. */
+/* Decides from the request's headers whether its body should be read. Returns 0 if so, or the HTTP status code with
+ * which to reject the request. This function and dispatch_request are callbacks of the HTTP server, and their `ctx` is
+ * the struct api. */
 int dispatch_admit(void *ctx, struct http_exchange *x);
 void dispatch_request(void *ctx, struct http_exchange *x);
 
-/* Calls the handler; the request has a user, a route and a seat. */
+/* Calls the request's handler. The request must already have a user, a route and a flow control seat. */
 void dispatch_serve(struct request *r);
 
 #endif

@@ -19,7 +19,8 @@ const struct plain_path plain_paths[] = {
     {.path = "/healthz", .serve = health_live, .open = true},
     {.path = "/livez", .serve = health_live, .open = true},
     {.path = "/readyz", .serve = health_ready, .open = true},
-    {.path = "/healthz/", .serve = health_ready, .open = true}, /* one check, like /readyz/etcd */
+    /* These prefixes serve a single check, such as /readyz/etcd. */
+    {.path = "/healthz/", .serve = health_ready, .open = true},
     {.path = "/livez/", .serve = health_ready, .open = true},
     {.path = "/readyz/", .serve = health_ready, .open = true},
     {.path = "/", .serve = serve_root},

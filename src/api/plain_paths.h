@@ -1,4 +1,4 @@
-/* The table of all paths that are no resources. */
+/* The routing table for all non-resource paths, such as /healthz and /metrics. */
 #ifndef LOGSHIP_API_PLAIN_PATHS_H
 #define LOGSHIP_API_PLAIN_PATHS_H
 
@@ -8,9 +8,9 @@ struct http_exchange;
 
 extern const struct plain_path plain_paths[];
 
-/* For the master's handlers, which may have taken the exchange from its request. Answers with a Status
- * object, which kubectl shows, or with plain text to who does not ask for JSON; on paths for programs with
- * {"message":"..."}. */
+/* Sends an error response. It is meant for the master's own handlers, which may have detached the exchange from its
+ * request. The body is a Status object, which kubectl displays, or plain text if the client does not ask for JSON. On
+ * paths with refuses_with_message set, which are meant for programs, it is {"message":"..."}. */
 void plain_path_refuse(struct http_exchange *x, int code, const char *message);
 
 #endif

@@ -1,55 +1,63 @@
-/* Calls of controllers to the servers of aggregated APIs and to kubelets. The core does no I/O, so it hands a call to
- * another thread, and the answer comes back as an input like any other. Only what a controller makes of it is in the
- * log. */
+/* HTTP calls that controllers make to aggregated API servers and to kubelets. The core thread does no I/O, so it hands
+ * each call to another thread and receives the response like any other input. The log records only what the controller
+ * does with the response. */
 #ifndef LOGSHIP_ACTORS_SYSTEM_API_CALL_H
 #define LOGSHIP_ACTORS_SYSTEM_API_CALL_H
 
 #include "actors/system/system.h"
 
-#define API_CALL_AGGREGATOR "system:kube-aggregator" /* the masters themselves */
+/* The user name under which the masters make their own calls. */
+#define API_CALL_AGGREGATOR "system:kube-aggregator"
 
 enum { API_CALL_PARAMS = 2 };
 struct api_call {
-    struct object *service; /* the APIService; a reference */
-    char *
-        kubelet; /* instead of a service: the kubelet's host:port; `path` is then the whole target */
+    struct object *service; /* A reference to the APIService to call. */
+    /* The host:port of a kubelet to call instead of a service. `path` is then the whole request target. */
+    char *kubelet;
     const char *method;
-    char *path; /* not escaped */
+    char *path; /* The request path, without percent-encoding. */
     struct {
         const char *name;
-        struct buf value; /* empty: it is left out */
+        struct buf value; /* If the value is empty, the query parameter is omitted. */
     } params[API_CALL_PARAMS];
-    const char *user; /* API_CALL_AGGREGATOR, or a controller's service account */
+    /* The calling user, which is API_CALL_AGGREGATOR or a controller's service account. */
+    const char *user;
     unsigned timeout_ms;
-    /* Core thread, later; the call is freed after it. Whoever no longer waits sets it to NULL. */
+    /* Called later on the core thread, after which the call is freed. A caller that no longer wants the response sets
+     * it to NULL. */
     void (*done)(struct api_call *c);
     void *data;
 
-    int status;         /* 0: there was no answer */
-    struct doc *answer; /* or NULL: it is no JSON */
-    struct error err;   /* unless the status is one of success */
+    int status;         /* The HTTP status code, or 0 if there was no response. */
+    struct doc *answer; /* The parsed response body, or NULL if it is not JSON. */
+    struct error err;   /* Describes the failure, unless the status is 2xx. */
 
-    struct inbox_task task; /* for crossing threads */
+    struct inbox_task task; /* Carries the call from one thread to another. */
     void *caller;
 };
 
 struct api_caller {
-    /* Takes the call over, returns at once, and gives it to api_call_end on the core's thread. */
+    /* Takes ownership of the call and returns immediately. The finished call is later passed to api_call_end on the
+     * core thread. */
     void (*call)(struct api_caller *caller, struct api_call *c);
-    struct str authority; /* of the front proxy, in PEM: such servers trust it */
+    /* The front proxy's CA certificate in PEM, which aggregated API servers trust. */
+    struct str authority;
 };
 
-/* Aggregated APIs are served: all masters know them, and this one can call their servers. */
+/* Returns whether aggregated APIs are served, which requires that all masters support them and that this master can
+ * call their servers. */
 bool api_calls_possible(const struct system *s);
-/* The APIService of this name ("v1.example.com"), if it has a server that can be called; else NULL. */
+/* Returns the APIService with this name (such as "v1.example.com") if it has a server that can be called, and NULL
+ * otherwise. */
 struct object *api_call_service(struct system *s, struct str name);
-/* A GET of /apis/GROUP/VERSION and `rest`, with five seconds. */
+/* Creates a GET request for /apis/GROUP/VERSION followed by `rest`, with a timeout of five seconds. */
 struct api_call *api_call_new(struct object *service, const char *user, const char *rest);
-/* A GET of `target` at the kubelet with this address, with five seconds. */
+/* Creates a GET request for `target` to the kubelet at `address`, with a timeout of five seconds. */
 struct api_call *api_call_to_kubelet(const char *address, const char *target);
 void api_call_start(struct system *s, struct api_call *c, void (*done)(struct api_call *c),
                     void *data);
 void api_call_end(struct api_call *c);
-const char *const *api_call_groups(const char *user); /* ended by NULL */
+/* Returns the groups of a calling user as a NULL-terminated array. */
+const char *const *api_call_groups(const char *user);
 
 #endif

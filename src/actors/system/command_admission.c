@@ -1,12 +1,13 @@
-/* Admission of commands on the leader (command/review.h).
+/* Runs admission for commands on the leader (command/review.h).
  *
- * A client's object has been through the mutating phase on the master that was asked. What is left is the validating
- * phase, which shows the object with the fields that only the leader can give it, such as the address of a Service.
- * Deletions, the writes of the cluster itself, and those that a master of an earlier build forwards go through both
- * phases here.
+ * A client's object has already passed the mutating phase on the master that received the request. That leaves the
+ * validating phase, which must see the fields that only the leader can assign, such as the address of a Service.
+ * Deletions, the cluster's internal writes, and writes forwarded by a master of an older version go through both phases
+ * here.
  *
- * A command that waits holds neither its actor nor the batch. If its object changes meanwhile, its admission begins
- * again. It exists only in this master's memory: a client's command is sent to the next leader, and admitted again. */
+ * A command that is waiting for a review blocks neither its actor nor the batch. If its object changes in the meantime,
+ * admission starts over. A waiting command exists only in this master's memory, so after a change of leader a client's
+ * command is sent to the new leader and admitted again. */
 #include "actors/system/command_request.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
@@ -39,7 +40,7 @@ static struct command *admitted_copy(struct command_review *v)
     return v->admitted;
 }
 
-/* Forgets all that earlier reviews have said. */
+/* Discards the results of all earlier reviews of the command. */
 static void admission_reset(struct command_review *v)
 {
     command_free(v->admitted);
@@ -51,7 +52,7 @@ static void admission_reset(struct command_review *v)
     v->revision = 0;
 }
 
-/* --- answers --- */
+/* --- review results --- */
 
 static void admission_retry_later(struct system *s, struct command *c)
 {
@@ -81,8 +82,8 @@ static void admission_apply(struct command_review *v, const struct review *r)
     v->phases |= r->phase;
     if (!r->changed) return;
     v->is_mutated = true;
-    v->phases &=
-        ~(unsigned)REVIEW_VALIDATE; /* The mutating rule may be newer than the validation. */
+    /* Validation must run again, because the mutating rule may have been added after it. */
+    v->phases &= ~(unsigned)REVIEW_VALIDATE;
     command_request_apply(admitted_copy(v), r);
     mem_free(c->name);
     c->name = mem_strdup(v->admitted->name);
@@ -96,8 +97,8 @@ static void admission_report_refusal(struct system *s, const struct command *c,
         watcher->refused(watcher, c, result);
 }
 
-/* A webhook chooses its code. Controllers take some codes for a lost race or for an overloaded master, and then repeat
- * the write at once, without saying why. */
+/* A webhook chooses its own status code. Controllers interpret some codes as a lost race or an overloaded master, and
+ * would then retry the write immediately without reporting the reason. */
 static bool refusal_would_mislead(const struct review *r)
 {
     int http = r->result.http;
@@ -139,7 +140,7 @@ void command_admissions_abandon(struct system *s)
     }
 }
 
-/* --- what is shown --- */
+/* --- the objects under review --- */
 
 static struct command_review *command_review_of(struct system *s, struct command *c)
 {
@@ -150,7 +151,8 @@ static struct command_review *command_review_of(struct system *s, struct command
     return c->review;
 }
 
-/* The object that a command asks to create or replace, after the built-in mutations. NULL: these have refused it. */
+/* Returns the object that a command would create or replace, after the built-in mutating plugins have run. Returns NULL
+ * if a plugin rejected it. */
 static struct object *requested_object(struct system *s, const struct command *c,
                                        enum rule_operation operation, struct decision *d)
 {
@@ -172,7 +174,8 @@ static struct object *requested_object(struct system *s, const struct command *c
     return o;
 }
 
-/* What is validated has to be stored, so the command keeps the addresses and ports that it was given. */
+/* The stored object must be the one that was validated, so the command keeps the addresses and ports that the decision
+ * allocated. */
 static void keep_decided_body(struct system *s, struct command *c, const struct decision *d)
 {
     if (!d->count || (d->events[0].type != EVENT_CREATED && c->op != COMMAND_UPDATE)) return;
@@ -184,7 +187,8 @@ static void keep_decided_body(struct system *s, struct command *c, const struct 
     if (!c->dry_run) admission_reserve(s->admission, c, d);
 }
 
-/* Gives the review its objects. `d` gets the refusal, if there is one. False: there is nothing to review. */
+/* Fills in the review's old and new objects. Returns false if there is nothing to review. If the command was rejected,
+ * `d` holds the rejection. */
 static bool admission_show(struct system *s, struct command *c, struct review *r,
                            struct decision *d)
 {
@@ -205,7 +209,8 @@ static bool admission_show(struct system *s, struct command *c, struct review *r
     return true;
 }
 
-/* True: the phase is over, because the command changes nothing. False: the command waits, or has been answered. */
+/* Starts the review for one phase. Returns true if no review is needed because the command changes nothing. Returns
+ * false if the command is now waiting or has been answered. */
 static bool admission_ask(struct system *s, struct command *c, const struct rule_target *target,
                           enum review_phase phase)
 {
@@ -216,7 +221,7 @@ static bool admission_ask(struct system *s, struct command *c, const struct rule
     v->revision = r->old ? r->old->revision : 0;
     if (shows && review_start(s, r, &v->ticket)) {
         review_lane_enter(s, c);
-        c->actor = NULL; /* It may go meanwhile. */
+        c->actor = NULL; /* The actor may be freed while the command waits. */
     } else {
         if (!is_over) command_answer(c, shows ? &r->result : &d.result);
         review_free(r);
@@ -225,9 +230,10 @@ static bool admission_ask(struct system *s, struct command *c, const struct rule
     return is_over;
 }
 
-/* --- the order --- */
+/* --- the sequence of phases --- */
 
-/* False: the command has been answered, or comes again later. */
+/* Restarts admission. After ROUNDS_MAX restarts, it instead rejects the command or schedules a retry, and returns
+ * false. */
 static bool admission_begin_again(struct command *c)
 {
     admission_reset(c->review);
@@ -242,7 +248,7 @@ static bool admission_begin_again(struct command *c)
     return false;
 }
 
-/* True: the command has been answered, because it lacks what the phases need. */
+/* Rejects the command and returns true if it lacks information that the remaining phases need. */
 static bool admission_refuses_incomplete(struct command *c, unsigned phases)
 {
     bool is_for_api = c->op == COMMAND_BIND || (phases & REVIEW_MUTATE && c->op != COMMAND_DELETE);
@@ -268,7 +274,7 @@ bool command_admit(struct system *s, struct command *c)
     }
     unsigned phases = pending_phases(s, c, &target);
     if (command_as_admitted(c)->is_unvalidated && !(phases & REVIEW_MUTATE)) {
-        /* The master that has forwarded the command knows this reason, and what is invalid. */
+        /* The master that forwarded the command recognizes this reason and knows which fields are invalid. */
         command_refuse(c, 422, "Unrepaired", "the object is invalid");
         return false;
     }

@@ -42,7 +42,7 @@ bool command_request_knows_user(const struct command *c)
     return c->requester || !(str_starts(last, "(") && str_ends(last, " more)"));
 }
 
-/* Appends the groups that the same user has in Kubernetes. */
+/* Appends the groups that this internal user would have in Kubernetes. */
 static void add_own_groups(struct str user, struct record_list *groups)
 {
     static const char account[] = "system:serviceaccount:";
@@ -75,7 +75,7 @@ static struct doc *requester_of(const struct command *c, enum rule_operation ope
 
 /* --- the object --- */
 
-/* Returns the object of a subresource's own kind, or NULL. */
+/* Returns the Binding or Eviction that the equivalent request would post, or NULL for any other command. */
 static struct doc *document_of(const struct command *c, const struct rule_target *target)
 {
     buf_auto struct buf options = BUF_INIT;
@@ -121,7 +121,8 @@ static void replace(struct doc **slot, struct doc *by)
 static void apply_status(struct command *c, const struct review *r)
 {
     bool same_metadata = mp_same(doc_path(r->body, "metadata"), doc_path(r->old->body, "metadata"));
-    c->op = COMMAND_STATUS; /* A single condition has become a whole status. */
+    /* A command that set a single condition now replaces the whole status. */
+    c->op = COMMAND_STATUS;
     replace(&c->status, r->status ? doc_ref(r->status) : doc_empty());
     replace(&c->body, same_metadata ? NULL : doc_ref(r->body));
 }

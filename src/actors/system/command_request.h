@@ -1,18 +1,21 @@
-/* Translates between a command and the API request that would do the same, which is what webhooks and policies judge.
- * For a controller, that is the request that Kubernetes' controller sends. Pure. */
+/* Translates between a command and the equivalent API request, which is what admission webhooks and policies evaluate.
+ * For a controller's command, it is the request that the corresponding Kubernetes controller would send. This code does
+ * no I/O. */
 #ifndef LOGSHIP_ACTORS_SYSTEM_COMMAND_REQUEST_H
 #define LOGSHIP_ACTORS_SYSTEM_COMMAND_REQUEST_H
 
 #include "actors/admission/rule_index.h"
 
-/* False: the command is no write of an object, such as an erasure. */
+/* Fills in the kind, subresource and operation of the equivalent request. Returns false if the command does not write
+ * an object, as with an erasure. */
 bool command_request_target(const struct command *c, struct rule_target *out);
-/* False: the log's record of the caller is all that there is, and some groups did not fit into it. */
+/* Returns whether all groups of the command's user are known. They are not if the only source is the caller's record
+ * for the log, and its list of groups was truncated. */
 bool command_request_knows_user(const struct command *c);
-/* Returns the review, which has neither `old` nor `next` yet. */
+/* Returns a new review of the command for one phase. Its `old` and `next` objects are not set yet. */
 struct review *command_request_review(const struct command *c, const struct rule_target *target,
                                       enum review_phase phase);
-/* Changes the command as the mutating phase has changed its request. */
+/* Applies to the command the changes that the mutating phase made to its request. */
 void command_request_apply(struct command *c, const struct review *r);
 
 #endif

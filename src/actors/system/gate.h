@@ -1,10 +1,10 @@
-/* The gate: how edge threads (HTTP, node links) reach the core, and how the core's changes reach
- * them.
+/* The gate is the interface through which edge threads (HTTP and node connections) reach the core thread, and through
+ * which they receive its changes.
  *
- * An edge thread never touches the world. It posts a query: on_core runs on the core thread and
- * takes what it needs from the world (references to immutable versions); then `done` runs on the
- * thread that asked. Commands go the same way. Every edge may listen to the feed: all changes, in
- * order, in batches that all listeners share. */
+ * An edge thread never accesses the world directly. It posts a query, whose `on_core` callback runs on the core thread
+ * and takes references to the immutable object versions that it needs. The `done` callback then runs on the thread that
+ * posted the query, called its home thread. Commands travel the same way. Every edge thread may also listen to the
+ * feed, which delivers all changes in order, in batches that the listeners share. */
 #ifndef LOGSHIP_ACTORS_SYSTEM_GATE_H
 #define LOGSHIP_ACTORS_SYSTEM_GATE_H
 
@@ -15,10 +15,11 @@ enum freshness { FRESH_ANY, FRESH_LINEARIZABLE };
 
 struct gate_query {
     struct inbox_task task;
-    struct inbox *home; /* of the thread that asks */
+    struct inbox *home; /* The inbox of the thread that posts the query. */
     enum freshness freshness;
-    void (*on_core)(struct gate_query *a, struct system *s); /* core thread */
-    /* Home thread. E_TIMEOUT, E_NOTLEADER: no leader confirmed that the state is current. */
+    void (*on_core)(struct gate_query *a, struct system *s); /* Called on the core thread. */
+    /* Called on the home thread. `status` is E_TIMEOUT or E_NOTLEADER if no leader confirmed that the state is
+     * current. */
     void (*done)(struct gate_query *a, int status);
     int status;
 };
@@ -26,126 +27,142 @@ struct gate_query {
 struct feed_change {
     enum event_type type;
     uint64_t revision;
-    struct object *before, *after; /* references of the batch */
+    /* The versions of the object. The batch owns these references. */
+    struct object *before, *after;
 };
 struct feed_batch {
     atomic_uint refs;
-    uint64_t first, last; /* revisions; a batch without changes only moves `last` on */
+    /* The range of revisions that the batch covers. A batch without changes only advances `last`. */
+    uint64_t first, last;
     int64_t time_ms;
-    /* A keyframe replaced the state: changes are missing, so drop what was cached. */
+    /* A keyframe has replaced the state. Some changes are missing from the feed, so listeners must drop their
+     * caches. */
     bool reset;
-    /* Old values were erased: drop all earlier versions. No change is missing. */
+    /* Old values were erased, so listeners must drop all earlier object versions. No change is missing from the
+     * feed. */
     bool forget;
     size_t count;
     struct feed_change changes[];
 };
-struct feed_batch *feed_batch_new(size_t capacity); /* refs = 1 */
+/* Returns an empty batch with one reference. */
+struct feed_batch *feed_batch_new(size_t capacity);
 void feed_batch_ref(struct feed_batch *b);
 void feed_batch_unref(struct feed_batch *b);
 
 struct feed_listener {
     struct list link;
     struct inbox *home;
-    /* Home thread; the callee gets its own reference. Every revision after that of `started`
-     * arrives exactly once, in order. */
+    /* Called on the home thread for each batch. The listener receives its own reference to the batch. Every revision
+     * after the one passed to `started` arrives exactly once, in order. */
     void (*batch)(struct feed_listener *l, struct feed_batch *b);
-    /* Home thread, first call: the revision after which batches begin. */
+    /* Called on the home thread before any batch, with the revision after which the batches start. */
     void (*started)(struct feed_listener *l, uint64_t revision);
-    /* Nobody waits for changes there: under load it may get those of pods and Events some milliseconds late. */
+    /* The listener has no active watches, so under load it may receive changes to pods and Events a few milliseconds
+     * late. */
     atomic_bool unwatched;
 };
 
-/* Reads earlier changes from the log. */
+/* A query that reads earlier changes from the log. */
 struct history_query {
     struct inbox_task task;
     struct inbox *home;
-    const struct kind *kind; /* NULL: all */
-    uint64_t from, to;       /* from < revision <= to */
-    atomic_bool left;        /* as in a past_query */
-    /* Home thread; nonzero: stop, `done` follows. The first batch may begin before `from`. */
+    const struct kind *kind; /* The kind to read, or NULL for all kinds. */
+    uint64_t from, to;       /* The range to read, which is from < revision <= to. */
+    /* Any thread may set this flag to cancel the query, as with past_query.left. */
+    atomic_bool left;
+    /* Called on the home thread for each batch. A nonzero result stops the query, and `done` is then called. The first
+     * batch may start before `from`. */
     int (*batch)(struct history_query *h, struct feed_batch *b);
-    /* 0; E_GONE: older than the log; E_CORRUPT, E_CLOSED. */
+    /* Called with 0 on success, E_GONE if the range is older than the log, or E_CORRUPT or E_CLOSED. */
     void (*done)(struct history_query *h, int status);
 };
 
-/* Reads the objects of one kind as they were at an earlier revision, in order. */
+/* A query that reads the objects of one kind, in order, as they were at an earlier revision. */
 struct snapshot_query {
     struct inbox_task task;
     struct inbox *home;
     const struct kind *kind;
     uint64_t revision;
-    atomic_bool left; /* as in a past_query */
-    /* Out: references; the caller frees them with object_unref and mem_free. */
+    /* Any thread may set this flag to cancel the query, as with past_query.left. */
+    atomic_bool left;
+    /* The resulting objects. The caller releases each one with object_unref and frees the array with mem_free. */
     struct object **objects;
     size_t count;
     void (*done)(struct snapshot_query *p, int status);
 };
 
-/* Opens the whole state at an earlier moment, to be read through a gate of its own. */
+/* A query that opens the whole state at an earlier point in time. That state is then read through a separate gate. */
 struct past_query {
     struct inbox_task task;
     struct inbox *home;
-    const char *moment; /* as proto/scalar/moment.h has it */
-    /* Set by any thread when nobody waits for the answer any more: the work ends, and `done` comes soon,
-     * with E_CLOSED or the answer. */
+    const char *moment; /* The point in time, in the syntax of proto/scalar/moment.h. */
+    /* Any thread may set this flag when the result is no longer needed. The work then stops, and `done` is called soon,
+     * with either E_CLOSED or the result. */
     atomic_bool left;
-    /* Out. Give the gate back with gate_release. */
+    /* The resulting gate. The caller releases it with gate_release. */
     struct gate *gate;
-    uint64_t state; /* a number of its own for each state that was ever opened */
+    uint64_t state; /* A number that is unique among all states that have ever been opened. */
     uint64_t revision;
-    int64_t time_ms; /* the moment, by which ages are counted */
-    /* Home thread. E_INVALID: it is no moment, or not one of the past; E_GONE: no state of that time is
-     * kept; E_BUSY: too many moments are being read. `err` says more. */
+    int64_t time_ms; /* The point in time, from which the ages of objects are computed. */
+    /* Called on the home thread. `status` is E_INVALID if `moment` does not name an earlier point in time, E_GONE if no
+     * state from that time is kept, or E_BUSY if too many earlier states are being read. `err` has the details. */
     void (*done)(struct past_query *q, int status);
     int status;
     struct error err;
 };
 
-/* Asks the leader, which gets the reports of the nodes, what some of them said last about their use
- * of CPU and memory. */
+/* A query for the latest CPU and memory usage of some nodes. It goes to the leader, which receives the nodes'
+ * reports. */
 struct usage_query {
     struct inbox_task task;
     struct inbox *home;
     size_t count;
     istr *nodes;
-    struct usage_report **reports; /* out: a reference for each node; NULL: it has not reported */
-    /* Home thread. E_NOTLEADER, E_TIMEOUT: no leader has answered. */
+    /* The result has a reference to each node's report, or NULL for a node that has not reported. */
+    struct usage_report **reports;
+    /* Called on the home thread. `status` is E_NOTLEADER or E_TIMEOUT if no leader responded. */
     void (*done)(struct usage_query *q, int status);
     int status;
 };
 
-struct gate_status; /* actors/system/gate_status.h */
+struct gate_status; /* Defined in actors/system/gate_status.h. */
 
-/* A master's functions are in master/core/core_gate.c; `replay --serve` and tests have their
- * own. */
+/* A master implements these functions in master/core/core_gate.c. `replay --serve` and the tests have their own
+ * implementations. */
 struct gate {
     void (*query)(struct gate *g, struct gate_query *a);
-    /* The leader decides on the command; a follower forwards it. c->done runs on the home thread.
-     * On success this master has folded the events, and result->object is the new version, valid
-     * for the call. The command is freed after `done`. */
+    /* Submits a command. The leader decides it, and a follower forwards it to the leader. c->done runs on the home
+     * thread. On success, this master has folded the events, and result->object is the new version, which is valid
+     * during the callback. The command is freed after `done` returns. */
     void (*command)(struct gate *g, struct command *c, struct inbox *home);
     void (*listen)(struct gate *g, struct feed_listener *l);
     void (*history)(struct gate *g, struct history_query *h);
     void (*snapshot)(struct gate *g, struct snapshot_query *p);
-    void (*past)(struct gate *g, struct past_query *p); /* NULL: this is a gate to the past */
-    void (*release)(struct gate *g, struct gate *past); /* any thread */
-    /* Core thread only: from on_core of a query. */
+    /* Opens an earlier state. It is NULL if this gate itself serves an earlier state. */
+    void (*past)(struct gate *g, struct past_query *p);
+    /* Releases a gate that `past` opened. Any thread may call it. */
+    void (*release)(struct gate *g, struct gate *past);
+    /* Fills in the master's status. It must be called on the core thread, from the `on_core` callback of a query. */
     void (*status)(struct gate *g, struct gate_status *out);
-    /* Appends what the core counts, for /metrics (base/metric_text.h). Likewise; may be NULL. */
+    /* Appends the core's metrics for /metrics (base/metric_text.h). It must be called on the core thread, from the
+     * `on_core` callback of a query. It may be NULL. */
     void (*metrics)(struct gate *g, struct buf *out);
-    /* Why this gate takes no commands (it serves an earlier state), for the error text; else
+    /* If the gate serves an earlier state and therefore rejects commands, this is the error message. Otherwise it is
      * NULL. */
     const char *read_only;
-    void (*usage)(struct gate *g, struct usage_query *q); /* NULL: there are no figures here */
-    atomic_llong correction_ms; /* of this machine's clock: see gate_wall_s */
-    /* Objects are neither read nor written here for now; the status says why. */
+    /* Queries the resource usage of nodes. It is NULL if this gate has no usage metrics. */
+    void (*usage)(struct gate *g, struct usage_query *q);
+    atomic_llong correction_ms; /* The offset that gate_wall_us adds to this machine's clock. */
+    /* This master temporarily serves neither reads nor writes of objects. gate_status.not_serving_reason says why. */
     atomic_bool not_serving;
     /* The set of features that not all masters have yet, during an upgrade. Read it with gate_has_feature. */
     atomic_uint missing_features;
-    /* Which requests the rules of webhooks and policies may match (admission/rule_index.h); NULL: none. */
+    /* The filter for requests that the rules of admission webhooks and policies may match (admission/rule_index.h). If
+     * it is NULL, no request matches. */
     const struct rule_filter *rules;
-    /* A gate to the past: who a client is, and what it may do, follows from this later state, so that
-     * nobody gets rights back. NULL: from the gate's own. Core thread only. */
+    /* For a gate that serves an earlier state, this is the later state that authentication and authorization use, so
+     * that nobody regains revoked permissions. If it is NULL, they use the gate's own state. Only the core thread may
+     * access it. */
     struct world *live;
 };
 
@@ -159,8 +176,8 @@ static inline struct world *gate_live(const struct gate *g, struct system *s)
 {
     return g->live ? g->live : system_world(s);
 }
-/* The time by which the state goes: that of the majority of the masters, should this machine's clock be
- * wrong. Any thread. */
+/* Returns the cluster's wall-clock time. If this machine's clock is wrong, the result follows the majority of the
+ * masters. Any thread may call it. */
 static inline int64_t gate_wall_us(struct gate *g)
 {
     return clock_wall_us() + atomic_load(&g->correction_ms) * 1000;

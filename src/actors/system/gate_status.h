@@ -1,6 +1,7 @@
-/* What a master knows about itself, the other masters and the nodes: the facts behind /logship/status,
- * /metrics and /readyz. The gate's `status` fills them on the core's thread, and gate_status_free releases them. Texts
- * have no fixed size, because a message that is cut loses the remedy at its end. */
+/* A snapshot of what a master knows about itself, the other masters and the nodes. It is the data behind
+ * /logship/status, /metrics and /readyz. The gate's `status` function fills it in on the core thread, and
+ * gate_status_free releases it. Strings are allocated rather than fixed in size, because truncating a message would cut
+ * off the remedy at its end. */
 #ifndef LOGSHIP_ACTORS_SYSTEM_GATE_STATUS_H
 #define LOGSHIP_ACTORS_SYSTEM_GATE_STATUS_H
 
@@ -15,73 +16,89 @@
 enum { GATE_MEMBERS_MAX = 9, GATE_ERROR_TEXT = sizeof((struct error *)0)->text };
 struct gate_member {
     char name[16];
-    const char *host;                  /* the name of its machine; "": it has not said it yet */
-    const char *address, *api_address; /* at which it accepts other masters, and clients */
-    bool is_learner;                   /* it does not vote yet */
-    bool up;                           /* this master, or connected to it */
-    /* Since it was heard last, or since this master has been looking for it; 0: this master. */
+    const char *host; /* The member's host name, or "" if it has not reported one yet. */
+    /* The addresses at which the member accepts other masters and API clients, respectively. */
+    const char *address, *api_address;
+    bool is_learner; /* The member does not vote yet. */
+    bool up;         /* The member is this master, or is connected to it. */
+    /* The time since this master last heard from the member, or since it started trying to reach it. It is 0 for this
+     * master itself. */
     uint64_t silent_ms;
-    char why_down[GATE_ERROR_TEXT]; /* how the last attempt to connect to it ended, or "" */
-    /* What it said last of itself; "" and 0: nothing yet. */
+    /* The error from the last attempt to connect to the member, or "". */
+    char why_down[GATE_ERROR_TEXT];
+    /* The version and log format that the member last reported. They are "" and 0 until its first report. */
     char build[64];
     uint64_t format;
-    uint64_t revision;      /* of its data */
-    int64_t clock_ahead_ms; /* of this master's wall clock; 0 also if it is not connected */
-    uint64_t erased;   /* the revision of the last erasure that it has carried out on its files */
-    uint32_t features; /* The set of features that its version has (proto/log/features.h). */
-    unsigned audit;    /* its --audit (proto/log/audit_words.h) */
-    bool not_serving;  /* it does not serve clients now */
-    uint64_t disk_free_bytes, disk_bytes; /* where its data are */
-    uint64_t disk_full_s; /* until that disk is full, as it fills now; 0: not foreseen */
-    int64_t certificate_s, authority_s; /* when these expire (struct peer_status) */
-    struct str health_problems;         /* what is wrong with it: a line for each */
+    uint64_t revision; /* The revision of the member's data. */
+    /* How far the member's wall clock is ahead of this master's. It is 0 if the member is not connected. */
+    int64_t clock_ahead_ms;
+    /* The revision of the last erasure that the member has applied to its files. */
+    uint64_t erased;
+    /* The set of features that the member's version supports (proto/log/features.h). */
+    uint32_t features;
+    unsigned audit;   /* The member's --audit setting (proto/log/audit_words.h). */
+    bool not_serving; /* The member is currently not serving clients. */
+    /* The free and total space on the disk that holds the member's data. */
+    uint64_t disk_free_bytes, disk_bytes;
+    /* The seconds until the member's disk is full at the current rate, or 0 if it is not expected to fill up. */
+    uint64_t disk_full_s;
+    /* The times at which the member's certificate and the CA expire (see struct peer_status). */
+    int64_t certificate_s, authority_s;
+    struct str health_problems; /* The member's health problems, one per line. */
 };
 
-/* What the check of this master's disk for damage has found. */
+/* The results of the scrub, which checks this master's files for damage. */
 enum { GATE_SCRUB_FINDINGS = 4 };
 struct gate_scrub {
-    uint64_t rounds, segments, keyframes; /* complete rounds; files that the last one checked */
+    /* The number of completed rounds, and the numbers of segments and keyframes that the last round checked. */
+    uint64_t rounds, segments, keyframes;
     unsigned damaged;
-    char text[GATE_SCRUB_FINDINGS][GATE_ERROR_TEXT]; /* the first findings */
+    /* Descriptions of the first problems that were found. */
+    char text[GATE_SCRUB_FINDINGS][GATE_ERROR_TEXT];
 };
 
-/* The nodes, and the first of those with a problem, by name. */
+/* The status counts all nodes, and gives details of the first few unhealthy ones in name order. */
 enum { GATE_NODES_MAX = 5, GATE_CONDITIONS_MAX = 16 };
 struct gate_condition {
-    const char *type;  /* "Ready" if the node is not ready, else such as "DiskPressure" */
-    const char *since; /* a time, or "" */
+    /* The condition type, which is "Ready" if the node is not ready, or another type such as "DiskPressure". */
+    const char *type;
+    const char *since; /* The time since which the condition has held, or "". */
     const char *message;
-    bool is_unknown; /* its agent has not reported it, or has stopped reporting */
+    /* The node's agent has not reported the condition, or has stopped reporting. */
+    bool is_unknown;
 };
 struct gate_node {
     const char *name;
-    struct gate_condition conditions[GATE_CONDITIONS_MAX]; /* those that name a problem */
+    /* The conditions that indicate a problem. */
+    struct gate_condition conditions[GATE_CONDITIONS_MAX];
     unsigned condition_count;
 };
 struct gate_nodes {
     size_t count, ready;
-    size_t troubled; /* not ready, or short of something */
+    size_t troubled; /* The number of nodes that are not ready or are short of a resource. */
     struct gate_node first[GATE_NODES_MAX];
 };
 
 struct gate_status {
-    char leader[64], self[64]; /* "m2" */
+    char leader[64], self[64]; /* The names of the leader and of this master, such as "m2". */
     const char *role;
     uint64_t term, revision, applied_index, commit_index, keyframe_index;
     uint64_t level;        /* The cluster level (proto/log/features.h). */
-    uint64_t last_erasure; /* its revision; 0: there was none */
-    struct digest digest;  /* of the state at `revision` */
+    uint64_t last_erasure; /* The revision of the last erasure, or 0 if there was none. */
+    struct digest digest;  /* The digest of the state at `revision`. */
     bool leads, low_space;
-    int64_t now_s;                                /* Unix time by the masters' clocks */
-    uint64_t disk_free_bytes, disk_bytes;         /* where its data are; 0: not known */
-    struct gate_member members[GATE_MEMBERS_MAX]; /* all masters, as this one sees them */
+    int64_t now_s; /* The current Unix time according to the masters' clocks. */
+    /* The free and total space on the disk that holds this master's data, or 0 if unknown. */
+    uint64_t disk_free_bytes, disk_bytes;
+    struct gate_member members[GATE_MEMBERS_MAX]; /* All masters, as this master sees them. */
     unsigned member_count;
     struct gate_nodes nodes;
     struct gate_scrub scrub;
-    const char *not_serving_reason; /* NULL: this master serves clients */
+    /* The reason why this master is not serving clients, or NULL if it is serving. */
+    const char *not_serving_reason;
     const char *data_dir;
-    bool manages_keys; /* the cluster was set up by `logship init` */
-    char **texts;      /* the copies that gate_status_keep has made */
+    bool manages_keys; /* The cluster was set up by `logship init`. */
+    char **texts;      /* The strings that gate_status_keep has allocated. */
     size_t text_count, text_cap;
 };
 

@@ -1,8 +1,9 @@
-/* Limits how many writes of the cluster itself are reviewed at a time.
+/* Limits how many of the cluster's internal writes are in admission review at the same time.
  *
- * A controller sends thousands of commands at once. A webhook that got them all would miss its deadlines, and with
- * failurePolicy Ignore they would pass unseen. So they queue here, where no deadline runs. Each kind and namespace has
- * a lane of its own, so that a slow webhook delays only what it is for. */
+ * A controller may send thousands of commands at once. A webhook that received them all would time out, and with
+ * failurePolicy Ignore they would be admitted unchecked. The commands therefore queue here, before their timeout
+ * starts. Each combination of kind and namespace has its own queue, called a lane, so that a slow webhook delays only
+ * the writes that it matches. */
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
 
@@ -14,7 +15,7 @@ struct review_lane {
         istr ns;
     } key;
     unsigned reviews;
-    struct list waiting; /* struct command */
+    struct list waiting; /* The queued commands (struct command). */
 };
 
 static struct review_lane *lane_find(struct system *s, const struct command *c)

@@ -1,4 +1,4 @@
-/* Takes commands through mailboxes to decisions, on the leader. */
+/* Routes commands through the actors' mailboxes and decides them, on the leader. */
 #include "actors/admission/addresses/service_range.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
@@ -111,11 +111,12 @@ uint64_t system_level(const struct system *s)
     return s->world->format > s->supported_level ? s->world->format : s->supported_level;
 }
 
-/* Refuses a command whose documents are too large: it would make the whole entry too large, and all
- * other commands in it would fail with it. */
+/* Rejects a command whose documents are too large. It would make the whole entry too large, and all other commands in
+ * that entry would fail with it. */
 static void decision_check_size(struct decision *d)
 {
-    enum { MIB = 1024 * 1024, DOCUMENTS_MAX = 6 * MIB }; /* leaves room for the batch before them */
+    /* The limit leaves space for the commands that are already in the batch. */
+    enum { MIB = 1024 * 1024, DOCUMENTS_MAX = 6 * MIB };
     size_t bytes = 0;
     for (unsigned i = 0; i < d->count; i++) {
         const struct event *e = &d->events[i];
@@ -140,7 +141,8 @@ static bool has_erasure(const struct list *commands)
     return false;
 }
 
-/* An erasure names entries as the one before it has left them, so they come one at a time. */
+/* Only one erasure may be pending at a time, because each one refers to log entries as the previous erasure left
+ * them. */
 static bool system_refuses_erasure(struct system *s, struct command *c)
 {
     if (!system_has_feature(s, FEATURE_ERASURES))
@@ -152,14 +154,15 @@ static bool system_refuses_erasure(struct system *s, struct command *c)
     return true;
 }
 
-/* Not the pods of controllers: they come by the thousand, and the scheduler's queue puts them in order. */
+/* Lets the scheduler place a client's new pod immediately. Pods created by controllers are excluded, because they
+ * arrive by the thousand and the scheduler's queue must order them. */
 static void system_place(struct system *s, struct command *c, struct event *e)
 {
     struct pod_placer *placer = s->world->placer;
     if (!placer || c->kind != kind_pod || e->type != EVENT_CREATED || e->node.n ||
         !c->api_version || !system_has_feature(s, FEATURE_PLACED_PODS))
         return;
-    /* A binding that a rule matches has to be a request of its own. */
+    /* If an admission rule matches bindings, the binding must be a separate request. */
     const struct rule_target binding = {kind_pod, STR("binding"), RULE_CREATE};
     if (rule_index_phases(admission_rules(s->admission), &binding)) return;
     placer->place(placer, c, e, batch_time(s));
@@ -176,7 +179,7 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
     decide_command(s->world, a, command_as_admitted(c), batch_time(s), &d);
     decision_check_size(&d);
     if (c->review && !command_stays_admitted(s, c, &d)) {
-        /* Its admission has begun again. */
+        /* The command's admission has been restarted, so this decision is discarded. */
     } else if (d.result.http < 400 && d.count && !c->dry_run) {
         c->held = object_ref(a->object);
         a->persisting = c;
@@ -201,7 +204,8 @@ static void system_route(struct system *s, struct command *c)
 {
     struct actor *a = world_actor_make(s->world, c->kind, c->ns, str_of(c->name));
     if (!a->persisting) {
-        a->waiting++; /* keeps the actor: an answer may send a command to it */
+        /* This keeps the actor alive, because a `done` callback may send it another command. */
+        a->waiting++;
         system_decide(s, a, c);
         a->waiting--;
         world_actor_release(s->world, a);
@@ -213,7 +217,8 @@ static void system_route(struct system *s, struct command *c)
     }
 }
 
-/* What a node says of a pod is longer than a binding and less urgent: pods start when they are bound. */
+/* Pod status updates have lower priority. They are larger than bindings and less urgent, because it is the binding that
+ * starts a pod. */
 static bool command_is_report(const struct command *c)
 {
     return c->op == COMMAND_STATUS && c->kind == kind_pod;
@@ -229,7 +234,7 @@ static void system_queue(struct system *s, struct list *list, uint32_t *count, s
     ++*count;
 }
 
-/* Decides queued commands while the next entry is smaller than `bytes`. */
+/* Decides queued commands for as long as the next entry is smaller than `bytes`. */
 static void system_take(struct system *s, struct list *list, uint32_t *count, size_t bytes)
 {
     while (s->leads && !batch_full(s) && entry_size(&s->open) < bytes && !list_empty(list)) {
@@ -239,8 +244,9 @@ static void system_take(struct system *s, struct list *list, uint32_t *count, si
     }
 }
 
-/* Controllers that run as pods, also those of load balancers, end when they cannot renew their Lease. And a master with
- * a larger disk has to be able to join. */
+/* Returns whether a client's write must succeed even when disk space is low. Controllers that run as pods, including
+ * those of load balancers, exit if they cannot renew their Lease. A master with a larger disk must also still be able
+ * to join. */
 static bool command_is_vital(const struct command *c)
 {
     enum { BYTES_MAX = 4096 };
@@ -251,7 +257,8 @@ static bool command_is_vital(const struct command *c)
            (str_starts(name, JOIN_TOKEN_PREFIX) || str_starts(name, JOIN_HOLDER_PREFIX));
 }
 
-/* Controllers and node links send without a request id. Their Events can wait. */
+/* Returns whether the free disk space permits the command. Commands from controllers and nodes are recognized by their
+ * lack of a request ID. Events are not essential, so they are rejected when space is low. */
 static bool system_has_room(struct system *s, const struct command *c)
 {
     if (s->space == SYSTEM_SPACE_ENOUGH || (c->op != COMMAND_CREATE && c->op != COMMAND_UPDATE))
@@ -268,11 +275,12 @@ void system_send(struct system *s, struct command *c)
     if (strlen(c->name) > ACTOR_NAME_MAX) {
         command_refuse(c, 404, "NotFound", "no object has a name that is so long");
     } else if (c->dry_run) {
-        system_route(s, c); /* writes nothing, so any master may decide it */
+        system_route(s, c); /* A dry run writes nothing, so any master may decide it. */
     } else if (!s->leads) {
         command_refuse(c, 503, "ServiceUnavailable", "this master does not lead");
     } else if (command_answer_repeated(s, c)) {
-        return; /* an earlier leader has carried it out, so no reason to refuse it counts */
+        /* An earlier leader already carried out the command, so it must not be rejected. */
+        return;
     } else if (!system_has_room(s, c)) {
         command_refuse(c, 507, "InsufficientStorage",
                        "the masters' disk is nearly full: only deletes and status changes are "
@@ -351,7 +359,8 @@ void system_turn(struct system *s, uint64_t now_ms)
     size_t whole = s->options.batch_bytes;
     reviews_expire(s, now_ms);
     command_admissions_retry(s, now_ms);
-    system_take(s, &s->reports, &s->report_count, whole / 4); /* so many go in any case */
+    /* Pod status updates are guaranteed a quarter of the batch. */
+    system_take(s, &s->reports, &s->report_count, whole / 4);
     if (s->leads) {
         world_catch_up(s->world, s->options.catch_up_pods);
         list_each(it, &s->world->subscribers)
@@ -363,7 +372,7 @@ void system_turn(struct system *s, uint64_t now_ms)
         }
     }
     system_take(s, &s->backlog, &s->backlog_count, whole);
-    /* While an entry is in flight, other commands for the next one may still come. */
+    /* While an entry is in flight, half of the next one is kept free for other commands that may still arrive. */
     system_take(s, &s->reports, &s->report_count, s->in_flight ? whole / 2 : whole);
     bool waits = batch_waits(s, now_ms);
     if (s->leads && !s->in_flight && s->open.event_count && !waits) batch_propose(s);

@@ -1,12 +1,14 @@
-/* The actor system: the way from commands to log entries, on the leader.
+/* The actor system turns commands into log entries on the leader.
  *
- * system_send -> mailbox -> decision -> batch -> proposed entry -> committed and folded -> answer
+ *     system_send -> mailbox -> decision -> batch -> proposed entry -> committed and folded -> answer
  *
- * A command waits in its actor's mailbox while events of that actor are not committed. One entry is
- * in flight; whatever is decided meanwhile gathers in the next batch (group commit). After an entry of many
- * clients that batch waits SYSTEM_HOLD_MS at most for their next requests. Statuses of pods
- * get what other commands leave free of it, or a quarter. Bounded: mailbox_max commands wait for one
- * actor and backlog_max in all; more are refused with 429. Core thread only. Time and randomness come
+ * A command waits in its actor's mailbox while that actor has uncommitted events. Only one entry is in flight at a
+ * time, and everything that is decided in the meantime accumulates in the next batch (group commit). After an entry
+ * that served many clients, the next batch waits up to SYSTEM_HOLD_MS for their next requests. Pod status updates get
+ * the space that other commands leave in a batch, or a quarter of the batch if that is more.
+ *
+ * The queues are bounded. At most mailbox_max commands wait for one actor, and at most backlog_max wait for space in a
+ * batch; further commands are rejected with 429. The system runs only on the core thread, and gets time and randomness
  * from the host. */
 #ifndef LOGSHIP_ACTORS_SYSTEM_SYSTEM_H
 #define LOGSHIP_ACTORS_SYSTEM_SYSTEM_H
@@ -30,78 +32,95 @@ enum { SYSTEM_HOLD_MS = 2 };
 struct system_options {
     struct world *world;
     struct host *host;
-    /* Proposes an entry; copies the bytes. The outcome comes through system_proposed, never before
-     * this returns. */
+    /* Proposes an entry to Raft, copying its bytes. The outcome is reported through system_proposed, but never before
+     * this callback returns. */
     void (*propose)(void *ctx, struct str entry, uint64_t first_revision, int64_t time_ms);
     void *ctx;
-    const struct token_issuer *token_issuer; /* of service accounts' tokens; NULL: there are none */
-    const struct certificate_issuer *certificate_issuer; /* NULL: the masters sign none */
-    /* Of all masters, for pods that look for the API; may be empty. */
+    /* Issues service account tokens. It is NULL if the cluster has no such tokens. */
+    const struct token_issuer *token_issuer;
+    /* Signs certificates. It is NULL if the masters do not sign any. */
+    const struct certificate_issuer *certificate_issuer;
+    /* The API addresses of all masters, through which pods reach the API server. The list may be empty. */
     const char *const *api_addresses;
     unsigned api_count;
-    /* Of masters on loopback: the node through whose address pods reach them; NULL: none. */
+    /* If the masters listen on loopback, this names the node through whose address pods reach them. It may be NULL. */
     const char *advertised_node;
-    const struct ip_range *pod_ranges;     /* from which nodes get theirs: one of each family */
-    unsigned pod_range_count;              /* 0: 10.244.0.0/16 */
-    const struct ip_range *service_ranges; /* of the addresses of Services: one of each family */
-    unsigned service_range_count;          /* 0: service_range_default */
-    bool default_class;                    /* the cluster gets the storage class local-path */
-    bool accounts_are_external;      /* no controller of this cluster creates default accounts */
-    const char *legacy_behavior;     /* the setting for a cluster that has none; or NULL */
-    struct reviewer *reviewer;       /* asks admission webhooks; NULL: none are asked */
-    struct rule_filter *rule_filter; /* is kept current for other threads; or NULL */
-    struct api_caller *api_caller;   /* calls aggregated APIs; NULL: there are none */
-    unsigned review_ms;              /* for one review; 0: 60,000 */
-    uint32_t reviews_max;            /* that are under way at a time; 0: 4,096 */
-    size_t batch_bytes;              /* 0: 1 MiB */
-    uint32_t batch_events;           /* 0: 16,384 */
-    unsigned hold_clients;  /* so many make the next batch wait for them; 0: it never waits */
-    uint32_t catch_up_pods; /* which subscribers get in one turn (world_catch_up); 0: 1,000 */
-    uint32_t mailbox_max;   /* 0: 1,024 */
-    uint32_t backlog_max;   /* 0: 262,144 */
+    /* The ranges from which nodes are allocated their pod CIDRs, one per IP family. */
+    const struct ip_range *pod_ranges;
+    unsigned pod_range_count; /* If this is 0, the pod range is 10.244.0.0/16. */
+    /* The ranges from which Service addresses are allocated, one per IP family. */
+    const struct ip_range *service_ranges;
+    unsigned service_range_count; /* If this is 0, service_range_default is used. */
+    bool default_class;           /* Whether to create the StorageClass local-path. */
+    /* No controller in this cluster creates the default ServiceAccounts. */
+    bool accounts_are_external;
+    /* The legacy behavior setting to record in a cluster that has none yet, or NULL. */
+    const char *legacy_behavior;
+    struct reviewer *reviewer; /* Calls admission webhooks. If it is NULL, none are called. */
+    /* A filter of the admission rules that the system keeps up to date for other threads, or NULL. */
+    struct rule_filter *rule_filter;
+    /* Calls aggregated API servers. It is NULL if aggregated APIs are not supported. */
+    struct api_caller *api_caller;
+    unsigned review_ms;    /* The time limit for one admission review. 0 means 60,000. */
+    uint32_t reviews_max;  /* The maximum number of concurrent reviews. 0 means 4,096. */
+    size_t batch_bytes;    /* The size at which a batch is full. 0 means 1 MiB. */
+    uint32_t batch_events; /* The number of events at which a batch is full. 0 means 16,384. */
+    /* The next batch waits for further requests if at least this many clients are active. 0 means that it never
+     * waits. */
+    unsigned hold_clients;
+    /* The number of pods that world_catch_up delivers to subscribers in one turn. 0 means 1,000. */
+    uint32_t catch_up_pods;
+    /* The maximum number of commands that wait for one actor. 0 means 1,024. */
+    uint32_t mailbox_max;
+    /* The maximum number of commands in each queue for the next batch. 0 means 262,144. */
+    uint32_t backlog_max;
 };
 
 struct system *system_new(const struct system_options *options);
 void system_free(struct system *s);
 struct world *system_world(struct system *s);
 struct host *system_host(struct system *s);
-const struct token_issuer *system_token_issuer(const struct system *s); /* or NULL */
+/* The result may be NULL. */
+const struct token_issuer *system_token_issuer(const struct system *s);
 const struct system_options *system_get_options(const struct system *s);
 bool system_leads(const struct system *s);
-/* Does not lead, and every command has its answer. */
+/* Returns whether this master is not the leader and has answered every command. */
 bool system_is_idle(const struct system *s);
-/* What nodes reported of their use of CPU and memory since this master leads. */
+/* Returns the CPU and memory usage that nodes have reported since this master became the leader. */
 struct usage_table *system_usage(struct system *s);
 const struct claim_users *system_claim_users(const struct system *s);
 
-/* Takes over the command. Its `done` runs on this thread, for most refusals before system_send returns.
- * A master that does not lead refuses with 503. */
+/* Submits a command and takes ownership of it. Its `done` callback runs on this thread; for most rejections, it runs
+ * before system_send returns. A master that is not the leader rejects the command with 503. */
 void system_send(struct system *s, struct command *c);
-/* The scheduler (world.placer), which may place a client's pod in the event that creates it. */
+/* The scheduler's hook (world.placer) for binding a client's pod to a node in the same event that creates the pod. */
 struct pod_placer {
-    /* Sets the node, the status and placed_by of the event, or leaves it as it is. */
+    /* Sets the node, status and placed_by fields of the event, or leaves the event unchanged if it does not place the
+     * pod. */
     void (*place)(struct pod_placer *p, struct command *c, struct event *created, int64_t time_ms);
-    void (*answered)(struct pod_placer *p, struct command *c,
-                     const struct result *r); /* if it was placed */
+    /* Called with the command's result if the pod was placed. */
+    void (*answered)(struct pod_placer *p, struct command *c, const struct result *r);
 };
-/* Is told when admission refuses a write of the cluster itself (world.refusal_watcher). */
+/* A hook (world.refusal_watcher) that is notified when admission rejects one of the cluster's internal writes. */
 struct refusal_watcher {
     void (*refused)(struct refusal_watcher *w, const struct command *c, const struct result *r);
 };
-/* Starts a review of a client's request, on any master. True: the ticket gets the answer later. False: the caller
- * keeps the review, which no rule matches or which has been refused. */
+/* Starts an admission review of a client's request, on any master. Returns true if the review has started, in which
+ * case the ticket receives the result later. Returns false if no rule matches or the request was rejected immediately;
+ * the caller then still owns the review. */
 bool system_review(struct system *s, struct review *r, struct review_ticket *t);
-/* For the reviewer's table of roles, which has this revision. */
+/* Returns the changes that bring the reviewer's table of RBAC roles up to date from revision `known`. */
 struct role_update system_role_update(struct system *s, uint64_t known);
-/* The reviewer has answered, or given up; takes over the review. */
+/* Delivers a review that the reviewer has completed or given up on, and takes ownership of it. */
 void system_reviewed(struct system *s, struct review *r);
-/* What the masters' disk has room for. Creations and updates that it has none for are refused with 507. */
+/* How much free space the masters' disks have. Creations and updates that the current level does not permit are
+ * rejected with 507. */
 enum system_space {
     SYSTEM_SPACE_ENOUGH,
-    /* The rest is for what the cluster does by itself, such as the endpoints of Services, and for all
-     * changes of objects that are being deleted: their finalizers have to go. */
+    /* The remaining space is reserved for the cluster's internal writes, such as Service endpoints, and for all changes
+     * to objects that are being deleted, because their finalizers must be removable. */
     SYSTEM_SPACE_LOW,
-    SYSTEM_SPACE_SCARCE, /* for deletions and statuses */
+    SYSTEM_SPACE_SCARCE, /* The remaining space is reserved for deletions and status updates. */
 };
 void system_set_space(struct system *s, enum system_space space);
 
@@ -116,22 +135,25 @@ static inline bool system_has_feature(const struct system *s, enum feature f)
 /* The message with which an erasure is rejected while the cluster lacks FEATURE_ERASURES. */
 extern const char system_erasure_unknown[];
 
-/* Called by the quorum: when leadership changes; for each committed entry, on every master; with
- * the outcome of this master's proposal. */
+/* The quorum calls system_lead when the leadership changes, system_committed for each committed entry on every master,
+ * and system_proposed with the outcome of this master's proposal. */
 void system_lead(struct system *s, bool leads);
 void system_committed(struct system *s, uint64_t index, struct str entry);
 void system_proposed(struct system *s, int status);
-/* Called at the end of every turn of the loop: lets subscribers act, and proposes the batch. now_ms
- * is monotonic. */
+/* Lets the subscribers act, and proposes the batch. It is called at the end of every turn of the event loop. `now_ms`
+ * is monotonic time. */
 void system_turn(struct system *s, uint64_t now_ms);
-/* There is work for a turn now; else the next timer is soon enough. */
+/* Returns whether system_turn has work to do immediately. If not, the loop may sleep until its next timer. */
 bool system_has_work(const struct system *s);
-/* The time until which the next entry waits for more clients; call system_turn then. 0: it does not wait. */
+/* Returns the time until which the next entry waits for more clients, or 0 if it is not waiting. The caller must call
+ * system_turn at that time. */
 uint64_t system_held_until(const struct system *s);
 
 struct system_load {
-    uint32_t backlog, reports, in_flight_events, open_events; /* reports: statuses of pods */
-    uint32_t reviews;                                         /* that the reviewer has */
+    /* The numbers of queued commands, of queued pod status updates (`reports`), and of events in the proposed entry and
+     * in the next one. */
+    uint32_t backlog, reports, in_flight_events, open_events;
+    uint32_t reviews; /* The number of admission reviews in progress. */
     uint64_t entries, events;
 };
 struct system_load system_load(const struct system *s);

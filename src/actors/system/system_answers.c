@@ -1,4 +1,4 @@
-/* Ends commands: each is answered once, on the core thread. */
+/* Completes commands by delivering their results. Each command is answered exactly once, on the core thread. */
 #include "actors/objects/fold/fold.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
@@ -36,7 +36,7 @@ void command_refuse_all(struct list *commands, int http, const char *reason, con
         command_refuse(container_of(it, struct command, link), http, reason, message);
 }
 
-/* It keeps the revision of the current one; 0 when there is none. */
+/* The result keeps the revision of the current version, or has revision 0 if the object does not exist yet. */
 struct object *decision_last_version(struct system *s, const struct actor *a, struct decision *d)
 {
     struct object *o = object_ref(a->object);
@@ -70,7 +70,8 @@ bool command_answer_repeated(struct system *s, struct command *c)
     uint64_t revision = world_request_revision(s->world, &c->request);
     if (!revision) return false;
     struct object *o = world_get(s->world, c->kind, c->ns, str_of(c->name));
-    if (o && o->id->created_revision > revision) o = NULL; /* made later, with the same name */
+    /* This is a different object, created later under the same name. */
+    if (o && o->id->created_revision > revision) o = NULL;
     struct result r = {.http = c->op == COMMAND_CREATE ? 201 : 200,
                        .reason = "",
                        .revision = revision,

@@ -1,10 +1,11 @@
-/* The open batch and the one entry in flight: group commit by back-pressure. */
+/* Manages the open batch and the single entry in flight. Commands accumulate while the previous entry is being
+ * committed, which results in group commit. */
 #include "actors/system/system_internal.h"
 
 #include "base/wipe.h"
 
-/* A clock that is corrected by less than that keeps the log's times in order. After a larger step the
- * clock was wrong before, and the log goes on with the right time. */
+/* If the clock steps back by at most this much, the log's timestamps are kept monotonic. A larger step means that the
+ * clock was wrong before, so the log continues with the corrected time. */
 enum { ORDERLY_STEP_MS = 2000 };
 
 int64_t batch_time(struct system *s)
@@ -48,8 +49,8 @@ static void batch_reset(struct system *s)
     s->held_until_ms = 0;
 }
 
-/* Each entry costs frames and waits for disks, whatever it holds. Clients that get their answers now are likely to
- * send more at once. */
+/* Holds the next batch briefly if many clients are active. Every entry costs network frames and disk syncs regardless
+ * of its size, and clients that are answered now will probably send their next request immediately. */
 static void batch_await_clients(struct system *s, const struct list *answered)
 {
     s->awaited_clients = s->open_clients;
@@ -101,13 +102,14 @@ static void answer_committed(struct system *s, struct command *c)
     r.object = a->object ? a->object : c->held;
     r.revision = a->object ? a->object->revision : world_request_revision(s->world, &c->request);
     if (c->op == COMMAND_ERASE) r.revision = world_last_erasure(s->world);
-    if (!r.revision)
-        r.revision = s->world->revision; /* commands of controllers have no request id */
+    /* Commands from controllers have no request ID to look up. */
+    if (!r.revision) r.revision = s->world->revision;
     answer_persisting(s, c, &r);
     actor_resume(s, a, s->leads);
 }
 
-/* Commands that were too large together fit when they come again, each into an entry of its own. */
+/* If several commands were too large together, they are told to retry, because each will fit into a separate entry. A
+ * single command that is too large is rejected for good. */
 static void refuse_too_large(struct system *s, struct list *commands)
 {
     if (list_empty(commands) || commands->next->next != commands)
@@ -124,7 +126,8 @@ void system_proposed(struct system *s, int status)
     if (!s->in_flight) return;
     s->in_flight = false;
     s->in_flight_events = 0;
-    if (status) callers_forget(&s->callers); /* the entry may hold some of them, or be lost */
+    /* The entry may have been lost, along with the caller records that it introduced. */
+    if (status) callers_forget(&s->callers);
     struct list commands;
     list_init(&commands);
     for (struct list *it; (it = list_shift(&s->in_flight_commands));) list_push(&commands, it);

@@ -1,4 +1,4 @@
-/* Shared by the files of the actor system: its state, and the steps of a command. */
+/* The actor system's internal state, and the steps of processing a command that its source files share. */
 #ifndef LOGSHIP_ACTORS_SYSTEM_SYSTEM_INTERNAL_H
 #define LOGSHIP_ACTORS_SYSTEM_SYSTEM_INTERNAL_H
 
@@ -17,87 +17,102 @@ struct system {
     bool leads, in_flight;
     enum system_space space;
     uint64_t supported_level;
-    struct entry_writer open;       /* the next entry */
-    struct callers_known callers;   /* that are in the log since this master leads */
-    struct list open_commands;      /* the commands whose events are in it */
-    int64_t open_time_ms;           /* its time; 0: it is empty */
-    int64_t proposed_ms;            /* the time of the last proposed entry, folded or not */
-    struct txn open_txn;            /* the last transaction in it */
-    struct list in_flight_commands; /* commands of the entry in flight */
-    struct list backlog;            /* commands that found the batch full */
-    struct list reports;            /* statuses of pods, which give way to all other commands */
-    uint32_t open_clients,
-        awaited_clients;    /* commands of clients in the next entry: now, and when all are back */
-    uint64_t held_until_ms; /* it waits for them; 0: it does not */
+    struct entry_writer open; /* The next entry, which is still being filled. */
+    /* The callers that have been recorded in the log since this master became the leader. */
+    struct callers_known callers;
+    struct list open_commands; /* The commands whose events are in the next entry. */
+    int64_t open_time_ms; /* The timestamp of the next entry, or 0 while that entry is empty. */
+    /* The timestamp of the last proposed entry, whether or not it has been folded. */
+    int64_t proposed_ms;
+    struct txn open_txn;            /* The last transaction in the next entry. */
+    struct list in_flight_commands; /* The commands whose events are in the proposed entry. */
+    struct list backlog;            /* Commands that arrived while the batch was full. */
+    /* Queued pod status updates, which have lower priority than all other commands. */
+    struct list reports;
+    /* The number of client commands in the next entry, and the number expected once all recently answered clients have
+     * sent another. */
+    uint32_t open_clients, awaited_clients;
+    /* The time until which the next entry waits for more clients, or 0 if it is not waiting. */
+    uint64_t held_until_ms;
     uint32_t backlog_count, report_count, in_flight_events;
-    struct list reviewed; /* struct review_ticket, in the order of their deadlines */
+    /* The reviews in progress (struct review_ticket), ordered by deadline. */
+    struct list reviewed;
     struct map review_by_number;
     uint64_t last_review;
-    struct list refused; /* commands that outlast refusals, in the order of their next attempts */
+    /* Rejected commands with outlasts_refusals set, ordered by the time of their next attempt. */
+    struct list refused;
     struct map review_lanes;
-    uint32_t lane_commands; /* that wait in them */
+    uint32_t lane_commands; /* The number of commands that are waiting in all review lanes. */
+    /* The reviews in progress, in total and per kind (indexed by kind.index). */
     struct review_load {
         size_t count, bytes;
-    } review_load, review_load_of[256]; /* of all; of a kind, by its index */
+    } review_load, review_load_of[256];
     uint64_t entries, events;
     struct buf entry;
 };
 
-/* system.c. Called when the outcome of the actor's command is known: decides the commands that wait
- * for it, or refuses them when `go_on` is false. */
+/* Resumes an actor once the outcome of its persisting command is known. It decides the commands in the mailbox, or
+ * rejects them if `go_on` is false. It is defined in system.c. */
 void actor_resume(struct system *s, struct actor *a, bool go_on);
-/* Decides a command that has a place already, now or when the batch has room. */
+/* Continues with a command that system_send has already accepted. The command is decided immediately, or as soon as the
+ * batch has space. */
 void system_go_on(struct system *s, struct command *c);
 
-/* system_answers.c. Each ends the command and frees it. */
+/* The functions that answer or reject a command (system_answers.c) deliver its result and then free it. */
 void command_answer(struct command *c, const struct result *r);
-struct result command_refusal(int http, const char *reason,
-                              const char *message); /* only makes the answer */
+/* Builds the result for a rejection without delivering it. */
+struct result command_refusal(int http, const char *reason, const char *message);
 void command_refuse(struct command *c, int http, const char *reason, const char *message);
 void command_refuse_all(struct list *commands, int http, const char *reason, const char *message);
-/* The last version of the object that the decision would make, before any removal; NULL if there is none. The caller
- * owns the reference. */
+/* Returns the last version of the object that the decision would produce, ignoring any final removal, or NULL if there
+ * is none. The caller owns the reference. */
 struct object *decision_last_version(struct system *s, const struct actor *a, struct decision *d);
 void command_answer_dry_run(struct system *s, struct command *c, struct decision *d);
-/* Answers a repeated request whose first answer was lost. False: it is a new one. */
+/* Answers a retried request that was already carried out, but whose first response was lost. Returns false if the
+ * request is new. */
 bool command_answer_repeated(struct system *s, struct command *c);
 
-/* system_review.c. Hands the review to the reviewer. Returns false if too many reviews are under way; the caller then
- * keeps the review, whose result is a 429. */
+/* Hands the review to the reviewer (system_review.c). Returns false if too many reviews are in progress; the caller
+ * then still owns the review, whose result is set to 429. */
 bool review_start(struct system *s, struct review *r, struct review_ticket *t);
-/* Gives the ticket this refusal. The reviewer's own answer will be dropped. */
+/* Completes the ticket with this rejection. The reviewer's own result is discarded when it arrives. */
 void review_cancel(struct system *s, struct review_ticket *t, int http, const char *reason,
                    const char *message);
 void reviews_expire(struct system *s, uint64_t now_ms);
 
-/* command_admission.c. True: the command, which has its actor, can be decided now. False: it waits for a review and
- * comes again, or it has been answered. */
+/* Runs admission for a command whose `actor` is set (command_admission.c). Returns true if the command can be decided
+ * now. Returns false if it has been answered, or is waiting for a review and will be resubmitted. */
 bool command_admit(struct system *s, struct command *c);
-const struct command *command_as_admitted(const struct command *c); /* what is to be decided */
-/* False: the decision would store something else than was validated, and the command comes again or is answered. */
+/* Returns the command to decide, which includes the changes made by admission. */
+const struct command *command_as_admitted(const struct command *c);
+/* Returns whether the decision would store the same object that was validated. If not, the command is resubmitted or
+ * answered. */
 bool command_stays_admitted(struct system *s, struct command *c, const struct decision *d);
-/* Sends the commands on their way again that have waited long enough after a refusal. */
+/* Resubmits the rejected commands whose backoff has expired. */
 void command_admissions_retry(struct system *s, uint64_t now_ms);
-/* Refuses the commands that wait for admission, because this master no longer leads. */
+/* Rejects the commands that are waiting for admission, because this master is no longer the leader. */
 void command_admissions_abandon(struct system *s);
 
-/* review_lanes.c. These do nothing for the commands of clients. */
+/* A lane limits the concurrent reviews of internal writes (review_lanes.c). The lane functions do nothing for client
+ * commands. */
 struct review_lane;
-/* True: the command's lane is full, so it waits and comes again, or it has been refused. */
+/* Returns true if the command's lane is full. The command has then been either queued for resubmission or rejected. */
 bool review_lane_holds(struct system *s, struct command *c);
 void review_lane_enter(struct system *s, const struct command *c);
-/* The caller passes the result, which may be NULL, to review_lane_advance once the command has gone on. */
+/* Frees the command's slot in its lane and returns the lane, which may be NULL. After it has continued or answered the
+ * command, the caller passes the result to review_lane_advance. */
 struct review_lane *review_lane_leave(struct system *s, const struct command *c);
 void review_lane_advance(struct system *s, struct review_lane *lane);
 void review_lanes_abandon(struct system *s);
 
-/* system_batch.c: the next entry, and the one in flight. */
+/* Returns the timestamp of the next entry. The batch functions are defined in system_batch.c. */
 int64_t batch_time(struct system *s);
 bool batch_full(const struct system *s);
 void batch_add(struct system *s, struct command *c, const struct decision *d);
-bool batch_waits(struct system *s, uint64_t now_ms); /* for more clients */
+/* Returns whether the batch is still waiting for more clients. */
+bool batch_waits(struct system *s, uint64_t now_ms);
 void batch_propose(struct system *s);
-/* Refuses the commands of the batch: this master no longer leads. */
+/* Rejects the commands in the open batch, because this master is no longer the leader. */
 void batch_abandon(struct system *s);
 
 #endif

@@ -1,4 +1,4 @@
-/* The reviews that the reviewer has (command/review.h): how many there may be, and for how long. */
+/* Tracks the admission reviews that are in progress (command/review.h), and limits their number, size and duration. */
 #include "actors/objects/world/legacy.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
@@ -58,14 +58,15 @@ bool review_start(struct system *s, struct review *r, struct review_ticket *t)
     return true;
 }
 
-/* Runs the built-in plugins that come before webhooks on the object of a client. False: one has refused it. */
+/* Runs the built-in admission plugins that precede webhooks on a client's object. Returns false if a plugin rejected
+ * it. */
 static bool review_run_plugins(struct system *s, struct review *r)
 {
     struct decision d = {0};
     struct str name = str_of(r->name);
     if (!name.n) name = mp_str(doc_path(r->document, "metadata.generateName"));
-    if (name.n > ACTOR_NAME_MAX)
-        return true; /* Validation refuses it, unless a webhook renames it. */
+    /* Validation rejects such a name, unless a webhook changes it. */
+    if (name.n > ACTOR_NAME_MAX) return true;
     struct actor *a = world_actor_make(s->world, r->kind, r->ns, name);
     struct doc *mutated = admission_mutate(s->world, a, r->operation, r->document,
                                            doc_path(r->document, "status"), &d);

@@ -8,15 +8,16 @@
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
 
-/* One review on its way to the core, to the reviewer, and back. */
+/* The state of one review as it travels to the core thread, on to the reviewer, and back. */
 struct admitting {
     struct gate_query query;
     struct review_ticket ticket;
     struct inbox_task answer;
     struct request *request;
-    struct review *review; /* NULL while the reviewer has it */
-    bool is_reviewed; /* The core has handed it on, so `answer` follows the end of the query. */
-    unsigned phases;  /* this one and those that follow */
+    struct review *review; /* The review, or NULL while the reviewer owns it. */
+    /* The core has passed the review to the reviewer, so the `answer` task will run after the query completes. */
+    bool is_reviewed;
+    unsigned phases; /* The current phase and the phases that remain. */
     admit_fn *then;
 };
 
@@ -54,12 +55,13 @@ void admit_mark_command(const struct request *r, struct command *c)
     c->requester = r->admitted == REVIEW_BOTH ? NULL : doc_ref(r->requester);
 }
 
-/* --- the answer --- */
+/* --- the result --- */
 
 static void admitting_send(struct request *r, struct review *review, unsigned phases,
                            enum freshness freshness, admit_fn *then);
 
-/* The log names who has changed the object. A further attempt of an update replaces the names of the one before. */
+/* Records for the log which webhooks and policies mutated the object. If an update is retried, the new names replace
+ * those of the previous attempt. */
 static void admit_record_changers(struct request *r, const struct doc *notes)
 {
     struct mp names = doc_path(notes, "changedBy");
@@ -93,7 +95,8 @@ static void admitting_go_on(struct admitting *a)
     struct str name = str_of(review->name);
     request_pass_notes(r, review->notes, name, review->dry_run);
     if (review->result.http == 404 && review->ns && !review->notes) {
-        reply_missing(r, kind_namespace->resource, r->route.ns); /* Nothing else can be missing. */
+        /* Only the namespace can be missing here. */
+        reply_missing(r, kind_namespace->resource, r->route.ns);
     } else if (review->result.http >= 400) {
         review->result.notes = review->notes;
         reply_refusal(r, name, &review->result);
@@ -138,13 +141,13 @@ static void admitting_on_core(struct gate_query *q, struct system *s)
     if (a->is_reviewed) a->review = NULL;
 }
 
-/* --- the question --- */
+/* --- starting a review --- */
 
 static void admitting_queried(struct gate_query *q, int status)
 {
     struct admitting *a = container_of(q, struct admitting, query);
     if (a->is_reviewed) return;
-    /* A dry run needs no quorum, and is then decided on this master's state. */
+    /* A dry run does not need a quorum, so without one it is decided against this master's state. */
     if (status && a->review->dry_run && q->freshness != FRESH_ANY) {
         api_query(a->request->api, q, FRESH_ANY);
         return;

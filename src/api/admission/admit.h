@@ -1,35 +1,40 @@
-/* Admission of a client's request by webhooks and policies (actors/objects/command/review.h), on the master that was asked.
+/* Runs a client's request through admission webhooks and policies (actors/objects/command/review.h), on the master that
+ * received it.
  *
- * A request that no rule matches pays one look into a table. That table is as current as this master's state, so the
- * leader checks again, and returns a command that lacks a phase; the request then begins again. */
+ * A request that matches no rule costs only one table lookup. That table is only as current as this master's state, so
+ * the leader checks again and returns any command that has skipped a required phase. The request is then restarted. */
 #ifndef LOGSHIP_API_ADMISSION_ADMIT_H
 #define LOGSHIP_API_ADMISSION_ADMIT_H
 
 #include "actors/objects/command/review.h"
 #include "api/server/request.h"
 
-/* What a request asks for. The route says the rest. */
+/* The operation and object to admit. The remaining attributes come from the request's route. */
 struct admit {
     enum rule_operation operation;
-    struct str name;    /* empty until it is generated */
-    struct mp document; /* as review.document */
-    struct object *old; /* the stored object of an update, sealed */
+    struct str name;    /* The object's name. It is empty if the name has yet to be generated. */
+    struct mp document; /* The request's object, in the same form as review.document. */
+    /* For an update, the stored object, with any Secret data still encrypted. */
+    struct object *old;
     bool dry_run;
-    /* FRESH_LINEARIZABLE: the review first waits for all that was committed, such as new rules or labels. */
+    /* With FRESH_LINEARIZABLE, the review first waits until this master has applied everything that was committed, such
+     * as new rules or labels. */
     enum freshness freshness;
 };
-/* Gets the admitted document, which lives until it returns. */
+/* Receives the admitted document, which is valid only during the call. */
 typedef void admit_fn(struct request *r, struct mp document);
 
-/* Whether a rule may match the request in one of these phases. */
+/* Returns whether an admission rule may match the request in one of these phases. */
 bool admit_is_needed(const struct request *r, enum rule_operation operation, unsigned phases);
-/* Takes the request through the phases, and calls `then`: at once if no rule can match, else later. It is not called
- * if the request is refused, which is answered here, or if the client has left. */
+/* Runs the request through the given phases and then calls `then`. The call is immediate if no rule can match, and
+ * happens later otherwise. `then` is not called if the client has disconnected, or if the request is rejected, in which
+ * case this function sends the response. */
 void admit_request(struct request *r, const struct admit *a, unsigned phases, admit_fn *then);
-/* Records the whole user and the options, for the phases that the leader completes. `delete_options` are those of a
- * deletion, or MP_END. Only the first call counts. */
+/* Records the complete user info and the request options, for the phases that the leader runs. `delete_options` holds
+ * the DeleteOptions of a deletion, or is MP_END. Only the first call for a request has any effect. */
 void admit_describe(struct request *r, struct mp delete_options);
-/* Tells the leader how far the command has been admitted, and what admit_describe has recorded. */
+/* Adds to the command the phases that are already complete and the data that admit_describe recorded, for the leader's
+ * use. */
 void admit_mark_command(const struct request *r, struct command *c);
 
 #endif

@@ -1,31 +1,35 @@
-/* Aggregated APIs at the edge: requests for them go to their servers, in the name of the client's user, and their
- * discovery and OpenAPI documents become a part of the master's own.
+/* Serves aggregated APIs on the edge threads. Requests are proxied to the aggregated API servers on behalf of the
+ * client's user, and those servers' discovery and OpenAPI documents are merged into the master's own.
  *
- *   forward.c      passes a request on
- *   documents.c    asks the servers what they serve
- *   merged.c       answers that include this
- *   backend.h      connections to them
- *   api_calls.h    calls that controllers make */
+ *   forward.c      proxies a request
+ *   documents.c    fetches the servers' discovery and OpenAPI documents
+ *   merged.c       serves the responses that include those documents
+ *   backend.h      manages the connections to the servers
+ *   api_calls.h    makes calls on behalf of controllers */
 #ifndef LOGSHIP_API_AGGREGATION_AGGREGATION_H
 #define LOGSHIP_API_AGGREGATION_AGGREGATION_H
 
 #include "api/routing/api_services.h"
 #include "api/server/request.h"
 
-/* Answers a request whose route is `aggregated`, and whose user may make it. */
+/* Proxies a request to its aggregated API server. The route must have `aggregated` set, and the request must already be
+ * authorized. */
 void serve_aggregated(struct request *r);
 
-/* The handlers of discovery/handlers.h, with what the servers say. */
+/* These functions wrap the handlers in discovery/handlers.h, and first refresh the documents of the aggregated API
+ * servers. */
 void merged_groups(struct request *r);
 void merged_openapi_v2(struct request *r);
 void merged_openapi_v3(struct request *r);
 void merged_openapi_v3_document(struct request *r);
 
-/* Calls `then` when the copies of this document are new enough, or their servers have had five seconds; not if
- * the client has left. Servers are only asked while clients want to know. */
+/* Calls `then` once the cached copies of this document are recent enough, or after their servers have had five seconds
+ * to respond. `then` is not called if the client has disconnected. The servers are queried only when a client needs the
+ * document. */
 void aggregation_with_documents(struct request *r, enum service_document which,
                                 void (*then)(struct request *r));
 
-struct backends *aggregation_backends(struct api *a); /* made when they are first needed */
+/* Returns the instance's connection pool, creating it on first use. */
+struct backends *aggregation_backends(struct api *a);
 
 #endif

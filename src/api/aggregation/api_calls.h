@@ -5,7 +5,8 @@
 #include "actors/system/api_call.h"
 #include "api/aggregation/backend.h"
 
-/* On the thread of the backends. `done` gets the call back with its answer, now or later. */
+/* Starts the call. It must run on the thread that owns `all`. `done` receives the call with its response, either
+ * immediately or later. */
 void api_calls_make(struct backends *all, struct api_call *c, void (*done)(struct api_call *c));
 
 #endif

@@ -10,14 +10,14 @@
 #include <uv.h>
 
 enum {
-    IDLE_MAX = 16,                 /* connections to one server that wait for a call */
-    CONNECTION_MS = 10 * 1000,     /* for so long a connection is used again */
-    UNUSED_MS = 60 * 1000,         /* then a server is forgotten */
-    ANSWER_MAX = 32 * 1024 * 1024, /* bytes */
+    IDLE_MAX = 16,                 /* The maximum number of idle connections to one server. */
+    CONNECTION_MS = 10 * 1000,     /* How long a connection is reused. */
+    UNUSED_MS = 60 * 1000,         /* How long an unused server stays in the pool. */
+    ANSWER_MAX = 32 * 1024 * 1024, /* The maximum size of a response, in bytes. */
 };
 
 struct backend_key {
-    struct doc *body; /* of the APIService */
+    struct doc *body; /* The body of the APIService. */
     const struct derived_ca *front_proxy;
 };
 
@@ -35,7 +35,7 @@ struct backends {
     struct service_dialer *dialer;
     const struct derived_ca *front_proxy;
     struct map by_key;
-    void (*closed)(void *arg); /* not NULL: it is being closed */
+    void (*closed)(void *arg); /* This callback is set once the pool is closing. */
     void *closed_arg;
 };
 
@@ -102,7 +102,7 @@ void backends_close(struct backends *all, void (*closed)(void *arg), void *arg)
     uv_timer_start(&all->timer, backends_sweep, 0, 10);
 }
 
-/* Without a caBundle, the system's authorities count. */
+/* Without a caBundle, the system's CAs are trusted. */
 static int load_tls(const struct derived_ca *front_proxy, struct mp spec, struct tls_config **out,
                     struct error *err)
 {
@@ -163,7 +163,7 @@ void backend_release(struct backend_lease *l)
         b->idle[b->idle_count++] = *l;
 }
 
-/* --- calls of the master itself --- */
+/* --- the master's own calls --- */
 
 static void call_on_status(struct http_call *h, int status, struct str type)
 {

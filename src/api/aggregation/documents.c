@@ -1,5 +1,6 @@
-/* Renews the copies of what the servers of aggregated APIs say of themselves. A client waits for a server that
- * answered last time; one that did not is asked beside it, so a dead server delays discovery once. */
+/* Refreshes the cached discovery and OpenAPI documents of aggregated API servers. A client waits for a server that
+ * responded last time. A server that did not is queried in the background, so a dead server delays discovery only
+ * once. */
 #include "api/aggregation/aggregation.h"
 
 #include "actors/system/api_call.h"
@@ -18,7 +19,7 @@ struct question {
     struct api *api;
     struct api_service *service;
     enum service_document which;
-    bool from_v2; /* the server has no OpenAPI 3 */
+    bool from_v2; /* The server has no OpenAPI v3 document, so its v2 document is converted. */
 };
 
 struct document_wait {
@@ -28,7 +29,7 @@ struct document_wait {
     void (*then)(struct request *r);
 };
 
-/* --- clients that wait --- */
+/* --- waiting clients --- */
 
 static bool is_awaited(const struct api *a, enum service_document which)
 {
@@ -52,7 +53,7 @@ static void wake(struct api *a)
     }
 }
 
-/* --- questions --- */
+/* --- fetching documents --- */
 
 static void put_content(const struct question *q, struct mp doc, struct buf *out)
 {
@@ -68,7 +69,8 @@ static void put_content(const struct question *q, struct mp doc, struct buf *out
         json_write(q->from_v2 ? mp_read_buf(&v3) : doc, out);
 }
 
-/* False: the answer is of no use, and the last copy stays. A server need not have OpenAPI documents. */
+/* Stores the response in the cached copy. Returns false, and keeps the previous copy, if the response is unusable. A
+ * 404 is acceptable for OpenAPI documents, which are optional. */
 static bool take_answer(struct question *q, struct service_copy *copy)
 {
     buf_auto struct buf doc = BUF_INIT;
@@ -138,7 +140,8 @@ static void ask_if_due(struct api *a, struct api_service *s, enum service_docume
         return;
     struct question *q = mem_new(struct question);
     *q = (struct question){.api = a, .service = api_service_ref(s), .which = which};
-    if (!copy->asked_ms) copy->failed = false; /* it has been repaired, perhaps */
+    /* The APIService is new or has changed, so its server may work again. */
+    if (!copy->asked_ms) copy->failed = false;
     copy->asked_ms = now_ms;
     copy->asking = true;
     if (!question_send(q)) question_end(q, true);

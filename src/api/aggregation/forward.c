@@ -24,7 +24,7 @@ struct backends *aggregation_backends(struct api *a)
     return a->backends;
 }
 
-/* A redirect could lead the client, with its credentials, anywhere. */
+/* Redirects are rejected, because they could send the client and its credentials anywhere. */
 static enum http_forward_way forward_on_response(void *ctx, int status, struct buf *headers)
 {
     const struct request *r = ((struct forwarding *)ctx)->request;
@@ -35,7 +35,8 @@ static enum http_forward_way forward_on_response(void *ctx, int status, struct b
     return FORWARD_PASS;
 }
 
-/* Without Retry-After: a client that obeys it would send again what the server may have carried out. */
+/* The response has no Retry-After header, because a client that honors it would repeat a request that the server may
+ * already have carried out. */
 static void reply_unavailable(struct request *r, const char *why)
 {
     mem_auto char *message = mem_printf("service unavailable: %s", why);
@@ -64,7 +65,7 @@ static void forward_on_ended(void *ctx)
     mem_free(f);
 }
 
-/* May it be silent for long? As in Kubernetes. */
+/* Returns whether the request is long-running in the Kubernetes sense, and may therefore be idle for a long time. */
 static bool is_long(struct request *r)
 {
     char word[METHOD_TEXT];

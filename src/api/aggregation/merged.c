@@ -1,4 +1,4 @@
-/* Discovery and OpenAPI, once the documents of aggregated APIs are at hand. */
+/* Serves discovery and OpenAPI requests after the documents of aggregated APIs have been refreshed. */
 #include "api/aggregation/aggregation.h"
 
 #include "api/discovery/handlers.h"

@@ -42,7 +42,7 @@ void audit_event_put(const struct audit_event *e, struct buf *out)
                     FIELD_TIME_US("requestReceivedTimestamp", e->received_us),
                     FIELD_TIME_US("stageTimestamp", e->stage_us),
                     OMIT_EMPTY(FIELD_MAP("annotations", FIELD_PAIRS(&annotations)))));
-    /* Headers, messages that were cut and bodies in protobuf may hold any bytes. */
+    /* Headers, truncated messages and protobuf bodies may contain arbitrary bytes, which must be escaped. */
     printable_escape(out, begin, PRINTABLE_JSON);
     buf_putc(out, '\n');
 }
@@ -66,7 +66,7 @@ static void put_without(struct mp map, const char *field, struct buf *json)
 
 static void put_reduced(struct mp document, struct buf *json);
 
-/* Objects of lists, and rows of tables, which hold objects. */
+/* Appends the items of a list or the rows of a table, without the managedFields of the objects in them. */
 static void put_reduced_items(struct mp items, struct buf *json)
 {
     bool first = true;

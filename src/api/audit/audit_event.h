@@ -1,13 +1,14 @@
-/* Events in the form of Kubernetes' audit log (audit.k8s.io/v1), as lines of JSON. Pure. */
+/* Formats events for the Kubernetes audit log (audit.k8s.io/v1) as lines of JSON. This code does no I/O. */
 #ifndef LOGSHIP_API_AUDIT_AUDIT_EVENT_H
 #define LOGSHIP_API_AUDIT_AUDIT_EVENT_H
 
 #include "api/audit/audit_policy.h"
 
-/* The keys of what mutating webhooks have changed. They hold parts of objects, so they need the level Request. */
+/* The key prefix of the annotations that record the patches of mutating webhooks. They contain parts of objects, so
+ * they require at least the audit level Request. */
 #define AUDIT_PATCH_ANNOTATION "patch.webhook.admission.k8s.io/"
 
-/* Empty texts are left out. */
+/* The objectRef of an audit event. Empty fields are omitted. */
 struct audit_object {
     struct str resource, ns, name, uid, group, version, revision, subresource;
 };
@@ -16,20 +17,24 @@ struct audit_event {
     enum audit_level level;
     enum audit_stage stage;
     struct str id, uri, verb, agent;
-    struct str user, acting_user; /* JSON; acting_user: as whom the user acts, or n == 0 */
-    struct str addresses;         /* a JSON list */
-    struct audit_object object;   /* without a resource there is none */
-    struct str status;            /* JSON; n == 0: there is none yet */
-    struct str request, response; /* JSON, or n == 0 */
+    /* The authenticated user and the impersonated user, as JSON. `acting_user` is empty without impersonation. */
+    struct str user, acting_user;
+    struct str addresses;       /* The source IP addresses, as a JSON array. */
+    struct audit_object object; /* The event has no objectRef if object.resource is empty. */
+    struct str status; /* The response status as JSON, or empty if there is no response yet. */
+    /* The request and response bodies as JSON. Either may be empty. */
+    struct str request, response;
     int64_t received_us, stage_us;
-    struct str annotations; /* pairs of msgpack texts */
+    /* The annotations, as alternating msgpack strings for keys and values. */
+    struct str annotations;
 };
-void audit_event_put(const struct audit_event *e, struct buf *out); /* with a line break */
+/* Appends the event as JSON, followed by a newline. */
+void audit_event_put(const struct audit_event *e, struct buf *out);
 
 /* Appends an object or a list as JSON. */
 void audit_put_document(struct mp document, bool without_managed_fields, struct buf *json);
-/* Appends a list of the addresses through which the request came: what proxies say, then the `peer`
- * ("10.0.0.7:52110") of the connection. */
+/* Appends a JSON array of the addresses through which the request came. The addresses from proxy headers come first,
+ * followed by the IP address of the connection's `peer`, which has the form "10.0.0.7:52110". */
 void audit_put_addresses(struct str forwarded_for, struct str real_ip, struct str peer,
                          struct buf *json);
 

@@ -32,7 +32,7 @@ static bool matches_any_group(struct mp wanted, struct mp groups)
     return false;
 }
 
-/* "/healthz*" stands for all that begins so. */
+/* A trailing asterisk, as in "/healthz*", matches every path with that prefix. */
 static bool matches_path(struct mp wanted, struct str path)
 {
     for (struct mp_iter it = mp_items(wanted); mp_iter_next(&it);) {
@@ -44,7 +44,9 @@ static bool matches_path(struct mp wanted, struct str path)
     return false;
 }
 
-/* "pods", "pods/log", "pods/" and a star (the pods and all their subresources), a star and "/scale", or a star. */
+/* `wanted` is a resource ("pods"), a subresource ("pods/log"), or an asterisk, which matches everything. An asterisk
+ * after "pods/" matches pods and all their subresources. An asterisk before "/scale" matches that subresource of any
+ * resource. */
 static bool matches_resource(struct str wanted, const struct audit_subject *s)
 {
     struct str rest = wanted, resource;

@@ -1,5 +1,5 @@
-/* Kubernetes' audit policies (audit.k8s.io/v1): of which requests events are recorded, at which stages, and how
- * much they tell. Pure; a policy never changes, so any thread may read it. */
+/* Kubernetes audit policies (audit.k8s.io/v1), which determine the requests that are recorded, at which stages, and in
+ * how much detail. This code does no I/O. A policy is immutable, so any thread may read it. */
 #ifndef LOGSHIP_API_AUDIT_AUDIT_POLICY_H
 #define LOGSHIP_API_AUDIT_AUDIT_POLICY_H
 
@@ -9,40 +9,47 @@
 enum audit_level {
     AUDIT_LEVEL_NONE,
     AUDIT_LEVEL_METADATA,
-    AUDIT_LEVEL_REQUEST, /* with the body of the request */
+    AUDIT_LEVEL_REQUEST, /* The event also includes the request body. */
     AUDIT_LEVEL_REQUEST_RESPONSE,
     AUDIT_LEVELS
 };
-const char *audit_level_name(enum audit_level level); /* "Metadata" */
+/* Returns the level's name, such as "Metadata". */
+const char *audit_level_name(enum audit_level level);
 
 enum audit_stage {
     AUDIT_STAGE_RECEIVED = 1,
-    AUDIT_STAGE_STARTED = 2, /* the answer of a long request, such as a watch, has begun */
+    /* The response to a long-running request, such as a watch, has started. */
+    AUDIT_STAGE_STARTED = 2,
     AUDIT_STAGE_COMPLETE = 4,
-    AUDIT_STAGE_PANIC = 8, /* the server failed in the middle of an answer */
+    AUDIT_STAGE_PANIC = 8, /* The server failed in the middle of a response. */
 };
-const char *audit_stage_name(enum audit_stage stage); /* "RequestReceived" */
+/* Returns the stage's name, such as "RequestReceived". */
+const char *audit_stage_name(enum audit_stage stage);
 
-/* What rules look at. */
+/* The attributes of a request that policy rules match against. */
 struct audit_subject {
-    struct str user;  /* p == NULL: the client is not authenticated */
-    struct mp groups; /* a list of texts */
+    struct str user;  /* The user name. user.p is NULL if the client is not authenticated. */
+    struct mp groups; /* The user's groups, as an array of strings. */
     struct str verb;
-    struct str path; /* of a request that is about no resource, else p == NULL */
+    /* The path of a non-resource request. path.p is NULL for a resource request. */
+    struct str path;
     struct str group, resource, subresource, ns, name;
 };
 
 struct audit_verdict {
     enum audit_level level;
-    unsigned omitted; /* stages without an event */
+    /* The stages for which no event is recorded, as a mask of enum audit_stage. */
+    unsigned omitted;
     bool omits_managed_fields;
 };
 
 struct audit_policy;
-/* Reads YAML or JSON. E_INVALID names the line or the field, and what would be right. */
+/* Parses a policy from YAML or JSON. Returns E_INVALID with a message that names the offending line or field and says
+ * what is expected. */
 int audit_policy_parse(struct str text, struct audit_policy **out, struct error *err);
-void audit_policy_free(struct audit_policy *p); /* NULL is fine */
-/* The first rule that matches decides; without one there is no event. */
+void audit_policy_free(struct audit_policy *p); /* `p` may be NULL. */
+/* Returns the verdict of the first matching rule. If no rule matches, the level is AUDIT_LEVEL_NONE and no event is
+ * recorded. */
 struct audit_verdict audit_policy_decide(const struct audit_policy *p,
                                          const struct audit_subject *s);
 

@@ -1,10 +1,11 @@
-/* A policy as its rules are read: audit_policy.c decides by it, audit_policy_parse.c makes it. */
+/* The parsed form of an audit policy, which audit_policy_parse.c builds and audit_policy.c evaluates. */
 #ifndef LOGSHIP_API_AUDIT_AUDIT_POLICY_INTERNAL_H
 #define LOGSHIP_API_AUDIT_AUDIT_POLICY_INTERNAL_H
 
 #include "api/audit/audit_policy.h"
 
-/* The lists point into the policy's document; MP_END or an empty one matches everything. */
+/* One rule of a policy. The lists point into the policy's document. A list that is MP_END or empty matches
+ * everything. */
 struct audit_rule {
     struct mp users, groups, verbs, resources, namespaces, paths;
     struct audit_verdict verdict;
@@ -14,7 +15,7 @@ struct audit_policy {
     struct buf document;
     struct audit_rule *rules;
     unsigned count;
-    unsigned omitted; /* what `omitStages` of the policy itself says */
+    unsigned omitted; /* The stages in the policy's top-level `omitStages` field. */
 };
 
 #endif

@@ -1,4 +1,4 @@
-/* From a policy file to its rules, with a sentence about the first mistake. */
+/* Parses an audit policy file into rules, and describes the first error that it finds. */
 #include "api/audit/audit_policy_internal.h"
 
 #include "base/mem.h"
@@ -38,7 +38,7 @@ static const struct field resource_fields[] = {
     {.name = NULL, .type = FIELD_ANY},
 };
 
-/* `where`: the path of the map, which ends in a dot, or "". */
+/* Reports an unknown field. `where` is the path of the enclosing map followed by a dot, or "" at the top level. */
 static int refuse_unknown(const char *where, struct str name, const struct field *fields,
                           struct error *err)
 {
@@ -122,7 +122,7 @@ static int read_level(struct mp level, const char *where, enum audit_level *out,
                      text.n ? "' is no level" : "is missing");
 }
 
-/* MP_END unless there is something in it. */
+/* Returns the named list, or MP_END if it is missing or empty. */
 static struct mp list_of(struct mp map, const char *name)
 {
     struct mp list = mp_get(map, name);

@@ -6,7 +6,7 @@
 #include <pthread.h>
 
 struct audit_trail {
-    pthread_rwlock_t lock; /* of the policy */
+    pthread_rwlock_t lock; /* Protects `policy`. */
     struct audit_policy *policy;
     struct audit_backend *backends;
     atomic_ullong events;

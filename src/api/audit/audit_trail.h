@@ -1,5 +1,5 @@
-/* What the edge threads of a master share for Kubernetes' audit log: the policy, the places where events go, and how
- * many there were. Any thread. */
+/* The state of the Kubernetes audit log that all edge threads of a master share: the policy, the backends that receive
+ * events, and the event counters. Any thread may use it. */
 #ifndef LOGSHIP_API_AUDIT_AUDIT_TRAIL_H
 #define LOGSHIP_API_AUDIT_AUDIT_TRAIL_H
 
@@ -7,20 +7,23 @@
 
 #include <stdatomic.h>
 
-/* A place where events go, such as a file. */
+/* A destination for audit events, such as a file. */
 struct audit_backend {
-    const char *plugin; /* its name in metrics: "log" */
-    /* Gets a whole event as a line. Copies it, and never waits. */
+    const char *plugin; /* The backend's name in metrics, such as "log". */
+    /* Receives one complete event as a line. It must copy the line and must never block. */
     void (*take)(struct audit_backend *b, struct str line);
-    atomic_ullong errors; /* events that were late or lost because the place failed */
+    /* The number of events that were delayed or lost because the backend failed. */
+    atomic_ullong errors;
     struct audit_backend *next;
 };
 
 struct audit_trail;
 struct audit_trail *audit_trail_new(void);
-void audit_trail_free(struct audit_trail *t); /* leaves the back ends to their owner */
-void audit_trail_add(struct audit_trail *t, struct audit_backend *b); /* before the first event */
-/* From now on this policy decides. Takes it over. */
+/* Frees the trail but not its backends, which their owner frees. */
+void audit_trail_free(struct audit_trail *t);
+/* Adds a backend. It must be called before the first event is sent. */
+void audit_trail_add(struct audit_trail *t, struct audit_backend *b);
+/* Replaces the current policy, and takes ownership of `p`. */
 void audit_trail_set_policy(struct audit_trail *t, struct audit_policy *p);
 
 struct audit_verdict audit_trail_decide(struct audit_trail *t, const struct audit_subject *s);

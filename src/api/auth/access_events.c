@@ -15,8 +15,8 @@ enum {
     PERIOD_MS = 5 * 60 * 1000,
     EVENTS_PER_S = 1,
     EVENTS_BURST = 20,
-    SECRETS_MS = 5000, /* that a read of old Secrets waits for its Event */
-    DETAILS_MAX = 512  /* bytes */
+    SECRETS_MS = 5000, /* How long a read of old Secrets waits for its Event to be written. */
+    DETAILS_MAX = 512  /* The size in bytes at which an Event's details are cut off. */
 };
 
 struct access_events {
@@ -24,7 +24,7 @@ struct access_events {
     unsigned policy;
     struct pending_events pending_events;
     struct rate_limit rate;
-    struct list waiting; /* struct secret_read */
+    struct list waiting; /* The reads that are waiting for their Event (struct secret_read). */
     struct access_recorder *accesses;
 };
 
@@ -67,7 +67,7 @@ static struct doc *event_body(const struct access_events *t, const struct pendin
         FIELD_INT("count", f->count), FIELD_TEXT("type", f->type));
 }
 
-/* Makes it an Event about an object. */
+/* Changes the Event so that it refers to the object in `about` and is created in that object's namespace. */
 static void event_move(struct command *c, const struct doc *about)
 {
     const struct edit edits[] = {{"metadata", doc_path(about, "metadata").raw},
@@ -112,9 +112,10 @@ void access_events_tick(struct access_events *t, uint64_t now_ms)
     }
 }
 
-/* --- findings --- */
+/* --- pending events --- */
 
-/* `others`: what a user did beyond the number of findings that each user may have. */
+/* Counts the request in the pending event for `key`, and returns that event, or NULL if there is no space. `others` is
+ * the message of the catch-all event that is used once the user has reached the per-user limit. */
 static struct pending_event *pending_event_add(struct request *r, const struct buf *key,
                                                const char *others, struct str verb)
 {
@@ -130,12 +131,13 @@ static struct pending_event *pending_event_add(struct request *r, const struct b
     return f;
 }
 
-/* Appends what the client named, which may be long. Texts of clients hold no NUL. */
+/* Appends a string from the client, truncated because it may be long. Such strings never contain a NUL byte. */
 static void put_name(struct buf *out, struct str text)
 {
     enum { SHOWN_MAX = 256 };
     size_t n = text.n < SHOWN_MAX ? text.n : SHOWN_MAX;
-    while (n && n < text.n && ((unsigned char)text.p[n] & 0xc0) == 0x80) n--; /* whole characters */
+    /* Never cut a UTF-8 character in two. */
+    while (n && n < text.n && ((unsigned char)text.p[n] & 0xc0) == 0x80) n--;
     buf_append(out, text.p, n);
 }
 
@@ -179,7 +181,8 @@ static void add_detail(struct pending_event *f, struct str text)
     put_name(&f->details, text);
 }
 
-/* One Event stands for much else that a user did: only its details say what that was. */
+/* Adds a detail to the event. A user's catch-all event covers many different actions, so each of its details must also
+ * say what it is about. */
 static void add_told(struct pending_event *f, struct str about, struct str detail)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -251,7 +254,7 @@ void access_note_refusal(struct request *r, struct str name, struct mp by)
         pending_event_write(t, f, now_ms);
 }
 
-/* Nodes fetch tokens for all their pods again and again, so these share Events. */
+/* Nodes repeatedly request tokens for all their pods, so these requests are aggregated into shared Events. */
 static void node_token_add(struct request *r, const struct object *account, const char *id)
 {
     buf_auto struct buf key = BUF_INIT;
@@ -307,8 +310,9 @@ void access_note_token(struct request *r, const struct object *account, request_
 struct secret_read {
     struct list link;
     struct access_events *access_events;
-    struct request *request; /* NULL: it was answered, because this took too long */
-    struct buf key;          /* of its finding */
+    /* The waiting request, or NULL if it has already been answered after a timeout. */
+    struct request *request;
+    struct buf key; /* The key of the pending event for this read. */
     uint64_t deadline_ms;
     void (*then)(struct request *r);
     void (*otherwise)(struct request *r, const char *why);
@@ -322,7 +326,7 @@ static void secret_read_refuse(struct request *r, const char *why)
                 why);
 }
 
-/* why: NULL if the Event is written. */
+/* Resumes the waiting request. `why` is NULL if the Event was written, and otherwise says why it was not. */
 static void secret_read_answer(struct secret_read *s, const char *why)
 {
     struct request *r = s->request;
@@ -346,7 +350,7 @@ static void secret_reads_expire(struct access_events *t, uint64_t now_ms)
     }
 }
 
-/* From now on the same read is only counted. */
+/* Remembers the read, so that repetitions during the next period are only counted. */
 static void secret_read_remember(const struct secret_read *s)
 {
     struct pending_event *f = pending_event_of(&s->access_events->pending_events, s->request->user,
@@ -369,7 +373,7 @@ static void secret_read_written(struct command *c, const struct result *result)
     mem_free(s);
 }
 
-/* Takes over the key. */
+/* Writes the Event and makes the request wait for it. Takes ownership of `key`. */
 static void secret_read_write(struct request *r, struct buf *key, void (*then)(struct request *r),
                               void (*otherwise)(struct request *r, const char *why))
 {

@@ -1,10 +1,10 @@
-/* Records requests that change no object: issued tokens, refused requests, and reads of the past.
+/* Records requests that do not change any object: token issuance, rejected requests, and reads of history.
  *
- * Each becomes an Event in kube-system, so that it is in the log, with the caller and the id of the
- * request. It cannot flood the log: what one user does alike within five minutes is one Event, and
- * an instance writes one a second at most. These limits do not delay reads of old Secrets: the
- * Event is in the log before the client gets its answer. Shells, port-forwards, reads of
- * Secrets and tokens have rules of their own (access_recorder.h). Belongs to the instance's thread. */
+ * Each one becomes an Event in kube-system, so that the log contains it together with the caller and the request ID.
+ * These Events cannot flood the log, because identical actions by one user within five minutes share one Event, and an
+ * instance writes at most one Event per second. Reads of old Secrets are exempt from these limits: their Event is in
+ * the log before the client gets the response. Shells, port-forwards, reads of live Secrets and tokens follow separate
+ * rules (access_recorder.h). This module may be used only on the instance's thread. */
 #ifndef LOGSHIP_API_AUTH_ACCESS_EVENTS_H
 #define LOGSHIP_API_AUTH_ACCESS_EVENTS_H
 
@@ -13,33 +13,39 @@
 #include "proto/log/audit_words.h"
 
 struct access_events;
-struct access_events *access_events_new(struct api *a,
-                                        unsigned policy); /* NULL when there is nothing to record */
+/* Returns NULL if nothing is to be recorded, because `policy` is 0 or the instance is read-only. */
+struct access_events *access_events_new(struct api *a, unsigned policy);
 void access_events_free(struct access_events *t);
-/* These do nothing without an audit (NULL). */
+/* This function and those after it record nothing if the instance's access_events is NULL. */
 void access_events_tick(struct access_events *t, uint64_t now_ms);
-/* `what`: "pods in default", "/logship/log"; `details`: of this time. */
+/* Records a read of history. `what` names what was read, such as "pods in default" or "/logship/log", and `details`
+ * describes this particular read. */
 void access_note_history_read(struct request *r, struct str what, struct str details);
-/* Calls `then` when the log says who reads these Secrets ("default/pw") as of which moment. The same
- * read again within five minutes is only counted. If the Event cannot be written: `otherwise`, or, if
- * that is NULL, the request is refused. */
+/* Records that the user reads these Secrets (such as "default/pw") as of `moment`, and calls `then` once the Event is
+ * in the log. A repetition of the same read within five minutes is only counted. If the Event cannot be written,
+ * `otherwise` is called instead; if `otherwise` is NULL, the request is rejected. */
 void access_note_old_secrets(struct request *r, struct str secrets, struct str moment,
                              void (*then)(struct request *r),
                              void (*otherwise)(struct request *r, const char *why));
-/* The same for the Secrets of the route. moment: "revision", or "since revision". */
+/* Calls access_note_old_secrets for the Secrets that the request's route names. `moment` is "revision" or "since
+ * revision". */
 void access_note_old_route(struct request *r, const char *moment, uint64_t revision,
                            void (*then)(struct request *r));
-/* Whether the client may do this, and why. Kubernetes' audit log gets it, too. */
+/* Passes an authorization decision and its reason to the Kubernetes audit log. A denial is also recorded as an Event,
+ * if the audit setting covers it. */
 void access_note_decision(struct request *r, const struct rbac_access *a, bool allowed,
                           struct str reason);
-/* `by`: admission webhooks and policies. This Event is about the object, in its namespace, where `kubectl past why`
- * finds it. It has only their names: their messages may quote a Secret. */
+/* Records that admission rejected a write. `by` lists the webhooks and policies that rejected it. The Event refers to
+ * the object and is stored in the object's namespace, where `kubectl past why` finds it. It contains only the names in
+ * `by`, because their messages may quote a Secret. */
 void access_note_refusal(struct request *r, struct str name, struct mp by);
-bool access_events_enabled(const struct request *r, unsigned words); /* any of them */
-/* These two record the access first, and call `then` to answer the request; not if the client has disconnected. */
+/* Returns whether any of the --audit categories in the mask `words` is recorded for this request. */
+bool access_events_enabled(const struct request *r, unsigned words);
+/* Records the access first, and then calls `then` to serve the request, unless the client has disconnected. */
 void access_note_request(struct request *r, const struct access_record *access,
                          request_handler *then);
-/* The token has the id of the request. */
+/* Records that a token is issued for the account, and then calls `then` as access_note_request does. The token's ID is
+ * the request ID. */
 void access_note_token(struct request *r, const struct object *account, request_handler *then);
 
 #endif

@@ -9,39 +9,44 @@
 enum {
     PERIOD_MS = 5 * 60 * 1000,
     WAIT_MS = 5000,
-    LATE_MAX = 10000, /* records that wait in memory; later ones are only in the master's own log */
-    RESENT_MAX = 100, /* in a tick */
-    READS_MAX = 4096, /* that are remembered; of others each time is an Event */
+    /* The maximum number of overdue records kept in memory. Further ones appear only in the master's process log. */
+    LATE_MAX = 10000,
+    RESENT_MAX = 100, /* The maximum number of records that are retried in one tick. */
+    /* The maximum number of remembered Secret reads. Any other read produces an Event every time. */
+    READS_MAX = 4096,
 };
 
 struct access_recorder {
     struct api *api;
-    struct list unwritten; /* struct unwritten, oldest first */
-    unsigned late;         /* of these: their requests have gone on without them */
-    struct map reads;      /* struct known_read */
+    /* The records that are not in the log yet (struct unwritten), oldest first. */
+    struct list unwritten;
+    /* The number of unwritten records that are overdue, and whose requests have proceeded without them. */
+    unsigned late;
+    struct map reads; /* The recent Secret reads (struct known_read). */
 };
 
-/* What an Event says. */
+/* The content of one Event, which covers one or more identical accesses. */
 struct occurrences {
     struct doc *body, *client;
-    struct request_id request; /* the last one */
+    struct request_id request; /* The ID of the most recent request. */
     unsigned count;
     int64_t first_s, last_s;
 };
 
 struct unwritten {
     struct list link;
-    struct access_recorder *recorder; /* NULL: it is gone, and the command still under way */
+    /* The recorder, or NULL if it was freed while the command was in flight. */
+    struct access_recorder *recorder;
     struct occurrences what;
-    struct request *request; /* a reference, while it waits */
+    struct request *request; /* A reference to the request for as long as it is waiting. */
     request_handler *then;
     uint64_t deadline_ms;
     bool sent, late, is_read;
 };
 
 struct known_read {
-    struct digest key[2];     /* of body and caller */
-    struct occurrences since; /* its last Event */
+    struct digest key[2];     /* The digests of the Event's body and of the caller. */
+    struct occurrences since; /* The repetitions since the last Event for this read. */
     uint64_t until_ms;
 };
 
@@ -56,7 +61,7 @@ static uint64_t recorder_now_ms(const struct access_recorder *t)
     return uv_now(t->api->options.loop);
 }
 
-/* --- reads that repeat --- */
+/* --- repeated reads --- */
 
 static struct known_read *read_find(const struct access_recorder *t, const struct occurrences *o)
 {
@@ -88,7 +93,7 @@ static void read_forget(struct access_recorder *t, struct known_read *k)
     mem_free(k);
 }
 
-/* --- Events on their way --- */
+/* --- unwritten Events --- */
 
 static struct unwritten *unwritten_new(struct access_recorder *t, const struct occurrences *o)
 {
@@ -138,7 +143,7 @@ static void unwritten_is_late(struct unwritten *u)
 static void unwritten_answered(struct command *c, const struct result *result)
 {
     struct unwritten *u = c->data;
-    bool exists = result->http == 409; /* an earlier try has written it after all */
+    bool exists = result->http == 409; /* An earlier attempt wrote the Event after all. */
     u->sent = false;
     if (!u->recorder) {
         unwritten_free(u);
@@ -192,7 +197,7 @@ void access_recorder_free(struct access_recorder *t)
     mem_free(t);
 }
 
-/* Returns NULL if there is no room. */
+/* Queues a record for writing. Returns NULL if too many records are overdue. */
 static struct unwritten *recorder_take(struct access_recorder *t, const struct occurrences *o)
 {
     if (t->late < LATE_MAX) return unwritten_new(t, o);

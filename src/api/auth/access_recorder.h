@@ -1,11 +1,12 @@
-/* Writes the records of shells, port-forwards, reads of Secrets and tokens (proto/log/access_record.h).
+/* Writes the access records for shells, port-forwards, Secret reads and tokens (proto/log/access_record.h).
  *
- * A request goes on when its record is in the log. Workloads need their Secrets and tokens also without a quorum or
- * on a full disk, so none is refused: after five seconds, or at once while an earlier record still waits, the request
- * goes on, the master's own log gets the sentence, and the Event is sent again until it is written.
+ * A request normally proceeds once its record is in the log. However, workloads need their Secrets and tokens even
+ * without a quorum or with a full disk, so no request is rejected. After five seconds, or immediately if an earlier
+ * record is already overdue, the request proceeds, the record's message is written to the master's process log, and the
+ * Event is retried until it is written.
  *
- * The same read of Secrets by the same caller within five minutes is only counted, for one more Event. Belongs to the
- * instance's thread. */
+ * If the same caller repeats a Secret read within five minutes, the repetitions are only counted and later reported in
+ * one additional Event. The recorder may be used only on the instance's thread. */
 #ifndef LOGSHIP_API_AUTH_ACCESS_RECORDER_H
 #define LOGSHIP_API_AUTH_ACCESS_RECORDER_H
 
@@ -17,7 +18,7 @@ struct access_recorder *access_recorder_new(struct api *a);
 void access_recorder_free(struct access_recorder *t);
 void access_recorder_tick(struct access_recorder *t, uint64_t now_ms);
 
-/* The user is that of the request. Calls `then`, now or later, unless the client leaves. */
+/* Records an access by the request's user. Calls `then`, either immediately or later, unless the client disconnects. */
 void access_recorder_add(struct access_recorder *t, struct request *r, struct access_record access,
                          request_handler *then);
 

@@ -24,7 +24,7 @@ void request_user_free(struct request_user *u)
     buf_free(&u->groups);
 }
 
-/* A namespace counts as an object in itself, so that roles in it allow to read it. */
+/* A Namespace object is treated as being inside itself, so that a role in that namespace can grant access to it. */
 struct rbac_access access_of_route(const struct route *route, uint32_t verb, struct str selected)
 {
     const struct kind *kind = route->kind;
@@ -39,7 +39,7 @@ struct rbac_access access_of_route(const struct route *route, uint32_t verb, str
     return a;
 }
 
-/* The field selector of a request for a collection; NULL if it has none, or a wrong one. */
+/* Returns the parsed field selector of a collection request, or NULL if it is missing or invalid. */
 static struct field_selector *fields_of_collection(struct request *r, uint32_t verb)
 {
     struct field_selector *fields = NULL;
@@ -60,9 +60,9 @@ struct rbac_access access_to_old_secrets(struct str ns, struct str name)
                                 .name = name};
 }
 
-/* --- refusals --- */
+/* --- denials --- */
 
-/* 'User "x" cannot list resource "pods" in API group "" in the namespace "default"' */
+/* Appends a message of the form 'User "x" cannot list resource "pods" in API group "" in the namespace "default"'. */
 static void put_refusal(const struct rbac_access *a, struct str user, struct buf *out)
 {
     buf_printf(out, "User \"%.*s\" cannot %.*s ", STR_ARGS(user), STR_ARGS(a->verb));
@@ -78,7 +78,7 @@ static void put_refusal(const struct rbac_access *a, struct str user, struct buf
         buf_puts(out, "at the cluster scope");
 }
 
-/* 'pods "x" is forbidden: ...' */
+/* Replies with 403 and a message of the form 'pods "x" is forbidden: ...'. */
 static void refuse(struct request *r, const struct rbac_access *a, const char *why)
 {
     buf_auto struct buf message = BUF_INIT, group = BUF_INIT, kind = BUF_INIT;
@@ -104,7 +104,8 @@ void authorize_refuse(struct request *r, struct str name, const char *why)
            why);
 }
 
-/* Some may do everything, whatever the roles say. */
+/* Returns true if the request bypasses RBAC, because the user is in system:masters or the instance has no
+ * authorizer. */
 static bool authorize_freely(struct request *r)
 {
     if (!r->masters && r->api->authorizer) return false;
@@ -137,7 +138,8 @@ struct str authorize_node(struct request *r)
     struct request_user u;
     if (r->masters || !r->api->authorizer) return (struct str){0};
     request_user_init(&u, r);
-    struct str node = node_of_user(&u.user); /* points into r->user */
+    /* The result points into r->user, so it outlives `u`. */
+    struct str node = node_of_user(&u.user);
     request_user_free(&u);
     return node;
 }
@@ -151,14 +153,14 @@ const char *authorize_node_field(const struct kind *kind)
     return kind == kind_pod || is_slice ? "spec.nodeName" : NULL;
 }
 
-/* The node whose pods, volumes or resource slices a field selector asks for. */
+/* Returns the node to which a field selector restricts pods, volumes or resource slices. */
 static struct str selected_node(const struct kind *kind, const struct field_selector *fields)
 {
     const char *field = authorize_node_field(kind);
     return field ? field_selector_required_value(fields, field) : (struct str){0};
 }
 
-/* Calls `decide` with what the request does. */
+/* Calls `decide` with the request's authorization attributes. */
 static bool decide_route(struct request *r, uint32_t verb,
                          bool (*decide)(struct request *r, const struct rbac_access *a))
 {
@@ -229,7 +231,8 @@ static struct str unknown_verb(struct request *r, bool named)
     return request_flag(r, "watch") ? STR("watch") : STR("list");
 }
 
-/* /api/VERSION/... or /apis/GROUP/VERSION/..., and then [namespaces/NS/]RESOURCE[/NAME[/SUB]] */
+/* Derives the attributes from the path, which is /api/VERSION/ or /apis/GROUP/VERSION/ followed by
+ * [namespaces/NS/]RESOURCE[/NAME[/SUB]]. */
 static struct rbac_access access_of_unknown(struct request *r, char word[METHOD_TEXT])
 {
     struct str rest = str_of(r->path), parts[10], *at = parts;

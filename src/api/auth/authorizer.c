@@ -11,7 +11,7 @@ struct authorizer {
     struct rbac *rbac;
     struct node_index *nodes;
     bool loaded, loading;
-    bool again; /* the feed was reset while the table was being read */
+    bool again; /* The feed was reset during a load, so the load must be repeated. */
 };
 
 struct rbac_query {
@@ -51,7 +51,7 @@ static void put(struct authorizer *z, struct object *o)
         node_index_put(z->nodes, o);
 }
 
-/* Core thread. */
+/* This callback runs on the core thread. */
 static void rbac_on_core(struct gate_query *a, struct system *s)
 {
     struct rbac_query *q = container_of(a, struct rbac_query, query);
@@ -76,8 +76,8 @@ static void rbac_on_core(struct gate_query *a, struct system *s)
             if (holds(at->object)) q->objects[q->count++] = object_ref(at->object);
 }
 
-/* Batches of the feed and this result arrive in the order in which the core made them, so the
- * objects replace all that came before. */
+/* Feed batches and this query result arrive in the order in which the core produced them, so the loaded objects
+ * supersede all batches received so far. */
 static void rbac_read(struct gate_query *a, int status)
 {
     struct rbac_query *q = container_of(a, struct rbac_query, query);

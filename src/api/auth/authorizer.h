@@ -1,9 +1,9 @@
-/* Access control of one instance of the API: the table of roles and bindings (rbac.h), and the
- * index of what nodes use (node_index.h), which follow the feed; and the decisions about clients.
+/* The authorizer makes the access control decisions for one API instance. It holds the table of RBAC roles and bindings
+ * (rbac.h) and the index of the objects that nodes use (node_index.h), and keeps both up to date from the feed.
  *
- * Belongs to the instance's thread. Until the table has been read, after a start and after a reset
- * of the feed, nobody but members of system:masters gets anything: the answer is 503. The first
- * read is linearizable, so a master that comes back does not go by roles of long ago. */
+ * It may be used only on the instance's thread. After a start or a feed reset, and until the table has been loaded,
+ * everyone except members of system:masters gets a 503. The initial load is linearizable, so a master that returns
+ * after downtime does not apply outdated roles. */
 #ifndef LOGSHIP_API_AUTH_AUTHORIZER_H
 #define LOGSHIP_API_AUTH_AUTHORIZER_H
 
@@ -15,16 +15,21 @@ struct feed_batch;
 
 struct authorizer *authorizer_new(struct api *a);
 void authorizer_free(struct authorizer *z);
-/* The rest does nothing, and allows everything, without an authorizer (NULL). */
-void authorizer_load(struct authorizer *z); /* reads both again */
+/* The remaining functions accept a NULL authorizer, in which case they do nothing and allow everything. */
+void authorizer_load(struct authorizer *z); /* Reloads the RBAC table and the node index. */
 void authorizer_follow(struct authorizer *z, const struct feed_batch *b);
-void authorizer_tick(struct authorizer *z); /* tries again to read a table that could not be read */
+void authorizer_tick(struct authorizer *z); /* Retries the load if it has failed. */
 
-enum verdict { ACCESS_ALLOWED, ACCESS_REFUSED, ACCESS_UNKNOWN /* not read yet */ };
-/* `why`: see rbac_allows; for a node also why it is refused. */
+enum verdict {
+    ACCESS_ALLOWED,
+    ACCESS_REFUSED,
+    ACCESS_UNKNOWN /* The roles have not been loaded yet. */
+};
+/* Decides whether the user is allowed this access. `why` receives the explanation from rbac_allows and, for a node, the
+ * reason for a denial. */
 enum verdict authorizer_decide(const struct authorizer *z, const struct rbac_user *u,
                                const struct rbac_access *a, struct buf *why);
-/* NULL: there is no table, or it has not been read yet. */
+/* Returns the RBAC table, or NULL if there is no authorizer or the table has not been loaded yet. */
 const struct rbac *authorizer_table(const struct authorizer *z);
 
 #endif

@@ -7,11 +7,12 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
-/* Users choose their agents and the groups that they act with, and the log keeps these for good. */
+/* The user agent and the impersonated groups are limited in size, because clients choose them and the log keeps them
+ * permanently. */
 enum { CACHED_MAX = 1024, AGENT_MAX = 200, GROUP_BYTES_MAX = 1024 };
 
 struct caller_cache {
-    struct map by_bytes; /* the document's bytes -> struct doc */
+    struct map by_bytes; /* Maps the bytes of a caller record to its struct doc. */
 };
 
 struct caller_cache *caller_cache_new(void)
@@ -44,7 +45,8 @@ static struct doc *cache_doc(struct caller_cache *c, const struct buf *bytes)
     return doc_ref(d);
 }
 
-/* Those that fit, and how many do not; `cut` holds them if that is not all. */
+/* Returns a field with the groups that fit into GROUP_BYTES_MAX, followed by the number of omitted ones. If any are
+ * omitted, `cut` provides the storage for the shortened list. */
 static struct record_field groups_field(const char *key, struct mp groups, struct record_list *cut)
 {
     size_t bytes = 0;
@@ -60,7 +62,7 @@ static struct record_field groups_field(const char *key, struct mp groups, struc
     return FIELD_LIST(key, cut);
 }
 
-/* "10.0.0.7" of "10.0.0.7:52110": the port would make every connection another caller. */
+/* Turns "10.0.0.7:52110" into "10.0.0.7". With the port, every connection would count as a different caller. */
 static struct str without_port(struct str address)
 {
     for (size_t n = address.n; n; n--)
@@ -68,7 +70,7 @@ static struct str without_port(struct str address)
     return address;
 }
 
-/* Headers may hold any bytes: those that are not UTF-8 are not recorded. */
+/* Headers may contain arbitrary bytes, so a User-Agent that is not valid UTF-8 is not recorded. */
 static struct str agent_of(struct request *r)
 {
     struct str agent = http_header(r->x, "User-Agent");
@@ -89,7 +91,7 @@ static void credential_of(struct request *r, struct buf *out)
         buf_printf(out, "X509SHA256=%s", peer->fingerprint);
 }
 
-/* The user, with the credential where Kubernetes has it. */
+/* Appends the UserInfo, with the credential ID in the same `extra` key that Kubernetes uses. */
 static void put_user(struct request *r, const struct account_user *account, struct buf *out)
 {
     buf_auto struct buf user = BUF_INIT, credential = BUF_INIT;
@@ -105,7 +107,7 @@ static void put_user(struct request *r, const struct account_user *account, stru
     record_write(out, RECORD(FIELD_OTHERS(info), FIELD_MAP("extra", id, FIELD_ITEMS_OF(extra))));
 }
 
-/* Whoever reads what everybody may read. */
+/* Appends the UserInfo for an unauthenticated client of a public path. */
 static void put_anonymous(struct buf *out)
 {
     record_write(out, RECORD(FIELD_TEXT("username", "system:anonymous"),

@@ -1,21 +1,21 @@
-/* Who a client is: who was authenticated and by which credential, from where, and what was asked for. The log
- * keeps this of whoever changes something (proto/log/callers.h), and events for Kubernetes' audit log tell it, too
- * (server/request_audit.h). */
+/* Describes the caller of a request: who was authenticated, with which credential, from which address, and what they
+ * requested. The log stores this record for every write (proto/log/callers.h), and Kubernetes audit events report the
+ * same information (server/request_audit.h). */
 #ifndef LOGSHIP_API_AUTH_CALLER_H
 #define LOGSHIP_API_AUTH_CALLER_H
 
 #include "api/auth/credentials/account_token.h"
 #include "api/auth/roles/rbac.h"
 
-/* The callers of an instance. Clients repeat themselves, so most requests find theirs here. */
+/* An instance's cache of caller records. Clients repeat similar requests, so most requests find their record here. */
 struct caller_cache;
 struct caller_cache *caller_cache_new(void);
 void caller_cache_free(struct caller_cache *c);
 
-/* Gives the request's commands their caller. */
+/* Builds the caller record for the request's commands and stores it in r->client. */
 void caller_record(struct request *r, struct str verb);
-/* Begins the request's audit event, before the client acts as another user. `account`: the service account or node
- * that it has a token of, or NULL. `open`: everybody may do this. */
+/* Starts the request's audit event. Call it before impersonation is applied. `account` is the service account or node
+ * whose token the client presented, or NULL. `open` means that the path needs no authentication. */
 void caller_audit(struct request *r, const struct account_user *account,
                   const struct rbac_access *access, bool open);
 

@@ -49,7 +49,7 @@ static int hex_digit(char c)
                                         : -1;
 }
 
-/* In lower case and percent-decoded. */
+/* Appends the key of an Impersonate-Extra header, lowercased and percent-decoded. */
 static void extra_key(struct str name, struct buf *out)
 {
     for (size_t i = sizeof EXTRA - 1; i < name.n; i++) {
@@ -63,9 +63,10 @@ static void extra_key(struct str name, struct buf *out)
     }
 }
 
-/* --- may the client do so? --- */
+/* --- authorization --- */
 
-/* "system:serviceaccount:ns:name". False: it is another user, and `ns` and `name` stay. */
+/* Splits a user name of the form "system:serviceaccount:ns:name". For any other user, returns false and leaves `ns` and
+ * `name` unchanged. */
 static bool split_account(struct str user, struct str *ns, struct str *name)
 {
     if (!str_starts(user, ACCOUNT)) return false;
@@ -115,7 +116,7 @@ bool impersonate(struct request *r)
     r->own_user = r->user;
     user_put_groups(r, &r->own_groups);
     r->user = istr_get(user);
-    /* Without access control, only a member can act as one. */
+    /* Without an authorizer, only a member of system:masters may impersonate that group. */
     r->masters = masters && (r->masters || r->api->authorizer);
     r->impersonates = true;
     if (r->audited) {
@@ -133,7 +134,7 @@ static bool group_is_about_authentication(struct str group)
     return str_is(group, "system:authenticated") || str_is(group, "system:unauthenticated");
 }
 
-/* One of them always says whether the user is authenticated. */
+/* One of the groups always states whether the user is authenticated. */
 uint32_t impersonate_put_groups(struct request *r, struct str user, struct buf *out)
 {
     struct header h;
@@ -156,7 +157,7 @@ uint32_t impersonate_put_groups(struct request *r, struct str user, struct buf *
 struct extra {
     struct buf key;
     struct record_list values;
-    struct extra *next; /* in the order of their first headers */
+    struct extra *next; /* Extras are listed in the order in which their keys first appear. */
 };
 
 static void list_extras(struct request *r, struct record_list *out)

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "proto/log/access_record.h"
 
-/* Names are unique, so their addresses identify them. */
+/* The event count of one user. User names are interned, so the pointer serves as the map key. */
 struct user_pending_events {
     istr user;
     unsigned count;
@@ -97,7 +97,7 @@ void pending_events_clear(struct pending_events *all)
     map_free(&all->by_user);
 }
 
-/* Its name is the id of the request, which is unique. */
+/* The Event is named after the request ID, which is unique. */
 struct command *access_event_command(const struct request_id *request, struct doc *client,
                                      struct doc *body)
 {

@@ -1,5 +1,6 @@
-/* What users did, gathered for Events (access_events.h): a finding for what one user did alike. Both all findings and
- * those of each user are limited, so that nobody hides what others do behind requests of his own. */
+/* Aggregates user actions before they are written as Events (access_events.h). Identical actions by one user share one
+ * pending event. The number of pending events is limited both in total and per user, so that nobody can hide the
+ * actions of others behind a flood of their own requests. */
 #ifndef LOGSHIP_API_AUTH_PENDING_EVENTS_H
 #define LOGSHIP_API_AUTH_PENDING_EVENTS_H
 
@@ -9,38 +10,42 @@
 enum { PENDING_EVENTS_MAX = 1000, PENDING_EVENTS_OF_USER_MAX = 50 };
 
 struct pending_event {
-    char *key; /* also the text of the Event */
+    char *key; /* Identifies the action, and is also the Event's message. */
     const char *reason, *type;
     istr user;
-    bool is_others; /* all that is beyond the user's limit */
-    unsigned count; /* since the last Event */
+    bool is_others; /* This is the catch-all event for everything beyond the user's limit. */
+    unsigned count; /* The number of occurrences since the last Event was written. */
     int64_t first_s, last_s;
     uint64_t quiet_until_ms;
-    struct buf details;        /* one for each time, as far as they fit */
-    struct request_id request; /* the last one */
+    struct buf details;        /* One detail per occurrence, for as many as fit. */
+    struct request_id request; /* The ID of the most recent request. */
     struct doc *client;
-    struct doc *about; /* fields of the Event instead of the usual ones, or NULL */
+    /* Fields that replace the Event's default metadata and involvedObject, or NULL. */
+    struct doc *about;
 };
 
-/* Zeroed: none. */
+/* The set of pending events. A zeroed struct is an empty set. */
 struct pending_events {
     struct map by_key;
-    struct map by_user; /* how many each user has */
-    unsigned lost;      /* because there were too many */
+    struct map by_user; /* Maps each user to the number of that user's pending events. */
+    /* The number of actions that were not recorded because a limit was reached. */
+    unsigned lost;
 };
 
-/* Finds or makes one. At the user's limit, all others become one finding, "USER others"; NULL: they get
- * none. Returns NULL if there is no room. */
+/* Finds or creates the pending event for `key`. Once the user has reached the per-user limit, it returns one catch-all
+ * event instead, whose key is the user name followed by `others`. Returns NULL if the set is full, or if the user is at
+ * the limit and `others` is NULL. */
 struct pending_event *pending_event_of(struct pending_events *all, istr user, struct str key,
                                        const char *others);
-struct pending_event *pending_event_known(const struct pending_events *all,
-                                          struct str key); /* or NULL */
+/* Returns the pending event for `key`, or NULL. */
+struct pending_event *pending_event_known(const struct pending_events *all, struct str key);
 void pending_event_drop(struct pending_events *all, struct pending_event *f);
-/* As map_next; the present one may be dropped. */
+/* Iterates over the set like map_next. The current event may be dropped during the iteration. */
 struct pending_event *pending_events_next(const struct pending_events *all, size_t *i);
 void pending_events_clear(struct pending_events *all);
 
-/* Creates an Event in kube-system in the name of the audit, for this request of this caller. Takes over the body. */
+/* Returns a command that creates an Event in kube-system as the audit user, attributed to this request and caller.
+ * Takes ownership of `body`. */
 struct command *access_event_command(const struct request_id *request, struct doc *client,
                                      struct doc *body);
 

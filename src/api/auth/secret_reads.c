@@ -4,7 +4,7 @@
 #include "api/routing/verbs.h"
 #include "kube/selector/field_selector.h"
 
-/* Patches and dry runs of deletions count as reads: they return the values, and may write nothing to the log. */
+/* Patches and dry-run deletions count as reads, because they return the values and may write nothing to the log. */
 static bool shows_secrets(struct request *r, uint32_t verb)
 {
     return (verb & (VERB_GET | VERB_LIST | VERB_WATCH | VERB_PATCH)) ||

@@ -1,10 +1,11 @@
-/* Which requests show live Secrets, for --audit secret-reads. */
+/* Detects requests that reveal live Secrets, for `--audit secret-reads`. */
 #ifndef LOGSHIP_API_AUTH_SECRET_READS_H
 #define LOGSHIP_API_AUTH_SECRET_READS_H
 
 #include "api/server/request.h"
 
-/* For every request about Secrets that is authorized. Calls `then` as access_note_request does. */
+/* Records the request if it reveals Secrets, and calls `then` as access_note_request does. Call it for every authorized
+ * request for Secrets. */
 void secret_read_record(struct request *r, uint32_t verb, request_handler *then);
 
 #endif

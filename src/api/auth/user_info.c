@@ -5,8 +5,8 @@
 #include "api/auth/impersonate.h"
 #include "proto/record/record.h"
 
-/* From the token of a service account or node, the token in the tokens file, or the client
- * certificate. */
+/* Appends the groups from the service account or node token, the token in the tokens file, or the client certificate.
+ * Returns their number. */
 static uint32_t put_groups(struct request *r, const struct account_user *account, struct str token,
                            struct buf *out)
 {
@@ -18,11 +18,12 @@ static uint32_t put_groups(struct request *r, const struct account_user *account
     if (account) return account_put_groups(account->ns, out);
     if (token.n) return auth_put_token_groups(r->api->auth, token, out);
     if (peer) return auth_put_peer_groups(peer, out);
-    mp_put_z(out, "system:masters"); /* without TLS every client is the administrator */
+    mp_put_z(out, "system:masters"); /* Without TLS, every client is the administrator. */
     return 1;
 }
 
-/* As in Kubernetes, not for a user whose own name or groups already say whether it is authenticated. */
+/* Adds the group system:authenticated. As in Kubernetes, it is not added if the user's name or groups already state
+ * whether the user is authenticated. */
 static void add_authenticated(istr name, struct record_list *groups)
 {
     struct mp_cursor c = {groups->items.data, groups->items.len
@@ -42,7 +43,7 @@ static struct str uid_of(struct request *r, struct str token)
 
 #define EXTRA(key, value) OMIT_EMPTY(FIELD_ARRAY(key, OMIT_EMPTY(FIELD_TEXT(NULL, value))))
 
-/* `extra` says which token it is, and what it is bound to. */
+/* The `extra` field identifies the token and the objects that it is bound to. */
 void user_info_put(struct request *r, istr name, const struct account_user *account,
                    struct str token, struct buf *out)
 {

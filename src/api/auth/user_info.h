@@ -1,22 +1,25 @@
-/* Users with their groups, as Kubernetes' UserInfo: {"username", "uid", "groups", "extra"} in
- * msgpack. */
+/* Encodes users and their groups as a Kubernetes UserInfo, which is the msgpack map {"username", "uid", "groups",
+ * "extra"}. */
 #ifndef LOGSHIP_API_AUTH_USER_INFO_H
 #define LOGSHIP_API_AUTH_USER_INFO_H
 
 #include "api/auth/credentials/account_token.h"
 
-#define USER_CREDENTIAL_ID "authentication.kubernetes.io/credential-id" /* a key of "extra" */
+/* The key in "extra" that identifies the credential. */
+#define USER_CREDENTIAL_ID "authentication.kubernetes.io/credential-id"
 
-/* Appends the user that was authenticated as `name`: by the token of a service account or node (`account`),
- * by a token in the tokens file, or (token.n == 0) by the request's client certificate. */
+/* Appends the UserInfo of the user that was authenticated as `name`. The credential is a service account or node token
+ * if `account` is set, a token from the tokens file if `token` is not empty, and otherwise the request's client
+ * certificate. */
 void user_info_put(struct request *r, istr name, const struct account_user *account,
                    struct str token, struct buf *out);
-/* Appends the list of the groups of the request's user, also of an impersonated one. */
+/* Appends an array of the groups of the request's effective user, which may be an impersonated one. */
 void user_put_groups(struct request *r, struct buf *out);
-/* Appends the request's user, also an impersonated one. Of a service account only what follows from
- * its name: the account is not looked up. */
+/* Appends the UserInfo of the request's effective user, which may be an impersonated one. For a service account, it
+ * includes only what can be derived from the name, because the account is not looked up. */
 void user_info_put_requester(struct request *r, struct buf *out);
-/* The same for a request that writes or connects, with all that its credential says: the uid and the extras. */
+/* Appends the UserInfo for a write or connect request. Unlike user_info_put_requester, it includes the UID and the
+ * extras that the credential provides. */
 void user_info_put_writer(struct request *r, struct buf *out);
 
 #endif

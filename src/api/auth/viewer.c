@@ -44,7 +44,8 @@ bool viewer_may_read(const struct viewer *v, const struct kind *kind, struct str
                             .ns = kind == kind_namespace ? name : ns,
                             .name = name};
     if (viewer_may_list(v, &a, kind->group)) return true;
-    for (unsigned i = 0; i < kind->version_count; i++) /* a few kinds are served by two groups */
+    /* A few kinds are served under two API groups. */
+    for (unsigned i = 0; i < kind->version_count; i++)
         if (strcmp(kind->versions[i].group, kind->group) != 0 &&
             viewer_may_list(v, &a, kind->versions[i].group))
             return true;

@@ -1,5 +1,5 @@
-/* What a client may read now, for answers that go on after the request was authorized, and tell of
- * many objects (GET /logship/log). */
+/* A viewer checks what a client is currently allowed to read. It serves responses that cover many objects and continue
+ * after the request was authorized, such as GET /logship/log. */
 #ifndef LOGSHIP_API_AUTH_VIEWER_H
 #define LOGSHIP_API_AUTH_VIEWER_H
 
@@ -11,16 +11,17 @@ struct kind;
 struct request;
 struct viewer;
 
-struct viewer *viewer_new(struct request *r); /* NULL: the client may read everything */
+/* Returns NULL if the client may read everything. The other functions accept NULL. */
+struct viewer *viewer_new(struct request *r);
 void viewer_free(struct viewer *v);
-/* Are the roles known? They are not for a moment when the whole state is replaced. */
+/* Returns whether the roles are loaded. They are briefly unavailable when the whole state is replaced. */
 bool viewer_is_ready(const struct viewer *v);
-/* May the client list this object? ns.n == 0: it is cluster-scoped. */
+/* Returns whether the client may list this object. `ns` is empty for a cluster-scoped object. */
 bool viewer_may_read(const struct viewer *v, const struct kind *kind, struct str ns,
                      struct str name);
 
-/* May the client read the values that a Secret had? A right of its own, as they may still be in use
- * elsewhere: `get` on secrets/past. */
+/* Returns whether the client may read a Secret's earlier values. This requires a separate permission, `get` on
+ * secrets/past, because those values may still be in use elsewhere. */
 bool viewer_may_read_old_secret(const struct viewer *v, struct str ns, struct str name);
 
 #endif

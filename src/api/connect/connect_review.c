@@ -23,7 +23,8 @@ static struct record_field texts_field(struct request *r, const char *name,
     return OMIT_EMPTY(FIELD_LIST(name, list));
 }
 
-/* Each parameter is a list with commas. Whatever is no number is left for the node to refuse. */
+/* Each `ports` parameter is a comma-separated list. Items that are not numbers are skipped here, and left for the node
+ * to reject. */
 static struct record_field ports_field(struct request *r, struct record_list *list)
 {
     struct str text, word;

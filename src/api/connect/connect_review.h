@@ -1,10 +1,11 @@
-/* Connections to pods, services and nodes that admission webhooks want to see (operation CONNECT). */
+/* Runs admission (operation CONNECT) for connections to pods, services and nodes. */
 #ifndef LOGSHIP_API_CONNECT_CONNECT_REVIEW_H
 #define LOGSHIP_API_CONNECT_CONNECT_REVIEW_H
 
 struct request;
 
-/* Calls `serve`, now if no webhook is registered for connections, else when they allow it. */
+/* Calls `serve` immediately if no admission rule can match the connection, and otherwise once admission has allowed
+ * it. */
 void connect_review(struct request *r, void (*serve)(struct request *r));
 
 #endif

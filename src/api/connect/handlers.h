@@ -1,13 +1,13 @@
-/* Subresources whose answers come from a pod or its node.
+/* The handlers for subresources whose responses come from a pod or its node.
  *
- * Each handler answers the request, now or later. */
+ * Each handler sends the response, either immediately or later. */
 #ifndef LOGSHIP_API_CONNECT_HANDLERS_H
 #define LOGSHIP_API_CONNECT_HANDLERS_H
 
 struct request;
 
-void serve_log(struct request *r); /* GET pods/x/log */
-/* exec, attach and portforward of pods; proxy of pods, services and nodes */
+void serve_log(struct request *r); /* Serves GET pods/NAME/log. */
+/* Serves exec, attach and portforward for pods, and proxy for pods, services and nodes. */
 void serve_connect(struct request *r);
 
 #endif

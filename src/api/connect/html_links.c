@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <strings.h>
 
-enum { TAG_MAX = 64 * 1024 }; /* a longer one passes as it is */
+enum { TAG_MAX = 64 * 1024 }; /* A longer tag is passed through unchanged. */
 
 static bool is_among(struct str name, const char *const *names)
 {
@@ -27,7 +27,8 @@ static bool ends_word(char c)
     return isspace((unsigned char)c) || c == '=' || c == '>' || c == '/';
 }
 
-/* The next attribute of a tag, from *at on; value.p == NULL: it has none. False: there is no more. */
+/* Reads the tag's next attribute, starting at *at. value.p is NULL if the attribute has no value. Returns false if
+ * there are no more attributes. */
 static bool next_attribute(struct str tag, size_t *at, struct str *name, struct str *value)
 {
     const char *p = tag.p;
@@ -51,7 +52,7 @@ static bool next_attribute(struct str tag, size_t *at, struct str *name, struct 
     return name->n > 0;
 }
 
-/* Puts out the held tag. */
+/* Writes the buffered tag to `out`, with its links rewritten. */
 static void end_tag(struct html_links *l, struct buf *out)
 {
     static const char *const plain[] = {"script", "style", "textarea", "title", NULL};
@@ -78,7 +79,7 @@ static void release(struct html_links *l, struct buf *out)
     l->quote = 0;
 }
 
-/* Can what is held still become a tag that counts here? */
+/* Returns whether the buffered bytes can still become a tag that is recognized in the current context. */
 static bool may_be_tag(const struct html_links *l)
 {
     const char *held = l->held.data;
@@ -93,7 +94,7 @@ static bool may_be_tag(const struct html_links *l)
 
 static void pass_byte(struct html_links *l, char c, struct buf *out)
 {
-    if (l->comment) { /* keeps the last two bytes, to see its end */
+    if (l->comment) { /* The last two bytes stay buffered so that "-->" can be detected. */
         buf_putc(&l->held, c);
         l->comment = l->held.len < 3 || memcmp(l->held.data + l->held.len - 3, "-->", 3) != 0;
         if (!l->comment || l->held.len > TAG_MAX) {

@@ -1,5 +1,5 @@
-/* Changes the links in an HTML page while it passes by. Only values of attributes like href are given
- * to put_link; all else stays as it is, byte for byte. Pure. */
+/* Rewrites the links in an HTML page as it streams through a proxy. Only the values of link attributes such as href are
+ * passed to put_link; everything else is copied byte for byte. This code does no I/O. */
 #ifndef LOGSHIP_API_CONNECT_HTML_LINKS_H
 #define LOGSHIP_API_CONNECT_HTML_LINKS_H
 
@@ -8,16 +8,20 @@
 
 #include <stdbool.h>
 
-/* Zeroed at the begin of a page, but for put_link and ctx. */
+/* The rewriter's state. At the start of a page, all fields except put_link and ctx must be zero. */
 struct html_links {
     void (*put_link)(void *ctx, struct str link, struct buf *out);
     void *ctx;
-    struct buf held; /* a tag that has begun; the owner frees it */
-    char quote;      /* inside of a value with this quote, or 0 */
+    /* The incomplete tag that is being buffered. The struct's owner frees it. */
+    struct buf held;
+    /* The quote character of the attribute value being read, or 0 outside a quoted value. */
+    char quote;
     bool comment;
-    char plain[12]; /* inside of <script> or the like, where nothing is a tag but its end; or "" */
+    /* The name of the enclosing raw text element, such as "script", in which only its end tag counts as a tag. It is ""
+     * elsewhere. */
+    char plain[12];
 };
-/* Appends the page's bytes to `out`; bytes.p == NULL: the page has ended. */
+/* Processes the next bytes of the page and appends the result to `out`. A NULL bytes.p marks the end of the page. */
 void html_links_pass(struct html_links *l, struct str bytes, struct buf *out);
 
 #endif

@@ -6,14 +6,16 @@
 
 #include <uv.h>
 
-enum { ANSWER_MAX = 8 * 1024 * 1024 }; /* A summary has about 1 KiB for each pod. */
+/* A kubelet's stats summary takes about 1 KiB per pod. */
+enum { ANSWER_MAX = 8 * 1024 * 1024 };
 
 struct kubelet_exchange {
     struct api_call *call;
     void (*done)(struct api_call *c);
     struct uv_loop_s *loop;
     struct http_client *client;
-    uint64_t deadline_ms; /* The client's own timeout does not end an answer that trickles. */
+    /* The HTTP client's own timeout does not stop a response that trickles in slowly. */
+    uint64_t deadline_ms;
     struct buf answer;
 };
 

@@ -7,7 +7,8 @@
 struct tls_config;
 struct uv_loop_s;
 
-/* Call it on the loop's thread. `tls` has a master's certificate. `done` gets the call back later, with its answer. */
+/* Starts the call. It must run on the loop's thread, and `tls` must hold a master's client certificate. `done` later
+ * receives the call with its response. */
 void kubelet_call(struct uv_loop_s *loop, struct tls_config *tls, struct api_call *c,
                   void (*done)(struct api_call *c));
 

@@ -1,4 +1,4 @@
-/* GET pods/x/log: the log comes from the node's server, as fast as the client reads it. */
+/* Serves GET pods/NAME/log by streaming the log from the node's server, at the pace at which the client reads it. */
 #include "api/connect/handlers.h"
 #include "api/connect/node_call.h"
 #include "api/connect/pod_place.h"
@@ -18,7 +18,7 @@ static void log_with_pod(struct request *r, struct fetch *f)
     struct object *pod = f->objects[0];
     int rc = pod_choose_container(pod, http_param(r->x, "container"), &container, &err);
     if (rc == 0 && !pod->node) {
-        reply_text(r, 200, ""); /* it is not scheduled yet */
+        reply_text(r, 200, ""); /* The pod is not scheduled yet. */
         return;
     }
     if (rc == 0) rc = pod_check_log(pod, container, request_flag(r, "previous"), &err);
@@ -57,7 +57,7 @@ static bool log_check_numbers(struct request *r)
 void serve_log(struct request *r)
 {
     struct str to;
-    bool socket = http_wants_upgrade(r->x, &to); /* the node's server speaks WebSocket, too */
+    bool socket = http_wants_upgrade(r->x, &to); /* The node's server supports WebSocket too. */
     if (log_check_numbers(r) && node_call_new(r, socket ? NODE_CALL_STREAM : NODE_CALL_LOG))
         fetch_start(r, r->route.kind, r->route.ns, r->route.name, FRESH_LINEARIZABLE, log_with_pod);
 }

@@ -12,7 +12,7 @@
 #include <pthread.h>
 #include <strings.h>
 
-enum { NODE_CALL_IDLE_MS = 4 * 3600 * 1000 }; /* as kubelets have it */
+enum { NODE_CALL_IDLE_MS = 4 * 3600 * 1000 }; /* Kubelets use the same idle timeout. */
 
 static void call_free(void *state)
 {
@@ -58,7 +58,7 @@ static void put_proxy_headers(const struct node_call *c, struct str lines, struc
     if (!cached) buf_puts(out, "Cache-Control: no-cache, private\r\n");
 }
 
-/* Links to the same place get the path of the proxy in front, as redirects do. */
+/* Links to the proxied server are prefixed with the proxy's path, in the same way as redirects. */
 static void call_put_link(void *ctx, struct str link, struct buf *out)
 {
     proxy_put_location(ctx, link, out);
@@ -81,8 +81,8 @@ static enum http_forward_way call_on_response(void *ctx, int status, struct buf 
 {
     struct request *r = ctx;
     struct node_call *c = r->state;
-    if (c->kind == NODE_CALL_STREAM)
-        return FORWARD_REFUSE; /* it should have changed the protocol */
+    /* The node should have switched protocols. */
+    if (c->kind == NODE_CALL_STREAM) return FORWARD_REFUSE;
     if (c->kind == NODE_CALL_LOG && status != 200) return FORWARD_REFUSE;
     buf_auto struct buf before = *headers;
     *headers = BUF_INIT;
@@ -98,15 +98,15 @@ static enum http_forward_way call_on_response(void *ctx, int status, struct buf 
     return FORWARD_CHANGE;
 }
 
-/* Without Retry-After: a client library that obeys it would send the request again, which the service may
- * have carried out. */
+/* The response has no Retry-After header, because a client library that honors it would repeat a request that the
+ * service may already have carried out. */
 static void reply_no_service(struct request *r, const struct error *err)
 {
     mem_auto char *message = mem_printf("error trying to reach service: %s", err->text);
     reply_status(r, &(struct status){.code = 503, .message = message});
 }
 
-/* The node cannot be reached, or its response broke off at once. */
+/* Replies when the node cannot be reached or its response was cut off immediately. */
 static void reply_unreachable(struct request *r, const struct error *err)
 {
     const struct node_call *c = r->state;
@@ -155,10 +155,11 @@ static void call_forward(struct request *r, const char *address, struct tls_conf
         .tls = tls,
         .target = target,
         .headers = c->headers,
-        .without = browser ? encoding : NULL, /* links in compressed pages stay */
+        /* Links in a compressed page cannot be rewritten. */
+        .without = browser ? encoding : NULL,
         .tell_client = c->kind == NODE_CALL_PROXY,
         .idle_ms = NODE_CALL_IDLE_MS,
-        .ctx = request_ref(r), /* until call_on_ended */
+        .ctx = request_ref(r), /* call_on_ended releases this reference. */
         .response = call_on_response,
         .change = call_change_page,
         .refused = call_on_refused,
@@ -169,7 +170,8 @@ static void call_forward(struct request *r, const char *address, struct tls_conf
     http_forward(request_lend_exchange(r), &options);
 }
 
-/* Pods must not see the master's client certificate. As in Kubernetes, theirs is not verified. */
+/* The TLS configuration for direct connections to pods, which must not see the master's client certificate. As in
+ * Kubernetes, a pod's certificate is not verified. */
 static struct tls_config *pod_tls;
 
 static void pod_tls_make(void)
@@ -177,13 +179,14 @@ static void pod_tls_make(void)
     tls_config_from_texts(&pod_tls, &(struct tls_client_texts){.insecure = true}, NULL);
 }
 
-/* A kubelet passes no requests on to its pods, so the master connects to the pod's own address. */
+/* A kubelet does not proxy requests to its pods, so the master connects to the pod's own address. */
 static void call_pod_directly(struct request *r)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     const struct node_call *c = r->state;
     if (!c->peer_is_allowed) {
-        reply_error(r, 400, NULL, "address not allowed"); /* Kubernetes' words */
+        /* Kubernetes uses the same message. */
+        reply_error(r, 400, NULL, "address not allowed");
         return;
     }
     if (c->is_https) pthread_once(&once, pod_tls_make);

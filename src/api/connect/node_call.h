@@ -1,5 +1,5 @@
-/* Requests that the server of a node answers. Its response goes to the client as it comes; what goes
- * wrong before that becomes a Status. */
+/* Forwards a request to the HTTP server of a node, and streams the response to the client as it arrives. A failure
+ * before the response starts is reported as a Status. */
 #ifndef LOGSHIP_API_CONNECT_NODE_CALL_H
 #define LOGSHIP_API_CONNECT_NODE_CALL_H
 
@@ -9,31 +9,35 @@
 
 enum node_call_kind {
     NODE_CALL_LOG,
-    NODE_CALL_STREAM, /* the connection changes its protocol */
-    NODE_CALL_PROXY,  /* every response is passed on, also errors */
+    NODE_CALL_STREAM, /* The connection is upgraded to another protocol. */
+    NODE_CALL_PROXY,  /* Every response is passed to the client, including errors. */
 };
 
-/* The state of a request. Unset texts are NULL. */
+/* The state of one forwarded request. Strings that are not set are NULL. */
 struct node_call {
     enum node_call_kind kind;
-    struct buf target; /* path and query at the node */
-    istr node;         /* of a stream, while it is recorded */
-    /* Of a stream whose protocol the runtime does not know: */
+    struct buf target; /* The path and query to request from the node. */
+    istr node;         /* A stream's node, kept here while its access record is written. */
+    /* These two fields are set for a stream whose protocol the container runtime does not support. */
     const struct http_translation *translation;
     struct stream_translator *translator;
-    /* Of proxies: */
-    size_t prefix_length; /* of the beginning of `target` that only Logship's agent understands */
+    /* The length of the prefix of `target` that only Logship's node agent understands. This field and those after it
+     * are used only for proxy requests. */
+    size_t prefix_length;
     bool to_pod, is_https;
     bool peer_is_allowed; /* A master may connect to the pod's address (proto/node/reach.h). */
-    char *headers;        /* further lines for the pod */
-    char *base;           /* the client's path for the root of the pod's paths */
-    char *host, *peer; /* the server's name in the client's request; the pod's address with port */
-    struct html_links links; /* of the page that passes by */
-    /* Of proxies to services: */
+    char *headers;        /* Additional header lines to send to the pod. */
+    char *base;           /* The path under which the client sees the pod's root path. */
+    /* The Host header of the client's request, and the pod's address with its port. */
+    char *host, *peer;
+    struct html_links links; /* Rewrites the links if the response is an HTML page. */
+    /* The remaining fields are used only when proxying to a service. */
     char *port_name;
-    unsigned port, tries; /* port: at the pod that was chosen */
+    /* The port of the chosen pod, and the number of failed attempts to find a pod. */
+    unsigned port, tries;
 };
-/* NULL: answered, since this server has no way to nodes. */
+/* Creates the call and stores it as the request's state. Returns NULL, after sending an error response, if this server
+ * cannot connect to nodes. */
 struct node_call *node_call_new(struct request *r, enum node_call_kind kind);
 /* Sends the request to this node. */
 void node_call_start(struct request *r, struct str node);

@@ -1,14 +1,16 @@
-/* Finds the container that a client means. Pure; the error texts are Kubernetes' own. */
+/* Finds the container that a log, exec or attach request refers to. This code does no I/O, and its error messages are
+ * the same as in Kubernetes. */
 #ifndef LOGSHIP_API_CONNECT_POD_PLACE_H
 #define LOGSHIP_API_CONNECT_POD_PLACE_H
 
 #include "proto/object/object.h"
 
-/* Sets `container` to a slice of the pod. An empty `wanted` means the pod's only container. */
+/* Sets `container` to the container's name, which points into the pod. An empty `wanted` selects the pod's only
+ * container. */
 int pod_choose_container(const struct object *pod, struct str wanted, struct str *container,
                          struct error *err);
-/* Has the container started, so that it has a log? `previous`: its instance before the last
- * restart. */
+/* Returns an error unless the container has started and therefore has a log. If `previous` is set, it checks the
+ * instance before the last restart. */
 int pod_check_log(const struct object *pod, struct str container, bool previous, struct error *err);
 
 #endif

@@ -1,5 +1,5 @@
-/* The proxies to pods, services and nodes. Requests go through the server of the node on which the
- * pod runs, so masters need no route to the pods' networks. Only pods of kubelets are asked directly. */
+/* Serves the proxy subresource of pods, services and nodes. Requests go through the server of the node on which the pod
+ * runs, so masters need no route to the pod network. Only pods that run under a kubelet are contacted directly. */
 #include "api/connect/connect_review.h"
 #include "api/connect/handlers.h"
 #include "api/connect/node_call.h"
@@ -14,7 +14,7 @@
 
 #include <sodium.h>
 
-enum { SERVICE_TRIES = 4 }; /* an endpoint may have gone a moment ago */
+enum { SERVICE_TRIES = 4 }; /* The chosen endpoint's pod may have just been deleted. */
 
 static struct proxy_name proxy_name_of(const struct request *r)
 {
@@ -25,7 +25,7 @@ static struct proxy_name proxy_name_of(const struct request *r)
 
 static const char PATH_PLAIN[] = "/:@&=+$,;!*'()";
 
-/* The rest of the client's path, and its query. */
+/* Appends the part of the client's path after "proxy", and the query. */
 static void put_rest(struct request *r, struct buf *target)
 {
     const char *rest = r->route.connect.p + r->route.connect.n;
@@ -34,7 +34,8 @@ static void put_rest(struct request *r, struct buf *target)
     if (query.n) buf_printf(target, "?%.*s", STR_ARGS(query));
 }
 
-/* Relative links of a page work only if its path ends in a slash. */
+/* Redirects a path that ends in "proxy" to the same path with a trailing slash, which a page's relative links need.
+ * Returns whether it sent the redirect. */
 static bool proxy_redirects(struct request *r)
 {
     struct str method = http_method(r->x), query = http_query(r->x), to;
@@ -49,7 +50,7 @@ static bool proxy_redirects(struct request *r)
     return true;
 }
 
-/* What the pod learns of the proxy, and what is needed to change its redirects. */
+/* Sets the X-Forwarded-Uri header for the pod, and saves the values that are needed to rewrite its redirects. */
 static void proxy_note_client(struct request *r, const struct object *pod, unsigned port)
 {
     struct node_call *c = r->state;
@@ -73,7 +74,8 @@ static void proxy_to_pod(struct request *r, const struct object *pod, unsigned p
     struct node_call *c = r->state;
     bool secure = str_is(proxy_name_of(r).scheme, "https");
     if (!pod->node || !mp_str(status_path(pod->status, "podIP")).n) {
-        reply_error(r, 400, NULL, "address not allowed"); /* Kubernetes' words for no address */
+        /* Kubernetes says this if there is no address. */
+        reply_error(r, 400, NULL, "address not allowed");
         return;
     }
     if (proxy_redirects(r)) return;
@@ -145,7 +147,8 @@ static void service_with_endpoints(struct request *r, struct fetch *f)
         return;
     }
     c->port = found.port;
-    /* Always in the service's namespace: endpoints are only as trusted as their author. */
+    /* The pod is always looked up in the service's namespace, because an Endpoints object is only as trustworthy as its
+     * author. */
     fetch_start(r, kind_pod, r->route.ns, found.pod, FRESH_ANY, service_with_pod);
 }
 
@@ -170,7 +173,7 @@ static void proxy_with_service(struct request *r, struct fetch *f)
 
 /* --- nodes --- */
 
-/* Its own pages, which Logship's agent has below /pages. */
+/* Proxies to the node's own endpoints, which Logship's node agent serves under /pages. */
 static void proxy_with_node(struct request *r, struct fetch *f)
 {
     struct node_call *c = r->state;
@@ -199,7 +202,7 @@ static void proxy_with_node(struct request *r, struct fetch *f)
     node_call_start(r, name.name);
 }
 
-/* --- all --- */
+/* --- entry points --- */
 
 static bool proxy_method_is_known(struct str method)
 {

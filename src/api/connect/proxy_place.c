@@ -50,7 +50,7 @@ int service_port_name(const struct object *service, struct str number, struct st
                      STR_ARGS(number), service->id->name);
 }
 
-/* The number of the subset's port with this name; 0: it has none. */
+/* Returns the number of the subset's port with this name, or 0 if there is none. */
 static unsigned subset_port(struct mp subset, struct str port)
 {
     for (struct mp_iter it = mp_items(mp_get(subset, "ports")); mp_iter_next(&it);)
@@ -90,18 +90,18 @@ void proxy_put_location(const struct node_call *c, struct str location, struct b
     const char *first = memchr(path.p, '/', path.n);
     if (slashes && first == slashes + 1)
         path.n -= (size_t)(slashes + 1 - path.p), path.p = slashes + 1;
-    if (str_starts(path, "//")) { /* scheme://host/path or //host/path */
+    if (str_starts(path, "//")) { /* The URL is scheme://host/path or //host/path. */
         struct str rest = {path.p + 2, path.n - 2};
         const char *end = memchr(rest.p, '/', rest.n);
         host = (struct str){rest.p, end ? (size_t)(end - rest.p) : rest.n};
         path = (struct str){rest.p + host.n, rest.n - host.n};
     }
     bool here = !host.n || str_is(host, c->peer) || str_is(host, c->host);
-    if (!here || !str_starts(path, "/")) { /* another server, or relative to the present path */
+    if (!here || !str_starts(path, "/")) { /* Relative URLs and other servers need no change. */
         buf_append(out, location.p, location.n);
         return;
     }
-    if (host.n && str_is(host, c->host)) /* with the address that the client knows */
+    if (host.n && str_is(host, c->host)) /* The host that the client used is kept. */
         buf_append(out, location.p, (size_t)(path.p - location.p));
     if (!str_starts(path, c->base)) buf_puts(out, c->base);
     buf_append(out, path.p, path.n);

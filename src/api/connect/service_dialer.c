@@ -8,12 +8,12 @@
 
 #include <sodium.h>
 
-enum { SERVICE_TRIES = 3 }; /* an endpoint may have gone a moment ago */
+enum { SERVICE_TRIES = 3 }; /* The chosen endpoint may have just disappeared. */
 
 struct service_dialer {
     struct service_dialer_options options;
     struct http_dialer http;
-    unsigned users; /* the owner, and open questions */
+    unsigned users; /* The reference count, which covers the owner and each dial in progress. */
 };
 
 /* One connection that is being opened. */
@@ -53,7 +53,8 @@ static void dial_next(struct service_dial *s);
 static void dial_explain(struct service_dial *s, const struct http_dial_result *result)
 {
     const char *node = s->place.node.data;
-    bool old = node && result->status == 404; /* 404: it does not know the path */
+    /* A 404 means that the node does not know the path. */
+    bool old = node && result->status == 404;
     if (old)
         error_set(&s->err, E_UNSUPPORTED,
                   "node \"%s\" runs an earlier version of Logship, which cannot carry connections "
@@ -77,7 +78,7 @@ static void dial_on_result(void *arg, const struct http_dial_result *result)
     dial_next(s);
 }
 
-/* --- asking the core --- */
+/* --- resolving the service on the core thread --- */
 
 static void place_on_core(struct gate_query *q, struct system *system)
 {
@@ -90,7 +91,7 @@ static void place_done(struct gate_query *q, int status)
 {
     struct service_dial *s = container_of(q, struct service_dial, query);
     if (status && !s->err.code) error_set(&s->err, status, "%s", error_string(status));
-    bool certain = status || s->tries > 1; /* or nobody can say more: the last reason stands */
+    bool certain = status || s->tries > 1; /* Another query could not give a better result. */
     if (!http_dial_is_wanted(s->dial) || (s->err.code && certain)) {
         dial_give_up(s);
     } else if (s->err.code) {
@@ -103,7 +104,7 @@ static void place_done(struct gate_query *q, int status)
     }
 }
 
-/* This master may lag behind: after a failure the leader confirms what it knows. */
+/* This master's state may be stale, so every attempt after the first uses a linearizable read. */
 static void dial_next(struct service_dial *s)
 {
     struct service_dialer *d = s->dialer;
@@ -121,7 +122,7 @@ static void dial_next(struct service_dial *s)
 
 /* --- clients --- */
 
-/* The address is NAME.NS.svc:PORT. */
+/* The address has the form NAME.NS.svc:PORT. */
 static void dialer_dial(void *ctx, struct http_dial *dial)
 {
     struct service_dialer *d = ctx;
@@ -137,7 +138,7 @@ static void dialer_dial(void *ctx, struct http_dial *dial)
     s->name = mem_strndup(name.p, name.n);
     s->ns = mem_strndup(ns.p, ns.n);
     s->port = (unsigned)port;
-    s->choice = randombytes_random() / 2; /* its successors do not wrap */
+    s->choice = randombytes_random() / 2; /* Halving it keeps later increments from wrapping. */
     d->users++;
     if (!str_is(svc, "svc")) error_set(&s->err, E_INVALID, "a service's name has no dots");
     (s->err.code ? dial_give_up : dial_next)(s);

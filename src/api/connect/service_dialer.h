@@ -1,11 +1,12 @@
-/* Clients of Services in the cluster, with TLS from end to end: for webhooks and aggregated APIs. A master
- * needs no route to pods, since the server of a pod's node passes the encrypted bytes on.
+/* Creates HTTP clients for Services in the cluster, with end-to-end TLS, for calling webhooks and aggregated APIs. A
+ * master needs no route to pods, because the server on the pod's node relays the encrypted bytes.
  *
- * A connection leads to one of the ready endpoints. It is kept while it is good; when it is lost, the next call
- * finds another endpoint. A call that was under way then ends with E_UNKNOWN if it was no GET or HEAD, as
- * net/http_client has it.
+ * Each connection goes to one of the ready endpoints and is kept for as long as it works. If it is lost, the next call
+ * picks another endpoint. A call that was in progress then fails with E_UNKNOWN unless it was a GET or HEAD, as usual
+ * for net/http_client.
  *
- * Works on any thread with a loop and an inbox; all calls are made there. */
+ * A dialer works on any thread that has an event loop and an inbox, and all its functions must be called on that
+ * thread. */
 #ifndef LOGSHIP_API_CONNECT_SERVICE_DIALER_H
 #define LOGSHIP_API_CONNECT_SERVICE_DIALER_H
 
@@ -20,19 +21,23 @@ struct uv_loop_s;
 
 struct service_dialer_options {
     struct uv_loop_s *loop;
-    struct inbox *home; /* of the loop's thread */
+    struct inbox *home; /* The inbox of the loop's thread. */
     struct gate *gate;
-    struct tls_config *node_tls; /* with a master's certificate, for the servers of nodes */
+    /* The TLS configuration for connections to nodes, with a master's certificate. */
+    struct tls_config *node_tls;
 };
 struct service_dialer;
 struct service_dialer *service_dialer_new(const struct service_dialer_options *options);
-void service_dialer_free(struct service_dialer *d); /* after its clients are closed */
+/* Frees the dialer. Its clients must be closed first. */
+void service_dialer_free(struct service_dialer *d);
 
-/* A client for https://NAME.NS.svc:PORT, whose certificate must have the name NAME.NS.svc. `tls` outlives it. */
+/* Returns a client for https://NAME.NS.svc:PORT. The server's certificate must be valid for NAME.NS.svc. `tls` must
+ * outlive the client. */
 struct http_client *service_dialer_client(struct service_dialer *d, struct str ns, struct str name,
                                           unsigned port, struct tls_config *tls);
 
-/* The same for net/http_forward: the dialer, and the server's address, which the caller frees. */
+/* These two functions provide the dialer and the server address that net/http_forward needs to reach a Service. The
+ * caller frees the address. */
 const struct http_dialer *service_dialer_http(const struct service_dialer *d);
 char *service_dialer_address(struct str ns, struct str name, unsigned port);
 

@@ -13,19 +13,21 @@ void service_place_free(struct service_place *p)
     *p = (struct service_place){0};
 }
 
-/* For an endpoint outside of the cluster, which an administrator has written, and for a pod of a kubelet. */
+/* Connects directly to the endpoint's address. This is used for an endpoint outside the cluster that an administrator
+ * has configured, and for a pod that runs under a kubelet. */
 static int place_direct(const struct endpoint *e, struct service_place *out, struct error *err)
 {
     char ip[64];
     snprintf(ip, sizeof ip, "%.*s", STR_ARGS(e->ip));
-    if (!reach_allows(ip))
-        return error_set(err, E_INVALID, "address not allowed"); /* Kubernetes' words */
+    /* Kubernetes uses the same message. */
+    if (!reach_allows(ip)) return error_set(err, E_INVALID, "address not allowed");
     bool six = strchr(ip, ':') != NULL;
     buf_printf(&out->address, "%s%s%s:%u", six ? "[" : "", ip, six ? "]" : "", e->port);
     return 0;
 }
 
-/* Always in the service's namespace: endpoints are only as trusted as their author. */
+/* The pod is always looked up in the service's namespace, because an Endpoints object is only as trustworthy as its
+ * author. */
 static int place_of_pod(struct world *w, istr ns, const struct endpoint *e,
                         struct service_place *out, struct error *err)
 {
@@ -36,7 +38,7 @@ static int place_of_pod(struct world *w, istr ns, const struct endpoint *e,
     const struct object *node = world_get(w, kind_node, NULL, node_name);
     if (!node) return error_set(err, E_NOTFOUND, "nodes \"%.*s\" not found", STR_ARGS(node_name));
     if (node_runs_kubelet(node)) {
-        /* The address is the pod's own, whatever the endpoint says. */
+        /* The pod's own IP is used, regardless of the address in the endpoint. */
         const struct endpoint own = {.ip = mp_str(status_path(pod->status, "podIP")),
                                      .port = e->port};
         return place_direct(&own, out, err);

@@ -1,4 +1,5 @@
-/* Where a connection to a Service leads. Pure; the error texts are Kubernetes' own where it has them. */
+/* Resolves a Service to the address that a master must connect to. This code does no I/O, and it uses the error
+ * messages of Kubernetes where they exist. */
 #ifndef LOGSHIP_API_CONNECT_SERVICE_PLACE_H
 #define LOGSHIP_API_CONNECT_SERVICE_PLACE_H
 
@@ -10,14 +11,17 @@
 
 struct world;
 
-/* One of the service's ready endpoints, or its external name. */
+/* The route to one of the service's ready endpoints, or to its external name. */
 struct service_place {
-    struct buf
-        address; /* of the server of the pod's node; without a pod or with a kubelet the endpoint's own */
-    struct buf through; /* the path there that leads to the pod; or empty */
-    struct buf node;    /* its name, or empty */
+    /* The address of the server on the pod's node. If the endpoint has no pod, or the node runs a kubelet, it is the
+     * endpoint's own address. */
+    struct buf address;
+    /* The path on the node's server that tunnels to the pod, or empty for a direct connection. */
+    struct buf through;
+    struct buf node; /* The name of the node that relays the connection, or empty. */
 };
-/* `choice` is a random number: the next ones lead to the other endpoints. On failure the place is empty. */
+/* Resolves a port of a Service. `choice` is a random number that selects the endpoint, and consecutive values select
+ * the other endpoints. On failure, `out` is empty. */
 int service_place_find(struct world *w, struct str ns, struct str name, unsigned port,
                        uint32_t choice, struct service_place *out, struct error *err);
 void service_place_free(struct service_place *p);

@@ -1,7 +1,7 @@
 #include "api/connect/spdy_frames.h"
 
 enum {
-    CONTROL = 0x80, /* a bit of the first byte */
+    CONTROL = 0x80, /* This bit of the first byte marks a control frame. */
     VERSION = 3,
     SYN_STREAM = 1,
     SYN_REPLY = 2,
@@ -25,7 +25,7 @@ static void put_control(unsigned type, struct str payload, struct buf *out)
     buf_append(out, payload.p, payload.n);
 }
 
-/* A block of DEFLATE that is not compressed (RFC 1951, 3.2.4). */
+/* Appends an uncompressed DEFLATE block (RFC 1951, 3.2.4). */
 static void put_stored_block(struct str bytes, struct buf *out)
 {
     const char start[] = {0, (char)bytes.n, (char)(bytes.n >> 8), (char)~bytes.n,
@@ -34,9 +34,9 @@ static void put_stored_block(struct str bytes, struct buf *out)
     buf_append(out, bytes.p, bytes.n);
 }
 
-/* The headers of all streams form one zlib stream, which names SPDY's dictionary by its checksum.
- * Uncompressed blocks never refer to the dictionary, so neither it nor a compressor is needed. The empty
- * block makes the receiver hand out what it has. */
+/* The header blocks of all streams form one zlib stream, which identifies SPDY's dictionary by its checksum.
+ * Uncompressed blocks never refer to the dictionary, so neither the dictionary nor a compressor is needed. The final
+ * empty block makes the receiver flush what it has decoded. */
 void spdy_put_open(uint32_t id, struct str name, struct str value, struct buf *out)
 {
     static const char zlib_header[] = "\x78\xbb\xe3\xc6\xa7\xc2";
@@ -47,8 +47,8 @@ void spdy_put_open(uint32_t id, struct str name, struct str value, struct buf *o
     put_u32((uint32_t)value.n, &headers);
     buf_append(&headers, value.p, value.n);
     put_u32(id, &payload);
-    put_u32(0, &payload);            /* no associated stream */
-    buf_append(&payload, "\0\0", 2); /* priority and slot */
+    put_u32(0, &payload);            /* There is no associated stream. */
+    buf_append(&payload, "\0\0", 2); /* The priority and the slot are both 0. */
     if (id == 1) buf_puts(&payload, zlib_header);
     put_stored_block(buf_str(&headers), &payload);
     put_stored_block(STR(""), &payload);
@@ -94,7 +94,7 @@ static struct str take(struct str *input, size_t most)
     return taken;
 }
 
-/* Keeps bytes until `start` has `size` of them. */
+/* Copies bytes into `start` until it holds `size` of them. */
 static void keep(struct spdy_reader *r, struct str bytes, unsigned size)
 {
     struct str kept = take(&bytes, size - r->start_n);
@@ -102,8 +102,8 @@ static void keep(struct spdy_reader *r, struct str bytes, unsigned size)
     r->start_n += (unsigned)kept.n;
 }
 
-/* The event of a complete control frame. Settings, window updates and further headers give none, and
- * neither does GOAWAY, after which open streams go on. */
+/* Returns the event for a complete control frame. SETTINGS, WINDOW_UPDATE and HEADERS frames produce no event. Neither
+ * does GOAWAY, because open streams continue after it. */
 static struct spdy_event control_event(const struct spdy_reader *r)
 {
     uint32_t first = get_u32(r->start), type = first & 0xffff;

@@ -1,5 +1,6 @@
-/* The client's connection becomes one to the container runtime of the pod's node. SPDY and the older
- * WebSocket protocols, which runtimes know, pass unchanged. The newer ones are translated to SPDY. */
+/* Connects the client of exec, attach or portforward to the container runtime on the pod's node. SPDY and the older
+ * WebSocket protocols, which runtimes support, pass through unchanged. The newer WebSocket protocols are translated to
+ * SPDY. */
 #include "api/connect/stream.h"
 
 #include "api/auth/access_events.h"
@@ -24,7 +25,7 @@ static bool protocol_is_known(struct str name)
     return false;
 }
 
-/* Without an offer the runtime uses its oldest protocol. */
+/* If the client offers no subprotocol, the runtime uses its oldest one. */
 static bool websocket_is_known(struct http_exchange *x, struct str *first)
 {
     *first = http_websocket_offer(x, 0);
@@ -77,7 +78,7 @@ static bool stream_prepare_translation(struct request *r, const struct http_tran
     return true;
 }
 
-/* As in Kubernetes, the newest protocol wins wherever it stands among the offers. */
+/* As in Kubernetes, the newest protocol wins regardless of its position among the client's offers. */
 static bool stream_choose_protocol(struct request *r, bool forward)
 {
     const struct http_translation *newest = forward ? &tunnel_translation : &channels_translation;
@@ -103,7 +104,7 @@ static void put_param(struct buf *target, const char *name, struct str value)
     http_put_escaped(value, "/:@,", target);
 }
 
-/* The parameters as a kubelet names them. */
+/* Appends the query parameters under the names that a kubelet expects. */
 static void stream_put_params(struct request *r, struct buf *target)
 {
     static const struct {
@@ -126,7 +127,7 @@ static void stream_put_params(struct request *r, struct buf *target)
         }
 }
 
-/* In kubectl's words, which checks the same first. */
+/* The error messages match those of kubectl, which makes the same check first. */
 static int pod_check_phase(const struct object *pod, bool forward, struct error *err)
 {
     struct str phase = mp_str(status_path(pod->status, "phase"));
@@ -141,7 +142,8 @@ static int pod_check_phase(const struct object *pod, bool forward, struct error 
     return 0;
 }
 
-/* "Deployment/web" rather than its ReplicaSet, whose name nobody knows. */
+/* Appends the pod's owner. For a Deployment's pod it is "Deployment/web" rather than the ReplicaSet, whose generated
+ * name users do not know. */
 static void put_workload(const struct object *pod, struct buf *out)
 {
     struct mp owner = mp_at(doc_path(pod->body, "metadata.ownerReferences"), 0);
@@ -217,8 +219,9 @@ static void stream_with_pod(struct request *r, struct fetch *f)
     stream_record(r, pod, container);
 }
 
-/* A WebSocket begins with GET, which roles for readers allow, so Kubernetes also requires `create`. Legacy
- * behavior waives that only for the protocols that 1.20 had: kubectl uses the newer ones. */
+/* A WebSocket starts with a GET request, which read-only roles allow, so Kubernetes also requires the `create` verb.
+ * Legacy behavior waives that only for the protocols that existed in Kubernetes 1.20, and not for the newer ones that
+ * kubectl uses. */
 static bool stream_authorize(struct request *r)
 {
     bool is_newer =

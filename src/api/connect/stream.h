@@ -1,4 +1,4 @@
-/* exec, attach and portforward of pods. */
+/* Serves the exec, attach and portforward subresources of pods. */
 #ifndef LOGSHIP_API_CONNECT_STREAM_H
 #define LOGSHIP_API_CONNECT_STREAM_H
 

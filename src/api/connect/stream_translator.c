@@ -4,7 +4,7 @@
 #include "proto/record/record.h"
 
 enum {
-    CLOSE_SIGNAL = 255, /* in the place of a channel */
+    CLOSE_SIGNAL = 255, /* Sent in place of a channel number to close a channel. */
     STATUS_MAX = 1024 * 1024,
     CLIENT_PING_ID = 1,
 };
@@ -14,11 +14,12 @@ struct stream_translator {
     struct websocket_reader client;
     struct spdy_reader server;
     struct buf unmasked;
-    uint32_t stream_ids[CHANNEL_COUNT]; /* 0: the channel is not used, or is closed */
-    /* The first two bytes of the client's current message, and how long it is so far. */
+    /* The SPDY stream of each channel, or 0 if the channel is unused or closed. */
+    uint32_t stream_ids[CHANNEL_COUNT];
+    /* The first two bytes of the client's current message, and the message's length so far. */
     unsigned char message_start[2];
     uint64_t message_length;
-    struct buf status; /* what the server has sent on CHANNEL_STATUS */
+    struct buf status; /* The bytes that the server has sent on CHANNEL_STATUS. */
     bool ended;
 };
 
@@ -66,8 +67,8 @@ static void fail_command(struct stream_translator *t, const char *why, struct ht
     end_command(t, buf_str(&status), out);
 }
 
-/* The runtime starts the command when it has exactly the streams that the request has announced. A
- * terminal has no separate stderr. Clients take the empty message as the sign that they are connected. */
+/* The runtime starts the command once exactly the streams that the request announced are open. A terminal has no
+ * separate stderr. The initial empty message tells the client that it is connected. */
 static void open_streams(struct stream_translator *t, struct http_translated *out)
 {
     static const char *const types[CHANNEL_COUNT] = {"stdin", "stdout", "stderr", "error",
@@ -89,8 +90,8 @@ static void open_streams(struct stream_translator *t, struct http_translated *ou
 
 /* --- from the client --- */
 
-/* The stream for what the client sends on this channel, or 0. As in Kubernetes, messages for other
- * channels are dropped. */
+/* Returns the SPDY stream for the client's data on this channel, or 0 if there is none. As in Kubernetes, messages on
+ * channels other than stdin and resize are dropped. */
 static uint32_t input_stream(const struct stream_translator *t, unsigned channel)
 {
     return channel == CHANNEL_STDIN || channel == CHANNEL_RESIZE ? t->stream_ids[channel] : 0;
@@ -123,7 +124,7 @@ static void pass_message_part(struct stream_translator *t, const struct websocke
     t->message_length = 0;
 }
 
-/* The runtime gets a ping, too, because it closes connections that stay idle. */
+/* The runtime is pinged too, because it closes idle connections. */
 static void answer_ping(struct stream_translator *t, struct str payload,
                         struct http_translated *out)
 {
@@ -150,8 +151,8 @@ static void from_client(struct stream_translator *t, struct str bytes, struct ht
 
 /* --- from the server --- */
 
-/* The Status goes last and in one message, since clients stop reading at it. Without one they would take
- * the end for a success. */
+/* The Status is sent last and as one message, because clients stop reading when they receive it. If the runtime sent
+ * none, a failure is reported, because clients would otherwise assume success. */
 static void server_ended(struct stream_translator *t, struct http_translated *out)
 {
     if (t->options.tunnel)

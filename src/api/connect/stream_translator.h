@@ -1,11 +1,11 @@
-/* Translates between a client's WebSocket and SPDY, which every container runtime and every kubelet
- * speaks, for the two WebSocket protocols that runtimes do not know:
+/* Translates between a client's WebSocket and SPDY, which every container runtime and kubelet supports. It handles the
+ * two WebSocket protocols that runtimes do not support:
  *
- *   v5.channel.k8s.io             exec and attach. The first byte of each message names its channel, and each
- *                                 channel becomes a stream of SPDY. The message {255, channel} closes one.
- *   SPDY/3.1+portforward.k8s.io   port-forward. The client speaks SPDY itself, inside of messages.
+ *   v5.channel.k8s.io             For exec and attach. The first byte of each message names its channel, and
+ *                                 each channel becomes a SPDY stream. The message {255, channel} closes one.
+ *   SPDY/3.1+portforward.k8s.io   For port-forward. The client tunnels SPDY inside WebSocket messages.
  *
- * Bytes are passed on as they arrive; only the final Status of a command is held back. Pure. */
+ * Bytes are forwarded as they arrive; only a command's final Status is buffered. This code does no I/O. */
 #ifndef LOGSHIP_API_CONNECT_STREAM_TRANSLATOR_H
 #define LOGSHIP_API_CONNECT_STREAM_TRANSLATOR_H
 
@@ -26,15 +26,17 @@ enum stream_channel {
 };
 
 struct stream_options {
-    bool tunnel; /* port-forward; the other options are those of exec and attach */
+    /* The session is a port-forward. The other options apply only to exec and attach. */
+    bool tunnel;
     bool input, output, error, tty;
 };
 
 struct stream_translator;
 struct stream_translator *stream_translator_new(struct stream_options options);
-void stream_translator_free(struct stream_translator *t); /* may be NULL */
+void stream_translator_free(struct stream_translator *t); /* `t` may be NULL. */
 
-/* Returns false when the session is over. Later calls then write nothing. */
+/* Handles one event and appends the bytes for each side to `out`. Returns false once the session has ended, after which
+ * further calls write nothing. */
 bool stream_translate(struct stream_translator *t, enum http_translation_event event,
                       struct str bytes, struct http_translated *out);
 

@@ -5,14 +5,15 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
-/* A client of Kubernetes 1.20 uses the preferred version without knowing whether it supports it.
- * Such clients use this form of discovery, so legacy behavior prefers the versions that 1.20 preferred. */
+/* A Kubernetes 1.20 client uses the preferred version without checking whether it supports it. Such clients use the
+ * non-aggregated form of discovery, so with legacy behavior that form prefers the same versions as 1.20. */
 static const char *group_preferred(const struct discovery *d, const struct discovery_group *g)
 {
     static const struct {
         const char *group, *version;
     } preferred[] = {{.group = "autoscaling", .version = "v1"},
-                     {.group = "batch", .version = "v1beta1"}, /* of CronJobs; Jobs have only v1 */
+                     /* This is for CronJobs; Jobs have only v1. */
+                     {.group = "batch", .version = "v1beta1"},
                      {.group = "discovery.k8s.io", .version = "v1beta1"},
                      {.group = "policy", .version = "v1beta1"}};
     for (size_t i = 0; d->has_legacy_behavior && i < COUNT_OF(preferred); i++)
@@ -95,7 +96,7 @@ void discovery_group(struct request *r)
     discovery_free(&d);
     if (json.len)
         reply_json(r, 200, &json);
-    else /* it has gone while the request waited for its seat */
+    else /* The group was removed while the request was queued. */
         reply_no_such_path(r);
 }
 

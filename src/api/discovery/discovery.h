@@ -1,5 +1,5 @@
-/* Discovery documents: the groups, versions and resources that are served, from the table of
- * built-in kinds, the definitions of custom ones, and the aggregated APIs. */
+/* Builds the discovery documents, which list the API groups, versions and resources that are served. They cover
+ * built-in kinds, CRDs and aggregated APIs. */
 #ifndef LOGSHIP_API_DISCOVERY_DISCOVERY_H
 #define LOGSHIP_API_DISCOVERY_DISCOVERY_H
 
@@ -11,26 +11,27 @@ struct api;
 
 struct discovery_group {
     const char *name;
-    int priority;          /* among the groups */
-    const char **versions; /* by preference */
-    int *priorities;       /* of these */
+    int priority;          /* The group's priority relative to other groups. */
+    const char **versions; /* The group's versions, most preferred first. */
+    int *priorities;       /* The priority of each entry in `versions`. */
     unsigned count;
 };
 
-/* Everything that is served now. Refers to the definitions. */
+/* A snapshot of everything that is currently served. It points into the instance's CRD definitions. */
 struct discovery {
-    const struct kind_version **all; /* by group and version */
+    /* Every served version of every kind, sorted by group and version. */
+    const struct kind_version **all;
     size_t count;
-    struct discovery_group *groups; /* by priority */
+    struct discovery_group *groups; /* The groups, highest priority first. */
     size_t group_count;
     const struct api_services *services;
     bool has_legacy_behavior;
 };
 void discovery_gather(const struct api *a, struct discovery *out);
-/* Gathers only what one group serves. */
+/* Gathers only the versions and kinds of one group. */
 void discovery_gather_group(const struct api *a, struct str group, struct discovery *out);
 void discovery_free(struct discovery *d);
-/* NULL: there is none. */
+/* Returns the group with this name, or NULL if it is not served. */
 const struct discovery_group *discovery_find_group(const struct discovery *d, struct str name);
 
 /* Returns the part of `all` that has this group and version, and its length in *count. */
@@ -40,8 +41,8 @@ const struct kind_version *const *discovery_find_kinds(const struct discovery *d
 /* Appends the APIResourceList of one group and version. */
 void discovery_put_resources(const struct discovery *d, struct str group, struct str version,
                              struct buf *json);
-/* Appends the APIGroupDiscoveryList of the core group, or of all others. `version`: "v2" or
- * "v2beta1". */
+/* Appends the APIGroupDiscoveryList for the core group if `core` is set, and for all other groups otherwise. `version`
+ * is "v2" or "v2beta1". */
 void discovery_put_aggregated(const struct discovery *d, const char *version, bool core,
                               struct buf *json);
 

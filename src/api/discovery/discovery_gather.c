@@ -1,4 +1,4 @@
-/* Gathers and sorts what is served, for one answer. */
+/* Gathers and sorts the served groups, versions and kinds for one discovery response. */
 #include "api/discovery/discovery.h"
 
 #include "actors/controllers/api_priorities.h"
@@ -8,16 +8,18 @@
 
 #include <stdlib.h>
 
-/* A kind in one of its versions, or an aggregated API. */
+/* One served version of a kind, or one aggregated API. */
 struct offer {
     const char *group, *version;
     struct api_priority priority;
-    const struct kind_version *kind; /* NULL for an aggregated API */
-    size_t number; /* Built-in kinds come first, then custom ones, then aggregated APIs. */
+    const struct kind_version *kind; /* The kind and version, or NULL for an aggregated API. */
+    /* The position in collection order, which is built-in kinds, then custom resources, then aggregated APIs. */
+    size_t number;
 };
 
 struct offers {
-    struct str only_group; /* p is NULL for all groups. */
+    /* The only group to collect. only_group.p is NULL to collect all groups. */
+    struct str only_group;
     const struct api_services *services;
     bool has_legacy_behavior;
     struct offer *items;
@@ -87,7 +89,7 @@ static int by_group_and_version(const void *a, const void *b)
     return order ? order : by_number(x, y);
 }
 
-/* In this order, gather_version moves each version past built-in ones at most. */
+/* Presorts the offers so that the insertion sort in gather_version only ever moves a version past built-in ones. */
 static int by_insertion_order(const void *a, const void *b)
 {
     const struct offer *x = a, *y = b;
@@ -106,7 +108,8 @@ static int by_priority(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
-/* By priority; then in Kubernetes' order of version names, or for built-in ones as they come. */
+/* Inserts a version into the group, ordered by priority. Versions of equal priority follow the Kubernetes order of
+ * version names, except that built-in ones keep their insertion order. */
 static void gather_version(struct discovery_group *g, const char *version, int priority,
                            bool built_in)
 {
@@ -122,8 +125,8 @@ static void gather_version(struct discovery_group *g, const char *version, int p
     g->priorities[at] = priority;
 }
 
-/* Makes a group from its offers, which are sorted by version, and overwrites them. A group has the highest
- * priority that any offer gives it, and a version has that of its first offer. */
+/* Builds a group from its offers, which must be sorted by version and are overwritten. The group gets the highest
+ * priority of any offer, and each version gets the priority of its first offer. */
 static struct discovery_group gather_group(struct offer *offers, size_t count)
 {
     struct discovery_group g = {.name = offers[0].group, .priority = offers[0].priority.group};

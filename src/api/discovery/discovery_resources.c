@@ -1,5 +1,5 @@
-/* The resources of a version: APIResourceList, and the aggregated form that newer clients ask
- * for. */
+/* Lists the resources of an API version, either as an APIResourceList or in the aggregated discovery format that newer
+ * clients request. */
 #include "api/discovery/discovery.h"
 
 #include "api/routing/route.h"
@@ -24,14 +24,14 @@ static struct record_list text_list(const char *const *texts)
     return list;
 }
 
-/* While a definition is being deleted, its objects can only be read and deleted. */
+/* While a CRD is being deleted, its objects can only be read and deleted. */
 static uint32_t resource_verbs(const struct kind *k)
 {
     bool terminating = k->custom && definition_of(k)->definition->terminating;
     return terminating ? k->verbs & ~(uint32_t)(VERB_CREATE | VERB_UPDATE | VERB_PATCH) : k->verbs;
 }
 
-/* The version that objects are stored in; NULL: none is stored, or none that is served. */
+/* Returns the kind's storage version, or NULL if its objects are not stored or that version is not served. */
 static const struct kind_version *resource_stored(const struct kind *k)
 {
     const uint32_t stored = VERB_CREATE | VERB_GET;
@@ -42,7 +42,8 @@ static const struct kind_version *resource_stored(const struct kind *k)
     return NULL;
 }
 
-/* Of the stored version, if there is one. When it changes, clients know that objects need migration. */
+/* Computes the hash of the storage version, and returns false if there is none. A change in the hash tells clients that
+ * objects need migration. */
 static bool storage_hash(const struct kind *k, unsigned char hash[crypto_hash_sha256_BYTES])
 {
     const struct kind_version *v = resource_stored(k);
@@ -53,7 +54,8 @@ static bool storage_hash(const struct kind *k, unsigned char hash[crypto_hash_sh
     return true;
 }
 
-/* The subresources of a kind, and then its connections in the same form. False: there are no more. */
+/* Returns the kind's i-th subresource in `out`. Connect subresources such as exec follow the ordinary ones. Returns
+ * false if there are no more. */
 static bool subresource_at(const struct kind *k, unsigned i, struct subresource *out)
 {
     unsigned count;
@@ -68,7 +70,7 @@ static bool subresource_at(const struct kind *k, unsigned i, struct subresource 
     return true;
 }
 
-/* With legacy behavior only custom kinds have a singular name here. */
+/* With legacy behavior, only custom resources have a singularName in this format. */
 static void add_resource(struct record_list *resources, const struct discovery *d,
                          const struct kind *k)
 {
@@ -127,8 +129,8 @@ void discovery_put_resources(const struct discovery *d, struct str group, struct
 static void add_aggregated_resource(struct record_list *resources, const struct kind_version *v)
 {
     const struct kind *k = v->kind;
-    /* Clients that ask for this form warn of a short name that several groups have. Kubernetes 1.36 no longer
-     * has "extensions". */
+    /* Clients that request this format warn about a short name that several groups share, so the "extensions" group
+     * gets no short names. Kubernetes 1.36 does not have that group. */
     const char *const *names = strcmp(v->group, "extensions") == 0 ? NULL : k->short_names;
     record_list_auto struct record_list verbs = verb_list(resource_verbs(k)),
                                         short_names = text_list(names),
@@ -152,7 +154,7 @@ static void add_aggregated_resource(struct record_list *resources, const struct 
                FIELD_LIST("subresources", &subresources)));
 }
 
-/* Clients warn of a stale version, and go on with the others. */
+/* Clients print a warning for a version that is marked Stale, and continue with the other versions. */
 static void add_remote_version(struct record_list *versions, const struct api_service *s)
 {
     const struct service_copy *copy = &s->copies[SERVICE_RESOURCES];

@@ -1,18 +1,19 @@
-/* What is served: groups, versions, resources and OpenAPI documents.
+/* The handlers for discovery (groups, versions and resources) and for OpenAPI documents.
  *
- * Each handler answers the request, now or later. */
+ * Each handler sends the response, either immediately or later. */
 #ifndef LOGSHIP_API_DISCOVERY_HANDLERS_H
 #define LOGSHIP_API_DISCOVERY_HANDLERS_H
 
 struct request;
 
-void discovery_core(struct request *r);    /* /api */
-void discovery_groups(struct request *r);  /* /apis */
-void discovery_group(struct request *r);   /* /apis/apps */
-void discovery_version(struct request *r); /* /api/v1, /apis/apps/v1 */
+void discovery_core(struct request *r);   /* Serves /api. */
+void discovery_groups(struct request *r); /* Serves /apis. */
+void discovery_group(struct request *r);  /* Serves one group, such as /apis/apps. */
+/* Serves one version, such as /api/v1 or /apis/apps/v1. */
+void discovery_version(struct request *r);
 void openapi_v2(struct request *r);
-void openapi_v3(struct request *r);          /* the index */
-void openapi_v3_document(struct request *r); /* of one group and version */
-void serve_root(struct request *r);          /* / */
+void openapi_v3(struct request *r);          /* Serves the index of OpenAPI v3 documents. */
+void openapi_v3_document(struct request *r); /* Serves the document of one group and version. */
+void serve_root(struct request *r);          /* Serves /, which lists the available paths. */
 
 #endif

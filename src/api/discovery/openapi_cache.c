@@ -7,8 +7,9 @@
 #include <xxhash.h>
 
 struct openapi_entry {
-    char *key;      /* the kind of document, the group and the version */
-    uint64_t stamp; /* of the custom kinds in it */
+    char *key; /* Identifies the document's type, group and version. */
+    /* The combined stamp of the custom resources and aggregated APIs in the document. */
+    uint64_t stamp;
     struct openapi_text *text;
 };
 
@@ -16,7 +17,7 @@ struct openapi_cache {
     struct map entries;
 };
 
-/* Documents without custom kinds are the same for every instance. */
+/* Documents without custom resources are the same for every instance. */
 static struct openapi_cache cache_shared;
 static pthread_mutex_t cache_shared_lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -61,7 +62,7 @@ static bool cache_is_about(enum openapi_document which, struct str group, struct
            (str_is(group, k->version->group) && str_is(version, k->version->version));
 }
 
-/* 0: no custom kind is in the document. */
+/* Returns the combined stamp of the custom resources and aggregated APIs in the document, or 0 if there are none. */
 static uint64_t cache_stamp(enum openapi_document which, struct str group, struct str version,
                             const struct openapi_custom_kinds *customs)
 {

@@ -1,18 +1,20 @@
-/* Shared by the handlers of OpenAPI documents. */
+/* Helpers shared by the handlers for OpenAPI v2 and v3. */
 #ifndef LOGSHIP_API_DISCOVERY_OPENAPI_INTERNAL_H
 #define LOGSHIP_API_DISCOVERY_OPENAPI_INTERNAL_H
 
 #include "api/discovery/openapi_cache.h"
 #include "api/server/reply.h"
 
-/* Answers with the document, or 304 when the client has it already. Takes over the reference.
- * `caching`: header lines about caching. */
+/* Responds with the document, or with 304 if the client already has it. Takes ownership of the reference to `text`.
+ * `caching` holds the cache control header lines. */
 void openapi_send(struct request *r, struct openapi_text *text, const char *type,
                   const char *caching);
-extern const char openapi_revalidate[]; /* `caching` for documents that may change */
+/* The `caching` argument for documents that may change. */
+extern const char openapi_revalidate[];
 
-bool openapi_check_method(struct request *r); /* GET or HEAD; else false, answered with 405 */
-/* Does the media range accept JSON? */
+/* Returns true for GET and HEAD. For any other method, replies with 405 and returns false. */
+bool openapi_check_method(struct request *r);
+/* Returns whether the media range accepts JSON. */
 bool openapi_is_json(const struct media *m);
 
 #endif

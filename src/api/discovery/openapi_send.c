@@ -1,4 +1,4 @@
-/* Sends documents in pieces from the cached text, so that a slow client needs little memory. */
+/* Streams an OpenAPI document in chunks from the cached text, so that a slow client uses little memory. */
 #include "api/discovery/openapi_internal.h"
 
 #include "api/encoding/gzip.h"
@@ -8,14 +8,15 @@
 const char openapi_revalidate[] = "Cache-Control: no-cache, private\r\n";
 
 enum {
-    OPENAPI_PIECE = 64 * 1024,  /* written in one step */
-    OPENAPI_AHEAD = 256 * 1024, /* may be buffered for a slow client */
+    OPENAPI_PIECE = 64 * 1024, /* The number of bytes written in one step. */
+    /* The number of bytes that may be buffered for a slow client. */
+    OPENAPI_AHEAD = 256 * 1024,
 };
 
 struct openapi_sending {
     struct openapi_text *text;
     size_t at;
-    struct gzip *gzip; /* or NULL */
+    struct gzip *gzip; /* The compressor, or NULL if the response is not compressed. */
 };
 
 static void openapi_sending_free(void *state)

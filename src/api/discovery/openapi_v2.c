@@ -1,4 +1,4 @@
-/* /openapi/v2: the whole API in one document, as JSON or protobuf. */
+/* Serves /openapi/v2, which describes the whole API in one document, as JSON or protobuf. */
 #include "api/discovery/handlers.h"
 #include "api/discovery/openapi_internal.h"
 #include "api/routing/api_services.h"
@@ -12,9 +12,9 @@ bool openapi_is_json(const struct media *m)
            str_is(m->type, "*/*");
 }
 
-/* The media type of the answer: the first that the client accepts, or NULL. Clients ask for
- * protobuf with an @ in the type, but the parser that kubectl uses on the answer refuses such a
- * type. It is therefore answered as octet-stream. */
+/* Returns the response's media type, which is the first supported type that the client accepts, or NULL if there is
+ * none. Clients request protobuf with a type that contains "@", but kubectl's parser rejects that type in a response.
+ * Such a request is therefore answered with application/octet-stream. */
 static const char *openapi_choose(struct str accept, enum openapi_document *out)
 {
     static const struct {
@@ -47,8 +47,8 @@ bool openapi_check_method(struct request *r)
     return false;
 }
 
-/* The custom kinds that are served now, in memory of the exchange. Valid until control returns to
- * the loop. */
+/* Lists the custom resources that are currently served. The arrays are allocated from the exchange, and their contents
+ * are valid only until control returns to the event loop. */
 static void openapi_custom_kinds(struct request *r, struct openapi_custom_kinds *out)
 {
     const struct definitions *all = r->api->definitions;
@@ -63,7 +63,7 @@ static void openapi_custom_kinds(struct request *r, struct openapi_custom_kinds 
             const struct definition_version *version = &d->versions[v];
             if (!version->is_served) continue;
             kinds[n] = (struct openapi_kind){&version->served, version->list_kind, version->schema};
-            stamps[n++] = d->revision; /* revisions are unique */
+            stamps[n++] = d->revision; /* A revision is unique, so it can serve as the stamp. */
         }
     }
     *out = (struct openapi_custom_kinds){.kinds = kinds, .stamps = stamps, .count = n};

@@ -1,5 +1,5 @@
-/* /openapi/v3: a document for each group and version, and an index with their hashes, so that
- * clients can cache what has not changed. */
+/* Serves /openapi/v3. There is one document per group and version, and an index of their hashes, so that clients can
+ * cache the documents that have not changed. */
 #include "api/discovery/discovery.h"
 #include "api/discovery/handlers.h"
 #include "api/discovery/openapi_internal.h"
@@ -14,7 +14,7 @@ struct group_version {
     struct str group, version;
 };
 
-/* "api/v1", "apis/apps/v1" */
+/* Appends a path such as "api/v1" or "apis/apps/v1". */
 static void group_version_put(const struct group_version *p, struct buf *out)
 {
     buf_puts(out, p->group.n ? "apis/" : "api");
@@ -58,7 +58,7 @@ static struct openapi_text *group_version_cached(struct request *r, const struct
     return openapi_cache_get(r->api->openapi, OPENAPI_V3, p->group, p->version, &customs);
 }
 
-/* NULL: it is an aggregated API whose server has given none. */
+/* Returns a reference to the document, or NULL for an aggregated API whose server has not provided one. */
 static struct openapi_text *group_version_text(struct request *r, const struct discovery *d,
                                                const struct group_version *p)
 {
@@ -107,7 +107,8 @@ static void put_date_in_a_year(int64_t now_s, struct buf *headers)
     buf_printf(headers, "Cache-Control: public, immutable\r\nExpires: %s\r\n", date);
 }
 
-/* A document under its hash never changes. An outdated hash is redirected to the current one. */
+/* A URL that includes the document's hash never changes its content, so it may be cached. An outdated hash is
+ * redirected to the current one. */
 static void group_version_reply(struct request *r, const struct group_version *p,
                                 struct openapi_text *text)
 {

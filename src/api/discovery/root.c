@@ -1,4 +1,4 @@
-/* GET /: the list of paths. */
+/* Serves GET /, which lists the available paths. */
 #include "api/discovery/discovery.h"
 #include "api/discovery/handlers.h"
 #include "api/server/reply.h"

@@ -138,7 +138,7 @@ const char *accept_aggregated(struct str accept)
     while (media_next(&accept, &m)) {
         if (!accept_is_json(&m)) continue;
         struct str as = media_param(&m, "as");
-        if (!as.p) return NULL; /* plain JSON comes first */
+        if (!as.p) return NULL; /* The client prefers plain JSON. */
         if (!str_is(as, "APIGroupDiscoveryList")) continue;
         if (!str_is(media_param(&m, "g"), "apidiscovery.k8s.io")) continue;
         if (str_is(media_param(&m, "v"), "v2")) return "v2";

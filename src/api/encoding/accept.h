@@ -1,45 +1,50 @@
-/* Content negotiation: the Accept header, as far as Kubernetes' clients use it. */
+/* Negotiates the response format from the Accept header, to the extent that Kubernetes clients use it. */
 #ifndef LOGSHIP_API_ENCODING_ACCEPT_H
 #define LOGSHIP_API_ENCODING_ACCEPT_H
 
 #include "base/str.h"
 
 enum form_kind { FORM_OBJECT, FORM_TABLE, FORM_PARTIAL };
-enum form_include { INCLUDE_METADATA, INCLUDE_NONE, INCLUDE_OBJECT }; /* in the rows of a table */
+/* How much of each object the rows of a Table include. */
+enum form_include { INCLUDE_METADATA, INCLUDE_NONE, INCLUDE_OBJECT };
 
-/* How an object or a list is written. */
+/* The format in which an object or a list is written. */
 struct form {
     unsigned char kind, include;
-    bool beta;           /* meta.k8s.io/v1beta1 rather than v1 */
-    bool yaml;           /* not in watches */
-    bool pretty;         /* indented JSON */
-    bool protobuf;       /* only for clients that accept nothing else */
-    bool without_legacy; /* a table has no columns that Kubernetes has removed */
+    bool beta;   /* The response uses meta.k8s.io/v1beta1 rather than v1. */
+    bool yaml;   /* The response is YAML, which watches do not support. */
+    bool pretty; /* The JSON is indented. */
+    /* The response is protobuf, which is chosen only if the client accepts nothing else. */
+    bool protobuf;
+    bool without_legacy; /* A Table omits the columns that Kubernetes has removed. */
 };
 enum { FORMS = 36 };
-unsigned form_id(struct form f); /* < FORMS; the same for all forms with the same compact JSON */
+/* Returns a number below FORMS, which is the same for all forms that produce the same compact JSON. */
+unsigned form_id(struct form f);
 
 /* One media range of an Accept (or Content-Type) header. */
 struct media {
-    struct str type;   /* "application/json" */
-    struct str params; /* ";as=Table;v=v1" */
+    struct str type;   /* The media type, such as "application/json". */
+    struct str params; /* The parameters, such as ";as=Table;v=v1". */
 };
 bool media_next(struct str *rest, struct media *out);
-struct str media_param(const struct media *m, const char *name); /* p == NULL: absent */
+/* Returns the parameter's value. Its `p` is NULL if the parameter is absent. */
+struct str media_param(const struct media *m, const char *name);
 
-/* False: the client accepts nothing that can be served (406). An absent header accepts
- * everything. */
+/* Chooses the response format. Returns false if the client accepts no supported format, which calls for a 406. A
+ * missing header accepts everything. */
 bool accept_form(struct str accept, struct str include_object, struct form *out);
-/* The same for a watch, which has no form in YAML. */
+/* Works like accept_form, but for a watch, which cannot be served as YAML. */
 bool accept_stream(struct str accept, struct str include_object, struct form *out);
 
-/* Does the client accept a plain object, whatever it prefers? */
+/* Returns whether the client accepts a plain object, even if it prefers another form such as a Table. */
 bool accept_plain(struct str accept);
 
-/* Does this Accept-Encoding header allow gzip? */
+/* Returns whether this Accept-Encoding header allows gzip. */
 bool accept_gzip(struct str accept_encoding);
 
-/* The version of aggregated discovery that the client asks for ("v2", "v2beta1"), or NULL. */
+/* Returns the version of aggregated discovery that the client requests ("v2" or "v2beta1"), or NULL if it does not
+ * request one. */
 const char *accept_aggregated(struct str accept);
 
 #endif

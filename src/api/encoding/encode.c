@@ -16,7 +16,7 @@ static const char *encode_meta_version(const struct encoder *e)
     return e->form.beta ? "meta.k8s.io/v1beta1" : "meta.k8s.io/v1";
 }
 
-/* A custom object may have been stored under an older schema, which served_put_doc makes up for. */
+/* A custom resource may have been stored under an older schema, which served_put_doc compensates for. */
 static void encode_custom(const struct encoder *e, const struct object *o, struct buf *json)
 {
     buf_auto struct buf doc = BUF_INIT;
@@ -24,7 +24,8 @@ static void encode_custom(const struct encoder *e, const struct object *o, struc
     json_write(mp_read_buf(&doc), json);
 }
 
-/* In a version whose form differs from the stored one. `bare`: without apiVersion and kind. */
+/* Appends the object in an API version that differs from the stored form. If `bare` is set, apiVersion and kind are
+ * omitted. */
 static void encode_converted(const struct encoder *e, const struct object *o, bool bare,
                              struct buf *json)
 {
@@ -127,7 +128,8 @@ void encode_bookmark(const struct encoder *e, uint64_t revision, bool initial_en
         FIELD_IF((head)->next, FIELD_TEXT("continue", (head)->next)),                              \
         FIELD_IF((head)->remaining >= 0, FIELD_INT("remainingItemCount", (head)->remaining)))
 
-/* A list whose last field is an empty array, without what encode_list_tail appends. */
+/* Appends a list whose last field is an empty array, but leaves it open by dropping the closing "]}" that
+ * encode_list_tail adds. */
 static void encode_open(struct buf *json, struct record_field list)
 {
     record_write_json(json, list);
@@ -181,8 +183,7 @@ void encode_list_head(const struct encoder *e, const struct list_head *head, str
                              LIST_METADATA(head), FIELD_ARRAY("items", FIELD_NONE)));
 }
 
-/* An item of a plain list. As in Kubernetes, only custom objects repeat apiVersion and kind
- * there. */
+/* Appends one item of a plain list. As in Kubernetes, only custom resources repeat apiVersion and kind in each item. */
 static void encode_bare(const struct encoder *e, const struct object *o, struct buf *json)
 {
     if (e->version->kind->custom)
@@ -208,8 +209,8 @@ static int encode_item(const struct encoder *e, struct table *t, struct object *
     return 0;
 }
 
-/* Objects are scattered in memory, so those that follow are prefetched while this one is written.
- * Always inline, because GCC removes calls of a function that only prefetches. */
+/* Objects are scattered in memory, so upcoming ones are prefetched while the current one is written. The function must
+ * be inlined, because GCC removes calls to a function that only prefetches. */
 static inline __attribute__((always_inline)) void encode_prefetch(struct object *const *objects,
                                                                   size_t left)
 {

@@ -1,4 +1,4 @@
-/* Objects and lists as JSON, in the form that the client asked for. */
+/* Encodes objects and lists as JSON, in the form that the client requested. */
 #ifndef LOGSHIP_API_ENCODING_ENCODE_H
 #define LOGSHIP_API_ENCODING_ENCODE_H
 
@@ -11,32 +11,34 @@ struct seal_keys;
 struct encoder {
     const struct kind_version *version;
     struct form form;
-    const struct seal_keys *seal_key; /* NULL: sealed objects stay sealed */
-    int64_t now_s;                    /* by which ages are counted; 0: the gate's clock */
-    struct gate *gate;                /* NULL: no ages are shown */
+    /* The keys that decrypt Secrets. If this is NULL, Secrets stay encrypted. */
+    const struct seal_keys *seal_key;
+    int64_t now_s; /* The time from which ages are computed, or 0 to use the gate's clock. */
+    /* Provides the clock if now_s is 0. If neither is set, no ages are shown. */
+    struct gate *gate;
 };
 
-/* One object. `columns`: with the column definitions, if it is a table. E_CORRUPT: it cannot be
- * decrypted, and nothing was written. */
+/* Appends one object. If the form is a Table, `columns` says whether to include the column definitions. Returns
+ * E_CORRUPT, and writes nothing, if the object cannot be decrypted. */
 int encode_object(const struct encoder *e, struct object *o, bool columns, struct buf *json,
                   struct error *err);
-/* The Scale of an object as a table with one row. */
+/* Appends an object's Scale as a Table with one row. */
 void encode_scale_table(const struct encoder *e, const struct object *o, struct mp scale,
                         struct buf *json);
-/* An object with nothing but a revision, for BOOKMARK events. `initial_end`: it marks the end of
- * the objects that a watch begins with. */
+/* Appends an object that has only a resourceVersion, for a BOOKMARK event. `initial_end` marks the bookmark as the end
+ * of a watch's initial events. */
 void encode_bookmark(const struct encoder *e, uint64_t revision, bool initial_end,
                      struct buf *json);
 
-/* A list: head, items, tail. */
+/* The metadata of a list. A list is written by encode_list_head, encode_items and encode_list_tail, in that order. */
 struct list_head {
     uint64_t revision;
-    const char *next;  /* continue token, or NULL */
-    int64_t remaining; /* -1: unknown */
+    const char *next;  /* The continue token, or NULL. */
+    int64_t remaining; /* The number of items after this page, or -1 if unknown. */
 };
 void encode_list_head(const struct encoder *e, const struct list_head *head, struct buf *json);
-/* Writes items from `at` on, with their commas, until all are written or `json` has `enough` bytes.
- * *at is then the index of the next item. E_CORRUPT: that one cannot be decrypted. */
+/* Appends the items from index *at onward, with separating commas, until all are written or `json` holds at least
+ * `enough` bytes. *at is then the index of the next item. Returns E_CORRUPT if that item cannot be decrypted. */
 int encode_items(const struct encoder *e, struct object *const *objects, size_t *at, size_t count,
                  size_t enough, struct buf *json, struct error *err);
 void encode_list_tail(struct buf *json);

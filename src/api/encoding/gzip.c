@@ -27,7 +27,7 @@ struct gzip *gzip_new(void)
     struct gzip *g = mem_new(struct gzip);
     g->stream.zalloc = gzip_alloc;
     g->stream.zfree = gzip_release;
-    /* It fails only without memory, and mem_alloc does not return then. */
+    /* deflateInit2 fails only if memory runs out, and mem_alloc does not return in that case. */
     (void)deflateInit2(&g->stream, Z_BEST_SPEED, Z_DEFLATED, MAX_WBITS + WITH_GZIP_HEADER,
                        MEMORY_LEVEL, Z_DEFAULT_STRATEGY);
     return g;

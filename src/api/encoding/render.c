@@ -4,19 +4,20 @@
 #include "proto/codec/json.h"
 #include "proto/scalar/timefmt.h"
 
-/* The JSON of a body in three parts, each with a leading comma: what follows the object's own
- * fields in metadata, the spec without its closing brace, and the other fields. Of a status, `rest`
- * is the whole value; put_status fills its holes (object_status.h). */
+/* The cached JSON of one document. A body is split into three parts: `metadata` has the fields that follow the object's
+ * own metadata fields, `spec` has the spec without its closing brace, and `rest` has the other top-level fields. Each
+ * field in `metadata` and `rest` has a leading comma. For a status, `rest` is the whole value, and put_status fills in
+ * its holes (object_status.h). */
 struct fragment {
-    struct doc *doc; /* a reference; NULL: the entry is free */
+    struct doc *doc; /* A reference to the cached document, or NULL if the entry is free. */
     struct buf metadata, spec, rest;
-    struct buf holes; /* uint32_t: where they are in `rest` */
+    struct buf holes; /* The offsets of the holes in `rest`, as an array of uint32_t. */
     bool has_spec, spec_empty;
 };
 
 enum { FRAGMENTS = 512, FRAGMENT_DOC_MAX = 64 * 1024 };
 
-/* A direct-mapped cache: a document has one possible entry, and replaces the one in it. */
+/* The cache is direct-mapped, so each document has one possible entry and evicts whatever is there. */
 static _Thread_local struct fragment fragments[FRAGMENTS];
 
 static struct fragment *fragment_entry(const struct doc *d)
@@ -44,7 +45,7 @@ static void fragment_of_body(struct fragment *f, struct mp body)
         } else if (str_is(it.key, "spec") && it.value.type == MP_MAP) {
             f->has_spec = true;
             json_write(it.value, &f->spec);
-            f->spec.len--; /* put_spec adds the brace after nodeName */
+            f->spec.len--; /* put_spec adds the closing brace after nodeName. */
             f->spec_empty = it.value.count == 0;
         } else {
             buf_putc(&f->rest, ',');
@@ -76,8 +77,8 @@ static void fragment_make(struct fragment *f, const struct doc *d, bool status)
         fragment_of_body(f, doc_root(d));
 }
 
-/* A document is either a body or a status, so one entry is enough. Large ones are not cached, but
- * made in `own`. */
+/* Returns the document's JSON. A document is used either as a body or as a status, never both, so one entry per
+ * document is enough. A large document is not cached, and is rendered into `own` instead. */
 static const struct fragment *fragment_of(struct doc *d, bool status, struct fragment *own)
 {
     struct fragment *f = d->len > FRAGMENT_DOC_MAX ? own : fragment_entry(d);
@@ -109,7 +110,7 @@ static void put_text(struct buf *json, const char *before, struct str value)
 {
     buf_puts(json, before);
     buf_putc(json, '"');
-    buf_append(json, value.p, value.n); /* names and times need no escaping */
+    buf_append(json, value.p, value.n); /* Names and timestamps need no escaping. */
     buf_putc(json, '"');
 }
 
@@ -126,13 +127,13 @@ static void put_metadata(const struct object *o, const struct fragment *body, st
     uid_text(&o->id->uid, uid);
     buf_puts(json, "{\"name\":");
     json_write_str(object_name(o), json);
-    if (!o->revision && !o->id->created_s) { /* it is never stored */
+    if (!o->revision && !o->id->created_s) { /* This object is never stored. */
         buf_puts(json, ",\"creationTimestamp\":null}");
         return;
     }
     if (o->id->ns) put_text(json, ",\"namespace\":", istr_str(o->id->ns));
     put_text(json, ",\"uid\":", str_of(uid));
-    if (o->revision) { /* 0 after a dry run */
+    if (o->revision) { /* The revision is 0 after a dry run. */
         buf_puts(json, ",\"resourceVersion\":\"");
         buf_put_uint(json, o->revision);
         buf_putc(json, '"');

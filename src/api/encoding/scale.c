@@ -18,7 +18,8 @@ const char *scale_replicas_path(const struct kind_version *version)
     return scale_paths(version).spec_replicas;
 }
 
-/* In the text form that kubectl and autoscalers read: "app=web,tier in (a,b)". */
+/* Appends the object's selector in the string form that kubectl and autoscalers read, such as "app=web,tier in
+ * (a,b)". */
 static void scale_selector(const struct object *o, struct buf *text)
 {
     struct mp from = doc_path(o->body, "spec.selector");
@@ -48,7 +49,7 @@ void scale_put_doc(const struct kind_version *version, const struct object *o, s
         FIELD_TIME("creationTimestamp", o->id->created_s));
     int64_t wanted = mp_i64(mp_path(doc, paths.spec_replicas), 0);
     int64_t current = mp_i64(mp_path(doc, paths.status_replicas), 0);
-    /* As in Kubernetes, spec.replicas of 0 is left out, status.replicas is not. */
+    /* As in Kubernetes, spec.replicas is omitted if it is 0, but status.replicas is not. */
     record_write(out,
                  RECORD(FIELD_TEXT("kind", "Scale"), FIELD_TEXT("apiVersion", "autoscaling/v1"),
                         metadata, FIELD_MAP("spec", OMIT_EMPTY(FIELD_INT("replicas", wanted))),
@@ -69,9 +70,9 @@ int scale_apply(const struct kind_version *version, struct mp whole, struct mp s
                 struct buf *out, struct error *err)
 {
     struct mp wanted = mp_path(scale, "spec.replicas");
-    /* An absent number means 0, which is the type's default. */
+    /* A missing count means 0, which is the default of the Scale type. */
     int64_t replicas = wanted.type == MP_END || wanted.type == MP_NIL ? 0 : mp_i64(wanted, -1);
-    /* Custom objects are validated by their schema. */
+    /* Custom resources are validated by their schema instead. */
     if (!version->kind->custom && (replicas < 0 || replicas > INT32_MAX))
         return error_set(err, E_INVALID, "Invalid value: %lld: must be greater than or equal to 0",
                          (long long)replicas);

@@ -14,7 +14,8 @@ enum {
     OVERHEAD = crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES,
 };
 
-/* One for all keys: only seal_keys_replace writes, a few times in a cluster's life. */
+/* One lock for all key sets is enough, because only seal_keys_replace writes, and only a few times in a cluster's
+ * life. */
 static pthread_rwlock_t seal_lock = PTHREAD_RWLOCK_INITIALIZER;
 
 void seal_keys_replace(struct seal_keys *in_use, const struct seal_keys *fresh)
@@ -36,8 +37,8 @@ static void seal_box(const struct seal_keys *key, const struct buf *plain, struc
     mem_free(box);
 }
 
-/* Decrypts into `plain`, and returns the place of the key. -1: the body is not sealed, or with another
- * key, or it is damaged. */
+/* Decrypts the body into `plain`, and returns the index of the key that worked. Returns -1 if the body is not
+ * encrypted, was encrypted with another key, or is damaged. */
 static int seal_unbox(const struct seal_keys *key, struct mp body, struct buf *plain)
 {
     struct str box = mp_str(mp_get(body, "sealed"));
@@ -64,7 +65,8 @@ bool seal_is_old(const struct seal_keys *key, const struct object *o)
     return old;
 }
 
-/* Appends {"data": ..., "applied": ...} with those that exist; false: neither does. */
+/* Appends the map {"data": ..., "applied": ...} with whichever of the two values exist. Returns false if neither
+ * does. */
 static bool seal_plain(struct mp data, struct mp applied, struct buf *plain)
 {
     bool has_data = data.type == MP_MAP && data.count, has_applied = applied.type == MP_STR;

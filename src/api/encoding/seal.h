@@ -1,9 +1,10 @@
-/* Encryption of Secrets: their content is stored and replicated only in encrypted ("sealed") form.
+/* Encrypts and decrypts Secrets. Their content is stored and replicated only in encrypted form, which the code calls
+ * "sealed".
  *
- * A sealed body has one binary field "sealed" in place of "data" and of the annotation in which
- * kubectl apply keeps a copy of the data. It holds a nonce and a libsodium secretbox over {"data":
- * ..., "applied": ...}. Equal content keeps its ciphertext from version to version, so that an
- * update without changes is recognized as one. */
+ * An encrypted body has one binary field, "sealed", in place of "data" and of the annotation in which `kubectl apply`
+ * keeps a copy of the data. The field holds a nonce and a libsodium secretbox of {"data": ..., "applied": ...}.
+ * Unchanged content keeps its ciphertext from one version to the next, so that an update without changes is recognized
+ * as a no-op. */
 #ifndef LOGSHIP_API_ENCODING_SEAL_H
 #define LOGSHIP_API_ENCODING_SEAL_H
 
@@ -11,24 +12,27 @@
 #include "proto/object/object.h"
 
 enum { SEAL_KEY_BYTES = 32, SEAL_KEYS_MAX = 8 };
-/* The first key seals, and each one opens. */
+/* The encryption keys. The first key encrypts, and any of them can decrypt. */
 struct seal_keys {
     unsigned count;
     unsigned char keys[SEAL_KEYS_MAX][SEAL_KEY_BYTES];
 };
-/* While other threads use them for the functions below. */
+/* Replaces the keys. It is safe to call while other threads use them through the functions in this file. */
 void seal_keys_replace(struct seal_keys *in_use, const struct seal_keys *fresh);
-/* Is it sealed with one of the keys, but not with the first? The next write seals it anew. */
+/* Returns whether the Secret is encrypted with one of the keys other than the first. The next write re-encrypts it with
+ * the first key. */
 bool seal_is_old(const struct seal_keys *key, const struct object *o);
 
-/* Consumes the caller's reference to the body and returns one to the sealed body. `before`: the
- * version that it replaces, or NULL. */
+/* Encrypts a Secret's body. It consumes the caller's reference to `body` and returns a reference to the encrypted body.
+ * `before` is the version that is being replaced, or NULL. */
 struct doc *seal_close(const struct seal_keys *key, struct doc *body, const struct object *before);
 
-/* A new reference: to a decrypted copy, which must not be sent to the core; or to `o` itself when
- * it is not sealed, or `key` is NULL. NULL: it was sealed with another key, or is damaged; the error
- * says what to do. What cannot be opened must not be taken for empty, nor be written back. */
+/* Returns a new reference to a decrypted copy of the Secret, which must never be sent to the core. If `o` is not
+ * encrypted or `key` is NULL, it returns a new reference to `o` itself. Returns NULL if the Secret was encrypted with
+ * another key or is damaged, and `err` then explains the remedy. The caller must neither treat such a Secret as empty
+ * nor write it back. */
 struct object *seal_open(const struct seal_keys *key, struct object *o, struct error *err);
-bool seal_opens(void *keys, struct object *secret); /* a callback; keys: struct seal_keys */
+/* A callback that returns whether the Secret can be decrypted. `keys` points to a struct seal_keys. */
+bool seal_opens(void *keys, struct object *secret);
 
 #endif

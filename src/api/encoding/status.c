@@ -42,13 +42,14 @@ void status_resource(const struct kind_version *v, struct buf *out)
 void status_put_warning(struct str text, struct buf *headers)
 {
     buf_auto struct buf shown = BUF_INIT;
-    printable_put(text, &shown); /* clients drop a warning that has a control character */
+    printable_put(text, &shown); /* Clients drop a warning that contains a control character. */
     buf_puts(headers, "Warning: 299 - ");
     printable_put_quoted(buf_str(&shown), headers);
     buf_puts(headers, "\r\n");
 }
 
-/* kubectl prints 'The KIND "NAME" is invalid: FIELD: MESSAGE', so the cause does not repeat these parts. */
+/* kubectl prints 'The KIND "NAME" is invalid: FIELD: MESSAGE', so the cause's message must not repeat the kind, name or
+ * field. */
 static void add_cause_of_message(const char *message, struct record_list *causes)
 {
     static const char *const intros[] = {"\" is invalid: ", "\" is forbidden: "};
@@ -79,7 +80,7 @@ struct status_details {
     unsigned retry_after_s;
 };
 
-/* Only the known fields of a webhook's details pass, so that clients can decode them. */
+/* Only the known fields of a webhook's details are passed on, so that clients can decode them. */
 static struct status_details details_of(const struct status *s, struct record_list *causes)
 {
     struct mp d = s->foreign_details;
@@ -110,6 +111,7 @@ void status_put(const struct status *s, struct buf *json)
     if (invalid && !causes.count && s->message) add_cause_of_message(s->message, &causes);
     bool detailed =
         s->detailed || d.name.n || d.kind.p || d.uid.p || causes.count || d.retry_after_s;
+    /* kubectl would print a code of 200. */
     record_write_json(
         json,
         RECORD(FIELD_TEXT("kind", "Status"), FIELD_TEXT("apiVersion", "v1"),
@@ -124,7 +126,7 @@ void status_put(const struct status *s, struct buf *json)
                                   OMIT_EMPTY(FIELD_TEXT("uid", d.uid)),
                                   OMIT_EMPTY(FIELD_LIST("causes", &causes)),
                                   OMIT_EMPTY(FIELD_UINT("retryAfterSeconds", d.retry_after_s)))),
-               FIELD_IF(s->code != 200, FIELD_INT("code", s->code)))); /* kubectl would print 200 */
-    printable_escape(json, begin,
-                     PRINTABLE_JSON); /* a message may quote bytes that are not UTF-8 */
+               FIELD_IF(s->code != 200, FIELD_INT("code", s->code))));
+    /* A message may quote bytes that are not valid UTF-8. */
+    printable_escape(json, begin, PRINTABLE_JSON);
 }

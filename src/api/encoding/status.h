@@ -1,4 +1,4 @@
-/* Kubernetes' Status objects: the body of every refusal and of some successes. */
+/* Writes Kubernetes Status objects, which are the body of every error response and of some successful ones. */
 #ifndef LOGSHIP_API_ENCODING_STATUS_H
 #define LOGSHIP_API_ENCODING_STATUS_H
 
@@ -9,26 +9,27 @@
 
 struct status {
     int code;
-    const char *reason; /* NULL: the usual one for the code */
+    const char *reason; /* The Status reason, or NULL for the default reason of the code. */
     const char *message;
-    /* The details. Empty and absent ones are left out. */
+    /* The fields from `name` to `causes` make up the Status details. Empty and NULL ones are omitted. */
     struct str name;
     const char *group, *kind;
     const char *uid;
     const struct causes *causes;
-    struct mp foreign_details; /* a map: a webhook's, which stand for all of the above */
-    bool detailed;             /* write the details even if they are empty */
+    /* If this is a map, it holds details from a webhook, which replace the name, group, kind, uid and causes. */
+    struct mp foreign_details;
+    bool detailed; /* The details are written even if they are empty. */
     unsigned retry_after_s;
-    const char *next; /* a continue token for the rest of a list, or NULL */
+    const char *next; /* A continue token for the rest of a list, or NULL. */
 };
 
-/* Appends the JSON. Codes below 400 say Success. Of an invalid object kubectl prints only the causes, so such a status
- * gets its message as a cause if it has none. */
+/* Appends the Status as JSON. A code below 400 produces the status "Success". For an invalid object, kubectl prints
+ * only the causes, so if such a Status has none, its message is added as a cause. */
 void status_put(const struct status *s, struct buf *json);
 const char *status_reason(int code);
-/* Appends the header line of a warning. */
+/* Appends a Warning header line with this text. */
 void status_put_warning(struct str text, struct buf *headers);
-/* "pods" or "replicasets.apps": how messages name a resource. */
+/* Appends the resource's name as messages show it, such as "pods" or "replicasets.apps". */
 void status_resource(const struct kind_version *v, struct buf *out);
 
 #endif

@@ -4,7 +4,7 @@
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
 
-/* --- what decides it --- */
+/* --- identity and construction --- */
 
 static void put_list(struct buf *b, struct mp list, bool counts)
 {
@@ -21,7 +21,8 @@ static void put_filter(struct buf *b, const struct pod_constraint *of)
     put_list(b, of->pod->tolerations, of->rule->honors_taints);
 }
 
-/* Every constraint of the same kind needs its key. */
+/* Collects the topology keys of all the pod's constraints of the same kind, because a node must have every one of them.
+ * Returns their number. */
 static uint32_t list_keys(const struct pod_constraint *of, istr *keys)
 {
     const struct pod_rules *rules = of->pod->rules;

@@ -1,21 +1,22 @@
 #include "actors/scheduler/topology/demands.h"
 
-/* The binary logarithm in 1/16, with straight lines between powers of two. */
+/* Returns log2(n) in units of 1/16, interpolated linearly between powers of two. */
 static int64_t log2_in_16ths(uint64_t n)
 {
     unsigned whole = 63U - (unsigned)__builtin_clzll(n);
     return (int64_t)(16 * whole + ((n << 4 >> whole) & 15));
 }
 
-/* A peer too many weighs more where there are many domains, as in Kubernetes: else a few zones
- * would count for more than thousands of nodes. */
+/* As in Kubernetes, each peer costs more when the topology key has many domains. Otherwise, spreading over a few zones
+ * would outweigh spreading over thousands of nodes. */
 static int64_t cost_of_peer(const struct term *t)
 {
     return 2 * log2_in_16ths((uint64_t)t->counted->alive + 2);
 }
 
-/* Kubernetes looks for peers with all keys of all terms at once: that none is counted anywhere
- * means that none runs on a node with any of the keys. */
+/* Returns whether the pod matches its own required affinity and no peer is running yet. As in Kubernetes, peers are
+ * looked up under the topology keys of all terms together, so a total of zero means that no peer runs on a node that
+ * has any of those keys. */
 static bool is_first(const struct demands *all)
 {
     uint64_t pods = 0;
@@ -66,7 +67,8 @@ bool demand_allows(const struct demand *d, const struct domain_count *domain)
 
 int64_t demand_cost(const struct demand *d, const struct domain_count *domain)
 {
-    static const int64_t unlabeled = 1LL << 32; /* worse than any number of peers */
+    /* A node without the label costs more than any number of peers. */
+    static const int64_t unlabeled = 1LL << 32;
     switch (d->kind) {
     case RULE_PREFERRED_AFFINITY:
         return domain ? -(int64_t)d->weight * domain->pods : 0;

@@ -16,7 +16,7 @@ const struct domain_count *domain_counts_get(const struct domain_counts *t, uint
     return domain_counts_find(t, domain);
 }
 
-/* Entries that fell to zero stay until the table grows; then they are left behind. */
+/* Rebuilds the table. Entries whose counts have dropped to zero are removed only here. */
 static void domain_counts_grow(struct domain_counts *t)
 {
     struct domain_counts old = *t;

@@ -1,4 +1,5 @@
-/* The rule groups of a topology: which terms count their pods, and what they demand. */
+/* Maintains the rule groups of a topology (topology.h): the terms that count each group's pods, and the demands of
+ * those pods. */
 #include "actors/scheduler/topology/topology_internal.h"
 
 #include "base/mem.h"
@@ -7,7 +8,7 @@
 
 enum { IDLE_MAX = 1024 };
 
-/* --- terms that count its pods --- */
+/* --- terms that count a group's pods --- */
 
 struct term_search {
     struct rule_group *group;
@@ -29,9 +30,10 @@ void rule_group_find_terms(struct topology *t, struct rule_group *g)
     if (t->namespace_terms) selector_index_each(&t->selectors, NULL, g->labels, on_selector, &s);
 }
 
-/* --- coming and going --- */
+/* --- creating and freeing groups --- */
 
-/* Some rules bind their peers too: those have to know that there is such a group. */
+/* Registers (`by` is 1) or unregisters (-1) the group with the terms of its rules that also constrain their peers. The
+ * peers' demands depend on whether any such group exists. */
 static void rule_group_announce_rules(struct topology *t, const struct rule_group *g, int by)
 {
     for (uint32_t i = 0; g->rules && i < g->rules->count; i++) {
@@ -63,7 +65,7 @@ static struct rule_group *rule_group_new(struct topology *t, const struct pod_vi
     rule_group_find_terms(t, g);
     rule_group_count_labels(t, g, 1);
     map_put(&t->groups, &g->id, sizeof g->id, g);
-    list_push(t->idle.next, &g->idle); /* before the first */
+    list_push(t->idle.next, &g->idle); /* This inserts the group at the front of the list. */
     t->idle_count++;
     return g;
 }
@@ -100,7 +102,7 @@ struct rule_group *topology_group(struct topology *t, const struct pod_view *pod
     return g;
 }
 
-/* --- its pods --- */
+/* --- a group's pods --- */
 
 static void rule_group_set_pods(struct topology *t, struct rule_group *g, uint32_t pods)
 {
@@ -121,7 +123,7 @@ bool rule_group_count(struct topology *t, struct rule_group *g, const struct pod
         /* Topology spread does not count pods that are being deleted. */
         change.pods = c->pods - (g->terms[i]->counted ? c->leaving : 0);
         if (change.pods) term_count(g->terms[i], &change);
-        /* Fewer peers help where there were too many. */
+        /* Fewer peers may unblock pods that found too many, and more peers may unblock pods that need them. */
         helps |= change.pods < 0 || (change.pods > 0 && g->terms[i]->wanted);
     }
     change.pods = 0;
@@ -152,7 +154,7 @@ static int term_order(const void *a, const void *b)
     return memcmp(&one->term->id, &other->term->id, sizeof one->term->id);
 }
 
-/* What its own rules demand comes first, then what others demand of it. */
+/* Lists the demands from the group's own rules first, and then those that the rules of other pods impose on it. */
 static void rule_group_list_demands(const struct rule_group *g, struct demands *d)
 {
     for (uint32_t i = 0; g->rules && i < g->rules->count; i++) {

@@ -11,7 +11,7 @@ bool term_selects(const struct term *t, istr ns, struct mp ns_labels, struct mp 
     return true;
 }
 
-/* A domain had `from` peers and has `to`. */
+/* Updates `levels` after the number of peers in one domain has changed from `from` to `to`. */
 static void term_move_level(struct term *t, uint32_t from, uint32_t to)
 {
     if (to >= t->levels_cap) {

@@ -1,8 +1,9 @@
-/* A term: the pods that some rules are about (peers), counted by the domains of a topology key.
+/* A term counts the pods that an affinity, anti-affinity or topology spread rule selects (its peers) in each domain of
+ * a topology key.
  *
- * All rules that mean the same share one term, so a pod that comes or goes changes a few numbers,
- * however many pods have rules about it. It also counts who has the rules: required anti-affinity
- * and preferences bind both sides. Pure; core thread. */
+ * All equivalent rules share one term, so adding or removing a pod updates only a few counters, no matter how many pods
+ * have rules that select it. A term also counts the pods that have the rules, because required anti-affinity and
+ * preferences constrain both sides. This code does no I/O and runs on the core thread. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TERM_H
 #define LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TERM_H
 
@@ -10,44 +11,52 @@
 #include "actors/scheduler/topology/counted_nodes.h"
 #include "actors/scheduler/topology/domain_counts.h"
 
-struct term_entry { /* in an index of selectors, for one namespace */
+struct term_entry { /* A term's entry in the selector index, for one namespace. */
     struct selector_index_entry entry;
     struct term *term;
 };
 
 struct term {
     struct digest id;
-    uint32_t users;  /* rules and rankings that ask for it */
-    uint32_t listed; /* rule groups whose pods it counts: without users it goes with the last */
-    struct pod_rules *rules; /* a reference: they own the peers */
+    uint32_t users; /* The number of rules and rankings that use the term. */
+    /* The number of rule groups whose pods the term counts. A term without users is freed when this reaches 0. */
+    uint32_t listed;
+    struct pod_rules *rules; /* A reference to the rules that own the `peers` array. */
     const struct peers *peers;
     uint32_t peers_count;
     struct domains *domains;
-    struct counted_nodes *counted; /* of a topology spread constraint; NULL: all nodes count */
+    /* The nodes that count for a topology spread constraint, or NULL if all nodes count. */
+    struct counted_nodes *counted;
     struct domain_counts counts;
-    uint64_t pods; /* peers in all domains */
-    /* Of a topology spread constraint: how many domains have 1, 2, ... peers. */
+    uint64_t pods; /* The total number of peers in all domains. */
+    /* For a topology spread constraint, levels[n] is the number of domains that have exactly n peers (n >= 1). */
     uint32_t *levels;
-    uint32_t levels_cap, lowest, filled; /* the lowest number; domains with any peers */
-    uint32_t repelling, preference;      /* known rule groups with such rules */
-    bool wanted;                         /* some pods can only run when there are more peers */
-    uint64_t rose, fell; /* when there were last more peers somewhere, and when fewer */
-    uint64_t changed;    /* when any number last changed */
+    /* `filled` is the number of domains that have peers, and `lowest` is the smallest number of peers in any of
+     * them. */
+    uint32_t levels_cap, lowest, filled;
+    /* The numbers of known rule groups that use this term to repel its peers, and to express a preference about
+     * them. */
+    uint32_t repelling, preference;
+    bool wanted; /* Some pods may become schedulable when the number of peers rises. */
+    /* The times (topology.at) at which a domain last gained peers, and last lost peers or repelling pods. */
+    uint64_t rose, fell;
+    uint64_t changed; /* The time (topology.at) at which any count last changed. */
     struct term_entry *entries;
     uint32_t entry_count;
 };
 
-/* Changes the numbers of a node's domain. `at` tells when; 0: only for the sake of a question. */
+/* The amounts that term_count adds to the counts of a node's domain. `at` is the time of the change (topology.at), or 0
+ * for a hypothetical change, whose time is not recorded. */
 struct term_change {
     uint32_t node;
     uint64_t at;
-    int64_t pods; /* peers */
+    int64_t pods; /* The change in the number of peers. */
     int64_t repelling, preference;
 };
 void term_count(struct term *t, const struct term_change *c);
-/* The least peers that a domain has; domains without counted nodes are left out. */
+/* Returns the smallest number of peers in any domain. Domains without counted nodes are ignored. */
 uint32_t term_least(const struct term *t);
-/* Whether a pod is among the peers. */
+/* Returns whether a pod with this namespace and these labels is one of the term's peers. */
 bool term_selects(const struct term *t, istr ns, struct mp ns_labels, struct mp labels);
 
 #endif

@@ -1,4 +1,5 @@
-/* The terms of a topology: which rules share one, and which rule groups each counts. */
+/* Maintains the terms of a topology. Equivalent rules share one term, and each term is linked to the rule groups whose
+ * pods it counts. */
 #include "actors/scheduler/topology/topology_internal.h"
 
 #include "base/mem.h"
@@ -58,7 +59,8 @@ static uint64_t label_number(istr ns, struct str key, struct str value)
            1;
 }
 
-/* For terms of certain namespaces, and for those that select namespaces by labels. */
+/* Each label is counted twice: under the group's namespace for terms that name their namespaces, and under no namespace
+ * for terms that select namespaces by label. */
 void rule_group_count_labels(struct topology *t, const struct rule_group *g, int by)
 {
     for (struct mp_iter it = mp_items(g->labels); mp_iter_next(&it);) {
@@ -81,7 +83,7 @@ static void term_free(struct topology *t, struct term *term)
     mem_free(term);
 }
 
-/* Nobody asks for it any more; groups still list it. */
+/* Releases a term that has no users left. The struct itself is kept for as long as rule groups still list it. */
 static void term_retire(struct topology *t, struct term *term)
 {
     map_del(&t->terms, &term->id, sizeof term->id);
@@ -132,7 +134,8 @@ void rule_group_forget_terms(struct topology *t, struct rule_group *g)
     g->term_count = 0;
 }
 
-/* Each group drops those that it lists when it is used next; this is for the others. */
+/* A group drops its retired terms the next time it is used. This sweep covers the groups that stay unused, once enough
+ * retired terms have accumulated. */
 void topology_drop_retired(struct topology *t)
 {
     struct rule_group *g;
@@ -152,7 +155,7 @@ static bool groups_may_match(const struct topology *t, const struct term *term)
     return may;
 }
 
-/* The pods of these groups that run already. */
+/* Counts the already placed pods of the groups that the new term selects. */
 static void term_count_all(struct topology *t, struct term *term)
 {
     for (uint32_t i = 0; i < t->nodes->count; i++) {
@@ -160,7 +163,8 @@ static void term_count_all(struct topology *t, struct term *term)
         for (uint32_t k = 0; k < row->same_count; k++) {
             const struct same_pods *pods = &row->same[k];
             const struct rule_group *g = pods->group;
-            if (!g || !g->term_count || g->terms[g->term_count - 1] != term) continue; /* new */
+            /* The term is new, so it is last in the list of every group that it selects. */
+            if (!g || !g->term_count || g->terms[g->term_count - 1] != term) continue;
             int64_t count = pods->count - (term->counted ? pods->leaving : 0);
             term_count(term, &(struct term_change){.node = i, .at = t->at, .pods = count});
         }

@@ -11,7 +11,7 @@ void topology_init(struct topology *t, struct node_table *nodes)
 
 /* --- pods --- */
 
-/* Counts all pods of the node that are alike. */
+/* Adds (`sign` is 1) or subtracts (-1) all the node's pods that share one view. */
 static void same_pods_count(struct topology *t, uint32_t node, struct same_pods *same, int sign)
 {
     struct pods_change c = {node, sign * (int64_t)same->count, sign * (int64_t)same->leaving};

@@ -1,4 +1,4 @@
-/* Shared by topology.c, rule_groups.c and terms.c. */
+/* Internal declarations that topology.c, rule_groups.c and terms.c share. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_INTERNAL_H
 #define LOGSHIP_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_INTERNAL_H
 
@@ -9,32 +9,35 @@ struct rule_group {
     istr ns;
     char *label_bytes;
     struct mp labels;
-    struct pod_rules *rules; /* a reference; or NULL */
-    struct term **own;       /* for each of the rules: its term */
-    struct term **terms;     /* those that count its pods */
+    /* A reference to the rules of the group's pods, or NULL if they have none. */
+    struct pod_rules *rules;
+    struct term **own;   /* The term of each rule in `rules`. */
+    struct term **terms; /* The terms that count the group's pods as peers. */
     uint32_t term_count, term_cap;
-    uint32_t pods;    /* that are placed */
-    struct list idle; /* in topology.idle, while it has none */
+    uint32_t pods;    /* The number of the group's pods that are placed on nodes. */
+    struct list idle; /* Links the group into topology.idle while it has no placed pods. */
     struct demands *demands;
     uint64_t demands_version;
 };
 
-/* topology.c */
-void topology_start(struct topology *t); /* counts the pods that are placed already */
+/* --- topology.c --- */
+/* Activates the topology and counts the pods that are already placed. */
+void topology_start(struct topology *t);
 
-/* rule_groups.c */
+/* --- rule_groups.c --- */
 struct rule_group *topology_group(struct topology *t, const struct pod_view *pod);
 void rule_group_free(struct topology *t, struct rule_group *g);
 struct pods_change {
     uint32_t node;
     int64_t pods, leaving;
 };
-/* Returns whether pods that want peers may be helped. */
+/* Applies a change in the group's pods on one node to all affected terms. Returns whether the change may unblock
+ * pending pods. */
 bool rule_group_count(struct topology *t, struct rule_group *g, const struct pods_change *c);
 void rule_group_find_terms(struct topology *t, struct rule_group *g);
 void rule_group_forget_terms(struct topology *t, struct rule_group *g);
 
-/* terms.c */
+/* --- terms.c --- */
 struct term *topology_term(struct topology *t, const struct pod_view *pod,
                            const struct pod_rule *rule);
 void topology_drop_retired(struct topology *t);

@@ -6,11 +6,11 @@
 
 #define LEGACY_ISSUER "kubernetes/serviceaccount"
 
-/* A pod that is being deleted may use its token a little longer, as clocks differ. */
+/* A pod that is being deleted may use its token slightly longer, to allow for clock skew. */
 enum { LEEWAY_S = 60 };
 
-/* The kinds that tokens can be bound to, and their names in the claims. The last one that a
- * token names counts: that of a pod also names its node. */
+/* The kinds that tokens can be bound to, and their names in the claims. If a token names several, the last one in this
+ * table wins, because a pod's token also names the pod's node. */
 static const struct {
     const struct kind *const *kind;
     const char *claim;

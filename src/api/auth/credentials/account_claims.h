@@ -1,51 +1,56 @@
-/* The claims in service accounts' tokens: whose they are, and how long they are valid.
+/* The JWT claims of service account tokens, which say whom a token belongs to and how long it is valid.
  *
- * Two forms, as in Kubernetes. A legacy token is stored in a Secret and valid as long as that
- * Secret exists. A bound token comes from a TokenRequest and is valid until it expires, or until
- * the object that it is bound to is deleted. */
+ * As in Kubernetes, there are two forms. A legacy token is stored in a Secret and is valid as long as that Secret
+ * exists. A bound token comes from a TokenRequest and is valid until it expires, or until the object that it is bound
+ * to is deleted. */
 #ifndef LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_CLAIMS_H
 #define LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_CLAIMS_H
 
 #include "actors/objects/world/world.h"
 #include "base/buf.h"
 
-/* The issuer of bound tokens, and the audience that stands for our own API. */
+/* The issuer of bound tokens. It is also the audience that denotes this API server. */
 #define ACCOUNT_ISSUER "https://kubernetes.default.svc.cluster.local"
 
 struct account_claims {
     struct str ns, name, uid;
-    struct str id;     /* of a bound token; n == 0: an older one */
-    struct str secret; /* that stores a legacy token; n == 0: a bound token */
+    struct str id; /* The ID (JTI) of a bound token. It is empty for older tokens. */
+    /* The name of the Secret that stores a legacy token. It is empty for a bound token. */
+    struct str secret;
     int64_t issued_s, expires_s;
-    int64_t warn_after_s; /* until when its bearer should have asked for a new one; 0: expires_s */
-    struct mp audiences;  /* or MP_END */
-    /* The Node, or the Pod or Secret in the account's namespace, that it is bound to; NULL: none. */
+    /* The time by which the bearer should have renewed the token, or 0 if that is expires_s. */
+    int64_t warn_after_s;
+    struct mp audiences; /* The token's audiences, or MP_END if it has none. */
+    /* The kind of object that the token is bound to, or NULL if there is none. The object is a Node, or a Pod or Secret
+     * in the account's namespace. */
     const struct kind *bound;
     struct str bound_name, bound_uid;
-    /* That Node, or the Pod's, which may go before the token ends; n == 0: none, or not known. */
+    /* The bound Node, or the node of the bound Pod, which may be deleted while the token is still valid. These fields
+     * are empty if there is no such node or it is unknown. */
     struct str node, node_uid;
 };
 
-/* NULL: tokens cannot be bound to objects of this kind. */
+/* Returns the kind with this apiVersion and name, or NULL if tokens cannot be bound to its objects. */
 const struct kind *account_bound_kind(struct str api_version, struct str kind);
-/* Appends JSON. */
+/* Appends the claims as JSON. */
 void account_claims_write(const struct account_claims *c, struct buf *out);
-/* Decodes into `memory`, which the slices of `out` point to. */
+/* Decodes the claims into `memory`, which the slices in `out` then point into. Returns false if the JSON does not hold
+ * the claims of a service account. */
 bool account_claims_read(struct str json, struct buf *memory, struct account_claims *out);
-/* Appends the list of those wanted audiences (none: our own API) that the token is for, and returns
- * their number. A legacy token is for our own API. */
+/* Appends an array of the `wanted` audiences that the token is valid for, and returns their number. An empty `wanted`
+ * list means this API server, which is also the audience of every legacy token. */
 uint32_t account_claims_audiences(const struct account_claims *c, struct mp wanted,
                                   struct buf *out);
-/* Does the list have our own API, or nothing? */
+/* Returns whether the list is empty or contains this API server's audience. */
 bool account_audience_is_ours(struct mp wanted);
-/* Appends the list of our own API alone. */
+/* Appends an array that contains only this API server's audience. */
 void account_put_our_audience(struct buf *out);
-/* Are they valid in this state, at this time? Audiences are not looked at. */
+/* Returns whether the claims are valid in this state at this time. Audiences are not checked. */
 bool account_claims_are_valid(const struct account_claims *c, struct world *w, int64_t now_s);
-/* "system:serviceaccount:ns:name" */
+/* Appends the user name, which has the form "system:serviceaccount:ns:name". */
 void account_claims_username(const struct account_claims *c, struct buf *out);
-/* Appends the groups of all service accounts in a namespace as texts, and returns how many there
- * are. */
+/* Appends the groups that every service account in the namespace belongs to, as msgpack strings, and returns their
+ * number. */
 uint32_t account_put_groups(struct str ns, struct buf *out);
 
 #endif

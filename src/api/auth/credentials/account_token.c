@@ -13,14 +13,14 @@ struct identification {
     struct buf memory, audiences;
     struct account_claims claims;
     struct node_claims node;
-    bool is_node; /* the token has `node`, not `claims` */
+    bool is_node; /* The token's claims are in `node` rather than in `claims`. */
     bool audience_matches, is_valid;
     /* The token is being checked again with the latest state, because a new account, pod or node may
      * not have reached this master yet. */
     bool again;
 };
 
-/* Core thread. */
+/* This callback runs on the core thread. */
 static void identify_on_core(struct gate_query *a, struct system *s)
 {
     struct identification *i = container_of(a, struct identification, query);
@@ -68,7 +68,7 @@ static void identify_done(struct gate_query *a, int status)
     request_unref(r);
 }
 
-/* False: the claims are of no kind that we issue. */
+/* Decodes the claims. Returns false if they belong to neither a service account nor a node. */
 static bool identification_read(struct identification *i, struct str json, struct mp audiences)
 {
     if (account_claims_read(json, &i->memory, &i->claims)) {

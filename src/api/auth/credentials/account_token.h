@@ -1,29 +1,33 @@
-/* Authentication by a token that the masters signed: of a service account, or of a node
- * (node_claims.h). The signature is checked on the edge thread; whether the account or the Node, and
- * what the token is bound to, still exist is a query to the core. */
+/* Authenticates tokens that the masters signed for a service account or for a node (node_claims.h). The signature is
+ * verified on the edge thread. A query to the core then checks that the account or Node, and any object that the token
+ * is bound to, still exist. */
 #ifndef LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_TOKEN_H
 #define LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_TOKEN_H
 
 #include "api/server/request.h"
 
 struct account_user {
-    istr name;    /* "system:serviceaccount:ns:name", or "system:node:name" */
-    bool is_node; /* then only the audiences follow */
+    istr name; /* The user name, "system:serviceaccount:ns:name" or "system:node:name". */
+    /* The user is a node. Of the remaining fields, only `audiences` is then set. */
+    bool is_node;
     struct str uid, ns;
-    struct str pod, pod_uid;   /* that the token is bound to; n == 0: none */
-    struct str node, node_uid; /* that it is bound to, or of its pod; n == 0: none */
-    struct str token, secret;  /* the id of a bound token; the Secret of another one */
-    struct mp audiences;       /* those of the wanted ones that the token is for */
+    /* The pod that the token is bound to. Both are empty if there is none. */
+    struct str pod, pod_uid;
+    /* The node that the token or its pod is bound to. Both are empty if there is none. */
+    struct str node, node_uid;
+    /* `token` is the ID of a bound token, and `secret` names the Secret that stores a legacy token. */
+    struct str token, secret;
+    struct mp audiences; /* The requested audiences that the token is valid for. */
 };
-/* `user` is valid during the call. NULL: the user or the token is no longer valid, or the token
- * is for none of the wanted audiences. */
+/* Receives the authenticated user, which is valid only during the call. `user` is NULL if the account or the token is
+ * no longer valid, or if the token matches none of the requested audiences. */
 typedef void account_then_fn(struct request *r, const struct account_user *user);
-/* False: this cluster did not sign the token, and `then` is not called; else it is called later.
- * `audiences` must live as long as the request; empty: our own API. */
+/* Starts authenticating the token, and calls `then` later. Returns false, without calling `then`, if this cluster did
+ * not sign the token. `audiences` must live as long as the request; an empty list means this API server. */
 bool account_identify(struct request *r, struct str token, struct mp audiences,
                       account_then_fn *then);
 
-/* Did this cluster sign the token? It may have expired since. */
+/* Returns whether this cluster signed the token, even if it has since expired. */
 bool account_token_is_signed(const struct api *a, struct str token);
 
 #endif

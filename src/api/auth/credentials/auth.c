@@ -12,11 +12,11 @@
 #include <strings.h>
 
 struct auth_token {
-    unsigned char digest[32]; /* tokens are compared by digest, in constant time */
+    unsigned char digest[32]; /* Tokens are compared by their digests, in constant time. */
     istr user;
     unsigned line;
     char *uid;
-    char *groups; /* separated by commas, as in the file */
+    char *groups; /* The groups, separated by commas as in the file. */
     bool masters;
 };
 
@@ -154,7 +154,8 @@ struct str auth_bearer_token(struct str authorization)
 bool auth_takes_certificate(const struct tls_peer *peer, struct str authorization, int64_t now_s)
 {
     if (!tls_peer_is_user(peer, now_s)) return false;
-    /* A node agent shows both, and only its token ends with the Node object. */
+    /* A node agent presents both a certificate and a token. The token wins, because only the token becomes invalid when
+     * the Node is deleted. */
     return !str_starts(str_of(peer->common_name), NODE_USER_PREFIX) ||
            !auth_bearer_token(authorization).n;
 }

@@ -5,7 +5,7 @@
 
 #define NODE_ISSUER "logship:nodes"
 
-/* A new node gets its first token shortly before its object exists. */
+/* A new node gets its first token shortly before its Node object is created. */
 enum { LEEWAY_S = 60 };
 
 void node_claims_username(const struct node_claims *c, struct buf *out)

@@ -1,8 +1,7 @@
-/* The claims in the tokens of nodes, with which node agents call the API.
+/* The JWT claims of the tokens with which node agents call the API.
  *
- * The masters sign them with the key of service accounts' tokens. They have an issuer and an audience
- * of their own, so that neither this API nor another program that verifies tokens of service accounts
- * takes one for the other. */
+ * The masters sign these tokens with the same key as service account tokens. They have a separate issuer and audience,
+ * so that neither this API server nor any other verifier of service account tokens can confuse the two. */
 #ifndef LOGSHIP_API_AUTH_CREDENTIALS_NODE_CLAIMS_H
 #define LOGSHIP_API_AUTH_CREDENTIALS_NODE_CLAIMS_H
 
@@ -10,18 +9,19 @@
 #include "base/buf.h"
 
 struct node_claims {
-    struct str name; /* of the Node */
+    struct str name; /* The name of the Node. */
     int64_t issued_s, expires_s;
 };
 
-/* Appends JSON. */
+/* Appends the claims as JSON. */
 void node_claims_write(const struct node_claims *c, struct buf *out);
-/* Decodes into `memory`, which the slices of `out` point to. False: these are no claims of a node. */
+/* Decodes the claims into `memory`, which the slices in `out` then point into. Returns false if the JSON does not hold
+ * the claims of a node. */
 bool node_claims_read(struct str json, struct buf *memory, struct node_claims *out);
-/* Are they valid in this state, at this time? Not without the Node object, and not for one that was
- * created again since. */
+/* Returns whether the claims are valid in this state at this time. They are invalid if the Node does not exist, or was
+ * recreated after the token was issued. */
 bool node_claims_are_valid(const struct node_claims *c, struct world *w, int64_t now_s);
-/* "system:node:NAME" */
+/* Appends the user name, which has the form "system:node:NAME". */
 void node_claims_username(const struct node_claims *c, struct buf *out);
 
 #endif

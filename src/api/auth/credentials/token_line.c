@@ -7,7 +7,8 @@
 
 enum { FIELD_UID = 2 };
 
-/* Cuts the next field off; in quotes, which only count at its beginning, a separator is text. */
+/* Splits the next field off `rest`. A separator between quotes is ordinary text, but a quote opens only at the start of
+ * a field. */
 static bool next_field(struct str *rest, char separator, struct str *field)
 {
     bool quoted = false, begins = true;
@@ -30,7 +31,7 @@ static char find_separator(struct str line)
     return ',';
 }
 
-/* Appends the field without its quotes; "" within them is one. */
+/* Appends the field without its enclosing quotes. A doubled quote inside them stands for one quote. */
 static void put_field(struct str field, struct buf *out)
 {
     buf_auto struct buf plain = BUF_INIT;
@@ -57,7 +58,7 @@ static void trim_groups(struct buf *groups)
     }
 }
 
-/* Tables that were made for people begin with the names of their columns. */
+/* Detects a header row, because tables written for people often start with the column names. */
 static int check_header(const struct token_line *l, unsigned number, bool *is_header,
                         struct error *err)
 {
@@ -75,7 +76,7 @@ static int check_header(const struct token_line *l, unsigned number, bool *is_he
                      number);
 }
 
-/* Appends the line with plain quotation marks for those that text processors write. */
+/* Appends the line, replacing the curly quotes that word processors insert with plain ones. */
 static void put_plain(struct str line, struct buf *out)
 {
     static const char *const marks[] = {"\xe2\x80\x9c", "\xe2\x80\x9d", "\xe2\x80\x9e"};
@@ -101,7 +102,8 @@ static void read_fields(struct str line, char separator, struct token_line *out)
     trim_groups(&out->fields[TOKEN_FIELDS - 1]);
 }
 
-/* Before the groups, they can only be the separators: then the others belong to the token. */
+/* A comma in a field before the groups can only be a separator. In that case, the semicolon or tab that was taken for
+ * the separator is really part of the token. */
 static bool has_commas(const struct token_line *l)
 {
     for (unsigned i = 0; i + 1 < TOKEN_FIELDS; i++)
@@ -116,7 +118,7 @@ static bool is_empty(const struct token_line *l)
     return !length;
 }
 
-/* The uid has no effect, so it may be anything. */
+/* The uid is not checked, because it has no effect. */
 static int check_text(const struct token_line *l, unsigned number, struct error *err)
 {
     int rc = 0;

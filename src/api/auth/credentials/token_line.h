@@ -1,5 +1,6 @@
-/* A line of the file of --tokens: token,user,uid,"groups", as Kubernetes has it and as spreadsheets save it: with
- * commas, semicolons or tabs, blanks around the fields, a header and empty rows. Pure. */
+/* Parses one line of the --tokens file, which has the Kubernetes format token,user,uid,"groups". Files saved by
+ * spreadsheets are accepted too, so the separator may be a comma, semicolon or tab, and there may be spaces around
+ * fields, a header and empty rows. This code does no I/O. */
 #ifndef LOGSHIP_API_AUTH_CREDENTIALS_TOKEN_LINE_H
 #define LOGSHIP_API_AUTH_CREDENTIALS_TOKEN_LINE_H
 
@@ -10,11 +11,13 @@
 enum { TOKEN_FIELDS = 4 };
 
 struct token_line {
-    struct buf fields[TOKEN_FIELDS]; /* token, user, uid, groups: "a,b" without blanks */
-    bool says_more;                  /* there are fields behind the groups, which do not count */
+    /* The token, user, uid and groups. The groups have the form "a,b", without spaces. */
+    struct buf fields[TOKEN_FIELDS];
+    bool says_more; /* The line has further fields after the groups, which are ignored. */
 };
 
-/* False with 0: the line names nobody. E_INVALID: the error says what is wrong, with the line's number. */
+/* Parses the line and sets *names to whether it defines a user. An empty line, a comment or a header does not, and is
+ * no error. Returns E_INVALID with a message that includes the line number if the line is malformed. */
 int token_line_read(struct str line, unsigned number, struct token_line *out, bool *names,
                     struct error *err);
 void token_line_free(struct token_line *l);

@@ -16,8 +16,9 @@ static bool decode(struct str encoded, struct buf *out)
         end != encoded.p + encoded.n)
         return false;
     struct str token = {(const char *)place, n};
+    /* Such a byte cannot appear in a header's token. */
     for (size_t i = 0; i < n; i++)
-        if (place[i] <= ' ' || place[i] == 127) return false; /* no header could hold it */
+        if (place[i] <= ' ' || place[i] == 127) return false;
     out->len += n;
     return n && str_is_utf8(token);
 }

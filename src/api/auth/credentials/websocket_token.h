@@ -1,12 +1,13 @@
-/* Bearer tokens of WebSockets. Programs in browsers cannot set headers, so Kubernetes takes the token from
- * one of the protocols that they offer: "base64url.bearer.authorization.k8s.io.TOKEN". */
+/* Bearer tokens for WebSocket requests. Browser code cannot set headers on a WebSocket, so Kubernetes also accepts the
+ * token as one of the offered subprotocols, in the form "base64url.bearer.authorization.k8s.io.TOKEN". */
 #ifndef LOGSHIP_API_AUTH_CREDENTIALS_WEBSOCKET_TOKEN_H
 #define LOGSHIP_API_AUTH_CREDENTIALS_WEBSOCKET_TOKEN_H
 
 struct http_exchange;
 
-/* Moves such a token to the Authorization header, unless the client has identified itself in another way.
- * Before anything of the request was read. Returns what is wrong with the offer, or NULL. */
+/* Moves a token from the offered subprotocols to the Authorization header, unless the request already has that header.
+ * Call it before anything else reads the request. Returns an error message if the offer is invalid, and NULL
+ * otherwise. */
 const char *websocket_token_move(struct http_exchange *x);
 
 #endif

@@ -1,13 +1,14 @@
-/* Reviews of tokens and of access, and the tokens of service accounts.
+/* The handlers for token reviews, access reviews and service account tokens.
  *
- * Each handler answers the request, now or later. */
+ * Each handler sends the response, either immediately or later. */
 #ifndef LOGSHIP_API_AUTH_ENDPOINTS_HANDLERS_H
 #define LOGSHIP_API_AUTH_ENDPOINTS_HANDLERS_H
 
 struct request;
 
-void serve_review(struct request *r); /* TokenReview, SubjectAccessReview and the like */
-void serve_token(struct request *r);  /* POST serviceaccounts/x/token */
+/* Serves TokenReview, SubjectAccessReview and the other review kinds. */
+void serve_review(struct request *r);
+void serve_token(struct request *r); /* Serves POST serviceaccounts/NAME/token. */
 void openid_configuration(struct request *r);
 void openid_keys(struct request *r);
 

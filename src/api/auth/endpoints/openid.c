@@ -1,5 +1,5 @@
-/* OpenID Connect discovery: the issuer of service accounts' tokens and its public key, for programs
- * that verify such tokens themselves. */
+/* Serves OpenID Connect discovery, which publishes the issuer and public key of service account tokens for programs
+ * that verify those tokens themselves. */
 #include "api/auth/credentials/account_claims.h"
 #include "api/auth/endpoints/handlers.h"
 #include "api/server/reply.h"
@@ -37,7 +37,7 @@ void openid_keys(struct request *r)
         reply_no_such_path(r);
         return;
     }
-    buf_auto struct buf keys = BUF_INIT; /* separated by commas */
+    buf_auto struct buf keys = BUF_INIT; /* The JSON keys, separated by commas. */
     jwt_put_public(r->api->options.account_key, &keys);
     record_write_json(&json, RECORD(FIELD_ARRAY("keys", FIELD_JSON(NULL, &keys))));
     openid_reply(r, "application/jwk-set+json", &json);

@@ -1,5 +1,5 @@
-/* Reviews: queries that are posted as objects and answered in their status, such as TokenReview and
- * SubjectAccessReview. Nothing is stored. Those of access are in review_access.c. */
+/* Serves reviews such as TokenReview and SubjectAccessReview. A review is a query that is posted as an object and
+ * answered in its status, and nothing is stored. The access reviews are in review_access.c. */
 #include "api/auth/endpoints/review.h"
 
 #include "api/admission/admit.h"
@@ -16,7 +16,7 @@
 #include "proto/record/record.h"
 
 struct posted_review {
-    struct buf doc; /* the review as admitted */
+    struct buf doc; /* The review after admission. */
     bool dry_run;
 };
 
@@ -166,7 +166,8 @@ void serve_review(struct request *r)
 {
     r->state = mem_new(struct posted_review);
     r->state_free = posted_review_free;
-    if (!accept_plain(http_header(r->x, "Accept"))) { /* a review has no form as a table */
+    if (!accept_plain(http_header(r->x, "Accept"))) {
+        /* A review cannot be returned as a Table. */
         reply_error(r, 406, NULL, "only the following media types are accepted: application/json");
         return;
     }

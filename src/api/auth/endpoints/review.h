@@ -1,18 +1,21 @@
-/* Reviews (review.c): their validation, and the answers of those about access. */
+/* Declarations shared by the files that validate and answer review requests, such as TokenReview and
+ * SubjectAccessReview (review.c). */
 #ifndef LOGSHIP_API_AUTH_ENDPOINTS_REVIEW_H
 #define LOGSHIP_API_AUTH_ENDPOINTS_REVIEW_H
 
 #include "api/server/request.h"
 
-/* Does the review name what it is about? False: answered. */
+/* Validates the review's spec. Returns false, after sending an error response, if the spec is invalid. */
 bool review_check(struct request *r, struct mp doc);
-struct mp review_spec(const struct request *r); /* of the review that is being answered */
-/* Answers with the review and this status. */
+/* Returns the spec of the review that this request posted. */
+struct mp review_spec(const struct request *r);
+/* Responds with the posted review and this status. */
 void review_answer(struct request *r, const struct buf *status);
 
-/* review_access.c; each answers the request. */
-void review_access(struct request *r);     /* of the user in the review */
-void review_own_access(struct request *r); /* of the request's user */
+/* Answers an access review for the user that the review names (review_access.c). */
+void review_access(struct request *r);
+/* Answers an access review for the user who made the request. */
+void review_own_access(struct request *r);
 void review_own_rules(struct request *r);
 
 #endif

@@ -1,12 +1,12 @@
-/* Reviews of access: what a user may do, by the same decision as for requests. `kubectl auth can-i`
- * asks these. */
+/* Serves access reviews, which report what a user may do by running the same authorizer as real requests. `kubectl auth
+ * can-i` uses them. */
 #include "api/auth/authorize.h"
 #include "api/auth/endpoints/review.h"
 #include "api/server/reply.h"
 #include "kube/selector/field_selector.h"
 #include "proto/record/record.h"
 
-/* --- SubjectAccessReview and the like --- */
+/* --- SubjectAccessReview and its variants --- */
 
 static struct rbac_access access_of_spec(struct mp spec)
 {
@@ -26,7 +26,8 @@ static struct rbac_access access_of_spec(struct mp spec)
                                 .name = mp_str(mp_get(resource, "name"))};
 }
 
-/* The node of whose pods or volumes alone a review asks. Sets *parsed if that holds the name. */
+/* Returns the node to which the review's field selector restricts pods or volumes, if any. If the result points into a
+ * parsed selector, *parsed is set to that selector, which the caller frees. */
 static struct str reviewed_node(struct mp resource, struct field_selector **parsed)
 {
     struct mp selector = mp_get(resource, "fieldSelector"), name = mp_get(resource, "resource");
@@ -79,7 +80,8 @@ void review_own_access(struct request *r)
 void review_access(struct request *r)
 {
     struct mp spec = review_spec(r), groups = mp_get(spec, "groups");
-    if (groups.type == MP_END) groups = mp_get(spec, "group"); /* its name in v1beta1 */
+    /* The field is called "group" in v1beta1. */
+    if (groups.type == MP_END) groups = mp_get(spec, "group");
     answer_access(r, &(struct rbac_user){mp_str(mp_get(spec, "user")), groups});
 }
 
@@ -107,7 +109,7 @@ static bool add_rule(void *ctx, const struct rbac_rule *rule)
     return true;
 }
 
-/* Everything, as two rules. */
+/* Adds two rules that together allow everything. */
 static void add_wildcards(struct rule_lists *l)
 {
     struct record_field all = FIELD_TEXT(NULL, "*");

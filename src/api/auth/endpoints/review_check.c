@@ -2,7 +2,7 @@
 
 #include "api/server/reply.h"
 
-/* A field that is wrong; field == NULL: none is. */
+/* Describes an invalid field. `field` is NULL if all fields are valid. */
 struct invalid_field {
     const char *field, *message;
 };
@@ -10,7 +10,7 @@ struct invalid_field {
 #define TWO_FORMS "may not specified at the same time as requirements"
 #define NO_FORM   "requirements or rawSelector is required"
 
-/* A selector is a text or a list of requirements. */
+/* A selector must have either a rawSelector or a list of requirements, but not both. */
 static struct invalid_field selector_invalid_field(struct mp resource)
 {
     static const struct {
@@ -39,7 +39,8 @@ static struct invalid_field access_invalid_field(struct mp spec, bool names_subj
     bool resource = mp_get(spec, "resourceAttributes").type == MP_MAP;
     bool path = mp_get(spec, "nonResourceAttributes").type == MP_MAP;
     struct mp groups = mp_get(spec, "groups");
-    if (groups.type == MP_END) groups = mp_get(spec, "group"); /* its name in v1beta1 */
+    /* The field is called "group" in v1beta1. */
+    if (groups.type == MP_END) groups = mp_get(spec, "group");
     if (resource && path)
         return (struct invalid_field){"spec.nonResourceAttributes",
                                       "cannot be specified in combination with resourceAttributes"};

@@ -1,4 +1,4 @@
-/* POST serviceaccounts/x/token: issues a bound token, which expires and is not stored in a
+/* Serves POST serviceaccounts/NAME/token, which issues a bound token. Such a token expires and is not stored in a
  * Secret. */
 #include "api/admission/admit.h"
 #include "api/auth/access_events.h"
@@ -19,16 +19,18 @@
 #define TOKEN_KIND  "TokenRequest"
 
 enum { DEFAULT_S = 3600, MIN_S = 600 };
-/* The volume that every pod gets asks for this odd time (admission/plugins/account_volume.c). Programs from
- * before such tokens read theirs only once, so it is valid for longer. It still ends with the pod. */
+/* The token volume that every pod gets requests exactly ODD_S seconds (admission/plugins/account_volume.c). Programs
+ * that predate bound tokens read their token only once, so such a token is extended to EXTENDED_S. It still becomes
+ * invalid when the pod is deleted. */
 enum { ODD_S = 3607, EXTENDED_S = 365 * 24 * 3600 };
 static const int64_t max_s = (int64_t)1 << 32;
 
 struct token_request {
-    struct buf doc; /* the TokenRequest as posted, and later as admitted */
+    struct buf doc; /* The TokenRequest as it was posted, and later as it was admitted. */
     bool dry_run;
     struct object *account;
-    struct object *pod, *node; /* the pod that it is bound to, and its node; or NULL */
+    /* The pod that the token is bound to, and that pod's node. Either may be NULL. */
+    struct object *pod, *node;
     struct buf answer;
 };
 
@@ -48,7 +50,7 @@ static int64_t seconds_of(struct mp doc)
     return mp_i64(mp_path(doc, "spec.expirationSeconds"), DEFAULT_S);
 }
 
-/* False: answered. */
+/* Returns false, after sending an error response, if the requested duration is out of range. */
 static bool token_check_duration(struct request *r, struct mp doc)
 {
     int64_t seconds = seconds_of(doc);
@@ -63,7 +65,7 @@ static bool token_check_duration(struct request *r, struct mp doc)
     return false;
 }
 
-/* `bound`: the object that the token is bound to, or NULL. */
+/* Signs the token and appends the TokenRequest's status. `bound` is the object that the token is bound to, or NULL. */
 static void put_status(struct request *r, const struct object *bound, struct mp doc,
                        struct buf *out)
 {
@@ -73,7 +75,8 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
     int64_t now_s = gate_wall_s(r->api->options.gate);
     struct uid request;
     memcpy(request.bytes, r->id.bytes, sizeof request.bytes);
-    uid_text(&request, id); /* the token can be traced to the request that issued it */
+    /* Using the request ID lets a token be traced to the request that issued it. */
+    uid_text(&request, id);
     mem_auto char *credential = mem_printf("JTI=%s", id);
     request_annotate(r, "authentication.kubernetes.io/issued-credential-id", str_of(credential));
     uid_text(&account->id->uid, uid);
@@ -107,7 +110,8 @@ static void put_status(struct request *r, const struct object *bound, struct mp 
                              FIELD_TIME("expirationTimestamp", now_s + seconds_of(doc))));
 }
 
-/* A node gets tokens only for its pods, so that they end with the pod. NULL: it may have this one. */
+/* A node may only request tokens that are bound to its own pods, so that they become invalid with the pod. Returns the
+ * reason for a rejection, or NULL if the token is allowed. */
 static const char *token_node_objection(struct request *r, struct mp reference,
                                         const struct object *bound)
 {
@@ -162,7 +166,7 @@ static struct mp token_reference(struct request *r)
     return mp_path(mp_read_buf(&t->doc), "spec.boundObjectRef");
 }
 
-/* The object must be the one whose UID was given, if any, and a pod must run as this account. */
+/* The bound object must have the given UID, if there is one, and a bound pod must run as this service account. */
 static void token_bound_found(struct request *r, struct fetch *f)
 {
     struct token_request *t = r->state;
@@ -206,8 +210,8 @@ static void token_validated(struct request *r, struct mp doc)
                     name.n ? name : STR(""), FRESH_LINEARIZABLE, token_bound_found);
 }
 
-/* Fills in kind and apiVersion, which some clients leave out, and the default duration. The default audience and the
- * server's own metadata come after the mutating phase, as in Kubernetes. */
+/* Fills in kind and apiVersion, which some clients omit, and the default duration. As in Kubernetes, the default
+ * audience and the server-generated metadata are added only after the mutating phase. */
 static void token_complete(struct request *r, struct mp doc, bool is_mutated)
 {
     struct token_request *t = r->state;

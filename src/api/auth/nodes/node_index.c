@@ -8,29 +8,32 @@
 
 struct node_pods {
     istr node;
-    struct map pods; /* uid -> the latest version */
+    struct map pods; /* Maps each pod's UID to its latest version. */
 };
 
 struct node_index {
-    struct map nodes;       /* name -> node_pods */
-    struct map volumes;     /* name -> the latest version */
-    struct map claims;      /* "namespace/claim" -> claimed_volume, if that is a CSI volume */
-    struct map attachments; /* name -> the latest version */
-    struct map proxies;     /* name -> the Node, if it is a proxy for Ingresses */
-    struct map ingresses; /* uid -> the latest version, of those with certificates; Gateways, too */
-    struct map grants;    /* uid -> the latest version of the ReferenceGrant */
-    struct map certificates; /* "namespace/secret" -> certificate_use; " namespace" after it: of a
-                                Gateway in that other namespace */
+    struct map nodes;   /* Maps each node name to its struct node_pods. */
+    struct map volumes; /* Maps each PersistentVolume's name to its latest version. */
+    /* Maps "namespace/claim" to a struct claimed_volume, for bound CSI volumes. */
+    struct map claims;
+    struct map attachments; /* Maps each VolumeAttachment's name to its latest version. */
+    struct map proxies;     /* The Nodes that are proxies for Ingresses, by name. */
+    /* The latest versions of all Gateways and of the Ingresses that have certificates, by UID. */
+    struct map ingresses;
+    struct map grants; /* Maps each ReferenceGrant's UID to its latest version. */
+    /* Maps "namespace/secret" to a struct certificate_use. For a reference from a Gateway in another namespace, the key
+     * continues with a space and that namespace. */
+    struct map certificates;
 };
 
-/* A Secret that Ingresses or Gateways name as their certificate. */
+/* Counts the Ingresses and Gateways that name one Secret as their certificate. */
 struct certificate_use {
     unsigned count;
     char key[];
 };
 
 struct claimed_volume {
-    const struct object *volume; /* its reference is that of `volumes` */
+    const struct object *volume; /* This pointer borrows the reference that `volumes` holds. */
     char key[];
 };
 
@@ -95,7 +98,7 @@ static struct node_pods *pods_of(const struct node_index *x, struct str node)
     return map_get(&x->nodes, node.p, node.n);
 }
 
-/* --- following the objects --- */
+/* --- tracking objects --- */
 
 static void objects_put(struct map *m, const void *key, size_t n, struct object *o)
 {
@@ -104,7 +107,7 @@ static void objects_put(struct map *m, const void *key, size_t n, struct object 
 
 /* --- volumes --- */
 
-/* NULL: it is not a CSI volume that is bound. */
+/* Returns the key "namespace/claim" of a bound CSI volume, or NULL for any other volume. */
 static char *claim_key_of(const struct object *volume)
 {
     struct mp ref = doc_path(volume->body, "spec.claimRef");
@@ -137,7 +140,8 @@ static void volume_put(struct node_index *x, struct object *o)
     map_put(&x->claims, claimed->key, n, claimed);
 }
 
-/* The Secrets for a driver's controller are none of the node's business. */
+/* Only the Secrets for node-side CSI calls count. Those for the driver's controller must not be readable by the
+ * node. */
 static bool volume_names_secret(const struct object *volume, struct str ns, struct str name)
 {
     static const char *const fields[] = {"nodeStageSecretRef", "nodePublishSecretRef",
@@ -166,7 +170,7 @@ static bool volumes_name_secret(const struct node_index *x, const struct object 
 
 /* --- certificates of Ingresses and Gateways --- */
 
-/* `from`: the namespace of the object that names the Secret. */
+/* Returns the key in `certificates`. `from` is the namespace of the object that names the Secret. */
 static char *certificate_key(struct str ns, struct str name, struct str from)
 {
     if (str_eq(ns, from)) return mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name));
@@ -236,7 +240,7 @@ static void node_put(struct node_index *x, struct object *o)
         object_unref(map_del(&x->proxies, o->id->name, o->id->name_len));
 }
 
-/* Does a ReferenceGrant let a Gateway of another namespace use the Secret, and does one? */
+/* Returns whether a Gateway in another namespace names the Secret and a ReferenceGrant permits it to. */
 static bool gateway_uses(const struct node_index *x, struct str ns, struct str name)
 {
     const struct object *grant;
@@ -326,7 +330,7 @@ void node_index_remove(struct node_index *x, const struct object *o)
     node_pods_free(n);
 }
 
-/* --- questions --- */
+/* --- queries --- */
 
 const struct object *node_index_pod(const struct node_index *x, struct str node, struct str ns,
                                     struct str name)

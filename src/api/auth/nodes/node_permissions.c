@@ -3,16 +3,16 @@
 #include "base/mem.h"
 #include "proto/node/local_path.h"
 
-/* Which objects a right is about. */
+/* The objects that a permission covers. */
 enum scope {
     ALL,
-    OWN,         /* that has the node's name */
-    BOUND_POD,   /* the pods that are bound to the node */
-    USED,        /* by one of its pods */
-    VOLUME,      /* used by one of its pods, or on the node */
-    OVER_VOLUME, /* on the node, and no longer needed */
-    ATTACHMENT,  /* of a volume to the node */
-    SELECTED,    /* by a field selector that names the node */
+    OWN,         /* The object that has the node's name. */
+    BOUND_POD,   /* The pods that are bound to the node. */
+    USED,        /* The objects that one of the node's pods uses. */
+    VOLUME,      /* The volumes that one of the node's pods uses, or whose data is on the node. */
+    OVER_VOLUME, /* The volumes whose data is on the node and is no longer needed. */
+    ATTACHMENT,  /* The attachments of volumes to the node. */
+    SELECTED,    /* The objects that a field selector restricts to the node. */
 };
 
 #define READ  "get,list,watch"
@@ -21,14 +21,14 @@ enum scope {
 static const struct node_right {
     const char *group, *resource, *verbs;
     enum scope scope;
-    const char *ns; /* NULL: any */
+    const char *ns; /* The only namespace covered, or NULL for all. */
 } permissions[] = {
     {.group = "", .resource = "services", .verbs = READ, .scope = ALL},
     {.group = "node.k8s.io", .resource = "runtimeclasses", .verbs = READ, .scope = ALL},
     {.group = "storage.k8s.io", .resource = "csidrivers", .verbs = READ, .scope = ALL},
     {.group = "", .resource = "events", .verbs = "create," WRITE, .scope = ALL},
     {.group = "events.k8s.io", .resource = "events", .verbs = "create," WRITE, .scope = ALL},
-    /* To decide about clients of its own. */
+    /* A node needs the review kinds to authenticate and authorize its own clients. */
     {.group = "authentication.k8s.io", .resource = "tokenreviews", .verbs = "create", .scope = ALL},
     {.group = "authorization.k8s.io",
      .resource = "subjectaccessreviews",
@@ -42,7 +42,7 @@ static const struct node_right {
      .resource = "certificatesigningrequests",
      .verbs = "create," READ,
      .scope = ALL},
-    /* The name of a new object is checked with its content. */
+    /* The name of a newly created object is checked later, together with its content. */
     {.group = "", .resource = "nodes", .verbs = "create", .scope = ALL},
     {.group = "", .resource = "nodes", .verbs = READ "," WRITE, .scope = OWN},
     {.group = "", .resource = "nodes/status", .verbs = "get," WRITE, .scope = OWN},
@@ -58,7 +58,8 @@ static const struct node_right {
      .ns = "kube-node-lease"},
     {.group = "storage.k8s.io", .resource = "csinodes", .verbs = "create", .scope = ALL},
     {.group = "storage.k8s.io", .resource = "csinodes", .verbs = "get,delete," WRITE, .scope = OWN},
-    {.group = "", .resource = "pods", .verbs = "create", .scope = ALL}, /* mirror pods */
+    /* This allows mirror pods. */
+    {.group = "", .resource = "pods", .verbs = "create", .scope = ALL},
     {.group = "", .resource = "pods", .verbs = READ ",delete", .scope = BOUND_POD},
     {.group = "", .resource = "pods/status", .verbs = "get," WRITE, .scope = BOUND_POD},
     {.group = "", .resource = "pods/eviction", .verbs = "create", .scope = BOUND_POD},
@@ -73,7 +74,7 @@ static const struct node_right {
      .resource = "volumeattachments",
      .verbs = "get",
      .scope = ATTACHMENT},
-    /* A kubelet deletes these when it starts, and tries until that works. */
+    /* A kubelet deletes its ResourceSlices at startup, and retries until that succeeds. */
     {.group = "resource.k8s.io",
      .resource = "resourceslices",
      .verbs = "list,watch,deletecollection",
@@ -100,7 +101,7 @@ static bool has_verb(const char *verbs, struct str wanted)
     return false;
 }
 
-/* `resource` may have a subresource: "pods/status". */
+/* `resource` may include a subresource, as in "pods/status". */
 static bool is_resource(const char *resource, const struct rbac_access *a)
 {
     struct str sub = str_of(resource), name;
@@ -145,7 +146,7 @@ bool node_allows(const struct node_index *x, struct str node, const struct rbac_
     if (r->scope == ALL) return true;
     if (r->scope == OWN) return str_eq(a->name, node);
     if (r->scope == SELECTED) return str_eq(a->of_node, node);
-    if (!a->name.n) /* a list of what belongs to the node */
+    if (!a->name.n) /* A list must be restricted to the node's own objects. */
         return (r->scope == BOUND_POD || r->scope == VOLUME) && str_eq(a->of_node, node);
     if (r->scope == BOUND_POD) return node_index_pod(x, node, a->ns, a->name) != NULL;
     if (r->scope == ATTACHMENT) return node_index_is_attached(x, node, a->name);

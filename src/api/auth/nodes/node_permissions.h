@@ -1,21 +1,25 @@
-/* What nodes may do, as Kubernetes' node authorizer has it: a member of the group system:nodes that is called
- * system:node:NAME may read what its pods need, and write what it reports. Roles and bindings (rbac.h) may allow more.
+/* The permissions of nodes, modeled on the Kubernetes Node authorizer. A user named system:node:NAME in the group
+ * system:nodes may read the objects that its pods need and write the objects that it reports. RBAC roles (rbac.h) may
+ * allow more.
  *
- * A node may read a Secret, ConfigMap, ServiceAccount or PersistentVolumeClaim while one of its pods uses it, and a
- * PersistentVolume also while its data are on the node. It lists pods with the field selector spec.nodeName=NAME and
- * volumes with logship.io/node=NAME, and these other objects by metadata.name. It may follow GET /logship/network.
+ * A node may read a Secret, ConfigMap, ServiceAccount or PersistentVolumeClaim while one of its pods uses it. It may
+ * read a PersistentVolume while one of its pods uses it or the volume's data is on the node. To list pods, it must use
+ * the field selector spec.nodeName=NAME; to list volumes, logship.io/node=NAME; and to list the other objects,
+ * metadata.name. It may also stream GET /logship/network.
  *
- * What depends on the content of a written object is checked later (write/node_restriction.h). Pure. */
+ * Restrictions that depend on the content of a written object are checked later (write/node_restriction.h). This code
+ * does no I/O. */
 #ifndef LOGSHIP_API_AUTH_NODES_NODE_PERMISSIONS_H
 #define LOGSHIP_API_AUTH_NODES_NODE_PERMISSIONS_H
 
 #include "api/auth/nodes/node_index.h"
 #include "api/auth/roles/rbac.h"
 
-/* The name of the node that the user is; n == 0: it is none. */
+/* Returns the node name if the user is a node, and an empty string otherwise. */
 struct str node_of_user(const struct rbac_user *u);
 bool node_allows(const struct node_index *x, struct str node, const struct rbac_access *a);
-/* Does it depend on the node's pods whether it may do this? */
+/* Returns whether a node's permission for this access depends on its relationship to the object, such as having a pod
+ * that uses it. */
 bool node_right_is_relative(const struct rbac_access *a);
 
 #endif

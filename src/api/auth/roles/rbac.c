@@ -1,4 +1,4 @@
-/* The table of roles and bindings, and how it follows the cluster's objects. */
+/* Maintains the table of RBAC roles and bindings as the cluster's objects change. */
 #include "api/auth/roles/rbac_internal.h"
 
 #include "base/mem.h"
@@ -80,7 +80,7 @@ static void subject_add(struct rbac *r, const struct buf *key, struct binding *b
         list_init(&s->members);
         map_put(&r->subjects, s->key.text, s->key.n, s);
     }
-    /* It may name the subject twice. */
+    /* A binding may name the same subject twice. */
     if (!list_empty(&s->members) &&
         container_of(s->members.prev, struct membership, link)->binding == b)
         return;
@@ -179,8 +179,9 @@ void rbac_remove(struct rbac *r, const struct object *o)
     (kind_is_role(o->id->kind) ? role_remove : binding_remove)(r, o);
 }
 
-/* The role system:basic-user has this rule, too. Earlier releases granted it without a role, so it
- * also holds where an administrator keeps that role from being updated. */
+/* Every authenticated user may create SelfSubjectReviews. The role system:basic-user has the same rule, but older
+ * versions granted it without a role. It is therefore built in, and also applies where an administrator has stopped
+ * that role from being updated. */
 static void basic_rule_make(struct rbac *r)
 {
     record_write(&r->basic_doc,

@@ -1,4 +1,4 @@
-/* What a user may do, by the table of roles and bindings. */
+/* Decides what a user may do from the table of RBAC roles and bindings. */
 #include "api/auth/roles/rbac_internal.h"
 
 bool rbac_user_in_group(const struct rbac_user *u, const char *group)
@@ -6,14 +6,14 @@ bool rbac_user_in_group(const struct rbac_user *u, const char *group)
     return mp_list_has(u->groups, str_of(group));
 }
 
-/* Whoever may write roles and bindings in one namespace can make them as many and as large as they
- * like, and all requests share the thread that reads them. So a walk costs a few milliseconds at
- * most, and what exceeds that grants nothing. Bindings for the whole cluster come first: those of
- * a namespace cannot take their place. */
+/* Anyone who may write roles and bindings in one namespace can make them arbitrarily numerous and large, and all
+ * requests share the thread that evaluates them. A walk over a user's roles is therefore limited to a few milliseconds,
+ * and anything beyond the limit grants nothing. Cluster-wide bindings are visited first, so that those in a namespace
+ * cannot crowd them out. */
 enum { WALK_COST_MAX = 200 * 1000, BINDING_COST = 10 };
 
-/* Gets each role of the user once, with the first binding to it; and each binding whose role is
- * missing, with NULL. */
+/* Called once for each of the user's roles, with the first binding to it. It is also called for each binding whose role
+ * is missing, with `role` set to NULL. */
 typedef bool visit_fn(void *ctx, const struct binding *b, const struct role *role, const char *kind,
                       struct str subject);
 
@@ -21,12 +21,12 @@ struct rbac_walk {
     const struct rbac *table;
     visit_fn *fn;
     void *ctx;
-    size_t left;       /* of WALK_COST_MAX */
-    bool whole;        /* nothing was left out */
-    struct role *seen; /* a list */
+    size_t left;       /* The part of WALK_COST_MAX that is still available. */
+    bool whole;        /* No role or binding has been skipped because of the cost limit. */
+    struct role *seen; /* The roles visited so far, linked through next_seen. */
 };
 
-/* Is the role new to this walk, and small enough for what is left of it? */
+/* Marks the role as visited and returns true if this walk has not seen it yet and can still afford its cost. */
 static bool walk_takes(struct rbac_walk *w, struct role *role)
 {
     if (role->seen) return false;
@@ -79,14 +79,14 @@ static struct rbac_walk visit(const struct rbac *r, const struct rbac_user *u, s
     return w;
 }
 
-/* Bytes of a refusal that names missing roles. A user may be bound to thousands, and one name may
- * be as long as a request. */
+/* The maximum number of bytes that a denial spends on naming missing roles. A user may be bound to thousands of roles,
+ * and one name may be as long as a request. */
 enum { MISSING_MAX = 1024 };
 
 struct decision {
     const struct rbac_access *access;
     struct buf *why, missing;
-    bool more_missing; /* than `missing` names */
+    bool more_missing; /* More roles are missing than `missing` names. */
     bool allowed;
 };
 
@@ -120,7 +120,7 @@ static void decision_miss(struct decision *d, const struct binding *b)
                mp_is(mp_get(ref, "kind"), "Role") ? "role" : "clusterrole", STR_ARGS(name));
 }
 
-/* Why no role allows it, if that may surprise the user. */
+/* Explains a denial that may surprise the user, because roles were missing or the cost limit was reached. */
 static void decision_explain_refusal(struct decision *d, bool whole)
 {
     struct buf *text = &d->missing;

@@ -1,5 +1,5 @@
-/* What rbac.c (the table of roles and bindings) and rbac_decide.c (what follows from it for a user)
- * share. */
+/* Declarations shared by rbac.c, which maintains the table of roles and bindings, and rbac_decide.c, which evaluates it
+ * for a user. */
 #ifndef LOGSHIP_API_AUTH_ROLES_RBAC_INTERNAL_H
 #define LOGSHIP_API_AUTH_ROLES_RBAC_INTERNAL_H
 
@@ -7,48 +7,52 @@
 #include "base/list.h"
 #include "base/map.h"
 
-/* The texts that the maps have as keys. Names may hold slashes; kinds and namespaces do not. */
+/* A map key, whose parts are joined by slashes. It is unambiguous because only the last part, the name, may itself
+ * contain slashes. */
 struct key {
     char *text;
     size_t n;
 };
 
 struct role {
-    struct key key; /* "Role/ns/name", "ClusterRole//name" */
+    struct key key; /* The key is "Role/ns/name" or "ClusterRole//name". */
     struct object *object;
-    size_t cost; /* of all its rules */
-    bool seen;   /* in the walk that goes on */
+    size_t cost; /* The total cost of evaluating the role's rules. */
+    bool seen;   /* The current walk has already visited this role. */
     struct role *next_seen;
     size_t count;
     struct rbac_rule rules[];
 };
 
-/* That a binding names a subject. A user may be in thousands of bindings, and a binding may name
- * thousands: both can go without a search through the other's. */
+/* Links a binding to one subject that it names. A user may be in thousands of bindings, and a binding may name
+ * thousands of subjects, so the link lets either be removed without searching the other's list. */
 struct membership {
-    struct list link; /* in subject.members */
+    struct list link; /* Links the membership into subject.members. */
     struct subject *subject;
     struct binding *binding;
 };
 
 struct binding {
-    struct key key;  /* "ns/name" */
-    struct key role; /* the key of its role, which may not exist */
+    struct key key;  /* The key is "/ns/name". */
+    struct key role; /* The key of the bound role, which may not exist. */
     struct object *object;
     struct membership *members;
     size_t count;
 };
 
-/* The bindings that name a subject, in one namespace or for the whole cluster. */
+/* The bindings that name one subject, either in one namespace or cluster-wide. */
 struct subject {
-    struct key key;      /* "User/ns/name", "Group/ns/name"; a service account is a user */
-    struct list members; /* in the order of the bindings */
+    /* The key is "User/ns/name" or "Group/ns/name". A service account counts as a user. */
+    struct key key;
+    /* The subject's memberships, in the order in which the bindings were added. */
+    struct list members;
 };
 
 struct rbac {
     struct map roles, bindings, subjects;
     struct buf basic_doc;
-    struct rbac_rule basic; /* of each authenticated user, whatever the roles say */
+    /* The rule that applies to every authenticated user, regardless of roles. */
+    struct rbac_rule basic;
 };
 
 static inline void key_write(struct buf *out, struct str kind, struct str ns, struct str name)

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 
-/* One text may be as long as a request, and takes as long to compare. */
+/* A string may be as long as a request, so its cost grows by one for every COST_BYTES bytes. */
 enum { COST_BYTES = 16 };
 
 static struct rbac_texts texts_read(struct mp list, size_t *cost)
@@ -55,7 +55,7 @@ static bool texts_match(struct rbac_texts t, struct str one)
     return false;
 }
 
-/* Is `text` "resource/subresource"? */
+/* Returns whether `text` equals "resource/subresource". */
 static bool resource_is(struct str text, struct str resource, struct str subresource)
 {
     return text.n == resource.n + 1 + subresource.n && text.p[resource.n] == '/' &&
@@ -76,7 +76,7 @@ static bool resource_matches(const struct rbac_rule *r, const struct rbac_access
     return false;
 }
 
-/* A star at the end stands for any rest. */
+/* A trailing asterisk matches any suffix. */
 static bool path_matches(struct rbac_texts paths, struct str path)
 {
     for (uint32_t i = 0; i < paths.count; i++) {

@@ -1,7 +1,7 @@
-/* One rule of a role, and what a client wants to do. Pure.
+/* One rule of an RBAC role, and the access that a client requests. This code does no I/O.
  *
- * A rule that grants access and a rule that covers another one follow the same logic: a role may be
- * written by those who may do each single thing that it grants, where "*" stands for itself. */
+ * The same matching logic decides whether a rule grants an access and whether it covers another rule. A user may write
+ * a role only if they are allowed every individual access that it grants, where "*" is treated as a literal value. */
 #ifndef LOGSHIP_API_AUTH_ROLES_RBAC_RULE_H
 #define LOGSHIP_API_AUTH_ROLES_RBAC_RULE_H
 
@@ -9,14 +9,18 @@
 
 struct rbac_access {
     struct str verb;
-    struct str path; /* of no resource, such as "/metrics"; p == NULL: a resource */
+    /* The path of a non-resource request, such as "/metrics". path.p is NULL for a resource request. */
+    struct str path;
     struct str group, resource, subresource;
-    /* n == 0: all namespaces, or cluster-scoped. Requests for a path have none; with one, the
-     * question is whether the user may grant the path to others there. */
+    /* The namespace, which is empty for all namespaces or a cluster-scoped resource. A non-resource request has no
+     * namespace; a path together with a namespace asks whether the user may grant that path to others in the
+     * namespace. */
     struct str ns;
-    struct str name;    /* n == 0: a collection */
-    bool all_names;     /* whatever the name: only a rule without names allows that */
-    struct str of_node; /* a list of what is on this node alone; n == 0: any list */
+    struct str name; /* The object's name, which is empty for a collection. */
+    /* The access covers every name, so only a rule without resourceNames allows it. */
+    bool all_names;
+    /* If this is not empty, the request lists only the objects on this node. */
+    struct str of_node;
 };
 
 struct rbac_texts {
@@ -24,19 +28,20 @@ struct rbac_texts {
     uint32_t count;
 };
 struct rbac_rule {
-    struct mp doc; /* what the texts point into */
+    struct mp doc; /* The PolicyRule document that the strings point into. */
     struct rbac_texts verbs, groups, resources, names, paths;
-    size_t cost; /* of reading the whole rule, in short texts to compare */
+    /* The cost of evaluating the whole rule, in units of short string comparisons. */
+    size_t cost;
 };
 
 /* Compiles a PolicyRule. `doc` must live as long as the rule. */
 void rbac_rule_read(struct mp doc, struct rbac_rule *out);
 void rbac_rule_free(struct rbac_rule *r);
-/* The namespace does not count: it is a matter of the binding. */
+/* Returns whether the rule allows the access. The namespace is ignored, because the binding determines it. */
 bool rbac_rule_allows(const struct rbac_rule *r, const struct rbac_access *a);
 
-/* Calls `fn` for each single thing that the rule grants, verbs innermost, until it returns false;
- * returns whether it never did. */
+/* rbac_rule_each calls `fn` for each individual access that the rule grants, with verbs as the innermost loop. It stops
+ * and returns false as soon as `fn` returns false, and returns true otherwise. */
 typedef bool rbac_access_fn(void *ctx, const struct rbac_access *a);
 bool rbac_rule_each(const struct rbac_rule *r, rbac_access_fn *fn, void *ctx);
 
