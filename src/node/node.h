@@ -1,9 +1,9 @@
-/* The node agent: connects to the masters as a node and runs the pods that are bound to it.
+/* The entry points of the node agent, which connects to the masters as a node and runs the pods that are bound to it.
  *
- * node_run is one node, with real containers. simnodes_run is any number of simulated nodes, which
- * share connections to the masters; their pods run no containers, only their statuses are reported.
- * Both block until SIGTERM or SIGINT. A stopped node leaves its containers running, and takes them
- * over when it starts again with the same directory. */
+ * node_run runs one node with real containers. simnodes_run runs any number of simulated nodes, which can share
+ * connections to the masters; their pods have no containers, and only report statuses. Both functions block until
+ * SIGTERM or SIGINT. A node that stops leaves its containers running, and takes them over when it starts again with the
+ * same directory. */
 #ifndef LOGSHIP_NODE_NODE_H
 #define LOGSHIP_NODE_NODE_H
 
@@ -14,66 +14,80 @@
 
 struct node_options {
     const char *name;
-    /* Addresses "host:port" where the masters listen for nodes; NULL-terminated. */
+    /* The "host:port" addresses on which the masters listen for nodes. The array is NULL-terminated. */
     const char *const *masters;
-    const char *token;      /* the join token; NULL: read it from token_file */
-    const char *token_file; /* its first token counts; it is read before each join */
-    /* In the place of `masters` and the token: what `logship join` has written (identity/identity.h). */
+    const char *token; /* The join token, or NULL to read it from token_file. */
+    /* A file whose first token is the join token. It is read again before each join. */
+    const char *token_file;
+    /* The files that `logship join` has written (identity/identity.h). They replace `masters` and the join token. */
     const char *certificate_file, *masters_file;
-    const char *ca_file;       /* certificate of the cluster's CA */
-    const char *const *labels; /* "key=value", NULL-terminated, may be NULL */
-    const char *driver;        /* "oci" (default) or "sim" */
-    const char *dir;           /* the node's files; created if missing */
-    const char *address;       /* the node's IP address; NULL: from which it reaches the masters */
-    unsigned port;             /* of the node's server; 0: any free port */
-    /* Of the oci driver: */
-    const char *images;   /* an OCI layout directory; NULL: DIR/images */
-    const char *pod_cidr; /* of its pods; NULL: the masters give it one */
-    const char *cni_conf; /* a CNI configuration list that replaces the default network */
-    const char *cni_bin;  /* directory of the CNI plugins; NULL: /usr/lib/cni */
-    const char *runtime;  /* runc, crun or a path; NULL: the first of these two that works */
-    const char *cri;      /* socket of a container runtime; NULL: a containerd of its own */
-    const char
-        *cgroup_driver;      /* of that runtime: cgroupfs or systemd; NULL: the runtime is asked */
-    const char *manifests;   /* a directory of static pods, or NULL */
-    const char *kubelet_dir; /* where storage drivers find the node; NULL: see csi_root_open */
-    const char *eviction_hard; /* thresholds, as kubelets take them; NULL: a kubelet's own */
-    /* The node's capacity. NULL: what the machine has; pods 0: 110. */
+    const char *ca_file; /* The file with the certificate of the cluster's CA. */
+    /* The node's labels as a NULL-terminated array of "key=value" strings, or NULL. */
+    const char *const *labels;
+    /* Either "oci" (the default) for real containers, or "sim" for a simulated node. */
+    const char *driver;
+    const char *dir; /* The directory for the node's files. It is created if it is missing. */
+    /* The node's IP address, or NULL to use the address from which the node reaches the masters. */
+    const char *address;
+    unsigned port; /* The port of the node's server, or 0 for any free port. */
+    /* The options from `images` to `eviction_hard` apply only to the oci driver. */
+    const char *images; /* An OCI image layout directory, or NULL for DIR/images. */
+    /* The address range for the node's pods, or NULL to let the masters assign one. */
+    const char *pod_cidr;
+    /* A file with a CNI configuration list that replaces the default network, or NULL. */
+    const char *cni_conf;
+    const char *cni_bin; /* The directory of the CNI plugins, or NULL for /usr/lib/cni. */
+    /* The OCI runtime: "runc", "crun" or a path. NULL selects the first of runc and crun that works. */
+    const char *runtime;
+    /* The socket of a CRI container runtime. If it is NULL, the agent runs its own containerd. */
+    const char *cri;
+    /* The cgroup driver of the runtime at `cri`: "cgroupfs" or "systemd". If it is NULL, the runtime is queried. */
+    const char *cgroup_driver;
+    const char *manifests; /* A directory of static pod manifests, or NULL. */
+    /* The kubelet directory that CSI drivers use. If it is NULL, csi_root_open chooses one. */
+    const char *kubelet_dir;
+    /* The hard eviction thresholds in the kubelet's syntax, or NULL for the kubelet's defaults. */
+    const char *eviction_hard;
+    /* The node's capacity. If `cpu` or `memory` is NULL, the machine's amount is used. If `pods` is 0, 110 is used. */
     const char *cpu, *memory;
     unsigned pods;
 };
 int node_run(const struct node_options *options, struct error *err);
 
-/* Removes what a stopped node left on this machine: its containers with their mounts, cgroups,
- * iptables rules, addresses and bridge, and the saved state of its pods. Keeps images and logs.
- * Blocking; needs root. */
+/* Removes what a stopped node left on this machine: its containers with their mounts, cgroups, iptables rules,
+ * addresses and bridge, and the saved state of its pods. Images and logs are kept. The call blocks and requires
+ * root. */
 int node_wipe(const char *dir, struct error *err);
 
-/* Can nodes run containers on this machine? Tries it with an empty container in `dir`, which is
- * removed again. The text says what is missing. Blocking. */
+/* Checks whether this machine can run containers, by running an empty container in `dir`, which is removed afterwards.
+ * On failure, the error text says what is missing. The call blocks. */
 int node_check_machine(const char *dir, struct error *err);
 
 struct simnodes_options {
     unsigned count;
-    /* A JSON file with Nodes, as kubectl prints them: those that are ready are simulated, too, under their
-     * own names, with their labels, taints and resources. Or NULL. */
+    /* A JSON file with Nodes as kubectl prints them, or NULL. Each ready Node in the file is also simulated, with its
+     * own name, labels, taints and resources. */
     const char *like;
-    const char *prefix; /* the nodes are called PREFIX0, PREFIX1 ...; NULL: "sim-" */
-    unsigned first;     /* number of the first node */
+    /* The nodes are named PREFIX0, PREFIX1 and so on. NULL selects the prefix "sim-". */
+    const char *prefix;
+    unsigned first; /* The number in the name of the first node. */
     const char *const *masters;
     const char *token, *token_file, *ca_file, *certificate_file, *masters_file;
     const char *const *labels;
-    const char *cpu, *memory;           /* NULL: 32 and 64Gi */
-    unsigned pods;                      /* 0: 110 */
-    unsigned start_ms, start_jitter_ms; /* from bound to Running */
-    unsigned stop_ms;                   /* from deleted to stopped */
-    /* So many nodes have a connection each, as real ones do, as far as this process may have so many. More nodes
-     * share connections. 0: 5000 */
+    /* The capacity of each node. NULL selects 32 CPUs and 64Gi of memory. */
+    const char *cpu, *memory;
+    unsigned pods; /* The pod capacity of each node, or 0 for 110. */
+    /* The simulated delay from the binding of a pod until it is Running, and the limit of a random extra delay. */
+    unsigned start_ms, start_jitter_ms;
+    unsigned stop_ms; /* The simulated delay from a pod's deletion until it has stopped. */
+    /* The largest number of nodes for which each node has its own connection, like a real node; 0 selects 5000. If
+     * there are more nodes, or if the process cannot open that many files, the nodes share connections. */
     unsigned own_connections;
-    bool exact_name; /* count is 1, and the node is called `prefix`, without a number */
+    /* If set, `count` is 1 and the node is named `prefix`, without a number. */
+    bool exact_name;
 };
 int simnodes_run(const struct simnodes_options *options, struct error *err);
-/* E_INVALID: more than this machine carries. The text says why. */
+/* Returns E_INVALID, with the reason in the error text, if this machine cannot simulate that many nodes. */
 int simnodes_count_check(unsigned long long count, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* The node agent's start and stop, and its handling of messages from the masters. */
+/* Starts and stops the node agent, and dispatches the messages from the masters. */
 #include "node/agent/agent.h"
 
 #include "base/clock.h"
@@ -23,7 +23,8 @@ static struct agent *agent_of(struct master_link *l)
 static void agent_on_hello(struct master_link *l, struct node_message *m)
 {
     struct agent *a = agent_of(l);
-    static struct buf body, status; /* must outlive this call: the caller sends them next */
+    /* The buffers are static because the caller sends their contents after this function returns. */
+    static struct buf body, status;
     buf_clear(&body);
     buf_clear(&status);
     agent_network_hello(a, m);
@@ -65,14 +66,15 @@ void agent_send_node_status(struct agent *a)
 void agent_send_node_status_unchanged(struct agent *a)
 {
     a->status_unsent = !a->link.welcomed;
-    if (a->status_unsent) return; /* the next hello says it, or agent_on_welcome */
+    /* The next hello message or agent_on_welcome sends the status. */
+    if (a->status_unsent) return;
     struct buf buf_auto status = BUF_INIT;
     node_put_status(&a->info, &status);
     struct node_message m = {.type = NODE_MESSAGE_NODE_STATUS, .status = {status.data, status.len}};
     master_link_say(&a->link, &m);
 }
 
-/* The masters sign with another key, and may soon retire the old one. */
+/* Refreshes the tokens in pods' volumes, because the masters sign with a new key and may soon retire the old one. */
 static void agent_renew_tokens(struct agent *a)
 {
     struct agent_pod *p;
@@ -147,8 +149,8 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     agent_remove_orphans(a);
 }
 
-/* A step on a worker thread did not end in time, perhaps an image pull. Exit without it: the next
- * start of the agent repeats it. */
+/* Exits without waiting for a step on a worker thread, such as an image pull, that did not finish in time. The agent
+ * repeats the step when it starts again. */
 static void agent_on_stop_timeout(uv_timer_t *timer)
 {
     (void)timer;
@@ -158,7 +160,8 @@ static void agent_on_stop_timeout(uv_timer_t *timer)
 static void agent_on_signal(uv_signal_t *signal, int number)
 {
     struct agent *a = signal->data;
-    if (a->stopping || number == SIGHUP) return; /* a terminal that closes ends no node */
+    /* SIGHUP is ignored so that closing a terminal does not stop the node. */
+    if (a->stopping || number == SIGHUP) return;
     a->stopping = true;
     trace_info("node", "%s stops on signal %d; its containers keep running", a->options.name,
                number);
@@ -276,8 +279,9 @@ static int node_run_sim(const struct node_options *o, struct error *err)
     return simnodes_run(&sim, err);
 }
 
-/* When memory runs out, pods must die before the agent that restarts them. Containers do not inherit the
- * score, since the runtime is told one for each. Without CAP_SYS_RESOURCE, 0 is the lowest score. */
+/* Lowers the agent's OOM score, because pods must be killed before the agent that restarts them. Containers do not
+ * inherit the score, because the runtime is given one for each container. Without CAP_SYS_RESOURCE, the lowest possible
+ * score is 0. */
 static void agent_avoid_oom_killer(void)
 {
     static const char path[] = "/proc/self/oom_score_adj";
@@ -299,8 +303,8 @@ int node_run(const struct node_options *options, struct error *err)
     }
     (void)signal(SIGPIPE, SIG_IGN);
     agent_avoid_oom_killer();
-    /* Steps block their thread, an image pull or a grace period for minutes: they must not delay
-     * other pods or probes. */
+    /* A step blocks its thread, for minutes in the case of an image pull or a grace period. The pool is large so that
+     * this does not delay other pods or probes. */
     (void)setenv("UV_THREADPOOL_SIZE", "256", 0);
     struct agent *a = mem_new(struct agent);
     a->options = *options;

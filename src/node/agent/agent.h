@@ -1,33 +1,33 @@
-/* The state of the node agent, which its files share:
+/* The state of the node agent, and the functions that its source files share:
  *
- *   agent.c         start, stop, and the connection to the masters
- *   agent_dir.c     holds the node's directory against other agents
- *   agent_masters.c whether the node obeys the masters
- *   agent_network.c the node's address and pod ranges, and what serves the cluster's network
- *   agent_pod.c     the pods: messages about them, their next steps, their status reports
- *   agent_admit.c   refuses pods that do not fit the node
- *   agent_resize.c  allocates resources to pods that are resized
- *   agent_job.c     runs a pod's steps and probes on worker threads
- *   agent_csi.c     storage drivers: volumes in use, and pods that wait for them
- *   agent_orphans.c removes what is left of pods that nobody knows
- *   agent_policies.c  lets pods wait for their network policies
- *   agent_poll.c    finds out which containers have ended, and whether the runtime works
- *   agent_housekeeping.c  rotates logs, collects images, evicts pods when the machine runs short
- *   agent_static.c  static pods, from files of the node
- *   agent_state.c   saves each pod to a file and loads it after a restart
- *   agent_info.c   capacity and description of the machine
- *   agent_event.c   Events about pods
- *   agent_server.c  answers what the node's server asks for
- *   agent_metrics.c metrics for Prometheus
- *   agent_usage.c   how much CPU and memory containers and the machine use
- *   agent_stats.c   the same as kubelets summarize it
- *   agent_access.c  asks the masters who may use the node's server
- *   agent_pod_stats.c metrics of pods' networks and claims
- *   agent_certificate.c  renews the certificate of the node's server
- *   agent_loopback.c  lets pods reach masters that listen on loopback addresses
+ *   agent.c               starts and stops the agent, and handles the connection to the masters
+ *   agent_dir.c           locks the node's directory against other agents
+ *   agent_masters.c       decides whether the node trusts the masters
+ *   agent_network.c       manages the node's address, its pod ranges and the network thread
+ *   agent_pod.c           handles messages about pods, starts their next steps and reports their status
+ *   agent_admit.c         rejects pods that do not fit the node
+ *   agent_resize.c        allocates resources to pods that are resized
+ *   agent_job.c           runs a pod's steps and probes on worker threads
+ *   agent_csi.c           reports the CSI volumes in use, and resumes pods that wait for them
+ *   agent_orphans.c       removes the leftovers of unknown pods
+ *   agent_policies.c      makes pods wait for their network policies
+ *   agent_poll.c          detects containers that have exited, and checks the health of the runtime
+ *   agent_housekeeping.c  rotates logs, removes unused images, and evicts pods under resource pressure
+ *   agent_static.c        runs static pods from manifest files on the node
+ *   agent_state.c         saves each pod to a file and loads it after a restart
+ *   agent_info.c          reads the capacity and description of the machine
+ *   agent_event.c         records Events about pods
+ *   agent_server.c        implements the callbacks of the node's server
+ *   agent_metrics.c       writes Prometheus metrics
+ *   agent_usage.c         measures the CPU and memory usage of containers and of the machine
+ *   agent_stats.c         writes that usage in the kubelet's summary format
+ *   agent_access.c        authenticates and authorizes clients of the node's server through the masters
+ *   agent_pod_stats.c     writes metrics of pods' network traffic and PersistentVolumeClaims
+ *   agent_certificate.c   renews the certificate of the node's server
+ *   agent_loopback.c      lets pods reach masters that listen on loopback addresses
  *
- * Everything here belongs to the agent's loop thread, unless it says otherwise; a job on a worker
- * thread has its own copy of what it needs. */
+ * Unless a comment says otherwise, everything here is used only on the agent's loop thread. A job on a worker thread
+ * has its own copy of the data that it needs. */
 #ifndef LOGSHIP_NODE_AGENT_H
 #define LOGSHIP_NODE_AGENT_H
 
@@ -50,90 +50,117 @@ struct csi;
 struct node_api;
 struct agent_job;
 
-/* What the agent itself notes of a container, beside its worker's state. */
+/* The agent's bookkeeping for a container, in addition to the state in the pod worker. */
 struct agent_container {
-    uint64_t since_ms; /* it has run for the agent since then */
-    bool asking;       /* a job reads how it ended */
-    uint64_t cpu_us;   /* at the last heartbeat */
-    unsigned run;      /* that this was measured in, counted from 1; 0: none */
-    unsigned probed[PROBE_KINDS][PROBE_RESULTS]; /* how often each result came */
+    /* The time at which this agent learned that the container had started. */
+    uint64_t since_ms;
+    bool asking;     /* A job is reading the container's exit status. */
+    uint64_t cpu_us; /* The container's total CPU time at the last heartbeat. */
+    /* The run of the container (restarts + 1) in which cpu_us was measured, or 0 if there is no measurement. */
+    unsigned run;
+    /* The number of times that each kind of probe had each result. */
+    unsigned probed[PROBE_KINDS][PROBE_RESULTS];
 };
 
-/* Why the node does not run a pod. */
+/* The reason why the node rejected a pod. */
 struct pod_refusal {
-    char reason[48], text[400]; /* reason: empty if it does */
+    char reason[48], text[400]; /* `reason` is empty if the pod was admitted. */
 };
 
-/* What a pod's network carries and its claims hold, as of the last upkeep. */
+/* A pod's network traffic and the disk usage of its PersistentVolumeClaims, as of the last housekeeping run. */
 struct agent_stats {
     struct pod_traffic traffic;
     struct claim_stats *claims;
     size_t claim_count;
 };
 
-/* For metrics. */
+/* The timings that the agent exports as metrics. */
 struct agent_counts {
-    struct histogram pod_starts; /* from the masters' first word of a pod until it runs */
-    struct histogram relists;    /* how long it takes to list what the runtime runs */
-    struct histogram intervals;  /* between two of these lists */
-    uint64_t relisted_us;        /* the last one */
+    /* The time from the masters' first message about a pod until the pod is running. */
+    struct histogram pod_starts;
+    /* The time that it takes to list the runtime's sandboxes and containers. */
+    struct histogram relists;
+    /* The time between two listings of the runtime's sandboxes and containers. */
+    struct histogram intervals;
+    uint64_t relisted_us; /* The time at which the last listing started. */
 };
 
 struct agent_pod {
     struct agent *agent;
     struct uid uid;
     struct pod_brief brief;
-    struct doc *desired; /* the body as the masters sent it, while its resize is pending; or NULL */
+    /* The pod's body as the masters sent it, while a resize is pending. Otherwise it is NULL. */
+    struct doc *desired;
     struct pod_worker worker;
     struct pod_info info;
-    struct agent_container *containers; /* of worker.containers */
+    struct agent_container *containers; /* One element for each element of worker.containers. */
     unsigned container_count;
-    struct doc *master_status; /* the pod's status as the masters sent it last, or NULL */
-    uint64_t revision;         /* of the masters' last message about the pod; reports carry it */
-    uint64_t sync;             /* the agent's `sync` when the masters sent the pod last */
-    /* The phase of the work is in `worker`. The flags below are no phases: they come in any order. */
-    bool deletion_requested; /* the object has a deletion timestamp */
-    bool object_removed;     /* the object no longer exists */
-    /* The masters hold a final phase that this agent did not report: the pod had finished before
-     * the agent knew it, or was evicted. It is not run, and its status is not reported. */
+    struct doc *master_status; /* The pod's status as the masters last sent it, or NULL. */
+    /* The revision of the masters' last message about the pod. Status reports include it. */
+    uint64_t revision;
+    uint64_t sync; /* The value of the agent's `sync` when the masters last sent the pod. */
+    /* The pod's lifecycle phase is in `worker`. The following flags are not phases, and can be set in any order. */
+    bool deletion_requested; /* The Pod object has a deletion timestamp. */
+    bool object_removed;     /* The Pod object no longer exists. */
+    /* The masters have a terminal phase that this agent did not report, because the pod was evicted or had finished
+     * before the agent learned of it. The agent does not run the pod and does not report its status. */
     bool ended_elsewhere;
-    bool is_static;    /* from a file of the node; the masters show it as a mirror pod */
-    struct uid mirror; /* its uid; zero: there is none */
-    bool guarded;      /* the network's thread knows its sandbox */
-    bool refused;      /* it does not fit this node: it is reported as failed and never runs */
+    /* The pod comes from a manifest file on the node, and appears in the API as a mirror pod. */
+    bool is_static;
+    struct uid mirror; /* The UID of a static pod's mirror pod, or zero if there is none. */
+    /* The pod's sandbox is registered with the network thread, which enforces its network policies. */
+    bool guarded;
+    /* The pod does not fit this node, so it is reported as failed and never runs. */
+    bool refused;
     struct pod_refusal refusal;
-    bool cleaned_up; /* nothing of the pod is left on this node, but perhaps volumes of drivers */
-    bool unmounting; /* these are left, so the masters are not yet told that the pod has stopped */
-    bool refresh;    /* config maps, secrets, labels or annotations changed: update the volumes */
-    int64_t renew_s; /* when tokens in its volumes are to be renewed; 0: never */
-    uint64_t since_ms; /* the sandbox is there for the agent since then */
-    uint64_t told_ms;  /* when the agent learned of it; 0: it has run since, or was known before */
+    bool cleaned_up; /* Nothing of the pod is left on this node, except possibly CSI volumes. */
+    /* CSI volumes of the cleaned-up pod are still mounted, so the agent does not yet report that the pod has
+     * stopped. */
+    bool unmounting;
+    /* The pod's volumes must be updated, because ConfigMaps, Secrets, labels or annotations have changed. */
+    bool refresh;
+    /* The Unix time at which the tokens in the pod's volumes must be renewed, or 0 for never. */
+    int64_t renew_s;
+    uint64_t since_ms; /* The time at which this agent finished setting up the pod's sandbox. */
+    /* The time at which the agent learned of the pod. It is 0 once the pod has run, or if it was loaded from disk. */
+    uint64_t told_ms;
     struct agent_stats stats;
-    struct buf saved, reported; /* the last state file and the last status sent */
-    uv_timer_t wake;            /* the time of the next step or probe */
-    struct agent_job *step;     /* in progress, or NULL */
-    unsigned jobs;              /* all of its jobs; it is freed after the last one */
+    /* The last contents of the pod's state file, and the last status that was sent to the masters. */
+    struct buf saved, reported;
+    uv_timer_t wake;        /* Fires when the next step or probe is due. */
+    struct agent_job *step; /* The job of the step in progress, or NULL. */
+    /* The number of the pod's unfinished jobs. The pod is not freed until the last one has finished. */
+    unsigned jobs;
 };
 
-/* What the agent knows of the cluster's network (agent_network.c). */
+/* The agent's view of the cluster's network (agent_network.c). */
 struct agent_network {
-    istr address;              /* of the node */
-    struct pod_network pods;   /* no ranges: not known yet, or a network of the user's */
-    struct pod_network told;   /* by the masters, perhaps refused */
-    char refused[512];         /* why the node does not take these ranges, or empty */
-    struct ip_range wanted[2]; /* --pod-cidr */
+    istr address; /* The node's IP address. */
+    /* The pod ranges in use. There are none if they are not known yet, or if the user provides the pod network. */
+    struct pod_network pods;
+    /* The pod ranges that the masters assigned. The node may have been unable to use them. */
+    struct pod_network told;
+    /* The reason why the node cannot use its pod ranges, or an empty string. */
+    char refused[512];
+    struct ip_range wanted[2]; /* The ranges from --pod-cidr. */
     unsigned wanted_count;
-    struct ip_range services[2]; /* of the addresses of Services */
-    unsigned service_count;      /* 0: the masters have not said */
-    struct ip_range all_pods[2]; /* from which nodes get their ranges */
-    unsigned all_pod_count;      /* likewise */
+    struct ip_range services[2]; /* The ranges of the cluster IPs of Services. */
+    /* The number of Service ranges, or 0 if the masters have not sent them. */
+    unsigned service_count;
+    /* The cluster-wide ranges from which nodes get their pod ranges. */
+    struct ip_range all_pods[2];
+    /* The number of ranges in all_pods, or 0 if the masters have not sent them. */
+    unsigned all_pod_count;
     char device[POD_DEVICE_NAME];
     char *dir;
-    struct network *thread; /* NULL: it does not run */
-    pthread_rwlock_t lock;  /* of `thread`, which other threads use */
-    struct buf problem;     /* why the machine drops pods' packets; empty: it does not */
-    struct buf unserved;    /* which Ingresses, routes and policies are left out; empty: none */
-    /* The masters listen on this machine's loopback addresses: pods need a way there. */
+    struct network *thread; /* The network thread, or NULL if it is not running. */
+    pthread_rwlock_t lock;  /* Protects `thread`, which other threads also use. */
+    /* The reason why the machine drops the packets of pods. It is empty if they pass. */
+    struct buf problem;
+    /* A message that lists the Ingresses, routes and policies that this node does not serve. It is empty if all are
+     * served. */
+    struct buf unserved;
+    /* The masters listen on this machine's loopback addresses, so pods need special access to reach them. */
     atomic_bool loopback_masters;
 };
 
@@ -142,191 +169,232 @@ struct agent {
     uv_loop_t loop;
     struct masters masters;
     struct master_link link;
-    struct node_api *api; /* calls of the masters' API, for worker threads */
+    struct node_api *api; /* The client with which worker threads call the masters' API. */
     struct runtime *runtime;
     struct csi *csi;
     uv_async_t csi_changed;
-    struct buf volumes_in_use; /* of `info` */
+    struct buf volumes_in_use; /* The storage for info.volumes_in_use. */
     struct node_server *server;
     struct agent_network network;
     char *dir, *pods_dir, *logs_dir;
-    int lock;          /* file that holds the directory; -1: not yet */
-    char id[UID_TEXT]; /* of the directory */
+    /* The descriptor of the file that locks the node's directory, or -1 if it is not open yet. */
+    int lock;
+    /* The ID that is stored in the node's directory. It identifies the agent across restarts. */
+    char id[UID_TEXT];
     struct masters_seen seen, saved_seen;
     char *seen_file;
-    char distrust[768];           /* why the node does not obey these masters, or empty */
-    struct map pods;              /* uid -> agent_pod */
-    struct map statics;           /* uid -> static_pod (agent_static.c) */
-    struct buf manifest_problems; /* what is wrong with files, a line for each; it is logged once */
-    bool statics_wait;            /* for the end of an earlier pod with the same name */
-    uint64_t sync;   /* number of the connection to the masters, raised at each welcome */
-    uint64_t synced; /* the last one in which the masters have sent all pods */
+    /* The reason why the node does not trust the masters that it is connected to, or an empty string. */
+    char distrust[768];
+    struct map pods;    /* Maps a UID to its struct agent_pod. */
+    struct map statics; /* Maps a UID to its struct static_pod (agent_static.c). */
+    /* One line for each manifest file that the last scan rejected. It ensures that each problem is logged only once. */
+    struct buf manifest_problems;
+    /* A static pod is waiting for an earlier pod with the same name to terminate. */
+    bool statics_wait;
+    /* The sequence number of the connection to the masters. Each welcome message increments it. */
+    uint64_t sync;
+    /* The value of `sync` for the last connection on which the masters finished sending all pods. */
+    uint64_t synced;
     struct node_info info;
     char cpu[24], memory[24], storage[32], machine_id[64], kernel[80], os_image[120], arch[72];
-    /* Looks at the runtime at intervals; while the agent stops, limits how long it waits for
-     * jobs. */
+    /* Triggers the periodic work, such as polling the runtime. During shutdown, it limits the wait for jobs instead. */
     uv_timer_t slow;
-    bool polling;        /* a job looks at the runtime */
-    uint64_t checked_ms; /* when it asked last whether the runtime works */
-    char problem[512];   /* why the runtime cannot run pods, or empty */
-    struct buf advice;   /* what the runtime said last beside that */
+    bool polling;        /* A job is polling the runtime. */
+    uint64_t checked_ms; /* The time of the last health check of the runtime. */
+    char problem[512];   /* The reason why the runtime cannot run pods, or an empty string. */
+    struct buf advice;   /* The last warning from a runtime that otherwise works. */
     struct agent_counts counts;
-    char certificate[512]; /* what is wrong with that of the server, or empty */
-    bool tidying;          /* a job does the upkeep */
-    uint64_t tidied_ms, collected_ms, reclaimed_ms; /* the last upkeep, and parts of it */
-    uint64_t orphans_ms;                            /* when it looked for orphans last */
-    bool orphans;                                   /* a job does */
+    /* The problem with the certificate of the node's server, or an empty string. */
+    char certificate[512];
+    bool tidying; /* A housekeeping job is running. */
+    /* The times of the last housekeeping run, the last image garbage collection, and the last check for released
+     * volumes. */
+    uint64_t tidied_ms, collected_ms, reclaimed_ms;
+    uint64_t orphans_ms; /* The time of the last search for orphaned pods. */
+    bool orphans;        /* A job is finding or removing orphaned pods. */
     struct eviction_limits limits;
     struct pressures pressures;
-    bool status_unsent; /* the Node's status has changed between hello and welcome */
+    /* The Node's status changed after the hello message, and must be sent when the welcome arrives. */
+    bool status_unsent;
     uv_signal_t signals[3];
-    unsigned jobs; /* on worker threads */
+    unsigned jobs; /* The number of unfinished jobs on worker threads. */
     bool stopping;
     struct event_queue *events;
-    struct buf usage;        /* the last report */
-    uint64_t measured_ms;    /* when it was made */
-    uint64_t machine_cpu_us; /* what the machine had used then */
+    struct buf usage;        /* The last CPU and memory usage report. */
+    uint64_t measured_ms;    /* The time of the last usage report. */
+    uint64_t machine_cpu_us; /* The machine's total CPU time at the last usage report. */
 };
 
 static inline uint64_t agent_now_ms(const struct agent *a)
 {
-    return uv_now(&a->loop) + 1; /* never 0 */
+    return uv_now(&a->loop) + 1; /* The result is never 0, so 0 can mean "not set". */
 }
 
-/* agent.c */
+/* Sends the Node's status to the masters, and sets the timestamps of its conditions to the current time (agent.c). */
 void agent_send_node_status(struct agent *a);
-void agent_send_node_status_unchanged(struct agent *a); /* its conditions keep their times */
-/* agent_csi.c: after the facts are known; at intervals; after the last job. */
+/* Sends the Node's status to the masters without changing the timestamps of its conditions. */
+void agent_send_node_status_unchanged(struct agent *a);
+/* Starts the support for CSI drivers (agent_csi.c). Call it after agent_info. */
 int agent_csi_open(struct agent *a, struct error *err);
+/* Reports changes to the volumes in use, and resumes pods that wait for a volume. It is called periodically. */
 void agent_csi_poll(struct agent *a);
+/* Stops the support for CSI drivers. Call it after the last job has finished. */
 void agent_csi_close(struct agent *a);
-/* agent_dir.c: E_LOCKED: another agent uses the directory. */
+/* Creates and locks the node's directory (agent_dir.c). Returns E_LOCKED if another agent is using it. */
 int agent_dir_open(struct agent *a, struct error *err);
 void agent_dir_close(struct agent *a);
-/* agent_network.c: before the runtime is opened; when all else is ready; at the end; with each
- * connection to the masters. */
+/* Restores the node's address and pod ranges (agent_network.c). Call it before the runtime is opened. */
 int agent_network_open(struct agent *a, struct error *err);
+/* Starts the network thread if the pod ranges are known. Call it when the rest of the agent is ready. */
 void agent_network_start(struct agent *a);
 void agent_network_close(struct agent *a);
+/* Updates the node's address for a new connection to the masters, and requests pod ranges in the hello message. */
 void agent_network_hello(struct agent *a, struct node_message *hello);
+/* Applies the pod ranges and Service ranges from the masters' welcome message. */
 void agent_network_welcome(struct agent *a, const struct node_message *welcome);
-void agent_network_retry(struct agent *a); /* at intervals: pod ranges that were refused */
-/* Any thread: when a pod has got its address. */
+/* Tries again to apply pod ranges that the node could not use. It is called periodically. */
+void agent_network_retry(struct agent *a);
+/* Lets a pod that has just received its address reach the masters, if they listen on loopback addresses
+ * (agent_loopback.c). Any thread may call it. */
 void agent_network_pod(struct agent *a, const char *ip);
-void agent_network_open_loopback(struct agent *a); /* agent_loopback.c: likewise for all pods */
-/* agent_loopback.c, any thread: opens the pod's host ports on the node's own address; ips NULL: closes
- * them. */
+/* Lets all pods reach the masters, if the masters listen on loopback addresses. */
+void agent_network_open_loopback(struct agent *a);
+/* Opens the pod's host ports on the node's own address, or closes them if `ips` is NULL. This is only done if the
+ * masters listen on loopback addresses, where several nodes share a machine. Any thread may call it. */
 void agent_host_ports(const struct agent *a, const struct pod_brief *b, const struct ip ips[2]);
-/* The pod has an address of a range that the node had before: it needs a new one. */
+/* Returns whether the pod's address is outside the node's current pod ranges, so that the pod needs a new one. */
 bool agent_network_left(const struct agent_pod *p);
-/* agent_masters.c */
+/* Loads the cluster ID and the highest revision that the node has seen from the node's directory (agent_masters.c). */
 int agent_masters_load(struct agent *a, struct error *err);
 void agent_masters_save(struct agent *a);
+/* Decides whether the node trusts the masters that sent this welcome message, and updates a->distrust. */
 void agent_masters_welcome(struct agent *a, const struct node_message *welcome);
+/* Records a revision from a message of the masters, if it is the highest one that the node has seen. */
 void agent_masters_saw(struct agent *a, uint64_t revision);
-void agent_note_ready(struct agent *a); /* after a change of what keeps it from being ready */
-/* agent_pod.c: one function for each message from the masters: a pod's desired state; a pod's
- * object was removed; send a pod's status again; all pods were sent. */
+/* Recomputes why the node is not ready. Call it after a change to `distrust`, `network.refused` or `problem`. */
+void agent_note_ready(struct agent *a);
+/* Handles the masters' message with the desired state of a new or changed pod (agent_pod.c). */
 void agent_pod_on_desired_state(struct agent *a, const struct node_message *m);
+/* Stops and cleans up a pod whose object has been removed. */
 void agent_pod_on_removed(struct agent *a, const struct uid *uid);
+/* Handles the masters' request to send a pod's status again. */
 void agent_pod_on_resend_status(struct agent *a, const struct uid *uid);
+/* Records in a container's status what its start is waiting for. Other threads use agent_pod_waits. */
 void agent_pod_note_wait(struct agent *a, const char *uid, const char *container, const char *text);
+/* Handles the masters' message that all pods have been sent. Other pods, except static ones, count as removed. */
 void agent_pods_on_all_sent(struct agent *a);
-/* The masters' view of a static pod. */
+/* Applies the masters' message about a mirror pod to its static pod. */
 void agent_pod_mirrored(struct agent_pod *p, const struct node_message *m);
-/* The pod's sandbox has gone: a new one is made. */
+/* Records that the pod's sandbox has disappeared, so that a new one is created. */
 void agent_pod_lost(struct agent_pod *p);
-/* The node ends the pod, which counts as failed. */
+/* Terminates the pod on the node's initiative, and marks it as failed. */
 void agent_pod_fail(struct agent_pod *p, const char *reason, const char *text, unsigned grace_ms);
-/* Takes over `body`. */
+/* Adds a pod to the agent and returns it. The pod takes over the caller's reference to `body`. */
 struct agent_pod *agent_pod_add(struct agent *a, const struct uid *uid, struct str ns,
                                 struct str name, struct doc *body);
-/* Begins the pod's next step if one is due, and its probes; reports and saves changes. May free the
+/* Starts the pod's next step and its probes if they are due, then reports and saves any changes. It may free the
  * pod. */
 void agent_pod_step(struct agent_pod *p);
-void agent_pod_step_soon(struct agent_pod *p); /* in a later turn of the loop */
+/* Schedules agent_pod_step for a later iteration of the event loop. */
+void agent_pod_step_soon(struct agent_pod *p);
 void agent_pod_free(struct agent_pod *p);
-/* container NULL: the directory of the whole pod. mem_free. */
+/* Returns the log directory of a container, or of the whole pod if `container` is NULL. The caller frees the result
+ * with mem_free. */
 char *agent_log_dir(const struct agent_pod *p, const char *container);
 void pod_brief_free(struct pod_brief *b);
 void pod_brief_copy(const struct pod_brief *from, struct pod_brief *to);
-/* agent_admit.c: whether the node refuses a pod that is new to it, by a kubelet's rules; and the
- * status of a refused pod. */
+/* Applies the kubelet's admission rules to a pod that is new to this node (agent_admit.c). Returns true and fills in
+ * *why if the node rejects the pod. */
 bool agent_refuses(struct agent *a, const struct node_message *m, struct pod_refusal *why);
+/* Appends the Failed status of a pod that the node has rejected. */
 void agent_put_refusal(const struct agent_pod *p, struct buf *status);
-/* Whether the pod's node selector and affinity allow this node, as far as the masters can tell now.
- * Blocking, for worker threads. */
+/* Fetches the Node from the masters, and returns whether it matches the pod's node selector and affinity. Returns true
+ * if the Node cannot be fetched. The call blocks, so it is for worker threads. */
 bool agent_suits_pod(struct agent *a, const struct pod_brief *p);
-/* agent_resize.c: takes over the reference to the pod's next body. The pod keeps its allocated
+/* Makes `desired` the pod's new body and takes over the reference to it (agent_resize.c). The pod keeps its allocated
  * resources if the desired ones do not fit the node. */
 void agent_resize_take(struct agent_pod *p, struct doc *desired);
-/* Begins the deferred resizes that fit now. Called at intervals. */
+/* Starts the deferred resizes that now fit the node. It is called periodically. */
 void agent_resize_retry(struct agent *a);
-/* What a STEP_RESIZE works on: a copy, since resize_step_run is called on a worker thread. */
+/* The data that a STEP_RESIZE works on. It is a copy, because resize_step_run is called on a worker thread. */
 struct resize_step;
 struct resize_step *resize_step_new(const struct pod_worker *w);
 int resize_step_run(struct resize_step *s, const struct runtime_pod *pod, struct error *err);
 void resize_step_done(const struct resize_step *s, struct agent_pod *p, const char *error);
 void resize_step_free(struct resize_step *s);
-/* agent_job.c: each runs on a worker thread, then passes its result to the pod's worker and calls
- * agent_pod_step. STEP_NONE updates the pod's volumes. */
+/* Runs a step on a worker thread (agent_job.c); STEP_NONE only updates the pod's volumes. When a step, probe or exit
+ * job finishes, it passes its result to p->worker and calls agent_pod_step. */
 void agent_job_step(struct agent_pod *p, struct pod_step step);
 void agent_job_probe(struct agent_pod *p, unsigned container, enum probe_kind kind);
-void agent_job_exit(struct agent_pod *p, unsigned container); /* reads how it ended */
-/* Ends the step in progress early, such as an image pull or a grace period. */
+/* Starts a job that reads the exit status of a container. */
+void agent_job_exit(struct agent_pod *p, unsigned container);
+/* Interrupts the pod's step in progress, such as an image pull or the wait for a grace period. */
 void agent_job_cut(struct agent_pod *p);
-/* agent_policies.c. Any thread: waits until the network policies for a new sandbox are in force, as of
- * this revision of the cluster; E_TIMEOUT. `unguard` comes before the sandbox gives its address back. */
+/* Waits until the network policies for a new sandbox are enforced, as of at least this revision of the cluster
+ * (agent_policies.c). Returns E_TIMEOUT if that takes too long. Any thread may call it. */
 int agent_pod_guard(struct agent *a, const struct pod_brief *b, const struct pod_sandbox_made *s,
                     uint64_t revision, struct error *err);
+/* Reverts agent_pod_guard. Call it before the sandbox releases its address. Any thread may call it. */
 void agent_pod_unguard(struct agent *a, const char *ip);
-void agent_network_look(struct agent *a); /* now and then: does the machine drop pods' packets? */
-/* agent_poll.c */
+/* Updates the Node's conditions about dropped packets and unserved network objects. It is called periodically. */
+void agent_network_look(struct agent *a);
+/* Starts a job that detects exited containers and lost sandboxes, and checks the runtime's health (agent_poll.c). */
 void agent_poll(struct agent *a);
-/* agent_housekeeping.c */
+/* Starts a housekeeping job, unless one is already running (agent_housekeeping.c). */
 void agent_housekeeping(struct agent *a);
-/* agent_certificate.c: renews the server's certificate, or says in the Node's status that somebody must. */
+/* Renews the certificate of the node's server, or reports in the Node's status that an operator must renew it
+ * (agent_certificate.c). */
 void agent_certificate_look(struct agent *a);
-/* agent_orphans.c: now and then; only while the masters have told which pods exist. */
+/* Removes the leftovers of unknown pods (agent_orphans.c). It is called periodically, and acts only after the masters
+ * have sent all pods on the current connection. */
 void agent_remove_orphans(struct agent *a);
-/* agent_static.c: reads the manifests; takes messages about mirror pods. False: it is none. */
+/* Reads the manifest directory, and starts or stops static pods to match it (agent_static.c). */
 void agent_static_look(struct agent *a);
+/* Handles the masters' message about a mirror pod. Returns false if the pod is not a mirror pod. */
 bool agent_static_on_desired_state(struct agent *a, const struct node_message *m);
+/* Handles the removal of a mirror pod. Returns false if no static pod has a mirror pod with this UID. */
 bool agent_static_on_removed(struct agent *a, const struct uid *uid);
 void agent_static_free(struct agent *a);
-/* agent_state.c */
+/* Writes the pod's state file if the state has changed (agent_state.c). */
 void agent_pod_save(struct agent_pod *p);
-void agent_pod_forget(struct agent_pod *p); /* deletes its state file and logs */
-/* Loads the pods of the agent's last run, and goes on with them. */
+void agent_pod_forget(struct agent_pod *p); /* Deletes the pod's state file and logs. */
+/* Loads the pods that the previous run of the agent saved, and resumes managing them. */
 void agent_load(struct agent *a);
-/* agent_info.c: fills in a->facts. */
+/* Fills in a->info with the capacity and description of the machine (agent_info.c). */
 void agent_info(struct agent *a);
-/* agent_server.c: starts the node's server; its port is in a->facts then. */
+/* Starts the node's server, and stores its port in a->info (agent_server.c). */
 int agent_server_start(struct agent *a, struct error *err);
-/* agent_metrics.c */
+/* Appends one page of Prometheus metrics (agent_metrics.c). */
 void agent_put_metrics(struct agent *a, enum metrics_page page, struct buf *text);
-/* agent_pod_stats.c: what pods' networks carry, and what their claims hold. */
+/* Appends the metrics of the pods' network traffic (agent_pod_stats.c). */
 void agent_put_traffic(const struct agent *a, struct buf *text);
+/* Appends the metrics of the disk usage of the pods' PersistentVolumeClaims. */
 void agent_put_claims(const struct agent *a, struct buf *text);
-/* agent_usage.c: a report on the time since the last one, until the next call. */
+/* Returns a report of the CPU and memory usage since the previous call (agent_usage.c). The first report is empty. The
+ * result is valid until the next call. */
 struct str agent_usage(struct agent *a);
-uint32_t agent_usage_place(const struct pod_worker *w, unsigned container); /* in such a report */
+/* Returns the index by which usage reports identify this container of the pod worker. */
+uint32_t agent_usage_place(const struct pod_worker *w, unsigned container);
 struct machine_usage {
-    uint64_t cpu_us, memory, memory_total; /* since the machine's start; bytes */
+    /* The CPU time since the machine booted, and the working set and total memory in bytes. */
+    uint64_t cpu_us, memory, memory_total;
 };
 void agent_measure_machine(struct machine_usage *out);
-/* agent_stats.c: for /stats/summary */
+/* Appends the JSON response for /stats/summary (agent_stats.c). */
 void agent_put_stats(struct agent *a, struct buf *json);
-/* agent_access.c: see struct server_source */
+/* Asks the masters whether a client of the node's server is allowed to make a request, and later calls `then` on the
+ * loop thread (agent_access.c). This implements `review` of struct server_source. */
 void agent_review(struct agent *a, const struct access_question *question, access_then *then,
                   void *arg);
-/* agent_event.c: records an Event about the pod, worded like the kubelet's. One that repeats is
- * counted. Any thread; container may be NULL. */
+/* Creates the queue that carries Events from any thread to the loop thread (agent_event.c). */
 void agent_events_open(struct agent *a);
-void agent_events_close(struct agent *a); /* after the last job */
+/* Frees the Event queue. Call it after the last job has finished. */
+void agent_events_close(struct agent *a);
+/* Records an Event about the pod; callers use the kubelet's wording. A repeated Event increments the count of the
+ * earlier one. `container` may be NULL. Any thread may call it. */
 void agent_event(struct agent *a, const struct pod_brief *p, const char *container, bool warning,
                  const char *reason, const char *text);
-/* Any thread: the container's status is to say what its start waits for. */
+/* Makes the container's status show what its start is waiting for. Any thread may call it. */
 void agent_pod_waits(struct agent *a, const struct pod_brief *p, const char *container,
                      const char *text);
 

@@ -1,5 +1,5 @@
-/* Asks the masters what a client of the node's server may do: who it is (TokenReview), and whether that user has
- * the right (SubjectAccessReview). */
+/* Authenticates a client of the node's server with a TokenReview, and checks its permissions with a
+ * SubjectAccessReview. The masters answer both. */
 #include "node/agent/agent.h"
 
 #include "node/api/node_api.h"
@@ -12,14 +12,16 @@ struct review {
     uv_work_t work;
     struct agent *agent;
     const struct access_question *question;
-    struct buf user; /* what the masters say of it: username, uid, groups, extra */
+    /* The client's identity as a msgpack map with username, uid, groups and extra. */
+    struct buf user;
     int status;
     struct buf text;
     access_then *then;
     void *arg;
 };
 
-/* Sends {"spec": ...}. A review changes nothing, so it may be sent again. False: there is no answer. */
+/* Posts a review, {"spec": ...}, to the masters. A review changes nothing, so it is safe to retry. Returns false if the
+ * masters did not answer it. */
 static bool review_ask(struct review *r, const char *path, const struct buf *doc,
                        struct buf *answer)
 {
@@ -43,7 +45,7 @@ static bool review_ask(struct review *r, const char *path, const struct buf *doc
     return false;
 }
 
-/* False: r->status says why. */
+/* Stores the client's identity in r->user. On failure, it returns false and sets r->status to the HTTP status. */
 static bool review_identify(struct review *r)
 {
     const struct access_question *q = r->question;

@@ -1,5 +1,5 @@
-/* Pods that this node refuses, by a kubelet's rules. The scheduler binds none of them; but a pod may
- * name its node itself, and the machine may have become short of something. */
+/* Rejects pods by the kubelet's admission rules. The scheduler does not bind pods that break these rules, but a pod can
+ * name its node directly, and the machine can come under resource pressure after the binding. */
 #include "node/agent/agent.h"
 
 #include "actors/scheduler/pods/host_ports.h"
@@ -28,7 +28,7 @@ static bool refuse(struct pod_refusal *why, const char *reason, const char *form
     return true;
 }
 
-/* --- what the node is short of --- */
+/* --- resource pressure --- */
 
 static bool tolerates_memory_pressure(struct mp spec)
 {
@@ -40,7 +40,8 @@ static bool tolerates_memory_pressure(struct mp spec)
     return false;
 }
 
-/* Pods without requests would add to the shortage. */
+/* Rejects non-critical pods while the node is under pressure. Memory pressure rejects only BestEffort pods, because
+ * pods without requests would make the shortage worse. */
 static bool pressure_refuses(const struct agent *a, struct mp spec, struct pod_refusal *why)
 {
     const bool *has = a->info.pressure;
@@ -58,8 +59,8 @@ static bool pressure_refuses(const struct agent *a, struct mp spec, struct pod_r
 
 /* --- resources --- */
 
-/* What the masters count, too: they free a pod's share when it has finished or is gone, perhaps while
- * the node was away. */
+/* Returns whether the pod's resources count as used. This matches the masters, which release a pod's resources when it
+ * finishes or is removed, possibly while the node is disconnected. */
 static bool pod_counts(const struct agent_pod *p)
 {
     bool known = p->is_static || p->sync == p->agent->sync;
@@ -136,7 +137,8 @@ bool agent_refuses(struct agent *a, const struct node_message *m, struct pod_ref
     struct mp phase = mp_get(mp_read(m->status.p, m->status.n), "phase");
     struct mp spec = mp_get(mp_read(m->body.p, m->body.n), "spec");
     if (m->deleted_s || mp_is(phase, "Succeeded") || mp_is(phase, "Failed")) return false;
-    if (mp_is(phase, "Running")) return false; /* it ran here before the agent lost its files */
+    /* The pod was already running here before the agent lost its state files. */
+    if (mp_is(phase, "Running")) return false;
     return pressure_refuses(a, spec, why) || sysctls_refuse(spec, why) ||
            resources_refuse(a, spec, why) || ports_refuse(a, spec, why);
 }

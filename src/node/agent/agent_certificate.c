@@ -1,4 +1,5 @@
-/* The certificate of the node's server: one that somebody has put there is not renewed by the node itself. */
+/* Monitors the certificate of the node's server. The node does not renew a certificate that an operator has installed,
+ * so it warns before that one expires. */
 #include "node/agent/agent.h"
 
 #include "base/clock.h"

@@ -1,5 +1,5 @@
-/* Connects the storage drivers (node/csi) with the agent: pods go on as soon as their volumes are mounted or
- * unmounted, and the Node's status says which volumes must be neither detached nor deleted. */
+/* Connects the CSI support (node/csi) to the agent. Pods resume as soon as their volumes are mounted or unmounted, and
+ * the Node's status lists the volumes that must not be detached or deleted. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
@@ -21,7 +21,7 @@ static void csi_on_event(void *agent, const struct csi_event *e)
     agent_event(agent, &pod, NULL, e->warning, e->reason, e->text);
 }
 
-/* True: the list has changed. */
+/* Refreshes the list of volumes in use. Returns true if the list has changed. */
 static bool in_use_read(struct agent *a)
 {
     struct buf buf_auto now = BUF_INIT;
@@ -69,14 +69,16 @@ int agent_csi_open(struct agent *a, struct error *err)
                                             .event = csi_on_event,
                                             .ctx = a});
     runtime_set_csi(a->runtime, a->csi);
-    in_use_read(a); /* before the first word to the masters */
+    /* The first status that the masters receive must already list the volumes in use. */
+    in_use_read(a);
     return 0;
 }
 
 void agent_csi_close(struct agent *a)
 {
     if (!a->csi) return;
-    if (!csi_close(a->csi)) _exit(0); /* as for a step that does not end: the next agent goes on */
+    /* If a thread is stuck, exit without it, as for a step that does not finish. The next agent resumes the work. */
+    if (!csi_close(a->csi)) _exit(0);
     uv_close((uv_handle_t *)&a->csi_changed, NULL);
     buf_free(&a->volumes_in_use);
 }

@@ -1,5 +1,5 @@
-/* The agent's hold on its directory: one agent uses it at a time, and it has an id, by which the
- * masters know the agent again after a restart. */
+/* Locks the node's directory so that only one agent uses it at a time. The directory also stores an ID, by which the
+ * masters recognize the agent after a restart. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
@@ -12,7 +12,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-/* An agent that was told to stop may need that long; its successor may have been started already. */
+/* WAIT_MS is how long to wait for the lock. A stopping agent may need that long to exit, and its successor may already
+ * have been started. */
 enum { WAIT_MS = 10 * 1000, STEP_MS = 100 };
 
 static int dir_in_use(const struct agent *a, struct error *err)
@@ -40,8 +41,9 @@ static int dir_lock(struct agent *a, struct error *err)
     }
     char pid[24];
     int n = snprintf(pid, sizeof pid, "%ld", (long)getpid());
+    /* The PID in the file is only a hint for other agents, so a failure to write it is not an error. */
     if (ftruncate(a->lock, 0) || pwrite(a->lock, pid, (size_t)n, 0) != n)
-        trace_debug("node", "%s: %s", file, strerror(errno)); /* only a hint for others */
+        trace_debug("node", "%s: %s", file, strerror(errno));
     return 0;
 }
 

@@ -1,5 +1,5 @@
-/* Events: taken from any thread, counted, and sent by the loop's thread. What pods wait for takes the same
- * way. */
+/* Queues Events from any thread. The loop thread counts repeats and sends the Events to the masters. The same queue
+ * carries the messages that say what a container is waiting for. */
 #include "node/agent/agent.h"
 
 #include "base/clock.h"
@@ -9,7 +9,7 @@
 
 enum { KNOWN_MAX = 2000, REPEAT_S = 3600 };
 
-/* An Event that may repeat. */
+/* An Event that was already sent. It is remembered so that a repeat can increment its count. */
 struct known_event {
     char *key, *name;
     unsigned count;
@@ -19,7 +19,8 @@ struct known_event {
 struct queued_event {
     struct queued_event *next;
     char *ns, *pod, *container, *text;
-    char *reason; /* NULL: no Event; the pod's status says the text */
+    /* The Event's reason. If it is NULL, this is not an Event, and `text` goes into the pod's status. */
+    char *reason;
     char uid[40];
     bool warning;
     int64_t at_s;
@@ -55,7 +56,8 @@ static struct known_event *event_known(struct event_queue *q, const struct queue
         known->key = mem_strdup(key);
         map_put(&q->known, known->key, strlen(known->key), known);
     }
-    if (!known->name || e->at_s - known->last_s > REPEAT_S) { /* the masters may have expired it */
+    if (!known->name || e->at_s - known->last_s > REPEAT_S) {
+        /* Start a new Event after a long gap, because the masters may have expired the old one. */
         mem_free(known->name);
         known->name = pod_event_name(event, q->number++);
         known->count = 0;

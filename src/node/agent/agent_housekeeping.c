@@ -1,5 +1,5 @@
-/* What the agent does every ten seconds beside its pods' steps: rotates logs, collects images, notes
- * when the machine runs short, and evicts pods then. */
+/* The maintenance that the agent does every ten seconds: it rotates logs, removes unused images, detects resource
+ * pressure, and evicts pods to relieve it. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 enum {
-    COLLECT_MS = 5 * 60 * 1000, /* between collections of images */
+    COLLECT_MS = 5 * 60 * 1000, /* The interval between image garbage collections. */
     RECLAIM_MS = 60 * 1000,
     EVICT_GRACE_MS = 1000,
 };
@@ -17,10 +17,10 @@ enum {
 struct housekeeping_container {
     char name[64], id[WORKER_ID];
     unsigned attempt;
-    int64_t disk; /* bytes in its own file system; -1: unknown */
+    int64_t disk; /* The bytes in the container's writable layer, or -1 if unknown. */
 };
 
-/* A pod that runs, copied for the worker thread, and what was measured. */
+/* A copy of a running pod for the worker thread, together with the pod's measured usage. */
 struct housekeeping_pod {
     struct uid uid;
     struct pod_brief brief;
@@ -36,8 +36,9 @@ struct housekeeping {
     struct agent *agent;
     struct housekeeping_pod *pods;
     size_t count;
-    bool collect, reclaim; /* look for unused images, and for released volumes */
-    bool disk;             /* measure what pods write */
+    /* Whether this run checks for unused images (collect) and for released volumes (reclaim). */
+    bool collect, reclaim;
+    bool disk; /* Whether this run measures the disk usage of pods. */
     struct eviction_limits limits;
     struct pressures pressures;
     struct machine_state machine;
@@ -97,14 +98,15 @@ static void housekeeping_run(uv_work_t *work)
     bool disk =
         u->scarce == SIGNAL_DISK || u->scarce == SIGNAL_INODES || u->scarce == SIGNAL_IMAGE_DISK;
     if (u->collect || disk) runtime_collect_images(r, disk);
-    if (disk) { /* perhaps that was enough */
+    if (disk) {
+        /* Check the pressure again, because removing images may have freed enough space. */
         runtime_machine_state(r, &u->machine);
         u->scarce = pressures_update(&u->pressures, &u->limits, &u->machine, u->now_ms);
     }
     if (u->disk || disk) measure_disk(u);
 }
 
-/* --- on the loop's thread --- */
+/* --- on the loop thread --- */
 
 static void pod_evict(struct agent_pod *p, unsigned grace_ms, const char *text)
 {
@@ -145,7 +147,7 @@ static char *volume_over_limit(const struct housekeeping_pod *p)
                       p->full_volume, STR_ARGS(limit));
 }
 
-/* Ends pods that write more than their own limits allow. */
+/* Evicts the pod if its disk usage exceeds the limit of an emptyDir volume, of the pod or of a container. */
 static void check_disk_limits(struct agent *a, const struct housekeeping_pod *p)
 {
     struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
@@ -237,7 +239,7 @@ static void housekeeping_done(uv_work_t *work, int status)
     housekeeping_free(u);
 }
 
-/* Copies a running pod. True: it has limits on what it writes. */
+/* Adds a copy of a running pod to the job. Returns true if the pod has a limit on its disk usage. */
 static bool housekeeping_add(struct housekeeping *u, const struct agent_pod *p)
 {
     struct housekeeping_pod *to = &u->pods[u->count++];

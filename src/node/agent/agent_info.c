@@ -10,7 +10,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-/* The value of NAME=value or NAME: value in a text file. */
+/* Copies the value from the first line of the form NAME=value or NAME: value in a text file. */
 static void line_value(const char *file, const char *name, char *out, size_t n)
 {
     struct buf buf_auto text = BUF_INIT;

@@ -11,24 +11,24 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-/* One job: what it needs of its pod, copied, and its results. Only `done` may touch the pod. */
+/* A job holds a copy of the pod data that it needs, and its results. Only `done` may access the pod itself. */
 struct agent_job {
     uv_work_t work;
     struct agent_pod *pod;
     struct agent *agent;
     struct pod_brief brief;
-    int cancel; /* an eventfd */
+    int cancel; /* An eventfd that interrupts the job. */
     void (*run)(struct agent_job *j);
     void (*done)(struct agent_job *j, struct agent_pod *p);
     struct pod_step step;
-    unsigned attempt;  /* of the sandbox or the container */
-    bool guarded;      /* the network's thread knows the pod's sandbox */
-    uint64_t revision; /* of the masters' last message about the pod */
+    unsigned attempt;  /* The attempt number of the sandbox or container. */
+    bool guarded;      /* The sandbox is registered with the network thread. */
+    uint64_t revision; /* The revision of the masters' last message about the pod. */
     int rc;
     const char *reason;
     struct error err;
-    bool lost;           /* the sandbox has gone meanwhile */
-    bool awaits_masters; /* what it needs is not known yet */
+    bool lost;           /* The sandbox disappeared while the job ran. */
+    bool awaits_masters; /* The pod's ConfigMaps and Secrets have not arrived yet. */
     struct pod_sandbox_made sandbox;
     char container[64], id[WORKER_ID];
     struct container_made made;
@@ -145,7 +145,7 @@ void agent_job_cut(struct agent_pod *p)
 
 /* --- steps --- */
 
-/* Some may have ended already, as after a restart of the machine. */
+/* Stops the job's containers, except those that have already exited, for example because the machine rebooted. */
 static void stop_run(struct agent_job *j)
 {
     struct runtime_pod pod = job_pod(j);
@@ -171,8 +171,8 @@ static void note_reference(void *any, const struct kind *kind, struct str name)
     *(bool *)any = true;
 }
 
-/* An agent that has just started knows no secrets until the masters send them again. A master that
- * cannot decrypt one sends none. */
+/* Returns whether the pod references objects that the masters have not sent. A restarted agent has no Secrets until the
+ * masters send them again, and a master that cannot decrypt one Secret sends none. */
 static bool awaits_masters(const struct pod_brief *b)
 {
     bool any = false;
@@ -181,7 +181,7 @@ static bool awaits_masters(const struct pod_brief *b)
     return any;
 }
 
-/* Before the sandbox gives its address back, which another pod may then get. */
+/* Removes the pod's host ports and policies. This must precede the release of its address, which can be reused. */
 static void unguard(struct agent_job *j)
 {
     if (j->brief.ip[0]) agent_host_ports(j->agent, &j->brief, NULL);
@@ -216,7 +216,7 @@ static void setup_run(struct agent_job *j)
     j->guarded = !j->rc;
     if (!j->rc) return;
     agent_host_ports(j->agent, &j->brief, NULL);
-    agent_pod_unguard(j->agent, j->sandbox.ip); /* the next attempt makes another sandbox */
+    agent_pod_unguard(j->agent, j->sandbox.ip); /* The next attempt creates a new sandbox. */
     j->reason = "FailedCreatePodSandBox";
 }
 
@@ -263,7 +263,7 @@ static void setup_done(struct agent_job *j, struct agent_pod *p)
         snprintf(p->brief.ip, sizeof p->brief.ip, "%s", j->sandbox.ip);
         snprintf(p->brief.more_ips, sizeof p->brief.more_ips, "%s", j->sandbox.more_ips);
         p->since_ms = agent_now_ms(p->agent);
-        p->refresh = true; /* learns when tokens must be renewed */
+        p->refresh = true; /* The refresh determines when the pod's tokens must be renewed. */
         pod_worker_setup_done(&p->worker, j->sandbox.ip, j->sandbox.more_ips);
         return;
     }
@@ -277,7 +277,7 @@ static void setup_done(struct agent_job *j, struct agent_pod *p)
         agent_pod_fail(p, CSI_LIMIT_EXCEEDED, j->err.text, 0);
 }
 
-/* All its containers run for the first time. */
+/* Records the pod's startup time in the metrics when the pod first reaches the Running phase. */
 static void note_start(struct agent_pod *p, uint64_t now_ms)
 {
     if (!p->told_ms || strcmp(pod_worker_phase(&p->worker), "Running") != 0) return;
@@ -297,15 +297,16 @@ static void start_done(struct agent_job *j, struct agent_pod *p)
         note_start(p, now_ms);
         return;
     }
-    if (j->rc == E_GONE ||
-        j->lost) { /* the pod ends, or needs a new sandbox: no fault of its own */
+    if (j->rc == E_GONE || j->lost) {
+        /* The container is not at fault, because the pod is terminating or needs a new sandbox. */
         p->worker.busy = false;
         if (j->lost) agent_pod_lost(p);
         return;
     }
     trace_warn("node", "%s/%s: container %s: %s: %s", p->brief.ns, p->brief.name, j->container,
                j->reason, j->err.text);
-    bool image = strstr(j->reason, "Image") != NULL; /* another Event has the text */
+    /* For an image error, a separate Event already has the full error text. */
+    bool image = strstr(j->reason, "Image") != NULL;
     mem_auto char *text = mem_printf("Error: %s", image ? j->reason : j->err.text);
     agent_event(p->agent, &p->brief, j->container, true, "Failed", text);
     pod_worker_start_failed(&p->worker, i, j->reason, j->err.text, now_ms, clock_wall_s());
@@ -464,7 +465,7 @@ void agent_job_probe(struct agent_pod *p, unsigned container, enum probe_kind ki
     job_begin(j);
 }
 
-/* --- ends that nobody asked for --- */
+/* --- containers that exit on their own --- */
 
 static void exit_job_run(struct agent_job *j)
 {

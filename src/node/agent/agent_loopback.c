@@ -1,5 +1,5 @@
-/* Masters that listen on this machine's loopback addresses, as those of 'logship up': pods get a way
- * there. Such a machine has several nodes, with addresses of their own. */
+/* Lets pods reach masters that listen on this machine's loopback addresses, as the masters of `logship up` do. Such a
+ * machine runs several nodes, each with its own address. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"

@@ -1,5 +1,5 @@
-/* Whether the node obeys the masters that it is connected to (node/link/masters_seen.h). While it does
- * not, it goes on as if there were no masters, and tells them why as its Ready condition. */
+/* Decides whether the node trusts the masters that it is connected to (node/link/masters_seen.h). While it does not
+ * trust them, the node behaves as if there were no masters, and reports the reason in its Ready condition. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"

@@ -1,21 +1,21 @@
-/* The node's metrics, with the names that kubelets and cAdvisor give them. */
+/* Writes the node's Prometheus metrics under the names that the kubelet and cAdvisor use. */
 #include "node/agent/agent.h"
 
 #include "base/metric_text.h"
 
-/* A running container, as measured now. */
+/* The current measurements of a running container. */
 struct sample {
     const struct agent_pod *pod;
     const struct worker_container *container;
     struct container_usage used;
-    struct cgroup_details more; /* only for cAdvisor's page */
+    struct cgroup_details more; /* This is filled in only for the cAdvisor page. */
 };
 struct samples {
     struct sample *items;
     size_t count, cap;
 };
 
-/* A metric of each container. */
+/* A metric that has one value for each container. */
 struct metric_family {
     const char *name, *type, *help;
     double (*value)(const struct sample *s);
@@ -150,7 +150,7 @@ static void put_family(const struct metric_family *f, const struct samples *all,
     }
 }
 
-/* The containers of a pod follow each other. */
+/* Appends the totals for each pod. This relies on the samples of a pod's containers being adjacent. */
 static void put_pods(const struct samples *all, struct buf *text)
 {
     static const char *const names[] = {"pod_cpu_usage_seconds_total",

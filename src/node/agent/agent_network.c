@@ -1,10 +1,10 @@
-/* The node's place in the cluster's network: its pod ranges, its address, and the thread that serves
- * the network.
+/* Manages the node's pod ranges, its IP address, and the thread that implements the cluster's network on this node.
  *
- * The masters record the ranges and name them in each welcome; --pod-cidr is a wish. The node's
- * address is --address, or the one from which it reaches the masters, or, if they are on this
- * machine, the first of its pod range. A file keeps both for the next start, which may come before
- * the masters answer. Nodes with a network of their user's take no part. */
+ * The masters record the pod ranges and send them in each welcome message; --pod-cidr is only a request. The node's
+ * address is --address if that is given, and otherwise the address from which the node reaches the masters. If the
+ * masters are on this machine, it is the first address of the pod range. A file stores the ranges and the address,
+ * because the agent may start again while the masters are unreachable. Nodes whose user provides the pod network (--cri
+ * or --cni-conf) do not use pod ranges from the masters. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
@@ -15,7 +15,7 @@
 
 #include <stdio.h>
 
-/* What nodes used before masters gave them ranges; they still do at such masters. */
+/* The default pod range for a node whose masters are an older version that does not assign ranges. */
 #define FORMER_RANGE "10.88.0.0/24"
 
 static bool takes_part(const struct agent *a)
@@ -38,7 +38,7 @@ static void own_write(const struct agent *a)
     if (own_file_write(n->dir, &own, &err) < 0) trace_warn("node", "%s", err.text);
 }
 
-/* --- the thread --- */
+/* --- the network thread --- */
 
 static void network_serve(struct agent *a)
 {
@@ -76,7 +76,7 @@ static istr address_find(const struct agent *a)
     return istr_of("127.0.0.1");
 }
 
-/* The node has an address of each family that its pods have. */
+/* Finds the node's address in the other IP family, so that the node has one for each family that its pods use. */
 static void other_address_update(struct agent *a)
 {
     const struct pod_network *pods = &a->network.pods;
@@ -90,7 +90,7 @@ static void other_address_update(struct agent *a)
             a->info.other_address = istr_of(ip_text(interface.other, text));
 }
 
-/* False: it has not changed. */
+/* Determines the node's address, and moves the node's server to it. Returns false if the address did not change. */
 static bool address_update(struct agent *a)
 {
     struct error err = {0};
@@ -119,7 +119,7 @@ void agent_network_start(struct agent *a)
 
 /* --- the ranges --- */
 
-/* Pods get the MTU of the machine's own network. */
+/* Gives pods the MTU of the interface that has the node's address. */
 static void mtu_choose(struct agent *a)
 {
     struct interface interface;
@@ -128,13 +128,14 @@ static void mtu_choose(struct agent *a)
     if (own && interface_find(ip, &interface)) a->network.pods.mtu = interface.mtu;
 }
 
-/* What an earlier agent knew, else what the flags say. */
+/* Restores the ranges that the previous agent saved. If it saved no pod ranges, those from --pod-cidr are used. */
 static void own_recall(struct agent *a)
 {
     struct agent_network *n = &a->network;
     struct own_file own;
     own_file_read(n->dir, &own);
-    if (!own.range_count && n->wanted_count) { /* perhaps an earlier release has run here */
+    if (!own.range_count && n->wanted_count) {
+        /* An older version may have run here and left its masquerading rules behind. */
         pod_device_name(n->wanted[0], n->device);
         network_stop_masquerading(n->device);
         memcpy(own.ranges, n->wanted, sizeof own.ranges);
@@ -154,7 +155,7 @@ static int device_make(const struct agent *a, const struct pod_network *pods, st
     return pod_device_make(a->dir, &ranges, err);
 }
 
-/* An address that an earlier agent had may be another machine's now. */
+/* Restores the previous agent's address only if this machine still has it, because it may have moved to another one. */
 static void address_recall(struct agent *a)
 {
     struct own_file own;
@@ -167,7 +168,8 @@ static void address_recall(struct agent *a)
                                             : istr_of("127.0.0.1");
 }
 
-/* Another node has the range: this one goes on without, until the masters have said theirs. */
+/* Creates the pod network device at startup. If another node on this machine has the range, this node continues without
+ * a pod range until the masters assign one. */
 static int device_make_first(struct agent *a, struct error *err)
 {
     struct agent_network *n = &a->network;
@@ -195,7 +197,8 @@ int agent_network_open(struct agent *a, struct error *err)
     if (rc == 0) rc = device_make_first(a, err);
     address_recall(a);
     mtu_choose(a);
-    own_write(a); /* also if the masters never answer: the device has to be found again */
+    /* Save the ranges now, so that the device can be found again even if the masters never answer. */
+    own_write(a);
     return rc;
 }
 
@@ -242,12 +245,12 @@ static int ranges_take(struct agent *a, const struct pod_network *told, struct e
     if (rc == 0) rc = runtime_set_network(a->runtime, told, err);
     if (rc < 0) return rc;
     a->network.pods = *told;
-    a->checked_ms = 0; /* the runtime can run pods now */
+    a->checked_ms = 0; /* Check the runtime at the next poll, because it can run pods now. */
     own_write(a);
     return 0;
 }
 
-/* False: they are as before. */
+/* Parses `text` into `ranges`. Returns false if the text is invalid or the ranges are unchanged. */
 static bool text_take(struct str text, struct ip_range ranges[2], unsigned *range_count)
 {
     struct ip_range told[2] = {0};
@@ -259,7 +262,8 @@ static bool text_take(struct str text, struct ip_range ranges[2], unsigned *rang
     return true;
 }
 
-/* False: the node goes on without them, says why, and tries again. */
+/* Applies the pod ranges that the masters assigned. Returns false if that fails; the node then continues without them,
+ * reports the reason, and retries later. */
 static bool ranges_try(struct agent *a)
 {
     struct agent_network *n = &a->network;

@@ -1,9 +1,8 @@
-/* Removes what is left of pods that neither the masters nor the node's own files know: sandboxes,
- * directories, logs. An agent whose state file was lost leaves such, or one that was ended while it
- * removed a pod.
+/* Removes the sandboxes, directories and logs of pods that are known neither to the masters nor to the node's state
+ * files. Such leftovers appear when a state file is lost, or when an agent is killed while it removes a pod.
  *
- * Only the masters can say that a pod does not exist. So nothing is removed before they have sent all
- * pods of this connection, nor while they cannot be reached. */
+ * Only the masters can confirm that a pod does not exist. Nothing is therefore removed before they have sent all pods
+ * on the current connection, or while they are unreachable. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
@@ -14,7 +13,7 @@ enum { ORPHANS_MS = 60 * 1000 };
 struct orphans {
     uv_work_t work;
     struct agent *agent;
-    struct map uids; /* text -> itself */
+    struct map uids; /* A set of pod UIDs, in which each UID string is both key and value. */
 };
 
 static bool pods_are_known(const struct agent *a)
@@ -56,7 +55,7 @@ static void remove_done(uv_work_t *work, int status)
     orphans_free(work->data);
 }
 
-/* Forgets those that the agent knows. */
+/* Removes the pods that the agent knows from the set, which leaves the orphans. */
 static void orphans_pick(struct orphans *o)
 {
     struct map unknown = {0};

@@ -1,5 +1,5 @@
-/* The pods of a node: takes messages about them, begins their steps and probes, and reports their
- * status. */
+/* Manages the node's pods: it handles the masters' messages about them, starts their steps and probes, and reports
+ * their status. */
 #include "node/agent/agent.h"
 
 #include "base/clock.h"
@@ -54,7 +54,8 @@ static void pod_send_status(struct agent_pod *p)
     }
 }
 
-/* Containers that never started only fail when the pod is gone; Jobs count it then. */
+/* Returns whether the terminal phase of a cleaned-up pod still has to be reported. Containers that never started count
+ * as failed only after the pod's teardown, and Jobs need that phase to count the pod. */
 static bool last_phase_is_due(const struct agent_pod *p)
 {
     struct mp phase = mp_get(mp_read(p->reported.data, p->reported.len), "phase");
@@ -69,7 +70,8 @@ static void pod_report(struct agent_pod *p)
     if (p->is_static && uid_equal(&p->mirror, &none)) return;
     if (p->cleaned_up && p->deletion_requested) {
         if (last_phase_is_due(p)) pod_send_status(p);
-        if (p->unmounting) return; /* the pod's object protects its claims meanwhile */
+        /* Keep the Pod object until its volumes are unmounted, because it protects its PersistentVolumeClaims. */
+        if (p->unmounting) return;
         struct node_message m = pod_message(p, NODE_MESSAGE_POD_STOPPED);
         master_link_say(&p->agent->link, &m);
     } else if (!p->ended_elsewhere) {
@@ -84,7 +86,7 @@ static void pod_on_wake(uv_timer_t *timer)
     agent_pod_step(timer->data);
 }
 
-/* The agent's notes grow with ephemeral containers. */
+/* Grows p->containers to match the pod worker, which gains containers when ephemeral ones are added. */
 static void pod_fit_notes(struct agent_pod *p)
 {
     unsigned count = p->worker.count;
@@ -119,7 +121,7 @@ void agent_pod_lost(struct agent_pod *p)
     pod_worker_sandbox_lost(&p->worker);
 }
 
-/* Ends a pod that has run longer than its activeDeadlineSeconds. */
+/* Fails a pod that has run longer than its activeDeadlineSeconds. */
 static void pod_check_deadline(struct agent_pod *p, uint64_t *wake_ms)
 {
     struct mp limit = doc_path(p->brief.body, "spec.activeDeadlineSeconds");
@@ -147,13 +149,14 @@ static void pod_begin_probes(struct agent_pod *p, uint64_t *wake_ms)
     }
 }
 
-/* Updates the pod's volumes if nothing else is done with it. */
+/* Starts an update of the pod's volumes if one is due and no step is running. */
 static void pod_begin_refresh(struct agent_pod *p, uint64_t *wake_ms)
 {
     if (p->worker.busy || p->worker.stopping || p->worker.sandbox != SANDBOX_READY) return;
     if (p->renew_s && clock_wall_s() >= p->renew_s) p->refresh = true;
     if (p->refresh) {
-        p->worker.busy = true; /* a refresh is no step, but must not run beside one */
+        /* A refresh is not a step, but it must not run concurrently with one. */
+        p->worker.busy = true;
         agent_job_step(p, (struct pod_step){.kind = STEP_NONE});
     } else if (p->renew_s) {
         wake_by(wake_ms, from_now(p->agent, p->renew_s));
@@ -175,7 +178,8 @@ void agent_pod_step_soon(struct agent_pod *p)
 void agent_pod_step(struct agent_pod *p)
 {
     struct agent *a = p->agent;
-    if (a->stopping) { /* begin no step, but save the result of the last one */
+    if (a->stopping) {
+        /* During shutdown no step starts, but the result of the last one must be saved. */
         agent_pod_save(p);
         return;
     }
@@ -192,12 +196,12 @@ void agent_pod_step(struct agent_pod *p)
     }
     if (s.kind == STEP_GONE) {
         p->cleaned_up = true;
-        csi_release(a->csi,
-                    str_of(p->brief.uid)); /* a pod that had ended elsewhere has no teardown */
+        /* A pod that ended elsewhere has no teardown step that would release its volumes. */
+        csi_release(a->csi, str_of(p->brief.uid));
     }
     p->unmounting = p->cleaned_up && csi_is_mounted(a->csi, str_of(p->brief.uid));
     if (p->cleaned_up && p->object_removed) {
-        if (p->jobs) return; /* the last one comes here again */
+        if (p->jobs) return; /* The last job calls this function again. */
         agent_pod_forget(p);
         agent_pod_free(p);
         return;
@@ -263,7 +267,7 @@ static void pod_stop(struct agent_pod *p, uint64_t grace_ms)
     if (pod_worker_stop(&p->worker, grace, agent_now_ms(p->agent))) agent_job_cut(p);
 }
 
-/* Do the files of the pod's volumes depend on what has changed? */
+/* Returns whether the pod's labels or annotations changed, which the files in its volumes can contain. */
 static bool pod_files_changed(const struct doc *before, const struct doc *now)
 {
     return !mp_same(doc_path(before, "metadata.labels"), doc_path(now, "metadata.labels")) ||
@@ -278,13 +282,15 @@ static void pod_take_status(struct agent_pod *p, const struct node_message *m)
     p->revision = m->revision;
     p->info.generation = m->generation;
     p->sync = p->agent->sync;
-    buf_clear(&p->reported); /* compare the next status with the one that the masters hold */
+    /* The next status must be compared with the one that the masters have. */
+    buf_clear(&p->reported);
     if (p->master_status) buf_append(&p->reported, p->master_status->bytes, p->master_status->len);
 }
 
 static void pod_update(struct agent_pod *p, const struct node_message *m)
 {
-    /* A pod's references never change: without any, the master could not decrypt a Secret. */
+    /* The objects that a pod references never change. If a later message carries none of them, the master could not
+     * decrypt a Secret, so the pod keeps the previous ones. */
     bool told = m->needs.n && (mp_read(m->needs.p, m->needs.n).count > 0 || !p->brief.needs);
     struct doc *needs = told ? doc_new(m->needs.p, m->needs.n) : doc_ref(p->brief.needs);
     struct doc *body = doc_new(m->body.p, m->body.n);
@@ -332,7 +338,8 @@ void agent_pod_on_desired_state(struct agent *a, const struct node_message *m)
     struct mp phase = mp_get(doc_root(p->master_status), "phase");
     bool failed_by_others =
         mp_is(phase, "Failed") && strcmp(pod_worker_phase(&p->worker), "Failed") != 0;
-    if (failed_by_others && !p->ended_elsewhere) { /* evicted: stop it, and report no more status */
+    if (failed_by_others && !p->ended_elsewhere) {
+        /* The pod was evicted, so stop it and no longer report its status. */
         p->ended_elsewhere = true;
         pod_stop(p, GRACE_REMOVED_MS);
     }
@@ -342,7 +349,7 @@ void agent_pod_on_desired_state(struct agent *a, const struct node_message *m)
 void agent_pod_on_removed(struct agent *a, const struct uid *uid)
 {
     struct agent_pod *p = pod_find(a, uid);
-    if (!p) { /* perhaps a mirror pod */
+    if (!p) { /* The UID may be that of a mirror pod. */
         agent_static_on_removed(a, uid);
         return;
     }

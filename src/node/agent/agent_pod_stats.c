@@ -1,4 +1,4 @@
-/* Metrics of what was measured at the last upkeep: pods' networks and their claims. */
+/* Writes metrics of the pods' network traffic and PersistentVolumeClaims, as measured by the last housekeeping run. */
 #include "node/agent/agent.h"
 
 #include "base/metric_text.h"
@@ -46,9 +46,9 @@ static uint64_t claim_stat(const struct claim_stats *c, unsigned which)
     return all[which];
 }
 
-/* Several pods of the node may share a claim. */
+/* A PersistentVolumeClaim that is reported only once, even if several pods on the node share it. */
 struct shared_claim {
-    char *key; /* "namespace/name" */
+    char *key; /* The key has the form "namespace/name". */
     const char *ns;
     const struct claim_stats *stats;
 };

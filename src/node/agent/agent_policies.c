@@ -1,15 +1,16 @@
-/* Pods and the network's thread: a pod's containers wait until its network policies are in force; and
- * the Node says when the machine drops pods' packets. */
+/* Connects pods to the network thread. A pod's containers wait until its network policies are enforced, and the Node's
+ * conditions report when the machine drops the packets of pods. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
 
 enum {
-    TRY_MS = 1000, /* the thread may have to be replaced in between */
+    /* The wait is split into short attempts, so that the network thread can be replaced between them. */
+    TRY_MS = 1000,
     TRIES = 30
 };
 
-/* The pod's addresses, as the runtime tells them. */
+/* Parses the addresses that the runtime reported for the sandbox, and returns how many there are. */
 static unsigned read_ips(const struct pod_sandbox_made *s, struct ip ips[2])
 {
     struct str rest = str_of(s->more_ips), word;
@@ -38,7 +39,8 @@ int agent_pod_guard(struct agent *a, const struct pod_brief *b, const struct pod
                                      .ip_count = read_ips(s, ips),
                                      .revision = revision};
     int rc = 0;
-    if (!pod.ip_count) return 0; /* it has the node's network, or one of the user's */
+    /* The pod uses the host network, or a network that the user provides. */
+    if (!pod.ip_count) return 0;
     agent_host_ports(a, b, ips);
     for (unsigned i = 0; i < TRIES; i++) {
         rc = pod_try(a, &pod, err);
@@ -56,7 +58,7 @@ void agent_pod_unguard(struct agent *a, const char *text)
     pthread_rwlock_unlock(&a->network.lock);
 }
 
-/* Takes over the present message of one of the Node's conditions. True: it has changed. */
+/* Fetches the current message for one of the Node's conditions into *kept. Returns true if it has changed. */
 static bool condition_update(struct network *n, void (*put)(struct network *, struct buf *),
                              struct buf *kept, const char **fact)
 {

@@ -1,5 +1,5 @@
-/* Looks at the runtime: which containers have ended, which sandboxes are gone, and whether it can
- * run pods. */
+/* Polls the container runtime to find out which containers have exited, which sandboxes have disappeared, and whether
+ * the runtime can run pods. */
 #include "node/agent/agent.h"
 
 #include "base/clock.h"
@@ -13,10 +13,11 @@ struct poll {
     uv_work_t work;
     struct agent *agent;
     uint64_t began_ms;
-    bool check; /* ask also whether the runtime works */
+    bool check; /* This poll also checks the health of the runtime. */
     int rc;
     struct runtime_list list;
-    struct map running, ready; /* ids of containers and sandboxes */
+    /* The running containers and the ready sandboxes, keyed by ID. */
+    struct map running, ready;
     struct error err;
     struct buf problem, advice;
 };
@@ -33,7 +34,7 @@ static void poll_run(uv_work_t *work)
     counts->relisted_us = began_us;
 }
 
-/* --- what the lists say --- */
+/* --- evaluating the runtime's lists --- */
 
 static void poll_index(struct poll *l)
 {
@@ -52,14 +53,15 @@ static bool has(const struct map *ids, const char *id)
     return map_get(ids, id, strlen(id)) != NULL;
 }
 
-/* Containers may run on without it. */
+/* Returns whether the pod's sandbox has disappeared. Its containers may still be running without it. */
 static bool sandbox_is_lost(const struct poll *l, const struct agent_pod *p)
 {
     return p->worker.sandbox == SANDBOX_READY && p->since_ms < l->began_ms &&
            !has(&l->ready, p->brief.sandbox);
 }
 
-/* What began after the lists were asked for may be missing in them. */
+/* Compares a pod with the runtime's lists. A sandbox or container that started after the poll began is ignored, because
+ * it may be missing from the lists. */
 static void pod_compare(const struct poll *l, struct agent_pod *p)
 {
     bool gone =
@@ -90,7 +92,7 @@ static void poll_note_problem(struct agent *a, const struct poll *l)
     agent_send_node_status(a);
 }
 
-/* Logged once, and again when it changes. */
+/* Logs the runtime's warning once, and again whenever it changes. */
 static void poll_note_advice(struct agent *a, const struct poll *l)
 {
     struct str now = {l->advice.data, l->advice.len};

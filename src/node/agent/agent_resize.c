@@ -6,7 +6,8 @@
 
 #include <stdlib.h>
 
-/* Pods that the masters have not sent again since a reconnection count too, because they run. */
+/* Returns whether the pod occupies resources. A pod that the masters have not sent again since a reconnection also
+ * counts, because it is still running. */
 static bool pod_holds_resources(const struct agent_pod *p)
 {
     return !p->cleaned_up && !p->ended_elsewhere && !p->refused && !pod_worker_is_over(&p->worker);
@@ -50,7 +51,7 @@ static void resize_begin(struct agent_pod *p, struct doc *desired)
     pod_replace_body(p, desired);
     p->info.resize_generation = p->info.generation;
     p->info.resize_since_s = clock_wall_s();
-    p->refresh = true; /* Volumes of the downward API show the resources. */
+    p->refresh = true; /* Downward API volumes can contain the resources. */
     agent_event(p->agent, &p->brief, NULL, false, "ResizeStarted", "Pod resize started");
 }
 
@@ -73,7 +74,7 @@ void agent_resize_take(struct agent_pod *p, struct doc *desired)
     }
 }
 
-/* Pods of higher priority come first, and then those that have waited longest. */
+/* Orders deferred resizes by descending pod priority, and then by the longest wait. */
 static int compare_deferred(const void *x, const void *y)
 {
     const struct agent_pod *a = *(struct agent_pod *const *)x, *b = *(struct agent_pod *const *)y;

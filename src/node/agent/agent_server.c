@@ -1,4 +1,4 @@
-/* What the node's server asks the agent for (node/server/server.h). */
+/* Implements the callbacks through which the node's server (node/server/server.h) gets data from the agent. */
 #include "node/agent/agent.h"
 
 #include "proto/node/reach.h"
@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-/* The pod that the masters still have, if there are two of the name. */
+/* Finds a pod by name. If two pods have the name, it prefers the one whose object still exists. */
 static struct agent_pod *pod_by_name(struct agent *a, struct str ns, struct str name,
                                      struct error *err)
 {
@@ -31,12 +31,12 @@ static struct worker_container *container_by_name(const struct agent_pod *p, str
 
 /* --- exec, attach, port-forward --- */
 
-/* The runtime is asked on a worker thread. */
+/* A job that requests a streaming URL from the runtime on a worker thread. */
 struct stream_job {
     uv_work_t work;
     struct agent *agent;
     const struct stream_request *request;
-    char id[WORKER_ID]; /* of the container or the sandbox */
+    char id[WORKER_ID]; /* The ID of the container, or of the sandbox for port forwarding. */
     char *url;
     struct error err;
     stream_url_then *then;
@@ -122,7 +122,7 @@ static void source_stream_url(void *ctx, const struct stream_request *request,
 
 /* --- logs --- */
 
-/* The number of the run whose log is asked for, or E_INVALID. */
+/* Returns the attempt number of the container run whose log is requested, or E_INVALID if there is no such run. */
 static int log_attempt(const struct agent_pod *p, const struct worker_container *c, bool previous,
                        struct error *err)
 {
@@ -173,7 +173,7 @@ static int source_pod_address(void *ctx, struct str ns, struct str pod, char ip[
     return reach_allows(ip) ? 0 : error_set(err, E_INVALID, "address not allowed");
 }
 
-/* --- pages --- */
+/* --- pod lists, statistics and metrics --- */
 
 #define POD_NAMES(p)                                                                               \
     FIELD_TEXT("name", (p)->brief.name), FIELD_TEXT("namespace", (p)->brief.ns),                   \
@@ -187,7 +187,7 @@ static void add_pod(const struct agent_pod *p, struct record_list *list)
                      FIELD_COPY("spec", body), OMIT_EMPTY(FIELD_VALUE("status", &p->reported))));
 }
 
-/* As a kubelet has it from the runtime: names and images. */
+/* Adds a pod with only its names and images, which is what a kubelet reports from the runtime. */
 static void add_running_pod(const struct agent_pod *p, struct record_list *list)
 {
     record_list_auto struct record_list containers = {0};

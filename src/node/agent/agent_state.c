@@ -1,7 +1,7 @@
-/* Saves pods to files, so that a restarted agent takes over their containers.
+/* Saves pods to files, so that a restarted agent can take over their containers.
  *
- * A file holds what the masters cannot send again: which containers run, how often they restarted
- * and how they ended. It never holds the contents of secrets: the masters send those again. */
+ * A file holds the state that the masters cannot send again: which containers are running, how often they have
+ * restarted, and how they exited. It never holds the contents of Secrets, because the masters send those again. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
@@ -82,8 +82,8 @@ void agent_pod_save(struct agent_pod *p)
 {
     struct buf buf_auto now = BUF_INIT;
     struct error err = {0};
-    if (p->refused && !p->ended_elsewhere)
-        return; /* until the masters know it, a new agent decides again */
+    /* A rejection is not saved until the masters have recorded it, so that a new agent decides again. */
+    if (p->refused && !p->ended_elsewhere) return;
     put_pod(p, &now);
     if (now.len == p->saved.len && memcmp(now.data, p->saved.data, now.len) == 0) return;
     mem_auto char *file = state_file(p);
@@ -102,7 +102,7 @@ void agent_pod_forget(struct agent_pod *p)
     path_remove_tree(logs);
 }
 
-/* --- loading: files of earlier releases lack members, so what cannot be read is passed over --- */
+/* --- loading; unreadable fields are skipped, because files from older versions lack some --- */
 
 static void get_end(struct mp m, struct container_end *end)
 {
@@ -115,7 +115,7 @@ static void get_container(struct mp m, struct pod_worker *w)
     for (unsigned i = 0; i < w->count; i++) {
         struct worker_container *c = &w->containers[i];
         if (!mp_is(mp_get(m, "name"), c->name)) continue;
-        c->wanted[0] = '\0'; /* unknown, unless the file says it */
+        c->wanted[0] = '\0'; /* The wanted image is unknown unless the file has it. */
         record_read(&container_layout, m, c, NULL);
         if (c->state != CONTAINER_RUNNING && c->state != CONTAINER_ENDED)
             c->state = CONTAINER_WAITING;
@@ -133,7 +133,8 @@ static void load_sandbox(struct agent_pod *p)
     snprintf(w->more_ips, sizeof w->more_ips, "%s", p->brief.more_ips);
     if (w->sandbox > SANDBOX_RELEASED) w->sandbox = SANDBOX_NONE;
     p->refresh = w->sandbox == SANDBOX_READY;
-    /* An agent that used no runtime interface ran it: its containers were ended at the start. */
+    /* A sandbox without an ID comes from an older version that did not use CRI. Its containers were killed at
+     * startup. */
     if (w->sandbox == SANDBOX_READY && !p->brief.sandbox[0]) pod_worker_sandbox_lost(w);
     if (w->sandbox == SANDBOX_NONE) w->ip[0] = w->more_ips[0] = '\0';
 }
@@ -148,7 +149,8 @@ static void load_pod(struct agent *a, struct mp m)
     struct agent_pod *p = agent_pod_add(a, &uid, ns, name, doc_new(body.raw.p, body.raw.n));
     p->told_ms = 0;
     record_read(&pod_layout, m, p, NULL);
-    bool stopping = p->worker.stopping; /* the time of grace begins anew, below */
+    /* The flag is cleared here so that pod_worker_stop restarts the grace period below. */
+    bool stopping = p->worker.stopping;
     p->worker.stopping = false;
     for (struct mp_iter it = mp_items(mp_get(m, "containers")); mp_iter_next(&it);) {
         get_container(it.value, &p->worker);

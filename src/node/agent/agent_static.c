@@ -1,5 +1,4 @@
-/* Static pods: runs what the files of --pod-manifest-path say, and has the masters show it as mirror
- * pods. */
+/* Runs the static pods that the files in --pod-manifest-path describe, and creates a mirror pod for each in the API. */
 #include "node/agent/agent.h"
 
 #include "base/mem.h"
@@ -14,13 +13,13 @@
 
 enum { API_MS = 10000, MANIFEST_MAX = 1 << 20 };
 
-/* What the agent notes of a static pod beside its state as a pod. */
+/* The agent's bookkeeping for a static pod, in addition to its struct agent_pod. */
 struct static_pod {
     struct manifest manifest;
     struct agent_pod *pod;
-    struct uid mirror; /* zero: the masters show none */
-    bool seen;         /* its file is still there */
-    bool asking;       /* a job creates or deletes the mirror pod */
+    struct uid mirror; /* The UID of the mirror pod, or zero if the masters have none. */
+    bool seen;         /* The latest scan found the pod's manifest file. */
+    bool asking;       /* A job is sending an API request for the mirror pod. */
 };
 
 static struct static_pod *static_find(struct agent *a, struct str ns, struct str name)
@@ -37,7 +36,7 @@ static struct static_pod *static_find(struct agent *a, struct str ns, struct str
 struct mirror_job {
     uv_work_t work;
     struct agent *agent;
-    struct uid pod; /* the static pod's, or zero */
+    struct uid pod; /* The UID of the static pod, or zero if the job deletes a mirror pod. */
     char *method, *path, *body;
     int status;
     struct error err;
@@ -146,7 +145,8 @@ static void static_add(struct agent *a, struct manifest *m)
     struct static_pod *s = mem_new(struct static_pod);
     s->manifest = *m;
     s->seen = true;
-    s->pod = map_get(&a->pods, m->uid.bytes, sizeof m->uid.bytes); /* taken over at the start */
+    /* The pod may already have been loaded from its state file at startup. */
+    s->pod = map_get(&a->pods, m->uid.bytes, sizeof m->uid.bytes);
     if (!s->pod)
         s->pod = agent_pod_add(a, &m->uid, str_of(m->ns), str_of(m->name), doc_ref(m->body));
     s->pod->is_static = true;
@@ -155,7 +155,7 @@ static void static_add(struct agent *a, struct manifest *m)
     agent_pod_step(s->pod);
 }
 
-/* Says what is wrong with a file, unless it was said at the last look. */
+/* Logs why a manifest file is rejected, unless the previous scan already logged the same problem. */
 static void file_refuse(struct agent *a, const char *path, const char *why, struct buf *problems)
 {
     const struct buf *told = &a->manifest_problems;
@@ -166,7 +166,8 @@ static void file_refuse(struct agent *a, const char *path, const char *why, stru
     trace_warn("node", "%.*s", (int)n - 1, line);
 }
 
-/* A changed file is another pod, but of the same name: it starts after the earlier one has ended. */
+/* Returns whether an earlier pod still has the manifest's name. A changed file describes a new pod with the same name,
+ * which must not start until the earlier one has terminated. */
 static bool name_is_taken(struct agent *a, const struct manifest *m)
 {
     struct agent_pod *p;
@@ -206,8 +207,8 @@ static void static_remove(struct agent *a, struct static_pod *s)
 {
     static const struct uid none;
     struct uid uid = s->manifest.uid;
-    if (!uid_equal(&s->mirror,
-                   &none)) /* without the masters, this is done when they send it again */
+    /* If the masters are unreachable now, the mirror pod is deleted when they next send it. */
+    if (!uid_equal(&s->mirror, &none))
         mirror_delete(a, str_of(s->manifest.ns), str_of(s->manifest.name), &s->mirror);
     map_del(&a->statics, uid.bytes, sizeof uid.bytes);
     s->pod->is_static = false;
@@ -216,7 +217,7 @@ static void static_remove(struct agent *a, struct static_pod *s)
     agent_pod_on_removed(a, &uid);
 }
 
-/* Pods of an earlier agent whose files are gone. */
+/* Removes static pods that were loaded from a previous agent's state, but whose manifest files no longer exist. */
 static void remove_forgotten(struct agent *a)
 {
     struct agent_pod *p;
@@ -237,7 +238,8 @@ void agent_static_look(struct agent *a)
     struct buf problems = BUF_INIT;
     struct dirent *entry;
     if (!dir) remove_forgotten(a);
-    if (!d) return; /* perhaps only for now: the pods stay */
+    /* The directory may be unreadable only temporarily, so the pods keep running. */
+    if (!d) return;
     a->statics_wait = false;
     for (size_t i = 0; (s = map_next(&a->statics, &i));) s->seen = false;
     while ((entry = readdir(d))) {

@@ -1,4 +1,5 @@
-/* What the node, its pods and their containers use, in the form of a kubelet's /stats/summary. */
+/* Writes the resource usage of the node, its pods and their containers in the format of the kubelet's
+ * /stats/summary. */
 #include "node/agent/agent.h"
 
 #include "base/clock.h"
@@ -7,14 +8,16 @@
 
 #include <sys/statvfs.h>
 
-/* Of a container, a pod or the node. */
+/* The resource usage of a container, a pod or the node. */
 struct amounts {
-    uint64_t cpu_us, memory; /* since the start; now */
-    uint64_t cpu_rate;       /* millionths of a core, on average over the last heartbeat */
+    /* The cumulative CPU time, and the current working set in bytes. */
+    uint64_t cpu_us, memory;
+    /* The average CPU usage during the last heartbeat interval, in millionths of a core. */
+    uint64_t cpu_rate;
     bool has_rate;
 };
 
-/* `total`: the memory that there is, or 0. */
+/* Expands to the "cpu" and "memory" fields. `total` is the memory capacity in bytes, or 0 to omit availableBytes. */
 #define AMOUNTS(used, total, now_s)                                                                \
     FIELD_MAP(                                                                                     \
         "cpu", FIELD_TIME("time", now_s),                                                          \

@@ -1,5 +1,5 @@
-/* Reports how much CPU and memory the containers and the machine use: CPU as the mean since the last
- * report, so a container appears in its second one. */
+/* Reports the CPU and memory usage of the containers and the machine. CPU usage is the average since the previous
+ * report, so a container first appears in the second report after its start. */
 #include "node/agent/agent.h"
 
 #include "node/host/paths.h"
@@ -7,7 +7,7 @@
 
 #include <unistd.h>
 
-/* The mean use of a core in millionths. */
+/* Returns the average CPU usage during the window, in millionths of a core. */
 static uint32_t cpu_rate(uint64_t before_us, uint64_t now_us, uint64_t window_ms)
 {
     uint64_t rate = now_us > before_us ? (now_us - before_us) * 1000 / window_ms : 0;
@@ -16,7 +16,8 @@ static uint32_t cpu_rate(uint64_t before_us, uint64_t now_us, uint64_t window_ms
 
 /* --- the machine --- */
 
-/* All of the processors' time but "idle" and "iowait", the fourth and fifth numbers. */
+/* Returns the sum of the CPU times in /proc/stat, except "idle" and "iowait", which are the fourth and fifth
+ * numbers. */
 static uint64_t machine_cpu_us(void)
 {
     enum { IDLE = 4, IO_WAIT = 5, LAST = 8 };
@@ -25,7 +26,7 @@ static uint64_t machine_cpu_us(void)
     uint64_t ticks = 0, number;
     if (path_read("/proc/stat", &text, NULL)) return 0;
     rest = buf_str(&text);
-    str_split(&rest, ' ', &word); /* "cpu" */
+    str_split(&rest, ' ', &word); /* Skip the word "cpu". */
     for (int i = 0; i < LAST && str_split(&rest, ' ', &word);) {
         if (!str_to_u64(word, &number)) continue;
         i++;
@@ -46,7 +47,7 @@ static uint64_t memory_kib(struct str text, const char *name)
     return 0;
 }
 
-/* Memory: without files that were read and not used lately, as for containers. */
+/* As for containers, the memory usage is the working set, which excludes the inactive file cache. */
 void agent_measure_machine(struct machine_usage *out)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -61,8 +62,8 @@ void agent_measure_machine(struct machine_usage *out)
 
 /* --- containers --- */
 
-/* The place of a container in the pod's spec, where init containers come after the main ones, and
- * ephemeral ones last. */
+/* Usage reports number the main containers first, then the init containers, and then the ephemeral ones. The pod worker
+ * has the init containers first. */
 uint32_t agent_usage_place(const struct pod_worker *w, unsigned i)
 {
     if (i < w->init_count) return w->main_count + i;

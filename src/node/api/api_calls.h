@@ -1,7 +1,8 @@
-/* Calls of the masters' API for which only one answer is good. Blocking, as node_api_call is.
+/* Helpers for calls to the masters' API that treat every HTTP status but the expected one as an error. Like
+ * node_api_call, they block.
  *
- * Any other answer is an error with the masters' message: E_NOTFOUND for 404, E_DENIED for 401 and 403,
- * E_CONFLICT for 409, E_INVALID for 422, else E_IO. api NULL: E_UNSUPPORTED. */
+ * The error carries the masters' message. Its code is E_NOTFOUND for 404, E_DENIED for 401 and 403, E_CONFLICT for 409,
+ * E_INVALID for 422, and E_IO otherwise. If `api` is NULL, the calls return E_UNSUPPORTED. */
 #ifndef LOGSHIP_NODE_API_API_CALLS_H
 #define LOGSHIP_NODE_API_API_CALLS_H
 
@@ -9,20 +10,20 @@
 #include "proto/codec/mp.h"
 
 int api_get(struct node_api *api, const char *path, struct buf *answer, struct error *err);
-/* POST, PUT, DELETE, or PATCH with a merge patch. `body` is msgpack, or empty. */
+/* Sends a POST, PUT or DELETE request, or a PATCH with a merge patch. `body` is msgpack, or empty. */
 int api_write(struct node_api *api, const char *method, const char *path, struct str body,
               struct buf *answer, struct error *err);
-/* The error for an answer that is not `wanted`. */
+/* Returns 0 if the HTTP status is `wanted`. Otherwise it returns the error that corresponds to the response. */
 int api_status(int status, int wanted, const struct buf *answer, struct error *err);
 
-/* A token of a pod's service account, which ends with the pod. */
+/* The parameters for requesting a service account token that is bound to a pod, and becomes invalid with that pod. */
 struct api_token_request {
     struct str ns, pod, pod_uid;
-    struct str account;  /* empty: "default" */
-    struct str audience; /* empty: the masters */
+    struct str account;  /* The name of the service account, or empty for "default". */
+    struct str audience; /* The token's audience, or empty for the masters' API. */
     int64_t life_s;
 };
-/* The answer is a TokenRequest that has a status.token. */
+/* Requests a service account token. On success, `answer` holds a TokenRequest whose status.token is set. */
 int api_request_token(struct node_api *api, const struct api_token_request *token_request,
                       struct buf *answer, struct error *err);
 

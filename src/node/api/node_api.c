@@ -8,14 +8,15 @@
 
 struct node_api {
     struct tls_config *tls;
-    pthread_mutex_t lock; /* guards the rest */
-    struct buf addresses; /* an encoded array; empty: no access yet */
-    struct buf headers;   /* the line with the token */
-    struct buf signer;    /* the first part of the token, which names the key */
-    uint32_t first;       /* the index of the address to try first */
+    pthread_mutex_t lock; /* Protects all following fields. */
+    /* The masters' API addresses as a msgpack array. It is empty until the node has been granted access. */
+    struct buf addresses;
+    struct buf headers; /* The Authorization header line with the token. */
+    struct buf signer;  /* The token's JWT header, which identifies the signing key. */
+    uint32_t first;     /* The index of the address to try first. */
 };
 
-/* A call's own copy of what the lock guards. */
+/* A copy of the lock-protected fields of struct node_api, for use during one call. */
 struct access {
     struct buf addresses, headers;
     uint32_t first;
@@ -117,8 +118,8 @@ static void put_content_type(const char *method, struct buf *headers)
     buf_printf(headers, "Content-Type: application/%sjson\r\n", patches ? "merge-patch+" : "");
 }
 
-/* Is it worth asking another master? One without a leader answers 503; whether it has passed a write
- * on before that is not certain. */
+/* Returns whether the request may be retried on another master. A master without a leader responds with 503, but it may
+ * already have forwarded a write, so only a GET is retried in that case. */
 static bool may_ask_another(const char *method, int rc)
 {
     if (rc < 0) return rc != E_UNKNOWN;

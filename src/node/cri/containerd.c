@@ -88,7 +88,7 @@ static int pause_image_import(const struct containerd *c, struct error *err)
     return rc < 0 ? error_wrap(err, rc, "the image of pods' first process") : 0;
 }
 
-/* For people: the socket's own place is hard to guess. */
+/* Creates a symlink to the socket in containerd's directory, because the real path is hard for users to guess. */
 static void socket_link(const struct containerd *c)
 {
     mem_auto char *link = mem_printf("%s/containerd.sock", c->dir);
@@ -106,14 +106,15 @@ static int containerd_run(const struct containerd *c, const struct containerd_op
     if (stale)
         trace_info("node", "%s has changed: containerd is restarted, and pods keep running", stale);
     if (changed || stale || !containerd_pid(c) || !containerd_answers(c)) {
-        containerd_end(c); /* one that hangs, or has another configuration */
+        /* Stop any containerd that hangs or has an outdated configuration. */
+        containerd_end(c);
         rc = containerd_start(c, err);
         if (rc == 0) socket_link(c);
     }
     return rc < 0 ? rc : pause_image_import(c, err);
 }
 
-/* The runtime tells in JSON which networks it has loaded. */
+/* Returns whether the runtime's verbose status, whose JSON lists the loaded networks, mentions this network. */
 static bool network_is_loaded(const struct containerd *c, const char *name)
 {
     Cri__StatusRequest request = CRI__STATUS_REQUEST__INIT;
@@ -154,8 +155,8 @@ int containerd_ensure(const struct containerd_options *options, char **socket, s
     if (rc < 0) return rc;
     rc = containerd_run(&c, options, err);
     if (rc == 0) *socket = mem_strdup(c.socket);
-    if (rc < 0 && !path_exists(c.config))
-        path_remove_tree(c.run); /* containerd_stop finds nothing */
+    /* Without a configuration file, containerd_stop would never clean up this directory. */
+    if (rc < 0 && !path_exists(c.config)) path_remove_tree(c.run);
     containerd_close(&c);
     return rc;
 }

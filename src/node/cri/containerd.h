@@ -1,38 +1,41 @@
-/* A containerd of the agent's own, from Debian's package, for nodes that are given no runtime by
- * --cri. It has its own directories, socket, network configuration and pause image, so that several
- * nodes fit on one machine, beside a containerd of the system.
+/* Runs a private containerd, from Debian's package, for a node that is not given a runtime with --cri. It has its own
+ * directories, socket, network configuration and pause image, so that several nodes can share one machine, even with a
+ * system-wide containerd.
  *
- * It outlives the agent: containers write their logs through it. The next agent with the same
- * directory finds it again. Blocking. */
+ * The containerd process outlives the agent, because containers write their logs through it. The next agent with the
+ * same directory finds it again. All functions block. */
 #ifndef LOGSHIP_NODE_CRI_CONTAINERD_H
 #define LOGSHIP_NODE_CRI_CONTAINERD_H
 
 #include "base/error.h"
 #include "node/host/pod_network/pod_device.h"
 
-/* The addresses of the node's pods, in the default network. */
+/* The address ranges and the MTU of the node's pods in the default network. */
 struct pod_network {
-    struct ip_range ranges[2]; /* one of each family */
-    unsigned range_count;      /* 0: not known yet */
-    unsigned mtu;              /* 0: the kernel's default */
+    struct ip_range ranges[2]; /* There is at most one range for each IP family. */
+    unsigned range_count;      /* The count is 0 while the ranges are not known yet. */
+    unsigned mtu;              /* The MTU of the pods' interfaces, or 0 for the kernel's default. */
 };
 struct containerd_options {
-    const char *dir;     /* of the node; containerd's files are below DIR/containerd */
-    const char *runtime; /* runc, crun or a path; NULL: runc */
+    const char *dir; /* The node's directory. containerd's files are in DIR/containerd. */
+    /* The OCI runtime: "runc", "crun" or a path. NULL selects the first of runc and crun that works. */
+    const char *runtime;
     struct pod_network network;
-    const char *cni_conf; /* a CNI configuration list that replaces the default network, or NULL */
-    const char *cni_bin;  /* directory of the CNI plugins; NULL: /usr/lib/cni */
+    /* A file with a CNI configuration list that replaces the default network, or NULL. */
+    const char *cni_conf;
+    const char *cni_bin; /* The directory of the CNI plugins, or NULL for /usr/lib/cni. */
 };
-/* Starts containerd unless it runs, and waits until it answers. One that has other proxy variables than
- * this process is restarted. Called again by the agent when the runtime has gone.
- * *socket (mem_free): where it listens. The error says what is missing and what to
- * install. */
+/* Starts containerd unless it is running, and waits until it responds. A running containerd is restarted if its proxy
+ * variables differ from those of this process. The agent calls this again when the runtime has disappeared.
+ *
+ * On success, *socket is the path of containerd's socket, which the caller frees with mem_free. On failure, the error
+ * says what is missing and what to install. */
 int containerd_ensure(const struct containerd_options *options, char **socket, struct error *err);
-/* Gives a running one its network, once the addresses are known, and waits until it uses it. */
+/* Configures the pod network of a running containerd once the ranges are known, and waits until it has been loaded. */
 int containerd_set_network(const struct containerd_options *options, struct error *err);
-/* Moves its log to containerd.log.1 once it is large. Called now and then. */
+/* Rotates containerd's log to containerd.log.1 if it has become large. It is called periodically. */
 void containerd_trim_log(const char *dir);
-/* Ends it, with all that it runs and has mounted. Keeps its images. */
+/* Stops the node's containerd with all of its containers, and removes its mounts. The images are kept. */
 int containerd_stop(const char *dir, struct error *err);
 
 #endif

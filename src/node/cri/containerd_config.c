@@ -1,4 +1,4 @@
-/* The configuration of the agent's own containerd, and of its pods' network. */
+/* Writes the configuration of the agent's private containerd, and the CNI configuration of its pod network. */
 #include "node/cri/containerd_internal.h"
 
 #include "base/mem.h"
@@ -16,17 +16,19 @@
 
 #define CNI_BIN "/usr/lib/cni"
 
-enum { FORMAT = 1 }; /* of the configuration below; count it up to make running ones start again */
+/* The version of the generated config.toml. Incrementing it makes agents restart their running containerd. */
+enum { FORMAT = 1 };
 
-/* --- what this machine can do --- */
+/* --- probing the machine --- */
 
-/* Lowering a process's score needs a capability that some virtual machines and containers lack. */
+/* Tests whether a process can lower its OOM score. That needs a capability which some VMs and containers lack. */
 static bool machine_lowers_oom_scores(void)
 {
     return exec_run(EXEC("sh", "-c", "echo -998 >/proc/self/oom_score_adj"), NULL, NULL, NULL) == 0;
 }
 
-/* Overlay file systems cannot lie on each other, as they would inside of containers. */
+/* Tests whether overlayfs works in `dir`. It fails inside containers, because overlay file systems cannot be
+ * stacked. */
 static bool machine_has_overlays(const char *dir)
 {
     mem_auto char *top = mem_printf("%s/overlay-probe", dir);
@@ -46,7 +48,7 @@ static bool machine_has_overlays(const char *dir)
 
 /* --- config.toml --- */
 
-/* JSON's strings are also TOML's. */
+/* Appends a TOML string setting. The value is quoted as JSON, because a JSON string is also a valid TOML string. */
 static void toml_text(struct buf *b, const char *key, const char *value)
 {
     buf_printf(b, "%s = ", key);
@@ -71,7 +73,7 @@ static void toml_runtime(struct buf *b, const struct containerd *c, const char *
     toml_path(b, "Root", c->run, "runtime");
 }
 
-/* For RuntimeClasses: `default` is what pods get without one. */
+/* Appends the runtime handlers that RuntimeClasses can select. Pods without a RuntimeClass get `default`. */
 static void toml_runtimes(struct buf *b, const struct containerd *c, const char *program)
 {
     mem_auto char *runc = exec_find("runc"), *crun = exec_find("crun");
@@ -91,7 +93,7 @@ static void toml_write(struct buf *b, const struct containerd *c, const char *cn
     toml_path(b, "root", c->dir, "root");
     toml_path(b, "state", c->run, "state");
     if (lowers) buf_puts(b, "oom_score = -999\n");
-    /* Those that this machine may lack would only warn about it. */
+    /* Disable the plugins that this machine may not support, because they would only log warnings. */
     buf_puts(b, "disabled_plugins = [\"io.containerd.snapshotter.v1.aufs\", "
                 "\"io.containerd.snapshotter.v1.btrfs\", \"io.containerd.snapshotter.v1.zfs\", "
                 "\"io.containerd.snapshotter.v1.devmapper\", "
@@ -115,8 +117,8 @@ static void toml_write(struct buf *b, const struct containerd *c, const char *cn
     toml_runtimes(b, c, runtime);
 }
 
-/* The first lines say what the rest was made from, so that an agent which starts again with the same
- * options need not try the machine again. */
+/* Writes config.toml unless it is up to date. The first lines of the file record the inputs that it was generated from,
+ * so that an agent that restarts with the same options does not have to probe the machine again. */
 static int config_write(const struct containerd *c, const struct containerd_options *o,
                         const char *cni_bin, bool *changed, struct error *err)
 {
@@ -161,7 +163,8 @@ static int plugins_check(const char *cni_bin, const struct buf *json, struct err
         rc = error_set(err, E_INVALID, "the network has no name");
     if (rc == 0 && (plugins.type != MP_ARRAY || !plugins.count))
         rc = error_set(err, E_INVALID, "it has no list of plugins");
-    if (rc == 0) rc = plugin_check(cni_bin, STR("loopback"), err); /* containerd wants it */
+    /* containerd always requires the loopback plugin. */
+    if (rc == 0) rc = plugin_check(cni_bin, STR("loopback"), err);
     for (struct mp_iter it = mp_items(plugins); rc == 0 && mp_iter_next(&it);) {
         rc = plugin_check(cni_bin, mp_str(mp_get(it.value, "type")), err);
         struct str ipam = mp_str(mp_path(it.value, "ipam.type"));
@@ -170,7 +173,8 @@ static int plugins_check(const char *cni_bin, const struct buf *json, struct err
     return rc;
 }
 
-/* While the node's addresses are not known, those of an example show which plugins it will need. */
+/* Appends the default CNI configuration. While the node's pod ranges are unknown, it uses an example range, so that the
+ * caller can already check for the required plugins. */
 static int default_network(const struct containerd *c, const struct pod_network *network,
                            struct buf *json, struct error *err)
 {
@@ -183,8 +187,9 @@ static int default_network(const struct containerd *c, const struct pod_network 
     return 0;
 }
 
-/* containerd reads the directory again when a file in it is written or removed, but not when one comes.
- * So it never reads half a file: this one is written elsewhere and renamed, and then another goes. */
+/* Installs the CNI configuration. containerd reloads the directory when a file in it is written or removed, but not
+ * when one is moved into it. The file is written elsewhere and renamed so that containerd never reads half of it. A
+ * dummy file is then created and removed to trigger the reload. */
 static int network_write(const struct containerd *c, const struct buf *json, struct error *err)
 {
     mem_auto char *dir = mem_printf("%s/cni", c->dir),

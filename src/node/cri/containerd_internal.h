@@ -1,10 +1,11 @@
-/* What the files about the agent's own containerd share: where its files are, and its process.
+/* Declarations that are shared by the source files that manage the agent's private containerd. For a node with the
+ * directory DIR, containerd uses these locations:
  *
- *   DIR/containerd/config.toml, containerd.log, root/ (images), cni/ (network configuration)
- *   DIR/cni                 addresses in use, a directory for each network
- *   DIR/certs.d             registries' certificates and mirrors, written by users
- *   /run/logship/ID         socket, process id, containers' state; ID is made from DIR, since a
- *                           socket's path must be short */
+ *   DIR/containerd    config.toml, containerd.log, root/ (images) and cni/ (network configuration)
+ *   DIR/cni           the IP addresses in use, with one directory for each network
+ *   DIR/certs.d       the certificates and mirrors of registries, which users provide
+ *   /run/logship/ID   the socket, the PID file and the state of containers; ID is a hash of DIR, because
+ *                     the path of a socket must be short */
 #ifndef LOGSHIP_NODE_CRI_CONTAINERD_INTERNAL_H
 #define LOGSHIP_NODE_CRI_CONTAINERD_INTERNAL_H
 
@@ -16,33 +17,35 @@
 #include <sys/types.h>
 
 struct containerd {
-    char *node, *dir, *run; /* DIR, DIR/containerd, /run/logship/ID */
+    char *node, *dir, *run; /* The directories DIR, DIR/containerd and /run/logship/ID. */
     char *config, *log, *pid_file, *socket;
     struct cri *cri;
-    int lock; /* held while one process starts or stops it */
+    int lock; /* A file lock that lets only one process at a time start or stop containerd. */
 };
-/* E_NOTFOUND if the node has none and `create` is false. */
+/* Fills in *out for a node's containerd and takes its lock. Returns E_NOTFOUND if the node has no containerd and
+ * `create` is false. */
 int containerd_open(const char *node_dir, bool create, struct containerd *out, struct error *err);
 void containerd_close(struct containerd *c);
 
-/* containerd_process.c */
-pid_t containerd_pid(const struct containerd *c); /* 0: it does not run */
+/* --- containerd_process.c --- */
+pid_t containerd_pid(const struct containerd *c); /* Returns 0 if containerd is not running. */
 bool containerd_answers(const struct containerd *c);
-/* The name of a variable that affects image pulls, and has another value in this process than in the running
- * containerd. NULL: there is none. */
+/* Returns the name of an environment variable that affects image pulls and has a different value in this process than
+ * in the running containerd, or NULL if there is none. */
 const char *containerd_stale_variable(const struct containerd *c);
-/* Starts it with its configuration and waits until it answers. */
+/* Starts containerd with its configuration file, and waits until it responds. */
 int containerd_start(const struct containerd *c, struct error *err);
-void containerd_end(const struct containerd *c); /* its containers run on */
+/* Terminates the containerd process. Its containers keep running. */
+void containerd_end(const struct containerd *c);
 
-/* containerd_config.c: writes the configuration and the network. *changed: containerd has to start
- * again to use it. */
+/* Writes config.toml and the CNI configuration (containerd_config.c). It sets *changed if containerd must be restarted
+ * to apply them. */
 int containerd_configure(const struct containerd *c, const struct containerd_options *options,
                          bool *changed, struct error *err);
 
-/* network_conf.c: the default network as a CNI configuration list, JSON: each pod has a link of its
- * own to the node, which routes between them. The network is called after the node's device
- * (pod_device.h), so that nodes on one machine have networks of their own. Pure. */
+/* Appends the default pod network as a CNI configuration list in JSON (network_conf.c). Each pod has its own link to
+ * the node, which routes between the pods. The network is named after the node's device (pod_device.h), so that nodes
+ * on the same machine have separate networks. The function does no I/O. */
 void network_conf(const struct pod_network *n, const char *addresses_dir, struct buf *json);
 
 #endif

@@ -1,5 +1,5 @@
-/* The process of the agent's own containerd. It belongs to nobody's session or service, so that it
- * outlives the agent. */
+/* Starts and stops the process of the agent's private containerd. The process runs in its own session and is not
+ * managed as a service, so that it outlives the agent. */
 #include "node/cri/containerd_internal.h"
 
 #include "base/mem.h"
@@ -13,8 +13,10 @@
 #include <unistd.h>
 
 enum {
-    ANSWER_MS = 20000, /* a busy machine is no reason to end it */
-    START_MS = 60000,  /* it takes a tenth of a second, but machines may be busy */
+    /* The health check's timeout is long, so that containerd is not restarted just because the machine is busy. */
+    ANSWER_MS = 20000,
+    /* Startup normally takes a tenth of a second, but the machine may be busy. */
+    START_MS = 60000,
     END_MS = 10000,
     STEP_MS = 10,
     LOG_MAX = 8 * 1024 * 1024,
@@ -31,13 +33,14 @@ pid_t containerd_pid(const struct containerd *c)
     if (path_read(c->pid_file, &number, NULL) < 0 || !number.len) return 0;
     long pid = strtol(number.data, NULL, 10);
     if (pid <= 1) return 0;
-    /* Another process may have this number now. */
+    /* Check the command line, because the PID may have been reused by another process. */
     mem_auto char *file = mem_printf("/proc/%ld/cmdline", pid);
     if (path_read(file, &command, NULL) < 0 || !command.len) return 0;
     return memmem(command.data, command.len, c->config, strlen(c->config)) ? (pid_t)pid : 0;
 }
 
-/* `environment` has a "NAME=value" and a NUL for each variable. One that is not set counts as empty. */
+/* Returns the value of a variable in `environment`, which is a sequence of NUL-terminated "NAME=value" entries. An
+ * unset variable counts as empty. */
 static struct str variable_in(struct str environment, const char *name)
 {
     struct str entry, key;
@@ -46,7 +49,8 @@ static struct str variable_in(struct str environment, const char *name)
     return STR("");
 }
 
-/* The process itself is asked, because a proxy's address may hold a password that belongs in no further file. */
+/* The values are read from the running process instead of being saved, because a proxy's URL may contain a password
+ * that must not be copied to another file. */
 const char *containerd_stale_variable(const struct containerd *c)
 {
     static const char *const names[] = {"HTTP_PROXY",    "HTTPS_PROXY", "NO_PROXY",
@@ -82,7 +86,7 @@ void containerd_end(const struct containerd *c)
     (void)unlink(c->pid_file);
 }
 
-/* The last line of the log, which says why it did not start. */
+/* Copies the last line of containerd's log, which explains why it failed to start. */
 static void log_last_line(const struct containerd *c, struct buf *out)
 {
     struct buf buf_auto log = BUF_INIT;
@@ -104,7 +108,8 @@ static int start_failed(const struct containerd *c, const char *what, struct err
                      line.len ? line.data : "");
 }
 
-/* containerd keeps the file open, and appends: it goes on at the start. */
+/* The log is copied and truncated rather than renamed. containerd keeps it open in append mode, and so continues at the
+ * start of the file. */
 void containerd_trim_log(const char *dir)
 {
     mem_auto char *log = mem_printf("%s/containerd/containerd.log", dir);

@@ -1,5 +1,5 @@
-/* Ends the agent's own containerd with all pods. The usual way is through the runtime, which also
- * tells the network plugins. What a broken runtime leaves is removed by hand. */
+/* Stops the agent's private containerd and all of its pods. Pods are normally removed through CRI, which also calls the
+ * network plugins. Anything that a broken runtime leaves behind is then removed directly. */
 #include "node/cri/containerd.h"
 
 #include "base/mem.h"
@@ -46,8 +46,8 @@ static void *pods_remover(void *arg)
     return NULL;
 }
 
-/* The runtime leaves a pod's group, and those of containers whose end it missed. The groups above go
- * with their last pod. */
+/* Removes a pod's cgroup. The runtime leaves it behind, as well as the cgroups of containers whose exit it missed. The
+ * parent cgroups are removed with their last pod. */
 static void cgroups_remove(const char *uid)
 {
     static const char *const classes[] = {"/kubepods/burstable", "/kubepods/besteffort",
@@ -90,7 +90,7 @@ static void node_cgroups_remove(const struct containerd *c)
     map_free(&uids);
 }
 
-/* What the network plugins answered is kept for their next call, which will not come. */
+/* Removes the cached CNI results of a container. They are kept for a later plugin call, which will never happen. */
 static void network_results_remove(const char *id)
 {
     DIR *dir = opendir(CNI_RESULTS);
@@ -117,7 +117,7 @@ static void containers_kill(const struct containerd *c)
     if (dir) closedir(dir);
 }
 
-/* Each pod has a process of containerd's, which knows its socket. */
+/* Kills the containerd-shim process of each pod. The shims are recognized by containerd's socket in their arguments. */
 static void shims_kill(const struct containerd *c)
 {
     DIR *dir = opendir("/proc");
@@ -155,7 +155,7 @@ int containerd_stop(const char *dir, struct error *err)
     mem_auto char *addresses = mem_printf("%s/cni", c.node);
     path_remove_tree(addresses);
     path_remove_tree(c.run);
-    (void)rmdir("/run/logship"); /* if no other node is there */
+    (void)rmdir("/run/logship"); /* This succeeds only if no other node uses the directory. */
     (void)unlink(c.config);
     containerd_close(&c);
     return 0;

@@ -8,7 +8,8 @@
 #include <ctype.h>
 #include <inttypes.h>
 
-enum { AFTER_EXEC_MS = 120000 }; /* for a command's timeout to be told, as kubelets allow */
+/* The extra time that the runtime gets to report the timeout of an ExecSync command. The kubelet allows the same. */
+enum { AFTER_EXEC_MS = 120000 };
 
 static const struct cri_method_info {
     const char *name, *path;
@@ -24,7 +25,7 @@ static const struct cri_method_info {
 #undef X
 };
 
-/* For metrics, by method. */
+/* The metrics of each method. */
 static struct {
     struct histogram times;
     atomic_uint_least64_t failed;
@@ -57,7 +58,7 @@ const char *cri_socket(const struct cri *c)
     return c->socket;
 }
 
-/* Some calls take as long as their request says. */
+/* Returns the deadline of a call. StopContainer and ExecSync also get the timeout that their request specifies. */
 static unsigned call_timeout_ms(enum cri_method method, const void *request)
 {
     int64_t more_s = 0;
@@ -68,7 +69,8 @@ static unsigned call_timeout_ms(enum cri_method method, const void *request)
         more_s = ((const Cri__ExecSyncRequest *)request)->timeout;
         if (more_s > 0) ms = AFTER_EXEC_MS;
     }
-    if (more_s > (int64_t)(UINT32_MAX - ms) / 1000) return 0; /* 49 days: no deadline */
+    /* A deadline beyond 49 days does not fit into 32 bits, so the call gets none. */
+    if (more_s > (int64_t)(UINT32_MAX - ms) / 1000) return 0;
     return more_s > 0 ? ms + (unsigned)more_s * 1000 : ms;
 }
 
@@ -84,9 +86,8 @@ static bool answer_unpack(const ProtobufCMessageDescriptor *type, const struct b
 {
     void *unpacked = protobuf_c_message_unpack(
         type, NULL, received->len, (const uint8_t *)(received->len ? received->data : ""));
-    if (unpacked)
-        memcpy(answer, &unpacked,
-               sizeof unpacked); /* a pointer to a pointer of the answer's type */
+    /* `answer` points to a pointer of the specific response type. */
+    if (unpacked) memcpy(answer, &unpacked, sizeof unpacked);
     return unpacked != NULL;
 }
 
@@ -137,7 +138,7 @@ int cri_call(const struct cri *c, enum cri_method method, const void *request,
     return rc;
 }
 
-/* "ListPodSandbox" to "list_podsandbox", as kubelets have it. */
+/* Writes the kubelet's operation_type label for a method. For example, "ListPodSandbox" becomes "list_podsandbox". */
 static void put_operation(const char *name, struct buf *out)
 {
     buf_clear(out);

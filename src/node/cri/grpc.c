@@ -1,5 +1,5 @@
-/* The sockets of gRPC calls: connecting, sending and receiving until the answer is there, the
- * deadline has passed or the call is cancelled. */
+/* The socket I/O of gRPC calls. It connects, and then sends and receives until the response is complete, the deadline
+ * passes or the call is canceled. */
 #include "node/cri/grpc.h"
 
 #include "node/cri/grpc_session.h"
@@ -12,7 +12,7 @@
 
 enum { CHUNK = 32 * 1024 };
 
-/* False: the connection has ended. */
+/* Passes received bytes to the session. Returns false if the connection has closed. */
 static bool socket_receive(int fd, struct grpc_session *s)
 {
     char chunk[CHUNK];
@@ -22,7 +22,7 @@ static bool socket_receive(int fd, struct grpc_session *s)
     return true;
 }
 
-/* 0: the session is done, or the server went away. */
+/* Runs the I/O of a call. Returns 0 when the session is done or the server has disconnected. */
 static int grpc_exchange(int fd, struct grpc_session *s, const struct patience *p,
                          struct error *err)
 {
@@ -36,7 +36,7 @@ static int grpc_exchange(int fd, struct grpc_session *s, const struct patience *
             ssize_t n = send(fd, out.p, out.n, MSG_NOSIGNAL);
             if (n > 0) out.p += n, out.n -= (size_t)n;
         }
-        /* An answer may be there although the server has closed the connection already. */
+        /* A response may still be readable even though the server has already closed the connection. */
         if ((ready & (POLLIN | POLLHUP | POLLERR)) && !socket_receive(fd, s)) return 0;
     }
     return 0;

@@ -1,9 +1,8 @@
-/* Unary gRPC calls: one message there, one back, over HTTP/2 without TLS. For container runtimes
- * and for gRPC health probes.
+/* A client for unary gRPC calls (one request and one response) over HTTP/2 without TLS. It is used for container
+ * runtimes, CSI drivers and gRPC health probes.
  *
- * Each call has a connection of its own, which costs a fraction of a millisecond, blocks its
- * thread, and may run beside any number of others. Closing the connection tells the server that its
- * work is no longer wanted. */
+ * Each call opens its own connection, which costs a fraction of a millisecond. A call blocks its thread, and any number
+ * of calls may run concurrently. Closing the connection tells the server to abandon the work. */
 #ifndef LOGSHIP_NODE_CRI_GRPC_H
 #define LOGSHIP_NODE_CRI_GRPC_H
 
@@ -11,24 +10,30 @@
 #include "base/error.h"
 #include "base/str.h"
 
-enum { GRPC_MESSAGE_MAX = 16 * 1024 * 1024 }; /* of requests and answers, as in containerd */
+/* The size limit for requests and responses. containerd has the same limit. */
+enum { GRPC_MESSAGE_MAX = 16 * 1024 * 1024 };
 
 struct grpc_request {
-    const char *address;    /* a unix socket's path, "10.1.2.3:80" or "[fd00::1]:80"; no names */
-    const char *path;       /* "/package.Service/Method" */
-    struct str message;     /* protobuf */
-    const char *user_agent; /* or NULL */
-    const char *containerd_namespace; /* for calls of containerd's own API, or NULL */
-    unsigned timeout_ms;              /* for all of it; 0: none */
-    int cancel;  /* a descriptor that becomes readable when the call is to end; 0: none */
-    int *status; /* or NULL: gets the server's gRPC status, if it has sent one */
+    /* The path of a Unix socket, or an address such as "10.1.2.3:80" or "[fd00::1]:80". Host names are not
+     * supported. */
+    const char *address;
+    const char *path;       /* The method, in the form "/package.Service/Method". */
+    struct str message;     /* The request, encoded as protobuf. */
+    const char *user_agent; /* The User-Agent header, or NULL. */
+    /* The containerd namespace for a call to containerd's native API, or NULL. */
+    const char *containerd_namespace;
+    unsigned timeout_ms; /* The deadline for the whole call, or 0 for none. */
+    /* A descriptor that cancels the call when it becomes readable, or 0 for none. */
+    int cancel;
+    int *status; /* Receives the gRPC status if the server sent one. It may be NULL. */
 };
 
-/* Appends the answer's message. answer may be NULL.
+/* Performs the call, and appends the response message to `answer`, which may be NULL.
  *
- * E_CLOSED: nobody listens there, or the server went away. E_TIMEOUT, E_GONE: this side's deadline
- * or `cancel`, or the server says so. E_NOTFOUND, E_INVALID, E_EXISTS, E_DENIED, E_TOOBIG and
- * E_UNSUPPORTED (no such method): the server's answer, with its text. E_IO: all else. */
+ * Returns E_CLOSED if nothing listens at the address or the server disconnected. Returns E_TIMEOUT if the deadline
+ * passed and E_GONE if the call was canceled, whether on this side or on the server. E_NOTFOUND, E_INVALID, E_EXISTS,
+ * E_DENIED, E_TOOBIG and E_UNSUPPORTED (no such method) reflect the server's status, and carry its message. Every other
+ * failure is E_IO. */
 int grpc_call(const struct grpc_request *request, struct buf *answer, struct error *err);
 
 #endif

@@ -9,19 +9,21 @@ enum { PREFIX = 5, WINDOW = 1024 * 1024, OK = 200 };
 
 struct grpc_session {
     nghttp2_session *http;
-    struct buf request; /* a byte 0 (not compressed), the message's length, the message */
-    size_t given;       /* bytes of it that were sent */
-    struct buf answer;  /* the same form */
-    int http_status;    /* 0: no answer yet */
-    int status;         /* the gRPC status; -1: none yet */
-    struct buf text;    /* the status's message, decoded */
+    /* The framed request: a zero byte (uncompressed), the length of the message, and the message. */
+    struct buf request;
+    size_t given;      /* The number of bytes of `request` that have been sent. */
+    struct buf answer; /* The response, framed in the same way as `request`. */
+    int http_status;   /* The HTTP status, or 0 if there is no response yet. */
+    int status;        /* The gRPC status, or -1 if there is none yet. */
+    struct buf text;   /* The decoded grpc-message header. */
     bool done;
-    struct error broken; /* what the peer did wrong */
+    struct error broken; /* The peer's protocol violation, if there was one. */
 };
 
 static int session_break(struct grpc_session *s, int code, const char *what)
 {
-    if (s->done) return 0; /* what follows the end, or the first fault, does not count */
+    /* Anything after the end of the call or after the first violation is ignored. */
+    if (s->done) return 0;
     s->done = true;
     return error_set(&s->broken, code, "%s", what);
 }
@@ -33,7 +35,8 @@ static int hex_value(char c)
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-/* Texts are percent-encoded UTF-8. They end up in objects and events, so they must stay UTF-8. */
+/* Decodes a status message, which is percent-encoded UTF-8. The result must be valid UTF-8, because it ends up in
+ * objects and Events. */
 static void text_decode(struct str text, struct buf *out)
 {
     buf_clear(out);
@@ -106,7 +109,7 @@ static int on_invalid(nghttp2_session *http, const nghttp2_frame *frame, int why
     return 0;
 }
 
-/* The library says goodbye only to a peer that broke the rules. */
+/* nghttp2 sends GOAWAY only to a peer that violated the protocol, so that frame marks the call as failed. */
 static int on_sending(nghttp2_session *http, const nghttp2_frame *frame, void *user)
 {
     (void)http;
@@ -133,7 +136,8 @@ static nghttp2_session *http_new(struct grpc_session *s)
 {
     nghttp2_session_callbacks *callbacks;
     nghttp2_session *http;
-    if (nghttp2_session_callbacks_new(&callbacks)) abort(); /* out of memory */
+    /* This fails only when memory runs out. */
+    if (nghttp2_session_callbacks_new(&callbacks)) abort();
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
@@ -149,7 +153,7 @@ static nghttp2_nv header(const char *name, const char *value)
     return (nghttp2_nv){(uint8_t *)name, (uint8_t *)value, strlen(name), strlen(value), 0};
 }
 
-/* At most eight digits and a unit. */
+/* Formats the grpc-timeout header, which allows at most eight digits followed by a unit. */
 static void timeout_text(unsigned ms, char out[16])
 {
     if (ms < 100000000)
@@ -190,7 +194,7 @@ struct grpc_session *grpc_session_new(const struct grpc_request *r)
     buf_append(&s->request, r->message.p, r->message.n);
     s->status = -1;
     s->http = http_new(s);
-    /* Larger windows: an answer of megabytes is not held up for each 64 KiB. */
+    /* Enlarge the flow control windows, so that a response of several megabytes does not stall after every 64 KiB. */
     const nghttp2_settings_entry settings[] = {
         {.settings_id = NGHTTP2_SETTINGS_ENABLE_PUSH, .value = 0},
         {.settings_id = NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, .value = WINDOW}};
@@ -244,7 +248,7 @@ static int status_code(int status)
     return known ? codes[status] : E_IO;
 }
 
-/* As much of the text as fits into an error, cut between characters. */
+/* Returns how many bytes of the text fit into a struct error without splitting a UTF-8 character. */
 static int text_cut(const struct buf *text)
 {
     size_t n = text->len, most = sizeof(((struct error *)0)->text) - 1;

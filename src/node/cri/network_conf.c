@@ -7,7 +7,7 @@ void network_conf(const struct pod_network *n, const char *addresses_dir, struct
     record_list_auto struct record_list ranges = {0}, routes = {0};
     pod_device_name(n->ranges[0], name);
     for (unsigned i = 0; i < n->range_count; i++) {
-        /* Each range is a list of its own: the pod gets an address from each. */
+        /* Each range goes into a separate list, because the pod gets one address from each list. */
         record_list_add(
             &ranges,
             FIELD_ARRAY(NULL, RECORD(FIELD_TEXT("subnet", ip_range_text(n->ranges[i], text)))));

@@ -1,11 +1,12 @@
-/* The image of the process that holds a pod's namespaces (tools/pause.c): an OCI layout in a tar
- * archive, made by the build, so that nodes need no registry for it. */
+/* The pause image, whose process (tools/pause.c) holds a pod's namespaces. It is a tar archive of an OCI layout that
+ * the build embeds, so that nodes do not need a registry for it. */
 #ifndef LOGSHIP_NODE_CRI_PAUSE_IMAGE_H
 #define LOGSHIP_NODE_CRI_PAUSE_IMAGE_H
 
 #include <stddef.h>
 
-extern const char pause_image_name[]; /* "localhost/logship-pause:DIGEST" */
+/* The name has the form "localhost/logship-pause:DIGEST". */
+extern const char pause_image_name[];
 extern const unsigned char pause_image[];
 extern const size_t pause_image_size;
 

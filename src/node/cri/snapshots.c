@@ -20,7 +20,8 @@ static const char *mount_option(const Cri__SnapshotMount *mount, const char *nam
     return NULL;
 }
 
-/* Returns the length of the directory, with its final slash, in which all paths of the list lie. */
+/* Returns the length, including the final slash, of the directory that contains all paths in the colon-separated
+ * list. */
 static size_t common_directory(struct str list)
 {
     struct str rest = list, path;
@@ -34,8 +35,8 @@ static size_t common_directory(struct str list)
     return n;
 }
 
-/* The container's own empty layer becomes the top one of the lower layers. Without an upper layer
- * the mount is read-only, and needs no work directory. */
+/* The container's own empty layer becomes the topmost lower layer. Without an upper layer, the mount is read-only and
+ * needs no work directory. */
 int overlay_layers_read(const Cri__SnapshotMount *mount, const char *prefix,
                         struct overlay_layers *out, struct error *err)
 {
@@ -61,8 +62,8 @@ void overlay_layers_free(struct overlay_layers *layers)
 
 /* --- mounting --- */
 
-/* The layers are named through a descriptor of their directory. Its number is needed for the
- * options, which tell the directory, so they are read twice. */
+/* Mounts the layers by short paths under /proc/self/fd/N, where N is a descriptor of their parent directory. The
+ * options are read twice: first to find that directory, and then to build the paths with its descriptor. */
 static int mount_overlay(const Cri__SnapshotMount *from, const char *target, struct error *err)
 {
     struct overlay_layers found = {0}, named = {0};

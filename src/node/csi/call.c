@@ -1,4 +1,4 @@
-/* One call of a driver, or of its registrar. */
+/* Performs a single gRPC call to a CSI driver or to its registrar. */
 #include "node/csi/csi_internal.h"
 
 #include "node/cri/grpc.h"
@@ -11,7 +11,8 @@ enum { REGISTRAR_MS = 10000, CUT_SECRET_LEAST = 4 };
 static const struct csi_method_info {
     const char *path;
     const ProtobufCMessageDescriptor *answer;
-    unsigned most_ms; /* 0: as long as drivers may take */
+    /* An upper limit for the call's deadline, or 0 to use csi_times.call_ms alone. */
+    unsigned most_ms;
 } csi_methods[] = {
     [CSI_GET_INFO] = {.path = REGISTRATION "GetInfo",
                       .answer = &csi__plugin_info__descriptor,
@@ -55,7 +56,7 @@ static const char *status_name(int status)
     return (size_t)status < COUNT_OF(names) ? names[status] : "Unknown";
 }
 
-/* How many bytes at the start of the text belong to a secret. */
+/* Returns how many bytes at the start of the text match a secret, or 0 if none does. */
 static size_t secret_length(struct str text, const struct buf *secrets)
 {
     struct mp_cursor all = {secrets->data, secrets->data + secrets->len};
@@ -81,7 +82,8 @@ void csi_redact(struct str text, const struct buf *secrets, struct buf *out)
     }
 }
 
-/* Drivers quote their requests in errors, and errors end up in Events and logs. */
+/* Builds the error of a failed call. Secrets are redacted, because drivers quote their requests in errors, and errors
+ * end up in Events and logs. */
 static int call_failed(const struct csi_call *call, const char *text, struct error *err)
 {
     const char *name = strrchr(csi_methods[call->method].path, '/') + 1;

@@ -1,4 +1,4 @@
-/* The thread that looks for drivers, and starts all other work when it is due. */
+/* The main CSI thread, which scans for drivers and starts all other work when it is due. */
 #include "node/csi/csi_internal.h"
 
 #include "base/clock.h"
@@ -104,7 +104,8 @@ struct csi *csi_open(const struct csi_options *options)
     pthread_cond_init(&c->changed, &monotonic);
     pthread_condattr_destroy(&monotonic);
     csi_uses_load(c);
-    if (pthread_create(&c->thread, NULL, csi_run, c) != 0) abort(); /* as when memory runs out */
+    /* A failure to create the thread is fatal, like running out of memory. */
+    if (pthread_create(&c->thread, NULL, csi_run, c) != 0) abort();
     return c;
 }
 

@@ -1,15 +1,15 @@
-/* Volumes of storage drivers: the node's part of the Container Storage Interface.
+/* Implements the node's part of the Container Storage Interface (CSI), which mounts the volumes of storage drivers.
  *
- * Drivers announce themselves by a socket in ROOT/plugins_registry. ROOT has the layout of a kubelet's
- * directory, as drivers rely on it (paths.c).
+ * A driver announces itself with a socket in ROOT/plugins_registry. ROOT has the same layout as a kubelet's directory,
+ * because drivers rely on that layout (paths.c).
  *
- * A pod only says what it needs (csi_mount, which waits for a short time at most) and when that is over
- * (csi_release). The calls of drivers run on threads of their own, one at a time for each volume, and are
- * repeated until they succeed. None is cut short when a pod goes: a driver may work on after that, and
- * would mount what was just unmounted. Each mount is recorded on disk before its first call, and the record
- * goes only after the last one, so whatever a driver may have done is undone, also by a later agent.
+ * A pod only declares which volumes it needs (csi_mount, which waits briefly at most) and when it no longer needs them
+ * (csi_release). Driver calls run on dedicated threads, one at a time for each volume, and are retried until they
+ * succeed. A call is never canceled because its pod is deleted, since the driver might continue and mount what was just
+ * unmounted. Each mount is recorded on disk before its first call, and the record is removed only after the last one.
+ * Whatever a driver may have done is therefore undone, if necessary by a later agent.
  *
- * All functions may be called on any thread. */
+ * Any thread may call these functions. */
 #ifndef LOGSHIP_NODE_CSI_CSI_H
 #define LOGSHIP_NODE_CSI_CSI_H
 
@@ -21,12 +21,14 @@ struct csi;
 struct node_api;
 
 struct csi_times {
-    unsigned scan_ms;      /* between two looks for sockets */
-    unsigned call_ms;      /* deadline of a driver's call */
-    unsigned retry_ms;     /* after the first failure; it doubles */
-    unsigned quiet_ms;     /* a pod waits so long for a driver or an attachment before it says so */
-    unsigned expand_ms;    /* between two looks whether a volume has grown */
-    unsigned republish_ms; /* between two measurements, and calls for requiresRepublish */
+    unsigned scan_ms;  /* The interval between scans for driver sockets. */
+    unsigned call_ms;  /* The deadline of a call to a driver. */
+    unsigned retry_ms; /* The delay after the first failure. It doubles with each retry. */
+    /* How long a pod waits for a driver or an attachment before it reports that it is waiting. */
+    unsigned quiet_ms;
+    unsigned expand_ms; /* The interval between checks of whether a volume has grown. */
+    /* The interval between usage measurements of a volume, and between the calls for requiresRepublish. */
+    unsigned republish_ms;
 };
 
 struct csi_event {
@@ -36,68 +38,77 @@ struct csi_event {
 };
 
 struct csi_options {
-    const char *root; /* see csi_root_open */
+    const char *root; /* The ROOT directory that csi_root_open returned. */
     const char *node;
     struct node_api *api;
-    const struct csi_times *times; /* NULL: the usual ones */
-    /* Called on any thread, and must not call back. `changed`: csi_put_in_use, csi_has_news or
-     * csi_is_mounted has another answer. */
+    const struct csi_times *times; /* The intervals and deadlines, or NULL for the defaults. */
+    /* The two callbacks run on any thread, and must not call csi_* functions. `changed` signals that csi_put_in_use,
+     * csi_has_news or csi_is_mounted may now have a different result. */
     void (*changed)(void *ctx);
     void (*event)(void *ctx, const struct csi_event *e);
     void *ctx;
 };
 
-/* Chooses and prepares ROOT for the node with this directory: `wanted`, or if that is NULL the one of its
- * last start, or /var/lib/kubelet for the first node below /var/lib, or DIR/kubelet. *root: mem_free. */
+/* Chooses and prepares ROOT for the node whose directory is `dir`. ROOT is `wanted` if that is not NULL, and otherwise
+ * the ROOT of the node's last start. A new node gets /var/lib/kubelet if it is the first node under /var/lib, and
+ * DIR/kubelet otherwise. The caller frees *root with mem_free. */
 int csi_root_open(const char *dir, const char *wanted, char **root, struct error *err);
-/* Unmounts what is mounted in the node's ROOT, without its drivers. The records stay. */
+/* Unmounts the node's volumes in its ROOT without calling their drivers. The mount records are kept. */
 void csi_root_wipe(const char *dir);
 
-/* Reads the records of earlier agents, and begins to look for drivers. */
+/* Loads the mount records of previous agents, and starts the thread that scans for drivers. */
 struct csi *csi_open(const struct csi_options *options);
-/* Ends all calls. False: some thread still waits for the masters or a file system, and nothing was freed. */
+/* Cancels all calls and frees `c`. Returns false and frees nothing if a thread is still blocked on the masters or on a
+ * file system. */
 bool csi_close(struct csi *c);
-/* The Node may be a new one: writes it and the CSINode again. */
+/* Schedules another write of the drivers to the Node and the CSINode, because the Node may have been re-created. */
 void csi_announce(struct csi *c);
 
-/* A volume that a pod needs. */
+/* A volume that a pod needs. It is either a PersistentVolume (`claim` and `volume`) or inline (`name` and `source`). */
 struct csi_mount_request {
     struct str ns, pod, pod_uid;
     struct mp pod_spec;
-    struct str claim; /* with `volume` */
-    struct mp volume; /* the PersistentVolume; or ... */
-    struct str name;  /* ... the name of a volume in the pod's spec, ... */
-    struct mp source; /* ... and its field `csi` */
+    struct str claim; /* The name of the PersistentVolumeClaim that is bound to `volume`. */
+    struct mp volume; /* The PersistentVolume, unless the volume is inline. */
+    struct str name;  /* The name of an inline volume in the pod's spec. */
+    struct mp source; /* The `csi` field of an inline volume. */
     bool readonly;
-    const char *link; /* as long as this file exists, the mount does: it is on a tmpfs */
+    /* The path of a file on a tmpfs. If the file still exists, the machine has not rebooted, so the mount exists
+     * too. */
+    const char *link;
 };
 struct csi_mounted {
-    char *path;       /* a directory, or a block device; mem_free */
-    bool needs_group; /* the caller is to give the files to the pod's fsGroup */
+    /* The published directory or block device. The caller frees it with mem_free. */
+    char *path;
+    /* The caller must change the group of the volume's files to the pod's fsGroup. */
+    bool needs_group;
 };
 #define CSI_LIMIT_EXCEEDED "VolumeAttachmentLimitExceeded"
-/* If it fails, the text says what the volume waits for, and the work goes on. E_TOOBIG: the node can attach
- * no more volumes, and the pod is to fail for the reason above. cancel: a descriptor that ends the wait; 0: none. */
+/* Requests a volume for a pod, and waits briefly until it is published. If the call fails, the error says what the
+ * volume is waiting for, and the work continues in the background. E_TOOBIG means that the node cannot attach more
+ * volumes, and the pod must fail with the reason CSI_LIMIT_EXCEEDED. `cancel` is a descriptor that ends the wait when
+ * it becomes readable, or 0 for none. */
 int csi_mount(struct csi *c, const struct csi_mount_request *mount_request, int cancel,
               struct csi_mounted *out, struct error *err);
-/* Would csi_mount now answer otherwise for a volume of this pod? True once for each change. */
+/* Returns whether csi_mount would now have a different result for a volume of this pod. Each change is reported
+ * once. */
 bool csi_has_news(struct csi *c, struct str pod_uid);
-/* The pod needs its volumes no more: they are unmounted in the background. */
+/* Declares that the pod no longer needs its volumes. They are unmounted in the background. */
 void csi_release(struct csi *c, struct str pod_uid);
-/* Whether a volume may still be mounted for the pod. As for a kubelet, staging does not count. */
+/* Returns whether a volume may still be mounted for the pod. As in the kubelet, a staging mount does not count. */
 bool csi_is_mounted(struct csi *c, struct str pod_uid);
-/* Calls `fn` for each volume that a pod has not released. It must not call back. */
+/* Calls `fn` with the pod's UID for each volume that a pod has not released. `fn` must not call csi_* functions. */
 void csi_each_pod(struct csi *c, void (*fn)(void *ctx, struct str pod_uid), void *ctx);
 
-/* Appends the Node's status.volumesInUse, an array: PersistentVolumes that may be mounted here. The
- * masters neither detach nor release these. */
+/* Appends the array for the Node's status.volumesInUse, which lists the PersistentVolumes that may be mounted on this
+ * node. The masters neither detach nor release those volumes. */
 void csi_put_in_use(struct csi *c, struct buf *out);
 
 struct csi_stats {
-    bool known; /* its driver has told them */
+    bool known; /* The volume's driver has reported these statistics. */
     uint64_t size, free, used, inodes, inodes_free;
 };
-/* The last measurement. False: this claim of the pod has no volume of a driver. */
+/* Copies the latest usage statistics of a pod's claim to *out. Returns false if the claim has no CSI volume here. */
 bool csi_measure(struct csi *c, struct str pod_uid, struct str claim, struct csi_stats *out);
 
 #endif

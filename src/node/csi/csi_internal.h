@@ -1,15 +1,16 @@
-/* What the files of this folder share:
+/* Declarations that are shared by the files of the node's CSI support. A "use" is one volume in one pod, and a "record"
+ * is the description of a use that is saved on disk.
  *
- *   csi.c           the thread that starts all work when it is due
- *   uses.c          which pod uses which volume, and what is to be done next
- *   use_state.c     the states of a use, and the transitions between them
- *   reports.c       what the agent asks about these uses
+ *   csi.c           runs the thread that starts all work when it is due
+ *   uses.c          tracks which pod uses which volume, and chooses the next job
+ *   use_state.c     defines the states of a use, and the transitions between them
+ *   reports.c       answers the agent's queries about uses
  *   registry.c      finds drivers by their sockets
- *   node_objects.c  tells the masters of them: the Node's labels, the CSINode
- *   mount.c, unmount.c, housekeeping.c  the jobs: calls for one volume, on a thread of their own
- *   request.c       what goes into these calls: objects of the API, secrets, tokens
- *   call.c          one call of a driver
- *   paths.c, root.c the files below ROOT, and ROOT itself */
+ *   node_objects.c  publishes the drivers in the Node's labels and in the CSINode
+ *   mount.c, unmount.c, housekeeping.c  implement the jobs, which call a driver for one volume on their own thread
+ *   request.c       gathers the inputs of driver calls: API objects, Secrets and tokens
+ *   call.c          performs a single call to a driver
+ *   paths.c, root.c manage the files under ROOT (the kubelet directory), and ROOT itself */
 #ifndef LOGSHIP_NODE_CSI_CSI_INTERNAL_H
 #define LOGSHIP_NODE_CSI_CSI_INTERNAL_H
 
@@ -23,7 +24,7 @@
 
 #include <pthread.h>
 
-/* The numbers are the protocol's. */
+/* The node capabilities of a driver. The values are those of the CSI protocol. */
 enum csi_ability {
     CSI_STAGES = 1,
     CSI_MEASURES = 2,
@@ -34,8 +35,8 @@ enum csi_ability {
 
 struct csi_driver {
     char name[64], endpoint[108], node_id[257];
-    uint64_t version;   /* of the protocol; the higher the newer */
-    unsigned abilities; /* bit k: enum csi_ability k */
+    uint64_t version;   /* The CSI version, encoded so that a higher number is newer. */
+    unsigned abilities; /* Bit k is set if the driver has the enum csi_ability with value k. */
     int64_t most_volumes;
 };
 static inline bool csi_driver_can(const struct csi_driver *d, enum csi_ability a)
@@ -43,53 +44,63 @@ static inline bool csi_driver_can(const struct csi_driver *d, enum csi_ability a
     return d->abilities >> a & 1;
 }
 
-/* A socket in the registry. */
+/* A plugin socket in ROOT/plugins_registry. */
 struct csi_plugin {
     struct csi *csi;
     char *path;
-    uint64_t inode, made_ns; /* another socket at the same path is another plugin */
-    bool seen, gone;         /* gone: it is in no map, and its thread frees it */
+    /* The socket's inode and modification time. A new socket at the same path counts as a different plugin. */
+    uint64_t inode, made_ns;
+    /* `seen` means that the current scan found the socket. `gone` means that the plugin has been removed from all maps,
+     * and the thread that is working on it must free it. */
+    bool seen, gone;
     bool busy, registered;
     uint64_t found_ms, due_ms;
     unsigned backoff_ms;
-    struct error problem; /* why it is not registered */
+    struct error problem; /* The reason why the plugin is not registered. */
     struct csi_driver driver;
-    struct doc *topology; /* labels for the node */
+    struct doc *topology; /* The topology labels that the driver wants on the Node. */
 };
 
 struct csi_volume {
-    char *key; /* as in status.volumesInUse */
+    char *key; /* The volume's name as it appears in status.volumesInUse. */
     char *driver;
     struct list uses;
-    bool busy;              /* a job runs; only that touches `staged` and the sizes */
-    bool attached;          /* it needs an attachment, which stays as long as any use does */
-    bool staged;            /* for certain */
-    int64_t bytes;          /* the size that this node has seen it have; 0: not known */
-    int64_t refused_bytes;  /* it is not expanded to this size again ... */
-    uint64_t infeasible_ms; /* ... before this time */
-    uint64_t expand_ms;     /* the next look */
+    /* A job is running for the volume. Only that job may access `staged` and the size fields. */
+    bool busy;
+    /* The volume needs an attachment, which must be kept as long as the volume has any use. */
+    bool attached;
+    bool staged;   /* The volume is known for certain to be staged. */
+    int64_t bytes; /* The volume's size as this node last saw it, or 0 if unknown. */
+    /* The size of the last failed expansion. It is not tried again before infeasible_ms. */
+    int64_t refused_bytes;
+    /* The earliest time at which an expansion to refused_bytes is retried. */
+    uint64_t infeasible_ms;
+    uint64_t expand_ms; /* The time of the next check for an expansion. */
     struct csi_stats stats;
 };
 
-/* How much of a use may be in the mount table. */
+/* The furthest stage of a use that may be present in the mount table. */
 enum csi_extent { CSI_UNMOUNTED, CSI_STAGED, CSI_PUBLISHED };
 
-/* One volume in one pod. */
+/* The use of one volume by one pod. */
 struct csi_use {
-    struct list link; /* in its volume, oldest first */
+    struct list link; /* Links the use into volume->uses, which has the oldest use first. */
     struct csi_volume *volume;
-    char *key;                /* "UID.NAME" */
-    struct doc *record;       /* all that a later agent needs; see csi_record_new */
+    char *key; /* The key has the form "UID.NAME". */
+    /* Everything that a later agent needs to know about the use; see csi_record_new. */
+    struct doc *record;
     enum csi_use_state state; /* Only use_advance (uses.c) changes the state. */
     enum csi_extent extent;
-    unsigned disowned; /* how often the driver has denied a mount that was there (unmount.c) */
+    /* How often the driver has failed to acknowledge a mount that still existed (unmount.c). */
+    unsigned disowned;
     /* These attributes are independent of the state. */
     bool job_running;     /* A job points to this use, so the use must not be freed. */
     bool needs_group;     /* The agent applies the pod's fsGroup, because the driver does not. */
     bool republishes;     /* The CSIDriver sets requiresRepublish, or is assumed to. */
     bool result_returned; /* csi_mount has returned, so the pod knows what it is waiting for. */
     bool has_news;        /* The result of csi_mount has changed since the pod last checked. */
-    struct error problem; /* of the last attempt; E_BUSY: it waits, and nothing has failed */
+    /* The error of the last attempt. E_BUSY means that the use is only waiting, and nothing has failed. */
+    struct error problem;
     uint64_t since_ms, due_ms;
     unsigned backoff_ms;
 };
@@ -102,56 +113,65 @@ static inline const struct csi_use_state_info *csi_use_info(const struct csi_use
 }
 
 struct csi {
-    struct csi_options options; /* owns its texts */
+    struct csi_options options; /* A copy of the options, which owns its strings. */
     struct csi_times times;
-    int stop; /* an eventfd that ends all calls */
+    int stop; /* An eventfd that cancels all driver calls. */
     uint64_t opened_ms;
     pthread_t thread;
-    pthread_mutex_t writing; /* of the Node and the CSINode; taken before `lock` */
-    pthread_mutex_t lock;    /* of all below, and of all plugins, volumes and uses */
+    /* Serializes writes to the Node and the CSINode. It must be taken before `lock`. */
+    pthread_mutex_t writing;
+    /* Protects all following fields, and all plugins, volumes and uses. */
+    pthread_mutex_t lock;
     pthread_cond_t changed;
     bool stopping;
     unsigned threads, waiters;
-    struct map plugins; /* by path */
-    struct map drivers; /* name -> the plugin that is registered under it */
+    struct map plugins; /* Maps a socket's path to its struct csi_plugin. */
+    /* Maps a driver's name to the plugin that is registered under that name. */
+    struct map drivers;
     struct map volumes, uses;
-    struct map calls; /* name of a driver -> how many of its jobs run (uses.c) */
+    struct map calls; /* Maps a driver's name to the number of its running jobs (uses.c). */
     bool announcing;
-    uint64_t
-        announce_ms; /* when the masters are to be told of the drivers; UINT64_MAX: they know */
+    /* The time at which to publish the drivers to the masters, or UINT64_MAX if nothing is scheduled. */
+    uint64_t announce_ms;
     unsigned announce_backoff_ms;
 };
 
-/* --- csi.c; with the lock --- */
+/* --- csi.c; the caller holds the lock --- */
 
-/* False: the machine has no thread to spare. The next turn tries again. */
+/* Calls `run` on a new thread. Returns false if no thread can be created; the main CSI thread then retries later. */
 bool csi_spawn(struct csi *c, void (*run)(void *arg), void *arg);
-void csi_wait_until(struct csi *c, uint64_t at_ms); /* or until anything changes */
-/* Doubles *backoff_ms, and returns the time of the next attempt. */
+/* Waits until the given time, or until c->changed is signaled. */
+void csi_wait_until(struct csi *c, uint64_t at_ms);
+/* Doubles *backoff_ms up to most_ms, and returns the time of the next attempt. */
 uint64_t csi_back_off(const struct csi *c, unsigned *backoff_ms, unsigned most_ms);
 static inline void csi_due_by(uint64_t *next_ms, uint64_t at_ms)
 {
     if (at_ms < *next_ms) *next_ms = at_ms;
 }
 
-/* --- registry.c, node_objects.c, uses.c; the `start` functions lower *next_ms to their next time --- */
+/* --- registry.c, node_objects.c, uses.c; each *_start function lowers *next_ms to when it is next due --- */
 
-void csi_registry_scan(struct csi *c); /* without the lock */
+void csi_registry_scan(struct csi *c); /* The caller must not hold the lock. */
 void csi_registry_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms);
 void csi_registry_free(struct csi *c);
-/* Why there is no such driver, for a pod's Event. */
+/* Sets *why to the reason why the driver is not registered, for use in a pod's Event. */
 void csi_registry_explain(const struct csi *c, const char *driver, struct error *why);
-/* Reads what a plugin says of itself, which may be anything. Pure. E_UNSUPPORTED: no storage driver. */
+/* Validates a plugin's untrusted description of itself, and copies it to *out. Returns E_UNSUPPORTED if the plugin is
+ * not a CSI driver. The function does no I/O. */
 int csi_driver_from_plugin(const Csi__PluginInfo *info, const char *socket, struct csi_driver *out,
                            struct error *err);
+/* Validates a driver's NodeGetInfo response, and stores the node ID and volume limit in *d and the labels in
+ * *topology. */
 int csi_driver_from_node(const Csi__NodeInfo *info, struct csi_driver *d, struct doc **topology,
                          struct error *err);
-/* Without the lock. E_EXISTS: the Node cannot have these labels. */
+/* Adds a driver's topology labels to the Node. Returns E_EXISTS if they conflict with existing labels or are forbidden.
+ * The caller must not hold the lock. */
 int csi_node_label(struct csi *c, struct mp topology, struct error *err);
 void csi_announce_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms);
 void csi_uses_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms);
-void csi_uses_retry(struct csi *c, const char *driver); /* at once */
-void csi_uses_load(struct csi *c);                      /* those of earlier agents */
+/* Resets the back-off of all uses of this driver, so that they are retried immediately. */
+void csi_uses_retry(struct csi *c, const char *driver);
+void csi_uses_load(struct csi *c); /* Loads the uses that previous agents recorded. */
 void csi_uses_free(struct csi *c);
 
 /* --- call.c --- */
@@ -168,7 +188,7 @@ enum csi_method {
     CSI_STATS,
     CSI_EXPAND
 };
-/* Of gRPC. */
+/* The gRPC status codes that matter for CSI calls, and CSI_NO_ANSWER for a call that got no status. */
 enum csi_status {
     CSI_NO_ANSWER = -1,
     CSI_INVALID_ARGUMENT = 3,
@@ -183,20 +203,22 @@ enum csi_status {
 struct csi_call {
     enum csi_method method;
     const char *endpoint;
-    const void *request;       /* NULL: Nothing */
-    const struct buf *secrets; /* msgpack strings that the error must not show, or NULL */
-    int status;                /* the result */
+    const void *request; /* The request message, or NULL for an empty one. */
+    /* A sequence of msgpack strings that must be redacted from the error, or NULL. */
+    const struct buf *secrets;
+    int status; /* Receives the gRPC status, or CSI_NO_ANSWER. */
 };
-/* *answer: csi_answer_free; answer may be NULL. Any error is E_IO. */
+/* Calls a driver or its registrar. The caller frees *answer with csi_answer_free; `answer` may be NULL. Every failure
+ * returns E_IO. */
 int csi_call(const struct csi *c, struct csi_call *call, void *answer, struct error *err);
 void csi_answer_free(void *answer);
-/* Appends the text with "***" for each of the secrets, also for one that the end of the text cuts. */
+/* Appends the text with each secret replaced by "***", including a secret that is cut off by the end of the text. */
 void csi_redact(struct str text, const struct buf *secrets, struct buf *out);
 
 /* --- paths.c --- */
 
 struct doc *csi_record_new(const struct csi_mount_request *mount_request);
-/* Its names can be parts of paths. */
+/* Returns whether the names in the record are valid, and therefore safe to use in paths. */
 bool csi_record_is_valid(struct mp record);
 static inline struct str csi_field(struct mp record, const char *name)
 {
@@ -207,32 +229,39 @@ static inline bool csi_use_is_of(const struct csi_use *u, struct str pod_uid)
 {
     return str_eq(csi_field(doc_root(u->record), "uid"), pod_uid);
 }
-char *csi_record_key(struct mp record); /* mem_free */
+/* Returns the key "UID.NAME" of a use. The caller frees it with mem_free. */
+char *csi_record_key(struct mp record);
 struct csi_paths {
-    char *staging, *staging_data; /* staging NULL: an inline volume */
+    /* The staging path and its vol_data.json. `staging` is NULL for an inline volume. */
+    char *staging, *staging_data;
     char *target, *target_data;
-    char *pod_link, *device; /* of a block volume, else NULL */
+    /* The pod's symlink and the bind mount of a block volume. Both are NULL for other volumes. */
+    char *pod_link, *device;
 };
 void csi_paths_of(const struct csi *c, struct mp record, struct arena *a, struct csi_paths *out);
-int csi_paths_record(const struct csi *c, struct mp record, struct error *err); /* durably */
-/* Makes the directories and files that drivers expect. */
+/* Writes the record to disk and syncs it. */
+int csi_paths_record(const struct csi *c, struct mp record, struct error *err);
+/* Creates the directories and files that drivers expect. */
 int csi_paths_make(const struct csi *c, struct mp record, const struct csi_paths *p, bool stages,
                    struct error *err);
 int csi_paths_map_device(const struct csi *c, const struct csi_paths *p, struct error *err);
 void csi_paths_unmap_device(const struct csi *c, const struct csi_paths *p);
-enum csi_extent csi_paths_extent(const struct csi *c, struct mp record); /* by the mount table */
-/* These remove only files of the agent and empty directories, never a volume's data. */
+/* Returns how much of the use is mounted, according to the mount table. */
+enum csi_extent csi_paths_extent(const struct csi *c, struct mp record);
+/* The csi_paths_remove_* functions remove only the agent's own files and empty directories, never a volume's data. */
 void csi_paths_remove_target(const struct csi *c, const struct csi_paths *p);
 void csi_paths_remove_staging(const struct csi *c, const struct csi_paths *p);
 void csi_paths_remove_record(const struct csi *c, struct mp record);
+/* Creates the marker file that tells a later agent that the pod has released the volume. */
 void csi_paths_mark_ending(const struct csi *c, struct mp record);
-/* Calls `fn` for each record; it takes the reference. */
+/* The callback that csi_records_each calls for each record on disk. It takes over the reference to `record`. `ending`
+ * is true if the pod has released the volume. */
 typedef void csi_record_fn(struct csi *c, struct doc *record, bool ending);
 void csi_records_each(struct csi *c, csi_record_fn *fn);
-/* Only what the records name: a kubelet may have mounts in the same ROOT. */
+/* Unmounts the volumes that the records name, and nothing else, because a kubelet may have mounts in the same ROOT. */
 void csi_paths_unmount_all(const char *root);
 
-/* --- jobs; without the lock --- */
+/* --- jobs, which run without the lock --- */
 
 struct csi_job {
     struct csi *csi;
@@ -243,22 +272,26 @@ struct csi_job {
     struct mp record;
     struct arena *arena;
     struct csi_paths paths;
-    bool last; /* no other pod may have the volume mounted */
-    /* What csi_job_read has read; `source` is the field csi of the volume or the pod. */
+    bool last; /* No other pod can have the volume mounted. */
+    /* The CSIDriver (settings) and the PersistentVolume that csi_job_read has fetched. `source` is the `csi` field of
+     * the PersistentVolume or of the pod's inline volume. */
     struct buf settings_object, volume_object;
     struct mp settings, volume_spec, source;
-    struct buf secrets; /* see struct csi_call */
-    int status;         /* of the last call */
-    /* For the use, the volume and the driver, when the job is over. */
+    struct buf secrets; /* The strings to redact from errors; see struct csi_call. */
+    int status;         /* The gRPC status of the last call. */
+    /* The results that are copied to the use, the volume and the driver when the job finishes. */
     bool recorded, needs_group, republishes;
     unsigned disowned;
     struct csi_stats stats;
-    unsigned unable; /* abilities that the driver has turned out not to have */
+    /* A bit mask of the capabilities that the driver turned out not to implement. */
+    unsigned unable;
 };
 
-/* request.c */
-int csi_job_read(struct csi_job *j, struct error *err);        /* the CSIDriver, and ... */
-int csi_job_read_volume(struct csi_job *j, struct error *err); /* ... the PersistentVolume */
+/* --- request.c --- */
+/* Fetches the CSIDriver, and then calls csi_job_read_volume. */
+int csi_job_read(struct csi_job *j, struct error *err);
+/* Fetches the PersistentVolume, unless the volume is inline. */
+int csi_job_read_volume(struct csi_job *j, struct error *err);
 char *csi_job_text(const struct csi_job *j, struct str text);
 Csi__Access *csi_job_access(const struct csi_job *j);
 struct csi_entries {
@@ -266,25 +299,27 @@ struct csi_entries {
     size_t count, cap;
 };
 struct csi_entries csi_entries_of(const struct csi_job *j, struct mp map);
-/* The content of the Secret that this field of the source names, if it names one. */
+/* Adds to *out the contents of the Secret that this field of the volume's source references, if it references one. */
 int csi_job_secrets(struct csi_job *j, const char *field, struct csi_entries *out,
                     struct error *err);
-/* Adds what the CSIDriver wants to know of the pod. */
+/* Adds the pod information and the service account tokens that the CSIDriver requests. */
 int csi_job_pod_context(struct csi_job *j, struct csi_entries *context, struct csi_entries *secrets,
                         struct error *err);
 int csi_job_call(struct csi_job *j, enum csi_method method, const void *request, void *answer,
                  struct error *err);
 void csi_event(const struct csi *c, struct mp record, bool warning, const char *reason,
                const char *text);
-/* uses.c */
+/* Records that the job's volume needs an attachment, so that it is listed in status.volumesInUse (uses.c). */
 void csi_job_note_attached(struct csi_job *j);
+/* Records that the driver is about to be called, so that the use counts as possibly mounted. */
 void csi_job_note_mounting(struct csi_job *j);
 
-/* err is never NULL. */
+/* Makes one attempt to attach, stage and publish the volume. For this and the other jobs, `err` must not be NULL. */
 int csi_job_mount(struct csi_job *j, struct error *err);
 int csi_job_republish(struct csi_job *j, struct error *err);
 int csi_job_unmount(struct csi_job *j, struct error *err);
 int csi_job_expand(struct csi_job *j, struct error *err);
-int csi_job_housekeeping(struct csi_job *j, struct error *err); /* measures, and publishes again */
+/* Measures the volume's usage, and publishes it again if the CSIDriver requires that. */
+int csi_job_housekeeping(struct csi_job *j, struct error *err);
 
 #endif

@@ -1,5 +1,5 @@
-/* What is done for a volume while it is mounted: it is expanded, measured, and published again. A failure
- * here never hurts the pod. */
+/* The periodic work on a mounted volume: expanding it, measuring its usage, and publishing it again. A failure here
+ * never affects the pod. */
 #include "node/csi/csi_internal.h"
 
 #include "base/clock.h"
@@ -8,13 +8,14 @@
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
 
-enum { INFEASIBLE_LOOKS = 30 }; /* so many are left out after a size was refused for good */
+/* The number of expansion checks to skip after the driver has rejected a size with a permanent error. */
+enum { INFEASIBLE_LOOKS = 30 };
 
 /* --- expansion --- */
 
 struct expansion {
     struct csi_job *job;
-    char *path; /* of the claim */
+    char *path; /* The API path of the PersistentVolumeClaim. */
     struct buf claim;
 };
 
@@ -32,7 +33,8 @@ static bool is_about_resizing(struct mp condition)
            mp_is(type, "NodeResizeError") || mp_is(type, "ControllerResizeError");
 }
 
-/* The claim's conditions without those about its size; with `error`, if there is one. */
+/* Lists the claim's new conditions. If `error` is set, it replaces the NodeResizeError condition. Otherwise all
+ * conditions about resizing are dropped. */
 static void list_claim_conditions(struct record_list *list, struct mp claim, const char *error)
 {
     for (struct mp_iter it = mp_items(mp_path(claim, "status.conditions")); mp_iter_next(&it);) {
@@ -47,7 +49,8 @@ static void list_claim_conditions(struct record_list *list, struct mp claim, con
                            FIELD_TEXT("message", error)));
 }
 
-/* state NULL: the claim has the size of its volume now. Refused if the claim has changed since it was read. */
+/* Writes the resize state to the claim's status. A NULL `state` reports that the claim now has the size of its volume.
+ * The masters reject the update if the claim has changed since it was read. */
 static int claim_report(struct expansion *e, const char *state, const char *error,
                         struct error *err)
 {
@@ -109,8 +112,8 @@ static void expansion_failed(struct expansion *e, bool reports, const char *why)
                            NULL);
 }
 
-/* The resizer has made the volume larger than the claim says. Of several nodes that have the volume, the first
- * one finishes that, and the others see the claim grow. */
+/* Expands the volume on this node if the external resizer has made it larger than the claim's status shows. If several
+ * nodes have the volume, the first one updates the claim, and the others notice that the claim has grown. */
 static int expansion_run(struct expansion *e, struct error *err)
 {
     struct csi_job *j = e->job;
@@ -163,7 +166,7 @@ int csi_job_expand(struct csi_job *j, struct error *err)
     return rc;
 }
 
-/* --- the rest --- */
+/* --- measuring and republishing --- */
 
 static uint64_t not_negative(int64_t n)
 {

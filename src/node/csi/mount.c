@@ -1,5 +1,5 @@
-/* One attempt to bring a volume into a pod: it is attached, staged once for the node, and published for the
- * pod. Each call may be repeated, so an attempt that fails is simply made again. */
+/* Makes one attempt to mount a volume for a pod: it waits for the attachment, stages the volume once for the node, and
+ * publishes it for the pod. Every call is idempotent, so a failed attempt is simply repeated. */
 #include "node/csi/csi_internal.h"
 
 #include "node/api/api_calls.h"
@@ -12,7 +12,7 @@ static bool is_inline(const struct csi_job *j)
     return j->volume_spec.type != MP_MAP;
 }
 
-/* So it is without a CSIDriver, too. */
+/* A PersistentVolume needs an attachment by default, including when its driver has no CSIDriver object. */
 static bool needs_attachment(const struct csi_job *j)
 {
     return !is_inline(j) && mp_bool(mp_get(j->settings, "attachRequired"), true);
@@ -36,8 +36,8 @@ static int read_attachment(const struct csi_job *j, struct buf *attachment, stru
         str_of(j->driver.name), csi_field(j->record, "handle"), str_of(j->csi->options.node));
     mem_auto char *path = mem_printf("/apis/storage.k8s.io/v1/volumeattachments/%s", name.text);
     int rc = api_get(j->csi->options.api, path, attachment, err);
-    if (rc == E_NOTFOUND ||
-        rc == E_DENIED) /* nodes may read only their own, which this is not yet */
+    /* A node may read only its own VolumeAttachments, so E_DENIED also means that this one does not exist yet. */
+    if (rc == E_NOTFOUND || rc == E_DENIED)
         return error_set(err, E_BUSY,
                          "waiting for the volume to be attached to this node; it has no "
                          "VolumeAttachment here yet, as happens while another node has the volume");
@@ -65,8 +65,9 @@ static int check_attached(const struct csi_job *j, struct mp attachment, struct 
                          : "; if it has none, create a CSIDriver with attachRequired: false");
 }
 
-/* The masters detach only what one version of the Node shows as neither in use nor attached. So once a version
- * shows both, the volume stays until this node lets go of it. */
+/* Checks that the Node lists the volume in both volumesInUse and volumesAttached. The masters detach a volume only
+ * after one version of the Node has it in neither list, and they never remove it from volumesAttached while it is in
+ * use. Once a version has it in both lists, the volume therefore stays attached until this node releases it. */
 static int check_agreed(const struct csi_job *j, struct error *err)
 {
     mem_auto char *path = mem_printf("/api/v1/nodes/%s", j->csi->options.node);
@@ -144,9 +145,11 @@ static int publish(struct csi_job *j, struct mp attachment, struct error *err)
     r.volume_context = context.items, r.n_volume_context = context.count;
     r.secrets = secrets.items, r.n_secrets = secrets.count;
     rc = csi_job_call(j, CSI_PUBLISH, &r, NULL, err);
-    if (j->status == CSI_FAILED_PRECONDITION) j->volume->staged = false; /* so the driver thinks */
+    /* This status means that the driver considers the volume not staged, so the next attempt stages it again. */
+    if (j->status == CSI_FAILED_PRECONDITION) j->volume->staged = false;
     if (rc < 0 || path_exists(j->paths.target)) return rc;
-    /* The container runtime would make an empty directory, and the pod would write into that. */
+    /* A missing target is an error, because the runtime would create an empty directory and the pod would write
+     * there. */
     return error_set(err, E_IO,
                      "CSI driver %s has published the volume, but nothing is at %s: does its pod "
                      "mount that directory with mountPropagation Bidirectional?",
@@ -188,7 +191,7 @@ int csi_job_mount(struct csi_job *j, struct error *err)
     if (rc == 0 && j->paths.device) rc = csi_paths_map_device(j->csi, &j->paths, err);
     if (rc < 0) return rc;
     j->needs_group = agent_sets_group(j);
-    /* A volume that cannot grow is still of use. */
+    /* An expansion error is ignored, because the pod can still use the volume at its old size. */
     if (!is_inline(j) && csi_driver_can(&j->driver, CSI_EXPANDS)) (void)csi_job_expand(j, err);
     return 0;
 }

@@ -1,6 +1,6 @@
-/* Tells the masters of the node's drivers: their topology as labels of the Node, their ids of the node in an
- * annotation, and all of it in the CSINode. That exists without drivers, too: the scheduler knows by it that
- * this agent can run them. */
+/* Publishes the node's CSI drivers to the masters. Their topology goes into the Node's labels, their node IDs go into
+ * an annotation, and both go into the CSINode. The CSINode is created even without drivers, because it tells the
+ * scheduler that this agent supports CSI. */
 #include "node/csi/csi_internal.h"
 
 #include "base/clock.h"
@@ -11,7 +11,7 @@
 
 #define CSI_NODES "/apis/storage.k8s.io/v1/csinodes"
 #define NODE_IDS  "csi.volume.kubernetes.io/nodeid"
-/* Kubernetes' own controller attaches only to nodes that have this. */
+/* The attach/detach controller of Kubernetes attaches volumes only to nodes that have this annotation. */
 #define MASTERS_ATTACH "volumes.kubernetes.io/controller-managed-attach-detach"
 
 enum { ANNOUNCE_AGAIN_MS = 300 * 1000, ANNOUNCE_BACKOFF_MAX_MS = 10 * 1000 };
@@ -59,11 +59,11 @@ int csi_node_label(struct csi *c, struct mp topology, struct error *err)
 
 /* --- all drivers --- */
 
-/* They are copied, as the lock is not held while the masters are called. */
+/* A copy of the registered drivers. It is needed because the lock is not held during calls to the masters. */
 struct driver_list {
-    struct buf entries;    /* spec.drivers of the CSINode */
-    struct buf ids;        /* driver -> its id of the node */
-    struct buf topologies; /* an array */
+    struct buf entries;    /* The value for spec.drivers of the CSINode. */
+    struct buf ids;        /* A map from each driver's name to its ID for this node. */
+    struct buf topologies; /* An array with the topology labels of each driver. */
 };
 
 static int plugin_order(const void *a, const void *b)
@@ -144,8 +144,8 @@ static int csi_node_write(struct csi *c, struct mp node, struct mp entries, stru
     int rc = api_get(api, path, &old, err);
     if (rc == 0 && csi_node_is_current(mp_read_buf(&old), node, entries)) return 0;
     if (rc == 0) rc = api_write(api, "PATCH", path, buf_str(&body), NULL, err);
-    if (rc ==
-        E_INVALID) { /* a driver has another id or topology now, and these cannot be changed */
+    if (rc == E_INVALID) {
+        /* A driver's node ID or topology has changed. Those fields are immutable, so the CSINode is re-created. */
         rc = api_write(api, "DELETE", path, (struct str){0}, NULL, err);
         if (rc == 0) rc = E_NOTFOUND;
     }
@@ -161,7 +161,8 @@ static int announce(struct csi *c, const struct driver_list *drivers, struct err
     struct mp_iter it = mp_items(mp_read_buf(&drivers->topologies));
     while (rc == 0 && mp_iter_next(&it)) {
         rc = node_label(c, node, it.value, err);
-        if (rc == E_EXISTS) rc = 0; /* somebody has changed the label since */
+        /* Someone has changed the label since the driver registered, which must not block the rest of the update. */
+        if (rc == E_EXISTS) rc = 0;
     }
     if (rc == 0) rc = node_annotate(c, node, mp_read_buf(&drivers->ids), err);
     return rc < 0 ? rc : csi_node_write(c, node, mp_read_buf(&drivers->entries), err);
@@ -196,7 +197,8 @@ void csi_announce_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms)
 {
     const struct csi_plugin *p;
     if (c->announcing || c->announce_ms == UINT64_MAX) return;
-    /* A driver that has just been found may be listed already: it is not taken out for a moment. */
+    /* Wait for plugins that are still registering. The CSINode may already list their drivers, and writing it now would
+     * remove them briefly. */
     for (size_t i = 0; (p = map_next(&c->plugins, &i));)
         if (p->busy && !p->registered && now_ms < p->found_ms + c->times.quiet_ms) return;
     if (now_ms < c->announce_ms) {

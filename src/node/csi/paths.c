@@ -1,15 +1,16 @@
-/* The files below ROOT. All but the last are where a kubelet has them:
+/* Manages the files under ROOT, the node's kubelet directory. All but the last are where a kubelet has them:
  *
  *   plugins/kubernetes.io/csi/DRIVER/SHA256(HANDLE)/globalmount   where a file system is staged
- *   pods/UID/volumes/kubernetes.io~csi/NAME/mount                 where it is published
- *   plugins/kubernetes.io/csi/volumeDevices/staging/NAME          the same for a block volume ...
- *   plugins/kubernetes.io/csi/volumeDevices/publish/NAME/UID
- *   plugins/kubernetes.io/csi/volumeDevices/NAME/dev/UID          ... a bind mount of that
- *   pods/UID/volumeDevices/kubernetes.io~csi/NAME                 ... and a link to it
- *   csi-mounts/UID.NAME.json                                      the agent's record of all this
+ *   pods/UID/volumes/kubernetes.io~csi/NAME/mount                 where a file system is published
+ *   plugins/kubernetes.io/csi/volumeDevices/staging/NAME          where a block volume is staged
+ *   plugins/kubernetes.io/csi/volumeDevices/publish/NAME/UID      where a block volume is published
+ *   plugins/kubernetes.io/csi/volumeDevices/NAME/dev/UID          a bind mount of the published device
+ *   pods/UID/volumeDevices/kubernetes.io~csi/NAME                 a symlink to the published device
+ *   csi-mounts/UID.NAME.json                                      the agent's record of the mount
  *
- * NAME is that of the PersistentVolume, or of an inline volume. Drivers read vol_data.json beside the first
- * two, and in volumeDevices/NAME/data. An empty file UID.NAME.ending says that the pod has released it. */
+ * NAME is the name of the PersistentVolume or of the inline volume. Drivers read a vol_data.json next to the first two
+ * paths, and in volumeDevices/NAME/data. An empty file csi-mounts/UID.NAME.ending marks a volume that the pod has
+ * released. */
 #include "node/csi/csi_internal.h"
 
 #include "base/files.h"
@@ -33,7 +34,7 @@
 #define DEVICES PLUGIN "/volumeDevices"
 #define RECORDS "csi-mounts"
 
-/* Volumes share directories, which one job must not remove while another fills them. */
+/* Volumes share parent directories. This lock keeps one job from removing a directory while another job fills it. */
 static pthread_mutex_t directories_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* --- records --- */
@@ -73,7 +74,8 @@ bool csi_record_is_valid(struct mp record)
 
 char *csi_record_key(struct mp record)
 {
-    enum { NAME_MOST = 200 }; /* files have names of up to 255 bytes */
+    /* Longer names are hashed, because a file name has at most 255 bytes. */
+    enum { NAME_MOST = 200 };
     struct str name = csi_field(record, "name");
     struct csi_hashed hashed = csi_hashed_name(name, STR(""), STR(""));
     if (name.n > NAME_MOST) name = str_of(hashed.text);
@@ -89,7 +91,8 @@ static char *record_path(const struct csi *c, struct mp record, const char *suff
 void csi_paths_mark_ending(const struct csi *c, struct mp record)
 {
     mem_auto char *path = record_path(c, record, "ending");
-    (void)path_write(path, STR(""), 0600, NULL); /* without it the pod is found as an orphan */
+    /* A failure is harmless, because without the marker the pod is later found as an orphan. */
+    (void)path_write(path, STR(""), 0600, NULL);
 }
 
 void csi_paths_remove_record(const struct csi *c, struct mp record)
@@ -122,7 +125,7 @@ void csi_records_each(struct csi *c, csi_record_fn *fn)
     if (d) closedir(d);
 }
 
-/* --- what drivers see --- */
+/* --- the paths that drivers use --- */
 
 __attribute__((format(printf, 3, 4))) static char *below_root(const struct csi *c, struct arena *a,
                                                               const char *format, ...)
@@ -160,7 +163,7 @@ void csi_paths_of(const struct csi *c, struct mp record, struct arena *a, struct
     p->staging_data = below_root(c, a, PLUGIN "/%s/%s/vol_data.json", driver, hash);
 }
 
-/* Makes all directories on the way to `path` that lie below ROOT. */
+/* Creates all parent directories of `path` that are under ROOT. */
 static int make_parents(const struct csi *c, const char *path, struct error *err)
 {
     mem_auto char *dir = mem_strdup(path);
@@ -172,12 +175,13 @@ static int make_parents(const struct csi *c, const char *path, struct error *err
     return 0;
 }
 
-/* Removes the file or empty directory, and the directories above it that are empty then. */
+/* Removes a file or an empty directory, and then each parent directory that has become empty. */
 static void remove_upwards(const struct csi *c, const char *path)
 {
     if (!path) return;
     mem_auto char *at = mem_strdup(path);
-    const char *top = strchr(at + strlen(c->options.root) + 1, '/'); /* "pods" and "plugins" stay */
+    /* The top-level directories "pods" and "plugins" are never removed. */
+    const char *top = strchr(at + strlen(c->options.root) + 1, '/');
     pthread_mutex_lock(&directories_lock);
     while (remove(at) == 0 || errno == ENOENT) {
         char *slash = strrchr(at, '/');

@@ -1,5 +1,5 @@
-/* Finds drivers: each socket below ROOT/plugins_registry is asked who it is, on a thread of its own. A
- * driver counts as long as that socket exists, and registers anew when it is made anew. */
+/* Discovers CSI drivers. Each socket under ROOT/plugins_registry is queried for its identity on a separate thread. A
+ * driver stays registered as long as its socket exists, and registers again when the socket is re-created. */
 #include "node/csi/csi_internal.h"
 
 #include "base/clock.h"
@@ -23,9 +23,9 @@ enum {
     DIAL_MS = 1000
 };
 
-/* --- what plugins say --- */
+/* --- validating the responses of plugins --- */
 
-/* "1.2.3" or "v1.2" as a number; 0: not a version that this agent speaks. */
+/* Converts a version such as "1.2.3" or "v1.2" to a number. Returns 0 if this agent does not support the version. */
 static uint64_t version_of(const char *text)
 {
     struct str rest = str_of(text + (*text == 'v')), part;
@@ -97,7 +97,7 @@ int csi_driver_from_node(const Csi__NodeInfo *info, struct csi_driver *d, struct
     return 0;
 }
 
-/* --- asking them; without the lock --- */
+/* --- calling plugins, without the lock --- */
 
 static int ask_plugin(const struct csi_plugin *p, struct csi_driver *d, struct error *err)
 {
@@ -139,10 +139,11 @@ static void plugin_notify(const struct csi_plugin *p, const struct error *refusa
     struct csi_call call = {.method = CSI_NOTIFY, .endpoint = p->path, .request = &status};
     status.registered = !refusal->code;
     status.error = (char *)refusal->text;
-    (void)csi_call(p->csi, &call, NULL, NULL); /* the driver works without its registrar */
+    /* An error is ignored, because the driver works without its registrar. */
+    (void)csi_call(p->csi, &call, NULL, NULL);
 }
 
-/* --- the register; with the lock --- */
+/* --- the registered drivers; the caller holds the lock --- */
 
 static void plugin_unregister(struct csi_plugin *p)
 {
@@ -169,7 +170,7 @@ static void plugin_drop(struct csi_plugin *p)
     if (!p->busy) plugin_free(p);
 }
 
-/* A registrar that was killed leaves its socket behind. */
+/* Returns whether something listens on the socket. A registrar that was killed leaves its socket file behind. */
 static bool socket_is_alive(const char *path)
 {
     struct patience patience = patience_of(DIAL_MS, 0);
@@ -218,7 +219,8 @@ static void plugin_register(void *arg)
     bool answers = rc == 0 || rc == E_INVALID, foreign = rc == E_UNSUPPORTED;
     if (rc == 0) rc = ask_node_info(c, &d, &topology, &err);
     if (rc == 0) rc = ask_abilities(c, &d, &err);
-    /* Without the masters it can still unmount; they are told later. */
+    /* Only a label conflict prevents the registration. Even if the masters are unreachable, the driver can unmount
+     * volumes, and the labels are written later. */
     if (rc == 0 && csi_node_label(c, doc_root(topology), &err) == E_EXISTS) rc = E_EXISTS;
     pthread_mutex_lock(&c->lock);
     p->driver = d;
@@ -229,7 +231,8 @@ static void plugin_register(void *arg)
     if (rc < 0 && !foreign && !c->stopping && strcmp(err.text, p->problem.text) != 0)
         trace_warn("csi", "the plugin at %s cannot register: %s", p->path, err.text);
     p->problem = err;
-    answers &= !p->gone; /* a registrar that listens there now is another one */
+    /* If the socket was replaced, a different registrar listens there and must not get this result. */
+    answers &= !p->gone;
     uint64_t due_ms = rc == 0   ? clock_now_ms() + c->times.expand_ms
                       : foreign ? UINT64_MAX
                                 : csi_back_off(c, &p->backoff_ms, REGISTER_BACKOFF_MAX_MS);
@@ -238,7 +241,7 @@ static void plugin_register(void *arg)
     plugin_finish(p, due_ms);
 }
 
-/* Asks for the limit of volumes again, if the CSIDriver says so. */
+/* Queries the driver's volume limit again, if its CSIDriver sets nodeAllocatableUpdatePeriodSeconds. */
 static void plugin_renew(void *arg)
 {
     struct csi_plugin *p = arg;

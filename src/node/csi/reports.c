@@ -1,4 +1,4 @@
-/* What the agent asks about the uses, for the Node's status, pods that end, and metrics. Nothing changes here. */
+/* Answers the agent's read-only queries about volumes in use, for the Node's status, terminating pods and metrics. */
 #include "node/csi/csi_internal.h"
 
 #include "proto/record/record.h"

@@ -1,5 +1,5 @@
-/* What goes into the calls of a job. Secrets and tokens are fetched for the one call that they are meant for,
- * and are kept nowhere. */
+/* Gathers the inputs for a job's driver calls. Secrets and tokens are fetched for the one call that needs them, and are
+ * never stored. */
 #include "node/csi/csi_internal.h"
 
 #include "node/api/api_calls.h"
@@ -91,7 +91,8 @@ Csi__Access *csi_job_access(const struct csi_job *j)
 
 /* --- maps --- */
 
-/* A later value replaces an earlier one: a pod cannot tell its driver that it is another. */
+/* Adds an entry to a map. With `replaces`, it overwrites an existing value for the key, so that a pod cannot use its
+ * volume attributes to impersonate another pod. */
 static void entries_set(const struct csi_job *j, struct csi_entries *e, struct str key,
                         struct str value, bool replaces)
 {
@@ -118,7 +119,8 @@ struct csi_entries csi_entries_of(const struct csi_job *j, struct mp map)
     return e;
 }
 
-/* Drivers often cut off the newline that a file left in a Secret. */
+/* Remembers a value that must be redacted from errors. Trailing whitespace is dropped, because drivers often trim the
+ * newline that a Secret got from a file. */
 static void note_secret(struct csi_job *j, struct str value)
 {
     while (value.n && (value.p[value.n - 1] == '\n' || value.p[value.n - 1] == ' ')) value.n--;

@@ -1,4 +1,5 @@
-/* Where ROOT is. DIR/kubelet is ROOT itself or a link to it, so the choice lasts. */
+/* Chooses and prepares ROOT, the kubelet directory that CSI drivers use. DIR/kubelet is either ROOT itself or a symlink
+ * to it, so the choice persists across restarts. */
 #include "node/csi/csi_internal.h"
 
 #include "base/files.h"
@@ -14,7 +15,8 @@
 #include <unistd.h>
 
 #define USUAL_ROOT "/var/lib/kubelet"
-#define OWNER_FILE "logship-node" /* has the directory of the node that uses this ROOT */
+/* This file in ROOT contains the directory of the node that owns the ROOT. */
+#define OWNER_FILE "logship-node"
 
 static bool same_place(const char *a, const char *b)
 {
@@ -53,7 +55,8 @@ static int root_move(const char *dir, const char *own, const char *wanted, struc
 {
     char real[PATH_MAX];
     struct stat st;
-    if (same_place(dir, wanted)) /* both have a directory "pods" */
+    /* The two directories must differ, because each has its own subdirectory "pods". */
+    if (same_place(dir, wanted))
         return error_set(err, E_INVALID, "--kubelet-dir must be another directory than --dir");
     if (root_has_mounts(own))
         return error_set(err, E_BUSY,
@@ -78,7 +81,8 @@ static int root_choose(const char *dir, const char *own, const char *wanted, str
     return path_make_dir(own, 0750, err);
 }
 
-/* Drivers mount from inside of their containers, which reaches the machine only below a shared mount. */
+/* Makes ROOT a shared mount. Drivers mount volumes from inside their containers, and those mounts propagate to the host
+ * only under a shared mount. */
 static int root_share(const char *root, struct error *err)
 {
     if (mount_is_shared(root)) return 0;

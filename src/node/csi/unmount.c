@@ -1,13 +1,14 @@
-/* One attempt to undo a mount, however far it came. Needs nothing of the masters. */
+/* Makes one attempt to undo a mount, however far the mount had progressed. It does not need the masters. */
 #include "node/csi/csi_internal.h"
 
 #include "base/trace.h"
 #include "node/host/mounts.h"
 
-/* A driver that has just started may not know its volumes yet, so it is asked several times. */
+/* The number of attempts before the node removes a mount that the driver does not acknowledge. A driver that has just
+ * started may not know its volumes yet. */
 enum { DISOWNED_MAX = 4 };
 
-/* A driver that has lost its state, or whose volume was destroyed, will never undo its mount. */
+/* Unmounts the path directly. A driver that has lost its state, or whose volume was destroyed, will never do so. */
 static int unmount_disowned(const struct csi_job *j, const char *path, struct error *err)
 {
     int rc = mount_points_unmount(path, err);
@@ -18,7 +19,8 @@ static int unmount_disowned(const struct csi_job *j, const char *path, struct er
     return 0;
 }
 
-/* The mount table counts, not the driver's word: what is still mounted must not be detached. */
+/* Calls the driver to unpublish or unstage a path. The mount table decides whether that succeeded, not the driver's
+ * response, because a volume that is still mounted must not be detached. */
 static int undo(struct csi_job *j, enum csi_method method, char *path, struct error *err)
 {
     Csi__Place r = CSI__PLACE__INIT;

@@ -1,4 +1,4 @@
-/* The properties and transitions of each state of a use. use_state.h has a drawing of them. */
+/* The properties and transitions of each state of a use (one volume in one pod). use_state.h has a diagram of them. */
 #include "node/csi/use_state.h"
 
 const struct csi_use_state_info csi_use_states[CSI_USE_STATE_LIMIT] = {

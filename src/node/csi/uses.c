@@ -1,4 +1,4 @@
-/* Which pod uses which volume, and which job comes next. Everything here holds the lock, but for the jobs. */
+/* Tracks which pod uses which volume, and chooses the next job. Everything except the jobs runs under the lock. */
 #include "node/csi/csi_internal.h"
 
 #include "base/clock.h"
@@ -9,13 +9,17 @@
 #include <sys/stat.h>
 
 enum {
-    JOBS_OF_DRIVER_MAX = 32, /* so a driver that hangs holds a bounded number of threads */
-    WAITERS_MAX = 64,        /* of the threads that run the steps of all pods */
+    /* This limits the number of threads that a hanging driver can block. */
+    JOBS_OF_DRIVER_MAX = 32,
+    /* The most threads that may wait in csi_mount. They come from the pool that runs the steps of all pods. */
+    WAITERS_MAX = 64,
     CANCEL_LOOK_MS = 100,
-    /* The longest back-off, in units of the first: */
-    WAIT_STEPS = 8,     /* for an attachment */
-    ABSENT_STEPS = 16,  /* the driver is away or busy */
-    REFUSED_STEPS = 256 /* it has refused */
+    /* The longest back-off while a use waits for an attachment, as a multiple of retry_ms. */
+    WAIT_STEPS = 8,
+    /* The longest back-off while the driver is unreachable or busy, as a multiple of retry_ms. */
+    ABSENT_STEPS = 16,
+    /* The longest back-off after the driver has rejected a call, as a multiple of retry_ms. */
+    REFUSED_STEPS = 256
 };
 
 struct driver_jobs {
@@ -146,7 +150,8 @@ void csi_uses_retry(struct csi *c, const char *driver)
         if (strcmp(u->volume->driver, driver) == 0) u->due_ms = u->backoff_ms = 0;
 }
 
-/* A pod that waits for the volume tells of it in an Event. For one that has gone, that is done here. */
+/* Records the problem of a use. A pod that is waiting for the volume reports the problem in its own Event. If the pod
+ * has released the volume, this function emits the Event. */
 static void use_set_problem(struct csi *c, struct csi_use *u, const struct error *problem)
 {
     struct mp r = doc_root(u->record);
@@ -163,8 +168,8 @@ static void use_set_problem(struct csi *c, struct csi_use *u, const struct error
     csi_event(c, r, true, "FailedUnmount", text);
 }
 
-/* The driver cannot undo a use, perhaps because it has never mounted anything. What is not in the mount
- * table holds up neither the pod's deletion nor the volume's. The record stays, and so do the attempts. */
+/* Checks the mount table for a use that the driver cannot undo, perhaps because it never mounted anything. A use that
+ * is not mounted must not block the deletion of the pod or the volume. The record stays, and the retries continue. */
 static void use_check_extent(struct csi *c, struct csi_use *u)
 {
     enum csi_extent before = u->extent;
@@ -191,7 +196,7 @@ void csi_job_note_mounting(struct csi_job *j)
     pthread_mutex_unlock(&j->csi->lock);
 }
 
-/* A volume grows through a writable mount of a claim. */
+/* A volume can be expanded only through a published, writable mount of a PersistentVolumeClaim. */
 static bool use_can_expand(const struct csi_use *u)
 {
     struct mp r = doc_root(u->record);
@@ -226,7 +231,7 @@ static void job_finish(struct csi_job *j, int rc, const struct error *err)
     } else if (rc < 0) {
         u->due_ms = csi_back_off(c, &u->backoff_ms, job_backoff_steps(j, rc) * c->times.retry_ms);
         use_set_problem(c, u, err);
-        /* Aborted means that the driver is still at work on an earlier call, which may mount. */
+        /* Aborted means that the driver is still working on an earlier call, which may yet mount the volume. */
         if (csi_use_info(u)->released && j->status != CSI_ABORTED) use_check_extent(c, u);
     } else {
         use_advance(u, CSI_ON_PUBLISH);
@@ -327,7 +332,7 @@ static void volume_lacks_driver(struct csi *c, struct csi_volume *v, uint64_t no
     {
         struct csi_use *u = use_at(it);
         const struct csi_use_state_info *info = csi_use_info(u);
-        /* After a start of the agent, drivers need a moment to register. */
+        /* Drivers need some time to register after the agent has started. */
         bool early = info->released && now_ms < c->opened_ms + c->times.quiet_ms;
         if (info->work >= CSI_WORK_MOUNT && !early) use_set_problem(c, u, &why);
         if (!info->released || early || now_ms < u->due_ms) continue;
@@ -340,7 +345,7 @@ void csi_uses_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms)
 {
     struct csi_use *u;
     struct csi_volume *v;
-    /* No driver knows of a cancelled use whose job has finished, so there is nothing to unmount. */
+    /* No driver knows of a canceled use whose job has finished, so there is nothing to unmount. */
     for (size_t i = 0; (u = map_next(&c->uses, &i));)
         if (u->state == CSI_USE_CANCELLED && !u->job_running) use_end(c, u);
     for (size_t i = 0; (v = map_next(&c->volumes, &i));) {
@@ -353,7 +358,7 @@ void csi_uses_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms)
     }
 }
 
-/* --- what pods ask --- */
+/* --- requests from pods --- */
 
 static bool is_cancelled(int cancel)
 {
@@ -396,7 +401,8 @@ static int use_want(struct csi *c, struct doc *record, struct csi_use **out, str
     return 0;
 }
 
-/* The use stays meanwhile: only its own pod ends it, which does one thing at a time. */
+/* Waits briefly for the use to be published or to fail. The use cannot be freed meanwhile, because only its own pod
+ * releases it, and a pod runs one step at a time. */
 static void use_await(struct csi *c, const struct csi_use *u, int cancel)
 {
     uint64_t end_ms = u->since_ms + c->times.quiet_ms;

@@ -12,7 +12,7 @@
 
 enum { SHARES_MIN = 2, SHARES_MAX = 262144, WEIGHT_MAX = 10000 };
 
-/* --- making --- */
+/* --- creating --- */
 
 static int write_number(const char *dir, const char *file, int64_t n, struct error *err)
 {
@@ -37,7 +37,7 @@ static int limit_v1(const struct cgroups *c, const char *path, const struct cgro
     return rc;
 }
 
-/* Shares of 2 to 262144 are weights of 1 to 10000, as runtimes convert them. */
+/* Maps cgroup v1 shares (2 to 262144) to cgroup v2 weights (1 to 10000), in the same way as container runtimes do. */
 static int64_t weight_of_shares(int64_t shares)
 {
     if (shares < SHARES_MIN) shares = SHARES_MIN;
@@ -64,7 +64,7 @@ static int limit_v2(const struct cgroups *c, const char *path, const struct cgro
     return path_write(limit, STR("max"), 0644, err);
 }
 
-/* Lets the groups below this one have the controllers that it has itself. */
+/* Enables all of this cgroup's controllers for its children. */
 static int pass_controllers(const char *dir, struct error *err)
 {
     struct buf buf_auto text = BUF_INIT;
@@ -76,7 +76,7 @@ static int pass_controllers(const char *dir, struct error *err)
     while (rc == 0 && rest.n && str_split(&rest, ' ', &word)) {
         mem_auto char *add = mem_printf("+%.*s", STR_ARGS(word));
         int failed = path_write(pass, str_of(add), 0644, err);
-        /* Others than these two can be refused without harm. */
+        /* Only the cpu and memory controllers are required, so a failure to enable any other is harmless. */
         if (str_is(word, "cpu") || str_is(word, "memory")) rc = failed;
     }
     return rc;
@@ -87,7 +87,7 @@ static int make_v2(const struct cgroups *c, const char *path, struct error *err)
     mem_auto char *dir = mem_printf("%s%s", c->root, path);
     int rc = 0;
     for (char *p = dir + strlen(c->root); rc == 0 && p; p = strchr(p + 1, '/')) {
-        *p = '\0'; /* each group above, from the root on */
+        *p = '\0'; /* Cut the path here to visit each ancestor, starting at the root. */
         rc = path_make_dir(dir, 0755, err);
         if (rc == 0 && !c->no_limits) rc = pass_controllers(dir, err);
         *p = '/';
@@ -118,7 +118,7 @@ void cgroup_path(const struct cgroups *c, const char *name, struct buf *out)
         buf_puts(out, name);
 }
 
-/* The value of the file that holds a group's share of the CPU. */
+/* Converts CPU shares to the value for the cgroup's file, which is cpu.weight in v2 and cpu.shares in v1. */
 static int64_t share_value(const struct cgroups *c, int64_t shares)
 {
     return c->unified && shares ? weight_of_shares(shares) : shares;
@@ -186,7 +186,7 @@ static int remove_with(int (*remove)(const char *dir, struct error *err), const 
         mem_auto char *dir = mem_printf("%s%s", c->root, path);
         return remove(dir, err);
     }
-    /* The runtime has made it in every hierarchy. */
+    /* With cgroup v1, the runtime has created the cgroup in every hierarchy. */
     DIR *list = opendir(c->root);
     struct dirent *entry;
     int rc = 0;
@@ -219,8 +219,8 @@ static bool read_file(const char *dir, const char *name, struct buf *out)
     return path_read(path, out, NULL) == 0 && out->len;
 }
 
-/* The number behind a key, in a file with a line "key number" for each; key NULL: the file is one
- * number. */
+/* Reads the number for `key` from a file with lines of the form "key number". If `key` is NULL, it reads a file that
+ * contains only a number. */
 static bool read_entry(const char *dir, const char *name, const char *key, uint64_t *out)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -234,7 +234,7 @@ static bool read_entry(const char *dir, const char *name, const char *key, uint6
     return false;
 }
 
-/* --- shares of groups of pods --- */
+/* --- CPU shares of the parent cgroups of pods --- */
 
 static void share_write(const struct cgroups *c, const char *path, int64_t share)
 {
@@ -273,7 +273,7 @@ void cgroup_share_sum(const struct cgroups *c, const char *path)
     share_write(c, path, sum < SHARES_MAX ? (int64_t)sum : SHARES_MAX);
 }
 
-/* What was read from files and not used lately does not count, since it can be reclaimed at once. */
+/* Reads the memory usage minus the inactive file cache, which the kernel can reclaim immediately. */
 static bool read_working_set(const struct cgroups *c, const char *path, uint64_t *out)
 {
     bool v2 = c->unified;
@@ -294,7 +294,8 @@ int cgroup_adjust(const struct cgroups *c, const char *path, int64_t cpu_shares,
     if (!read_working_set(c, path, &used)) return 0;
     share_write(c, path, share_value(c, cpu_shares));
     cgroup_read_details(c, path, &now);
-    memory -= memory % sysconf(_SC_PAGESIZE); /* as the kernel does */
+    /* The kernel also rounds the limit down to whole pages. */
+    memory -= memory % sysconf(_SC_PAGESIZE);
     if (now.memory_limit == (uint64_t)memory || used > (uint64_t)memory) return 0;
     return limit_group(c, path, &(struct cgroup_limits){.memory = memory}, err);
 }
@@ -315,13 +316,13 @@ int64_t cgroup_process(const struct cgroups *c, const char *path)
 {
     mem_auto char *dir = mem_printf("%s%s%s", c->root, c->unified ? "" : "/memory", path);
     uint64_t pid = 0;
-    /* Under systemd, crun puts the processes into a group below the container's. */
+    /* With systemd, crun puts the processes into a child of the container's cgroup. */
     bool found = read_entry(dir, "cgroup.procs", NULL, &pid) ||
                  read_entry(dir, "container/cgroup.procs", NULL, &pid);
     return found ? (int64_t)pid : 0;
 }
 
-/* The file begins with the quota, or with "max" or -1 if there is none. */
+/* Returns the CPU quota at the start of the file, or 0 if the file has "max" or -1 there, which mean no limit. */
 static uint64_t read_cpu_quota(const char *dir, const char *name)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -338,8 +339,8 @@ void cgroup_read_details(const struct cgroups *c, const char *path, struct cgrou
     *out = (struct cgroup_details){0};
     read_entry(memory, v2 ? "memory.current" : "memory.usage_in_bytes", NULL, &out->memory_used);
     read_entry(memory, v2 ? "memory.max" : "memory.limit_in_bytes", NULL, &out->memory_limit);
-    if (out->memory_limit >= INT64_MAX / 2)
-        out->memory_limit = 0; /* version 1 has no word for it */
+    /* cgroup v1 reports the absence of a limit as a huge number. */
+    if (out->memory_limit >= INT64_MAX / 2) out->memory_limit = 0;
     read_entry(memory, "memory.stat", v2 ? "anon" : "total_rss", &out->anonymous);
     read_entry(memory, "memory.stat", v2 ? "file" : "total_cache", &out->cache);
     read_entry(cpu, "cpu.stat", "nr_periods", &out->periods);

@@ -1,5 +1,5 @@
-/* Control groups of pods, version 1 or 2. Each is the parent of the groups that the runtime makes
- * for the pod's containers. Quick, but blocking. */
+/* Manages the cgroups of pods, with cgroup v1 or v2. A pod's cgroup is the parent of the cgroups that the runtime
+ * creates for its containers. The functions block, but only briefly. */
 #ifndef LOGSHIP_NODE_CGROUP_H
 #define LOGSHIP_NODE_CGROUP_H
 
@@ -10,62 +10,70 @@
 #include <stdint.h>
 
 enum { CPU_PERIOD_US = 100 * 1000 };
-/* A limit of 0 leaves an existing group as it is; this value lifts the limit that it has. */
+/* A limit value that removes the existing limit of a cgroup. A value of 0 leaves the existing limit unchanged. */
 enum { CGROUP_UNLIMITED = -1 };
 
 struct cgroup_limits {
-    int64_t cpu_shares; /* against other groups; 1024 for a core */
-    int64_t cpu_quota;  /* microseconds in each CPU_PERIOD_US; 0: no limit */
-    int64_t memory;     /* bytes; 0: no limit */
+    /* The CPU weight relative to other cgroups, where 1024 stands for one core. */
+    int64_t cpu_shares;
+    /* The microseconds of CPU time allowed in each CPU_PERIOD_US, or 0 to set no limit. */
+    int64_t cpu_quota;
+    int64_t memory; /* The memory limit in bytes, or 0 to set no limit. */
 };
 
 struct cgroups {
-    const char *root; /* "/sys/fs/cgroup" */
-    bool unified;     /* version 2 */
-    bool no_limits;   /* none can be set, as in some virtual machines and nested containers */
-    bool systemd;     /* the groups are slices of systemd (slice.h) */
+    const char *root; /* The mount point, normally "/sys/fs/cgroup". */
+    bool unified;     /* The machine uses cgroup v2. */
+    /* Limits cannot be set on this machine, as in some VMs and nested containers. */
+    bool no_limits;
+    bool systemd; /* The cgroups are managed as systemd slices (slice.h). */
 };
-/* Finds the version, and tries whether limits can be set. E_UNSUPPORTED: they cannot, and the error
- * says why; then cgroup_make goes on without them, and containers must have none either. */
+/* Detects the cgroup version, and tests whether limits can be set. If they cannot, it returns E_UNSUPPORTED with the
+ * reason. In that case cgroup_make still works but sets no limits, and containers must not have limits either. */
 int cgroups_open(struct cgroups *c, const char *root, struct error *err);
 
-/* Appends the path of the group with this name, such as "/kubepods/burstable/podUID", from the root of
- * the hierarchies. Only with systemd do the two differ. The functions below take paths. */
+/* Appends the path, relative to the root of the hierarchies, of the cgroup with a name such as
+ * "/kubepods/burstable/podUID". The path differs from the name only with systemd. The other functions take paths. */
 void cgroup_path(const struct cgroups *c, const char *name, struct buf *out);
 
-/* Makes the group and those above it, or changes the limits of an existing one. */
+/* Creates the cgroup and its parents, or changes the limits of an existing cgroup. */
 int cgroup_make(const struct cgroups *c, const char *path, const struct cgroup_limits *limits,
                 struct error *err);
-/* Gives a group as much of the processor as the groups below it have in all, or as little as possible.
- * Ignores one that does not exist. */
+/* Sets a cgroup's CPU shares to the sum of its children's shares. A cgroup that does not exist is ignored. */
 void cgroup_share_sum(const struct cgroups *c, const char *path);
+/* Sets a cgroup's CPU shares to the minimum. A cgroup that does not exist is ignored. */
 void cgroup_share_least(const struct cgroups *c, const char *path);
-/* Gives an existing group these CPU shares and this memory limit, unless it has them. The memory limit waits
- * while the group needs more, since the kernel would kill processes at once. */
+/* Sets the CPU shares and the memory limit of an existing cgroup if they differ. The memory limit is not applied while
+ * the cgroup's working set exceeds it, because the kernel would kill processes immediately. */
 int cgroup_adjust(const struct cgroups *c, const char *path, int64_t cpu_shares, int64_t memory,
                   struct error *err);
-/* Removes the group with all below it; none is fine. E_BUSY: processes are left. */
+/* Removes the cgroup and its descendants. A missing cgroup is not an error. Returns E_BUSY if processes remain in
+ * it. */
 int cgroup_remove(const struct cgroups *c, const char *path, struct error *err);
-/* Removes the group if no group is below it. */
+/* Removes the cgroup if it has no child cgroups. */
 void cgroup_remove_empty(const struct cgroups *c, const char *path);
 
 struct cgroup_usage {
-    uint64_t cpu_us; /* processor time since the group was made */
-    uint64_t memory; /* bytes that cannot be reclaimed at once: the working set */
+    uint64_t cpu_us; /* The CPU time used since the cgroup was created. */
+    /* The working set, which is the bytes that cannot be reclaimed immediately. */
+    uint64_t memory;
 };
-/* Of the group with all below it. False: it cannot be read. */
+/* Reads the usage of the cgroup, including its descendants. Returns false if it cannot be read. */
 bool cgroup_measure(const struct cgroups *c, const char *path, struct cgroup_usage *out);
 
-/* A process of the group; 0: there is none. */
+/* Returns the PID of one process in the cgroup, or 0 if there is none. */
 int64_t cgroup_process(const struct cgroups *c, const char *path);
 
-/* More of it, for metrics; what cannot be read is 0. */
+/* Additional statistics of a cgroup for metrics. A value that cannot be read is 0. */
 struct cgroup_details {
-    uint64_t memory_used, memory_limit; /* bytes; limit 0: none */
-    uint64_t anonymous, cache;          /* parts of what is used */
-    uint64_t periods, throttled; /* CPU_PERIOD_US long each; and in how many it had to wait */
+    /* The memory usage and limit in bytes. The limit is 0 if there is none. */
+    uint64_t memory_used, memory_limit;
+    uint64_t anonymous, cache; /* The anonymous memory and the page cache within memory_used. */
+    /* The number of elapsed periods of CPU_PERIOD_US, and the number of those in which the cgroup was throttled. */
+    uint64_t periods, throttled;
     uint64_t throttled_us;
-    uint64_t cpu_quota; /* microseconds in each period; 0: no limit */
+    /* The microseconds of CPU time allowed in each period, or 0 if there is no limit. */
+    uint64_t cpu_quota;
 };
 void cgroup_read_details(const struct cgroups *c, const char *path, struct cgroup_details *out);
 

@@ -84,7 +84,8 @@ static int socket_connect(int fd, const union dial_address *to, socklen_t len,
 {
     int failure = connect(fd, &to->any, len) < 0 ? errno : 0;
     short ready = 0;
-    while (failure == EAGAIN) { /* a local server whose queue is full */
+    while (failure == EAGAIN) {
+        /* EAGAIN means that the backlog of a Unix socket is full, so retry after a short pause. */
         int rc = dial_wait(p, -1, 0, FULL_QUEUE_MS, &ready, err);
         if (rc < 0) return rc;
         failure = connect(fd, &to->any, len) < 0 ? errno : 0;

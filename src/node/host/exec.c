@@ -19,7 +19,7 @@ extern char **environ;
 
 struct exec_child {
     pid_t pid;
-    int in, out, err; /* this process's ends of the pipes; -1: closed */
+    int in, out, err; /* This process's ends of the pipes. Each is -1 once it is closed. */
 };
 
 static void exec_close(int *fd)
@@ -28,7 +28,7 @@ static void exec_close(int *fd)
     *fd = -1;
 }
 
-/* Does a variable of the options replace this one "NAME=value"? */
+/* Returns whether a variable in the options overrides this inherited "NAME=value" entry. */
 static bool exec_replaces(const struct exec_options *o, const char *inherited)
 {
     size_t name = strcspn(inherited, "=") + 1;
@@ -103,7 +103,8 @@ static void exec_write_input(struct exec_child *c, const struct exec_options *o,
     if ((n < 0 && errno != EINTR && errno != EAGAIN) || *given == o->input_len) exec_close(&c->in);
 }
 
-/* Writes the input and reads both outputs until they are closed. E_TIMEOUT, E_GONE. */
+/* Writes the input, and reads stdout and stderr until both are closed. Returns E_TIMEOUT if the time limit passes
+ * first, and E_GONE if the run is canceled. */
 static int exec_transfer(struct exec_child *c, const struct exec_options *o, struct buf *out,
                          struct buf *noise)
 {

@@ -1,6 +1,6 @@
-/* Runs a program (runc, umoci, ctr) and waits for its end. Blocking: do not call it on a loop thread
- * after the start. A program that exceeds its time limit is killed. It inherits only the three
- * standard descriptors. */
+/* Runs a program, such as runc or ctr, and waits for it to exit. The call blocks, so it must not be made on a loop
+ * thread after startup. A program that exceeds its time limit is killed. The program inherits only the three standard
+ * descriptors. */
 #ifndef LOGSHIP_NODE_EXEC_H
 #define LOGSHIP_NODE_EXEC_H
 
@@ -10,22 +10,22 @@
 #include <stdbool.h>
 
 struct exec_options {
-    const char *const *env; /* variables "A=b" beside the inherited ones, or NULL */
-    const char *input;      /* for stdin, or NULL */
+    /* A NULL-terminated array of "NAME=value" variables to add to the inherited environment, or NULL. */
+    const char *const *env;
+    const char *input; /* The data for the program's stdin, or NULL. */
     size_t input_len;
-    unsigned timeout_ms; /* 0: 60 s */
-    /* A descriptor that becomes readable when the program is to end early, with all that it has started; 0:
-     * none. */
+    unsigned timeout_ms; /* The time limit, or 0 for 60 seconds. */
+    /* A descriptor that kills the program and its whole process group when it becomes readable, or 0 for none. */
     int cancel;
-    struct buf *errors; /* gets all of the program's stderr, or NULL */
+    struct buf *errors; /* Receives all of the program's stderr. It may be NULL. */
 };
-/* Returns 0 if the exit code is 0. E_TIMEOUT; E_GONE: cancelled; E_IO with the end of the program's stderr in the
- * text, or of its stdout if stderr is empty. out gets the program's stdout. out and options may be
- * NULL. */
+/* Runs the program and appends its stdout to `out`. `out` and `options` may be NULL. Returns 0 if the exit code is 0,
+ * E_TIMEOUT if the time limit passed, and E_GONE if the run was canceled. Any other failure is E_IO, and the error text
+ * ends with the tail of the program's stderr, or of its stdout if stderr is empty. */
 int exec_run(const char *const *argv, const struct exec_options *options, struct buf *out,
              struct error *err);
-/* The path of an installed program, or NULL; mem_free. Looks also where system programs are, since
- * PATH may lack that. A name with a slash is a path already. */
+/* Returns the path of an installed program, or NULL. The caller frees the result with mem_free. The system directories
+ * are searched too, because PATH may lack them. A name that contains a slash is treated as a path. */
 char *exec_find(const char *name);
 #define EXEC(...) ((const char *const[]){__VA_ARGS__, NULL})
 

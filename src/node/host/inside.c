@@ -10,14 +10,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LINKS_MAX = 40 }; /* as in the kernel */
+enum { LINKS_MAX = 40 }; /* The kernel follows the same number of symlinks. */
 
-/* One name at a time is opened without following links, and links are read and continued here. This
- * needs no openat2, which kernels before 5.6 and some sandboxes do not have. */
+/* The state of resolving a path. Each component is opened without following symlinks, and this code resolves the
+ * symlinks itself. That avoids openat2, which kernels before 5.6 and some sandboxes lack. */
 struct route {
     int root, fd, make;
-    struct buf done; /* the way from root to fd: "/a/b" */
-    struct buf rest; /* what is left of the path */
+    struct buf done; /* The path from `root` to `fd`, such as "/a/b". */
+    struct buf rest; /* The part of the path that is not resolved yet. */
     unsigned links;
 };
 
@@ -42,8 +42,8 @@ static void route_move(struct route *r, int fd)
     r->fd = fd;
 }
 
-/* Goes to the directory above, from the root again: the kernel's ".." of a directory that was moved
- * could lie anywhere. */
+/* Moves to the parent directory by walking down from the root again. Opening ".." is unsafe, because it could lead
+ * anywhere if the directory has been moved. */
 static int route_up(struct route *r, struct error *err)
 {
     if (!r->done.len) return denied(err);
@@ -79,7 +79,7 @@ static int route_link(struct route *r, int link, struct error *err)
     return 0;
 }
 
-/* Makes a directory; 0 also if something is there now. */
+/* Creates a directory. It also returns 0 if something with that name has appeared in the meantime. */
 static int route_make(struct route *r, const char *name, struct error *err)
 {
     if (mkdirat(r->fd, name, 0700) < 0)

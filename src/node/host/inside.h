@@ -1,5 +1,5 @@
-/* Opens paths below a directory without ever leaving it, even if others replace its directories by
- * links at the same time. Blocking. */
+/* Opens paths under a directory without ever leaving that directory, even if another process concurrently replaces
+ * subdirectories with symlinks. The calls block. */
 #ifndef LOGSHIP_NODE_INSIDE_H
 #define LOGSHIP_NODE_INSIDE_H
 
@@ -8,13 +8,13 @@
 
 #include <sys/types.h>
 
-/* Whether the path is relative and has no "..". */
+/* Returns whether the path is relative and has no ".." component. */
 bool inside_is_plain(struct str path);
 
 enum { INSIDE_KEEP = -1 };
-/* Returns an O_PATH descriptor of what is at the path. Links are followed as long as they stay below
- * root; absolute ones do not. make: the mode of directories that are made where the path is missing,
- * or INSIDE_KEEP. E_DENIED: the path leaves the directory. E_NOTFOUND. */
+/* Returns an O_PATH descriptor for `path` under the directory `root`. Symlinks are followed as long as they stay under
+ * `root`, which absolute ones never do. `make` is the mode with which missing directories are created, or INSIDE_KEEP
+ * to create none. Returns E_DENIED if the path leaves `root`, and E_NOTFOUND if it does not exist. */
 int inside_open(int root, struct str path, int make, struct error *err);
 
 #endif

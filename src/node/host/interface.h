@@ -1,4 +1,4 @@
-/* The machine's network interfaces. */
+/* Looks up the machine's network interfaces, and converts between struct ip and socket addresses. */
 #ifndef LOGSHIP_NODE_HOST_INTERFACE_H
 #define LOGSHIP_NODE_HOST_INTERFACE_H
 
@@ -10,12 +10,15 @@
 struct interface {
     char name[IF_NAMESIZE];
     unsigned mtu;
-    struct ip other; /* a global address of the other family on it; size 0: none */
+    /* A global address of the other IP family on this interface. Its size is 0 if there is none. */
+    struct ip other;
 };
-/* The interface with this address. */
+/* Finds the interface that has this address. Returns false if there is none. */
 bool interface_find(struct ip ip, struct interface *out);
-struct ip ip_of_socket(const struct sockaddr *sa); /* size 0: not an IP address, or NULL */
+/* Returns the IP address in `sa`. Its size is 0 if `sa` is NULL or is not an IP socket address. */
+struct ip ip_of_socket(const struct sockaddr *sa);
 struct sockaddr_storage ip_to_socket(struct ip ip, uint16_t port);
-uint8_t ip_mask_bits(struct ip mask); /* 24 for 255.255.255.0 */
+/* Returns the prefix length of a netmask, such as 24 for 255.255.255.0. */
+uint8_t ip_mask_bits(struct ip mask);
 
 #endif

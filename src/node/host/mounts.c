@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <sys/mount.h>
 
-/* The kernel writes spaces, tabs, newlines and backslashes as three octal digits. */
+/* Decodes a path from mountinfo, in which the kernel escapes spaces, tabs, newlines and backslashes in octal. */
 static char *unescape(struct str text)
 {
     char *out = mem_strndup(text.p, text.n), *to = out;
@@ -28,7 +28,7 @@ void mount_points_parse(struct str mountinfo, const char *path, struct mount_poi
     struct str line, field = {0};
     size_t n = strlen(path);
     while (str_split(&mountinfo, '\n', &line)) {
-        int left = 5; /* the mount point is the fifth field */
+        int left = 5; /* The mount point is the fifth field. */
         while (left && str_split(&line, ' ', &field)) left--;
         if (left) continue;
         char *point = unescape(field);
@@ -85,7 +85,7 @@ int mount_points_unmount(const char *path, struct error *err)
     return rc;
 }
 
-/* The type follows the field "-", whose place differs. */
+/* Returns the file system type from a mountinfo line. The type follows the field "-", whose position varies. */
 static struct str mount_type(struct str line)
 {
     struct str field = {0};

@@ -1,4 +1,4 @@
-/* Mounts of the node below a directory. Blocking. */
+/* Finds and removes the mounts under a directory of the node. The functions block. */
 #ifndef LOGSHIP_NODE_MOUNTS_H
 #define LOGSHIP_NODE_MOUNTS_H
 
@@ -9,26 +9,30 @@ struct mount_points {
     char **items;
     size_t count, cap;
 };
-/* The mount points in /proc/self/mountinfo that are the path or lie below it, the oldest first. Does
- * not touch the mounts, which could be those of a server that has died. */
+/* Lists the mount points in /proc/self/mountinfo that are at or under the path, oldest first. It does not access the
+ * mounts themselves, because they may belong to a file server that is down. */
 void mount_points_find(const char *path, struct mount_points *out);
 void mount_points_free(struct mount_points *m);
-bool mount_points_has(const char *path); /* is something mounted there? */
-bool mount_points_any(const char *path); /* is something mounted there, or below? */
-/* Unmounts all of that, the newest first. Unlike mount_detach, it fails for a mount that is in use. */
+/* Returns whether something is mounted exactly at the path. */
+bool mount_points_has(const char *path);
+/* Returns whether something is mounted at or under the path. */
+bool mount_points_any(const char *path);
+/* Unmounts everything at or under the path, newest first. Unlike mount_detach, it fails if a mount is in use. */
 int mount_points_unmount(const char *path, struct error *err);
-/* Is it a network file system that is mounted there? Whoever touches one may wait for ever. */
+/* Returns whether an NFS file system is mounted at the path. Any access to such a mount may block forever. */
 bool mount_is_remote(const char *path);
-bool mount_is_remote_in(struct str mountinfo, const char *path); /* the same for that text */
-/* Do mounts that are made below the path propagate to other mount namespaces? */
+/* Works like mount_is_remote, but on the given contents of /proc/self/mountinfo. */
+bool mount_is_remote_in(struct str mountinfo, const char *path);
+/* Returns whether mounts that are created under the path propagate to other mount namespaces. */
 bool mount_is_shared(const char *path);
-/* The same as mount_points_find for the text of that file. */
+/* Works like mount_points_find, but on the given contents of /proc/self/mountinfo. */
 void mount_points_parse(struct str mountinfo, const char *path, struct mount_points *out);
 
-/* Detaches the mount at the path with all that is mounted below it, even if it is in use. What is
- * mounted at the same places of the original directory stays there, which a plain umount would undo
- * as well. Ignores a path that is no mount point. */
+/* Detaches the mount at the path and all mounts under it, even if they are in use. For a bind mount, the corresponding
+ * mounts under the source directory stay, whereas a plain umount would propagate to them. A path that is not a mount
+ * point is ignored. */
 void mount_detach(const char *path);
-void mount_detach_fd(int fd); /* an open mount point */
+/* Works like mount_detach, but takes an open descriptor of the mount point. */
+void mount_detach_fd(int fd);
 
 #endif

@@ -37,7 +37,7 @@ int path_write(const char *path, struct str bytes, mode_t mode, struct error *er
         at += (size_t)n;
     }
     int failure = errno;
-    /* open() masked the mode with the umask. */
+    /* Set the mode explicitly, because open() applied the umask to it. */
     if (fchmod(fd, mode) < 0 && at == bytes.n) failure = errno, at = bytes.n + 1;
     if (close(fd) < 0 && at == bytes.n) failure = errno, at = bytes.n + 1;
     if (at == bytes.n) return 0;
@@ -93,7 +93,8 @@ int mount_tmpfs(const char *path, const char *options, struct error *err)
     int rc = path_make_dir(path, 0755, err);
     if (rc < 0) return rc;
     if (mount_is(path)) return 0;
-    mem_auto char *noswap = mem_printf("%s,noswap", options); /* since Linux 6.4 */
+    /* The noswap option exists since Linux 6.4. */
+    mem_auto char *noswap = mem_printf("%s,noswap", options);
     if (mount("tmpfs", path, "tmpfs", MS_NOSUID | MS_NODEV, noswap) == 0 ||
         mount("tmpfs", path, "tmpfs", MS_NOSUID | MS_NODEV, options) == 0) {
         return 0;
@@ -106,7 +107,7 @@ void mount_remove(const char *path)
     (void)umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW);
 }
 
-/* /proc/self/mountinfo writes blanks and backslashes as \\ooo. */
+/* Decodes a path from /proc/self/mountinfo, which escapes whitespace and backslashes as three octal digits. */
 static void octal_decode(struct str text, struct buf *out)
 {
     for (size_t i = 0; i < text.n; i++) {
@@ -117,10 +118,11 @@ static void octal_decode(struct str text, struct buf *out)
     }
 }
 
-/* Later mounts may lie on earlier ones, so the last goes first. */
+/* The mounts are removed in reverse order, because later mounts may be on top of earlier ones. */
 void mounts_remove_below(const char *dir)
 {
-    struct buf buf_auto all = BUF_INIT, below = BUF_INIT; /* paths, each with its NUL */
+    /* `below` collects the mount points as a sequence of NUL-terminated paths. */
+    struct buf buf_auto all = BUF_INIT, below = BUF_INIT;
     (void)path_read("/proc/self/mountinfo", &all, NULL);
     struct str rest = {all.data, all.len}, line, field;
     size_t n = strlen(dir);

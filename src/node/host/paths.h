@@ -1,4 +1,4 @@
-/* Reads, writes and removes whole files, directory trees and mounts. Blocking. */
+/* Reads, writes and removes whole files, directory trees and mounts. The functions block. */
 #ifndef LOGSHIP_NODE_PATHS_H
 #define LOGSHIP_NODE_PATHS_H
 
@@ -9,21 +9,24 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Appends the file to *out. E_NOTFOUND, E_IO. */
+/* Appends the contents of the file to *out. Returns E_NOTFOUND if the file does not exist, and E_IO for other
+ * errors. */
 int path_read(const char *path, struct buf *out, struct error *err);
 int path_write(const char *path, struct str bytes, mode_t mode, struct error *err);
-/* Writes a temporary file and renames it: readers see the old or the new contents, never a part. */
+/* Writes a temporary file and renames it, so that readers see either the old or the new contents, never a part. */
 int path_replace(const char *path, struct str bytes, mode_t mode, struct error *err);
 bool path_exists(const char *path);
-int path_make_dir(const char *path, mode_t mode, struct error *err); /* parents too */
-/* As tree_erase, without the reason if something is left. */
+/* Creates the directory and any missing parents. */
+int path_make_dir(const char *path, mode_t mode, struct error *err);
+/* Removes a directory tree like tree_erase, but does not report errors. */
 void path_remove_tree(const char *path);
-/* Creates the directory too. Does nothing if something is mounted there already. What is in it never
- * reaches a swap device, if the kernel can do that. */
+/* Creates the directory and mounts a tmpfs on it, unless something is already mounted there. If the kernel supports it,
+ * the contents are never written to swap. */
 int mount_tmpfs(const char *path, const char *options, struct error *err);
-/* Detaches the mount at once, even if it is in use. Ignores a path that is no mount point. */
+/* Detaches the mount immediately, even if it is in use. A path that is not a mount point is ignored. */
 void mount_remove(const char *path);
-void mounts_remove_below(const char *dir); /* all that is mounted in this directory */
-bool mount_is(const char *path);           /* whether the path is a mount point */
+/* Detaches everything that is mounted under the directory. */
+void mounts_remove_below(const char *dir);
+bool mount_is(const char *path); /* Returns whether the path is a mount point. */
 
 #endif

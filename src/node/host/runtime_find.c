@@ -6,7 +6,7 @@
 
 #include <unistd.h>
 
-/* The config.json of a container that runs the machine's own /bin/true. */
+/* Appends the config.json of a test container that runs the host's /bin/true. */
 static void probe_spec(struct buf *json)
 {
     static const char *const dirs[] = {"/bin", "/lib", "/lib64", "/usr"};

@@ -4,7 +4,7 @@
 #include "node/host/exec.h"
 #include "node/host/paths.h"
 
-/* Where `systemctl set-property --runtime` keeps what it has set. */
+/* The directory in which `systemctl set-property --runtime` stores its settings. */
 #define SETTINGS "/run/systemd/system.control"
 
 void slice_path(const char *name, struct buf *out)
@@ -31,7 +31,8 @@ int slice_start(const char *path, struct error *err)
 int slice_limit(const char *path, bool unified, int64_t cpu, const struct cgroup_limits *limits,
                 struct error *err)
 {
-    enum { PERCENT_US = CPU_PERIOD_US / 100 }; /* systemd keeps whole percents across a reload */
+    /* The quota is rounded up to a whole percent, because systemd keeps only whole percents across a reload. */
+    enum { PERCENT_US = CPU_PERIOD_US / 100 };
     int64_t percent = limits->cpu_quota / PERCENT_US + (limits->cpu_quota % PERCENT_US != 0);
     mem_auto char *share =
         mem_printf("%s=%lld", unified ? "CPUWeight" : "CPUShares", (long long)cpu);

@@ -1,21 +1,21 @@
-/* Control groups as slices of systemd, for container runtimes with the systemd cgroup driver.
+/* Manages cgroups as systemd slices, for container runtimes that use the systemd cgroup driver.
  *
- * systemd overwrites the files of a slice with its own settings whenever it reloads, so limits are set
- * through systemd. They last until the machine restarts. Blocking. */
+ * systemd overwrites a slice's cgroup files with its own settings whenever it reloads, so limits must be set through
+ * systemd. They last until the machine reboots. The functions block. */
 #ifndef LOGSHIP_NODE_HOST_SLICE_H
 #define LOGSHIP_NODE_HOST_SLICE_H
 
 #include "node/host/cgroup.h"
 
-/* Appends the path that systemd gives to the group: "/a/b-c" is "/a.slice/a-b_c.slice". Pure. */
+/* Appends the path that systemd uses for a cgroup name; "/a/b-c" becomes "/a.slice/a-b_c.slice". It does no I/O. */
 void slice_path(const char *name, struct buf *out);
 
-/* The functions below take such a path. */
+/* Starts the slice. Like slice_limit and slice_stop, it takes a path from slice_path. */
 int slice_start(const char *path, struct error *err);
-/* Sets the limits that are not 0. `cpu` is a weight with cgroup version 2, and shares with version 1. */
+/* Sets those limits of the slice that are not 0. `cpu` is a weight with cgroup v2, and shares with cgroup v1. */
 int slice_limit(const char *path, bool unified, int64_t cpu, const struct cgroup_limits *limits,
                 struct error *err);
-/* Ends the slice with all that runs in it, and forgets its limits. */
+/* Stops the slice with all of its processes, and removes its stored limits. */
 int slice_stop(const char *path, struct error *err);
 
 #endif

@@ -12,11 +12,12 @@
 
 enum { OPEN_DIR = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
 
-/* A directory between the root and the present one. */
+/* One directory on the path from the root to the current directory. */
 struct level {
-    struct buf names; /* of its directories, each with a NUL */
-    size_t at;        /* the one that is being visited */
-    uint64_t inode;   /* to recognise the directory on the way back */
+    struct buf names; /* The NUL-terminated names of the subdirectories. */
+    size_t at;        /* The offset in `names` of the subdirectory that is being visited. */
+    /* The inode and the device numbers identify the directory when the walk returns to it. */
+    uint64_t inode;
     uint32_t major, minor;
 };
 
@@ -24,13 +25,13 @@ struct tree_walk {
     struct level *levels;
     size_t depth, cap;
     int root;
-    int fd; /* the present directory: that of the last level */
+    int fd; /* The descriptor of the current directory, which is the last of `levels`. */
     uint64_t mount;
     tree_visit visit;
     void *data;
 };
 
-/* Kernels before 5.8 tell the mount of an open file only in /proc. */
+/* Reads the mount ID of a file from /proc, which is the only place where kernels before 5.8 report it. */
 static bool mount_of(int dir, const char *name, uint64_t *mount)
 {
     int fd = openat(dir, *name ? name : ".", O_PATH | O_NOFOLLOW | O_CLOEXEC);
@@ -43,7 +44,7 @@ static bool mount_of(int dir, const char *name, uint64_t *mount)
     return line && sscanf(line, "mnt_id: %" SCNu64, mount) == 1;
 }
 
-/* name "": the directory itself. */
+/* Reads the status and the mount ID of `name` in `dir`, or of `dir` itself if `name` is empty. */
 static bool look(int dir, const char *name, struct statx *st, uint64_t *mount)
 {
     int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | (*name ? 0 : AT_EMPTY_PATH);
@@ -57,7 +58,7 @@ static bool is_dot(const char *name)
     return !strcmp(name, ".") || !strcmp(name, "..");
 }
 
-/* Visits the files of the present directory, and notes its directories. */
+/* Visits the files in the current directory, and records its subdirectories for later. */
 static int walk_read(struct tree_walk *w, struct level *level, struct error *err)
 {
     int copy = openat(w->fd, ".", OPEN_DIR), rc = 0;
@@ -82,13 +83,13 @@ static int walk_read(struct tree_walk *w, struct level *level, struct error *err
     return rc;
 }
 
-/* The directory that is being visited in this one. */
+/* Returns the name of the subdirectory that is being visited at this level. */
 static const char *level_name(const struct level *level)
 {
     return level->names.data + level->at;
 }
 
-/* Makes fd the present directory, if it is on the root's mount. */
+/* Descends into the directory `fd` and takes over the descriptor. A directory on another mount is skipped. */
 static int walk_down(struct tree_walk *w, int fd, struct error *err)
 {
     struct statx st;
@@ -110,7 +111,7 @@ static int walk_down(struct tree_walk *w, int fd, struct error *err)
     return walk_read(w, level, err);
 }
 
-/* Is the open directory that of the level? Closes it if not. */
+/* Returns whether `fd` is the directory of this level. If it is not, `fd` is closed. */
 static bool is_level(int fd, const struct level *level)
 {
     struct statx st;
@@ -124,8 +125,8 @@ static bool is_level(int fd, const struct level *level)
     return false;
 }
 
-/* A directory was moved away, and with it the way back. Returns the deepest one that is still in its
- * place, which becomes the last level. */
+/* Recovers after a directory was moved, so that ".." no longer leads back. It walks down from the root, and returns a
+ * descriptor of the deepest directory that is still in place, which becomes the last level. */
 static int walk_again(struct tree_walk *w, struct error *err)
 {
     int fd = openat(w->root, ".", OPEN_DIR);
@@ -141,7 +142,7 @@ static int walk_again(struct tree_walk *w, struct error *err)
     return fd;
 }
 
-/* Goes back to the directory above, and visits the one that was left. */
+/* Returns to the parent directory, and visits the directory that was just left. */
 static int walk_up(struct tree_walk *w, struct error *err)
 {
     buf_free(&w->levels[--w->depth].names);
@@ -179,7 +180,8 @@ int tree_walk(int root, tree_visit visit, void *data, struct error *err)
         if (fd >= 0) {
             rc = walk_down(&w, fd, err);
         } else {
-            level->at += strlen(name) + 1; /* it is gone, or no directory any more */
+            /* Skip an entry that was removed or is no longer a directory. */
+            level->at += strlen(name) + 1;
         }
     }
     while (w.depth) buf_free(&w.levels[--w.depth].names);
@@ -193,10 +195,11 @@ static int remove_one(void *data, int parent, const char *name, const struct sta
 {
     (void)data, (void)err;
     (void)unlinkat(parent, name, S_ISDIR(st->stx_mode) ? AT_REMOVEDIR : 0);
-    return 0; /* what is left keeps the directories above it, and is reported there */
+    /* Errors are ignored here. A remaining entry prevents the removal of its parents, which remove_tree reports. */
+    return 0;
 }
 
-/* parent: the open directory of `name`. */
+/* Removes the entry `name` and its contents from the open directory `parent`. */
 static int remove_tree(int parent, const char *name, struct error *err)
 {
     struct statx above, st;

@@ -13,7 +13,8 @@
 
 enum {
     IDENTITY_CALL_MS = 3000,
-    IDENTITY_PAUSE_MS = 500, /* at least, between two rounds; it doubles while they fail */
+    /* The minimum pause between two rounds of queries. It doubles while the rounds fail. */
+    IDENTITY_PAUSE_MS = 500,
     IDENTITY_PAUSE_MAX_MS = 16 * 1000,
     IDENTITY_PERIOD_MS = 3600 * 1000,
 };
@@ -22,8 +23,8 @@ struct node_identity {
     struct node_identity_files files;
     struct tls_config *tls;
     uv_thread_t thread;
-    unsigned turn;   /* the master that answered last */
-    uv_mutex_t lock; /* guards the rest */
+    unsigned turn;   /* Selects the master to query, which is the one that responded last. */
+    uv_mutex_t lock; /* Protects all following fields. */
     char problem[IDENTITY_PROBLEM];
     uv_cond_t changed;
     bool woken, stopping;
@@ -62,7 +63,7 @@ static int identity_ask(struct node_identity *i, const char *address, struct err
     return rc;
 }
 
-/* Also what people have written into the file counts. False: the node stops. */
+/* Reloads the masters file, so that manual edits also take effect. Returns false if the node is stopping. */
 static bool identity_load_masters(struct node_identity *i, struct known_masters *masters)
 {
     bool good = known_masters_load(masters, i->files.masters, NULL) == 0;
@@ -98,12 +99,14 @@ static int identity_round(struct node_identity *i)
     }
     struct error unusable = {0};
     if (tls_config_refresh(i->tls, &unusable) < 0) err = unusable, rc = E_INVALID;
-    /* The link tells of masters that do not answer. */
+    /* Unreachable or busy masters are not reported here, because the master link already reports connection
+     * failures. */
     if (rc != E_CLOSED && rc != E_BUSY) identity_note_problem(i, rc ? err.text : "");
     return rc;
 }
 
-/* False: the node stops. */
+/* Waits for `ms`, or with until_woken only until node_identity_wake is called. Returns false if the node is
+ * stopping. */
 static bool identity_wait(struct node_identity *i, uint64_t ms, bool until_woken)
 {
     uint64_t end_ns = uv_hrtime() + ms * 1000000, now_ns;

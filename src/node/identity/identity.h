@@ -1,7 +1,9 @@
-/* Keeps fresh what a node got when it joined: its certificate, the CA's, and the addresses of the masters.
+/* Keeps the files that a node received when it joined up to date: its certificate, the CA's certificate, and the
+ * addresses of the masters.
  *
- * A thread of its own asks the masters: at the start, every hour, and soon after node_identity_wake. It shows no
- * certificate there, because its own may be the trouble; its key proves who it is (master/join/join_rules.h). */
+ * A dedicated thread queries the masters at startup, every hour, and soon after node_identity_wake. It presents no
+ * client certificate, because that certificate may be what is broken. The node's key proves its identity instead
+ * (master/join/join_rules.h). */
 #ifndef LOGSHIP_NODE_IDENTITY_IDENTITY_H
 #define LOGSHIP_NODE_IDENTITY_IDENTITY_H
 
@@ -9,22 +11,26 @@
 
 struct node_identity;
 
-struct node_identity_files { /* borrowed */
-    const char *name;        /* of the node */
-    const char *certificate; /* with its key */
+/* The node's name and the paths of its files. The strings are borrowed, and must outlive the identity. */
+struct node_identity_files {
+    const char *name;        /* The name of the node. */
+    const char *certificate; /* The file with the node's certificate and its key. */
     const char *ca, *masters;
 };
-/* `tls` was loaded from these files. It is refreshed when they change, and must outlive the identity. */
+/* Starts the thread that keeps the files up to date. `tls` must have been loaded from those files, and must outlive the
+ * identity. It is reloaded when the files change. */
 int node_identity_start(struct node_identity **out, const struct node_identity_files *files,
                         struct tls_config *tls, struct error *err);
-void node_identity_stop(
-    struct node_identity *i); /* waits for a call that is under way; NULL is fine */
+/* Stops the thread and frees the identity, after waiting for any call in progress. `i` may be NULL. */
+void node_identity_stop(struct node_identity *i);
 
-/* Something may have changed: the masters said so, or cannot be reached. Any thread. */
+/* Makes the thread query the masters soon. Call it when the masters signal a change or cannot be reached. Any thread
+ * may call it. */
 void node_identity_wake(struct node_identity *i);
-void node_identity_masters(struct node_identity *i, struct known_masters *out); /* any thread */
-/* Why the certificate cannot be renewed, or "". Any thread. */
+/* Copies the current addresses of the masters to *out. Any thread may call it. */
+void node_identity_masters(struct node_identity *i, struct known_masters *out);
 enum { IDENTITY_PROBLEM = 400 };
+/* Copies the reason why the certificate cannot be renewed, or an empty string, to `out`. Any thread may call it. */
 void node_identity_problem(struct node_identity *i, char out[IDENTITY_PROBLEM]);
 
 #endif

@@ -1,4 +1,5 @@
-/* The calls with which a machine joins, and later renews its certificate (master/join/join_endpoint.h). They block. */
+/* The client side of the calls with which a machine joins the cluster and later renews its certificate
+ * (master/join/join_endpoint.h). The functions block. */
 #ifndef LOGSHIP_NODE_IDENTITY_JOIN_CALL_H
 #define LOGSHIP_NODE_IDENTITY_JOIN_CALL_H
 
@@ -6,16 +7,19 @@
 #include "net/tls/tls.h"
 #include "proto/codec/mp.h"
 
-/* Appends the answer as msgpack. An empty body asks with GET. A refusal is E_DENIED or E_INVALID, with the master's
- * text; E_BUSY: the master asks to repeat the call; E_CORRUPT: TLS has failed; E_CLOSED: it does not answer. */
+/* Sends `json` with POST, or a GET if `json` is empty, and stores the response in `answer` as msgpack. Returns E_DENIED
+ * with the master's message if it rejects the request, and E_INVALID if it does not offer this way of joining. Returns
+ * E_BUSY if the master asks for a retry, E_CORRUPT if TLS fails, and E_CLOSED if the master does not respond. */
 int join_call(const char *address, struct tls_config *tls, const char *path, struct str json,
               unsigned timeout_ms, struct buf *answer, struct error *err);
 
-/* Gives the holder, which has its key, the certificate in this answer, and saves both. */
+/* Replaces the certificates in `holder`, which contains the machine's key, with those in the master's response. It then
+ * saves the key and the certificates to `file`. */
 int join_save_certificate(struct key_list *holder, struct mp answer, const char *file,
                           struct error *err);
-/* From the answer to a GET: saves the CA's certificates, and a line "API NODE" with the addresses of each master. */
+/* Saves the CA's certificates from the response to a GET. */
 int join_save_authority(struct mp answer, const char *ca_file, struct error *err);
+/* Saves the masters from the response to a GET. Each line of the file has a master's API address and node address. */
 int join_save_masters(struct mp answer, const char *masters_file, struct error *err);
 
 enum { KNOWN_MASTERS_MAX = 16 };

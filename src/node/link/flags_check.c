@@ -25,7 +25,7 @@ static int check_label(const char *label, struct error *err)
     return why ? error_set(err, E_INVALID, "--label \"%s\" cannot be a label: %s", label, why) : 0;
 }
 
-/* What both kinds of node have in common. */
+/* Checks the flags that real and simulated nodes have in common. */
 static int check_common(const char *cpu, const char *memory, const char *const *labels,
                         struct error *err)
 {
@@ -43,7 +43,7 @@ static int check_name(const char *flag, const char *name, struct error *err)
                : 0;
 }
 
-/* Of the smallest range, one address is the node's and one a pod's. */
+/* Checks --pod-cidr. Even the smallest range must have one address for the node and one for a pod. */
 static int check_ranges(const char *text, struct error *err)
 {
     struct ip_range ranges[2];

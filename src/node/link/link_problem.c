@@ -10,7 +10,8 @@ enum { AGAIN_MS = 30 * 1000, OTHER_MS = 5 * 1000 };
 
 #define NODE_PORT "--master takes a master's --node address (of 'logship up': API port + 200)"
 
-/* The first line whose text is in the reason counts. OpenSSL and libuv word the reasons. */
+/* The advice for each connection error. The first row whose `reason` occurs in the error text applies. The wording of
+ * the errors comes from OpenSSL and libuv. */
 static const struct {
     const char *reason, *cure;
 } cures[] = {

@@ -1,6 +1,6 @@
-/* What a node says when it cannot join: the cause and what to do. At once at the first failure, then
- * every half a minute (every five seconds while the cause changes), however many nodes the process
- * has. */
+/* Logs why a node cannot join the masters, and how to fix that. The first failure is logged immediately, and later ones
+ * every 30 seconds, or every five seconds while the cause keeps changing. These limits apply to the whole process,
+ * however many nodes it runs. */
 #ifndef LOGSHIP_NODE_LINK_LINK_PROBLEM_H
 #define LOGSHIP_NODE_LINK_LINK_PROBLEM_H
 
@@ -14,9 +14,9 @@ struct link_problem {
     uint64_t said_ms;
 };
 
-/* What the operator can do about a failed connection to a master; pure. */
+/* Returns advice for the operator on how to fix a failed connection to a master. It does no I/O. */
 const char *link_problem_advice(const struct error *why);
-/* Is it time to say this? If so, notes that it was said. */
+/* Returns whether the rate limit allows this text to be logged now. If so, it records the text as logged. */
 bool link_problem_is_due(struct link_problem *t, const char *text, uint64_t now_ms);
 void link_problem_report(struct link_problem *t, const char *node, const char *address,
                          const struct error *why, uint64_t now_ms);

@@ -6,15 +6,21 @@
 #include <stdlib.h>
 
 enum {
-    CONNECTING_MAX = 64, /* limit: thousands of TLS handshakes at once would all time out */
-    JOINING_MAX = 1000,  /* the same for nodes that share connections */
+    /* The limit on concurrent connection attempts. Thousands of simultaneous TLS handshakes would all time out. */
+    CONNECTING_MAX = 64,
+    /* The limit on concurrent attempts to join for nodes that share connections. */
+    JOINING_MAX = 1000,
     RETRY_FIRST_MS = 50,
     RETRY_MAX_MS = 2000,
-    CONNECT_MS = 1000, /* a broken network reports no error: reconnect soon, see net/link/link.h */
+    /* The timeouts are short, because a broken network reports no error and the node must reconnect soon
+     * (net/link/link.h). */
+    CONNECT_MS = 1000,
     UNACKED_MS = 2000,
     REFUSED_RETRY_MS = 15 * 1000,
-    HEARTBEATS_MISSED = 2, /* noticed at the third: leaves time to find another master */
-    USAGE_MS = 10 * 1000,  /* heartbeats carry the use of CPU and memory, so they are not rarer */
+    /* A silent master is detected at the third heartbeat, which leaves time to find another master. */
+    HEARTBEATS_MISSED = 2,
+    /* The longest interval between heartbeats. It is limited because heartbeats carry the CPU and memory usage. */
+    USAGE_MS = 10 * 1000,
 };
 
 struct known_addresses {
@@ -93,7 +99,7 @@ static void masters_set_leader(struct masters *m, const char *leader, size_t n)
 
 static void master_link_connect(struct master_link *l);
 
-/* Starts waiting connections as far as the limit allows. */
+/* Starts connection attempts for waiting links, as far as the limit allows. */
 static void masters_connect_waiting(struct masters *m)
 {
     unsigned most = m->pool && link_pool_shares(m->pool) ? JOINING_MAX : CONNECTING_MAX;
@@ -131,8 +137,9 @@ static void master_link_on_open(struct link *link)
         .boot = str_of(l->masters->boot),
     };
     l->events->hello(l, &hello);
-    if (l->masters->identity)
-        hello.wants_api = true; /* which is sent anew when masters or keys change */
+    /* The masters send the API access message again when the masters or keys change, which wakes the identity
+     * thread. */
+    if (l->masters->identity) hello.wants_api = true;
     master_link_say(l, &hello);
 }
 
@@ -151,7 +158,8 @@ static void master_link_on_heartbeat(uv_timer_t *timer)
 {
     struct master_link *l = timer->data;
     if (!l->link) return;
-    /* Where nodes share a connection, an answer may wait behind much that is for others. */
+    /* Any traffic on the connection counts as a sign of life. When nodes share a connection, a reply can be queued
+     * behind many messages for other nodes. */
     uint64_t heard = link_heard_ms(l->link);
     uint64_t silent = uv_now(l->masters->loop) - (heard > l->heard_ms ? heard : l->heard_ms);
     if (silent > (uint64_t)HEARTBEATS_MISSED * l->heartbeat_ms) {
@@ -172,7 +180,7 @@ static void master_link_welcomed(struct master_link *l, const struct node_messag
         m->heartbeat_ms && m->heartbeat_ms < 3600 * 1000 ? (unsigned)m->heartbeat_ms : 10 * 1000;
     const char *address = link_address(l->link);
     masters_set_leader(l->masters, address, strlen(address));
-    /* Spreads the heartbeats of many nodes over the period. */
+    /* A random first delay spreads the heartbeats of many nodes over the period. */
     uint64_t period = l->heartbeat_ms < USAGE_MS ? l->heartbeat_ms : USAGE_MS;
     uint64_t first = (uint64_t)rand() % period; // NOLINT: only spreads load
     uv_timer_start(&l->timer, master_link_on_heartbeat, first, period);
@@ -252,8 +260,8 @@ static void master_link_on_timer_closed(uv_handle_t *handle)
     if (l->events->stopped) l->events->stopped(l);
 }
 
-/* Continues with the address after the failed one, which is then tried last: an unreachable master
- * costs the whole connect timeout. */
+/* Continues with the address after the failed one, so that the failed one is tried last. An unreachable master costs a
+ * full connect timeout. */
 static void master_link_try_last(struct master_link *l, const char *address)
 {
     struct masters *m = l->masters;
@@ -262,7 +270,8 @@ static void master_link_try_last(struct master_link *l, const char *address)
         if (strcmp(m->addresses[i], address) == 0) l->turn = i + 1;
 }
 
-/* One master that is down is no trouble while others answer. */
+/* Handles a failed attempt. It warns only after as many failures as there are masters, because one master being down is
+ * not a problem while others respond. */
 static void master_link_failed(struct master_link *l, const char *address, const struct error *why)
 {
     struct masters *m = l->masters;

@@ -1,8 +1,8 @@
-/* A node's connection to the masters. It finds the leader, sends the hello message and heartbeats,
- * and reconnects after each loss, with a back-off. One for each node; all on the loop thread.
+/* A node's connection to the masters. It finds the leader, sends the hello message and heartbeats, and reconnects with
+ * a back-off whenever the connection is lost. Each node has one link, and all links run on the loop thread.
  *
- * Messages that are sent while there is no connection are dropped. Only Events are lost by this:
- * after each welcome both sides send all other state again. */
+ * Messages that are sent while there is no connection are dropped. Only Events are lost this way, because both sides
+ * send all other state again after each welcome message. */
 #ifndef LOGSHIP_NODE_MASTER_LINK_H
 #define LOGSHIP_NODE_MASTER_LINK_H
 
@@ -15,30 +15,36 @@
 
 #include <uv.h>
 
-/* What all connections of this process share: the masters' addresses, and a limit on simultaneous
+/* The state that all master links of this process share, such as the masters' addresses and the limit on concurrent
  * connection attempts. */
 struct masters {
     uv_loop_t *loop;
-    const char *const *addresses; /* NULL-terminated; borrowed */
+    /* The masters' addresses for nodes. The array is borrowed and NULL-terminated. */
+    const char *const *addresses;
     unsigned address_count;
     struct node_token token;
     struct tls_config *tls;
-    struct node_identity *identity; /* has the addresses; NULL: the node has no certificate */
-    struct known_addresses *known;  /* what `addresses` points into then */
-    struct link_pool *pool; /* simulated nodes share connections; NULL: each node has its own */
-    char *leader;           /* address of the leader, as far as known; NULL: unknown */
-    char boot[40];          /* the machine's boot id */
-    unsigned connecting;    /* number of attempts in progress */
-    struct list waiting;    /* links that wait until they may connect */
-    struct buf frame;       /* reused for each message that is sent */
+    /* Keeps the certificate and the masters' addresses up to date. It is NULL if the node has no certificate. */
+    struct node_identity *identity;
+    /* The storage for `addresses` when they come from `identity`. */
+    struct known_addresses *known;
+    /* The pool through which simulated nodes share connections, or NULL if each node has its own. */
+    struct link_pool *pool;
+    char *leader;        /* The last known address of the leader, or NULL if it is unknown. */
+    char boot[40];       /* The machine's boot ID. */
+    unsigned connecting; /* The number of connection attempts in progress. */
+    struct list waiting; /* The links that are waiting for their turn to connect. */
+    struct buf frame;    /* A buffer that is reused for each outgoing message. */
     struct link_problem problem;
-    char renewal[IDENTITY_PROBLEM]; /* why the node's certificate cannot be renewed, or "" */
+    /* The reason why the node's certificate cannot be renewed, or an empty string. */
+    char renewal[IDENTITY_PROBLEM];
 };
-/* As in struct node_options; borrowed. */
+/* The addresses and credentials for connecting to the masters, as in struct node_options. All strings are borrowed. */
 struct masters_access {
     const char *const *addresses;
     const char *token, *token_file, *ca_file;
-    const char *name, *certificate_file, *masters_file; /* instead of addresses and token */
+    /* A node with a certificate uses these fields instead of `addresses` and a token. */
+    const char *name, *certificate_file, *masters_file;
 };
 int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access *access,
                  struct error *err);
@@ -46,35 +52,40 @@ void masters_free(struct masters *m);
 
 struct master_link;
 struct master_link_events {
-    void (*hello)(struct master_link *l, struct node_message *m); /* fills in body and status */
+    /* Called when a connection opens, to fill in the Node's body and status in the hello message. */
+    void (*hello)(struct master_link *l, struct node_message *m);
     void (*welcome)(struct master_link *l, const struct node_message *m);
-    void (*beat)(struct master_link *l, struct node_message *m); /* fills in usage */
-    /* Any other message, as listed in proto/node/node_message.h. */
+    /* Called before each heartbeat, to fill in the resource usage. */
+    void (*beat)(struct master_link *l, struct node_message *m);
+    /* Called for every other message from the masters (proto/node/node_message.h). */
     void (*message)(struct master_link *l, const struct node_message *m);
-    void (*renewal_changed)(struct master_link *l); /* the Node's status should say so */
-    void (*stopped)(struct master_link *l);         /* after master_link_stop; may be NULL */
+    /* Called when masters->renewal has changed, so that the Node's status can be updated. */
+    void (*renewal_changed)(struct master_link *l);
+    /* Called when master_link_stop has finished. It may be NULL. */
+    void (*stopped)(struct master_link *l);
 };
 struct master_link {
     struct masters *masters;
     const struct master_link_events *events;
-    const char *name;    /* of the node; borrowed */
-    struct link *link;   /* NULL: not connected */
-    struct list waiting; /* in masters->waiting */
-    uv_timer_t timer;    /* the next attempt to connect, or the next heartbeat */
-    uint64_t heard_ms;   /* when the master sent something last */
+    const char *name;    /* The name of the node. The string is borrowed. */
+    struct link *link;   /* The connection, or NULL if there is none. */
+    struct list waiting; /* Links this struct into masters->waiting. */
+    uv_timer_t timer;    /* Fires at the next connection attempt or the next heartbeat. */
+    uint64_t heard_ms;   /* The time of the last message from the master. */
     unsigned heartbeat_ms;
-    unsigned tries;      /* failed attempts since the last welcome */
-    unsigned turn;       /* index of the next address to try */
-    unsigned failures;   /* since a master last answered */
-    unsigned refused_ms; /* a refusal asked to try again after that time; 0: it did not */
-    unsigned away_ms;    /* master_link_leave: for how long */
-    bool counted;        /* is included in masters->connecting */
+    unsigned tries;    /* The number of failed attempts since the last welcome message. */
+    unsigned turn;     /* The index of the next address to try. */
+    unsigned failures; /* The number of failed attempts since any master last responded. */
+    /* The retry delay that a master's refusal requested, or 0 if it requested none. */
+    unsigned refused_ms;
+    unsigned away_ms; /* The delay before reconnecting that master_link_leave requested. */
+    bool counted;     /* This link is included in masters->connecting. */
     bool welcomed, refused, stopping;
 };
 void master_link_start(struct master_link *l, struct masters *masters, const char *name,
                        const struct master_link_events *events);
 void master_link_stop(struct master_link *l);
-/* Closes the connection, if there is one, and connects again after that time. */
+/* Closes the connection, if there is one, and reconnects after `ms` milliseconds. */
 void master_link_leave(struct master_link *l, unsigned ms);
 /* Sends the message, or drops it if there is no connection. */
 void master_link_say(struct master_link *l, const struct node_message *m);

@@ -1,27 +1,29 @@
-/* What a node remembers of its masters: their cluster, and the highest revision that it has seen.
+/* A node remembers the ID of its cluster and the highest revision that it has seen, to decide whether it can trust the
+ * masters that it connects to.
  *
- * Masters that know less have lost data, or are others: a blank cluster that has no pods, or one
- * that was put back to an older state. Obeyed, they would end every pod of the node. So the node
- * leaves its containers alone until it finds masters that know what it has seen, or until an
- * operator decides that these are the right ones: the Node's annotation node.logship/forget-revision
- * allows it for a node that has seen no revision above the given one. */
+ * Masters with a lower revision or another ID have lost data or belong to a different cluster. They may be an empty
+ * cluster without pods, or one that was restored to an older state. Following them would terminate every pod on the
+ * node. The node therefore leaves its containers alone until it finds masters that have reached its revision, or until
+ * an operator confirms these masters. The operator does so with the Node's annotation node.logship/forget-revision,
+ * which applies if the node has seen no revision above the annotation's value. */
 #ifndef LOGSHIP_NODE_MASTERS_SEEN_H
 #define LOGSHIP_NODE_MASTERS_SEEN_H
 
 #include "proto/node/node_message.h"
 
 struct masters_seen {
-    char cluster[UID_TEXT]; /* empty: the node has not joined any yet */
+    /* The cluster's ID, or empty if the node has not joined a cluster yet. */
+    char cluster[UID_TEXT];
     uint64_t revision;
 };
 
-/* May the node obey the masters that sent this welcome? If so, they are remembered; else `why` gets
- * a sentence for the operator. Pure. Masters of earlier releases do not say what they know, and are
- * obeyed. */
+/* Returns whether the node may trust the masters that sent this welcome message. If so, it records them in *seen;
+ * otherwise it writes an explanation for the operator to `why`. Masters of older versions do not send their cluster and
+ * revision, and are always trusted. The function does no I/O. */
 bool masters_seen_trust(struct masters_seen *seen, const char *node,
                         const struct node_message *welcome, char *why, size_t n);
 
-/* The file in the node's directory. A missing one is an empty memory. */
+/* Loads *seen from its file in the node's directory. A missing file means that the node has seen no cluster yet. */
 int masters_seen_load(struct masters_seen *seen, const char *file, struct error *err);
 int masters_seen_save(const struct masters_seen *seen, const char *file, struct error *err);
 

@@ -1,5 +1,5 @@
-/* Writes the Node object that the agent sends to the masters: the body with the labels, and the
- * status with capacity, addresses and conditions. Pure. */
+/* Writes the Node object that the agent sends to the masters: the body with the labels, and the status with the
+ * capacity, addresses and conditions. The functions do no I/O. */
 #ifndef LOGSHIP_NODE_NODE_DOC_H
 #define LOGSHIP_NODE_NODE_DOC_H
 
@@ -13,24 +13,34 @@
 
 struct node_info {
     const char *name, *address;
-    const char *other_address;          /* of the other family; NULL: none */
-    const char *cpu, *memory, *storage; /* storage: the capacity for ephemeral-storage */
+    const char *other_address; /* The node's address in the other IP family, or NULL. */
+    /* The node's capacity for cpu, memory and ephemeral-storage. */
+    const char *cpu, *memory, *storage;
     unsigned pods;
-    const char *const *labels; /* "key=value", NULL-terminated, or NULL */
-    const char *agent_id;      /* of the agent's directory; NULL: it has none */
+    /* The node's labels as a NULL-terminated array of "key=value" strings, or NULL. */
+    const char *const *labels;
+    /* The ID that is stored in the agent's directory, or NULL if the agent has none. */
+    const char *agent_id;
     const char *boot_id, *machine_id, *kernel, *os_image, *runtime, *architecture;
-    const struct ip_range *ranges; /* pod ranges that the node brings, one of each family */
+    /* The pod ranges that the node requests, at most one for each IP family. */
+    const struct ip_range *ranges;
     unsigned range_count;
-    unsigned port; /* of the node's server; 0: none */
+    unsigned port; /* The port of the node's server, or 0 if it has none. */
     int64_t ready_since_s;
-    bool pressure[3];            /* of memory, disk and process ids */
-    const char *not_ready;       /* why the node cannot run pods, or NULL */
-    const char *packets_dropped; /* why the machine drops packets of pods, or NULL */
-    const char *unserved;        /* which Ingresses, routes and policies are left out, or NULL */
-    const char *certificate;     /* what is wrong with that of the node's server, or NULL */
-    const char *renewal; /* why its certificate for the masters is not renewed; NULL or "": it is */
-    struct mp volumes_in_use; /* an array of names, or MP_END */
-    bool brief;               /* write only the Ready condition */
+    /* Whether the node is under memory, disk and PID pressure, in that order. */
+    bool pressure[3];
+    const char *not_ready; /* The reason why the node cannot run pods, or NULL. */
+    /* The reason why the machine drops the packets of pods, or NULL. */
+    const char *packets_dropped;
+    /* A message that lists the Ingresses, routes and policies that the node does not serve, or NULL. */
+    const char *unserved;
+    /* The problem with the certificate of the node's server, or NULL. */
+    const char *certificate;
+    /* The reason why the node's client certificate is not being renewed. It is NULL or empty if there is no problem. */
+    const char *renewal;
+    /* The array for status.volumesInUse, or MP_END if there is none. */
+    struct mp volumes_in_use;
+    bool brief; /* If set, the status omits the pressure conditions and declaredFeatures. */
 };
 void node_put_body(const struct node_info *f, struct buf *out);
 void node_put_status(const struct node_info *f, struct buf *out);

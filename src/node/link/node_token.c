@@ -15,7 +15,8 @@ static int token_read(struct node_token *t, struct error *err)
     struct str rest = {text.data, text.len}, token;
     if (!token_lines_next(&rest, &token))
         return error_set(err, E_INVALID, "token file %s is empty", t->file);
-    const char *note = memchr(token.p, ' ', token.n); /* "TOKEN # of May" */
+    /* Drop a comment after the token, as in "TOKEN # added in May". */
+    const char *note = memchr(token.p, ' ', token.n);
     if (note) token.n = (size_t)(note - token.p);
     if (token.n > NODE_TOKEN_MAX)
         return error_set(err, E_INVALID, "token file %s: a join token has at most %d characters",
@@ -33,7 +34,8 @@ int node_token_open(struct node_token *t, const char *given, const char *file, s
             "no join token: give --token-file FILE or --token TOKEN, with a token that "
             "the masters accept (their --join-tokens; DIR/join-token of 'logship up')");
     if (!given) return token_read(t, err);
-    struct str token = text_trim(str_of(given)); /* "$(cat FILE)" */
+    /* Trim whitespace, because the token may come from "$(cat FILE)". */
+    struct str token = text_trim(str_of(given));
     if (token.n > NODE_TOKEN_MAX)
         return error_set(err, E_INVALID, "--token: a join token has at most %d characters",
                          NODE_TOKEN_MAX);
@@ -45,7 +47,8 @@ const char *node_token_now(struct node_token *t, uint64_t now_ms)
 {
     struct error err = {0};
     bool missed = t->missing;
-    if (!t->file || now_ms == t->read_ms) return t->text; /* many simulated nodes join at once */
+    /* Read the file at most once per millisecond, because many simulated nodes join at the same time. */
+    if (!t->file || now_ms == t->read_ms) return t->text;
     t->read_ms = now_ms;
     t->missing = token_read(t, &err) != 0;
     if (t->missing && !missed) trace_warn("node", "%s; the last token still counts", err.text);

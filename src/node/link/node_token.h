@@ -1,5 +1,5 @@
-/* The token with which a node joins. It is read from its file anew before nodes join, so it can be changed
- * while they run. */
+/* Holds the token with which a node joins the masters. The token file is read again before each join, so the token can
+ * be changed while nodes are running. */
 #ifndef LOGSHIP_NODE_LINK_NODE_TOKEN_H
 #define LOGSHIP_NODE_LINK_NODE_TOKEN_H
 
@@ -10,14 +10,16 @@
 #include <stdint.h>
 
 struct node_token {
-    const char *file; /* borrowed; NULL: the token was given itself, and stays */
-    uint64_t read_ms; /* when the file was read last */
-    bool missing;     /* it had no token then */
+    /* The borrowed path of the token file, or NULL if the token was given directly and never changes. */
+    const char *file;
+    uint64_t read_ms; /* The time at which the file was last read. */
+    bool missing;     /* The last read of the file did not yield a token. */
     char text[NODE_TOKEN_MAX + 1];
 };
-/* given: the token itself, or NULL: the first one of the file counts. E_INVALID, E_NOTFOUND ... */
+/* Initializes *t with the token `given`, or with the first token in `file` if `given` is NULL. Returns E_INVALID if
+ * there is no valid token, or the error from reading the file, such as E_NOTFOUND. */
 int node_token_open(struct node_token *t, const char *given, const char *file, struct error *err);
-/* The token now. While the file has none, the last one still counts. */
+/* Returns the current token. While the file has no token, the last one that was read is returned. */
 const char *node_token_now(struct node_token *t, uint64_t now_ms);
 
 #endif

@@ -10,7 +10,7 @@
 
 enum { UID_LENGTH = 36, PORTS_GONE_MS = 2000 };
 
-/* The text between two others; empty: it is not there. */
+/* Returns the text between `before` and `after` in the line, or an empty string if either is missing. */
 static struct str text_between(struct str line, const char *before, const char *after)
 {
     const char *from = line.n ? memmem(line.p, line.n, before, strlen(before)) : NULL;
@@ -26,7 +26,8 @@ static bool text_is_in(const struct buf *b, const char *text)
     return b->len && memmem(b->data, b->len, text, strlen(text));
 }
 
-/* The CNI plugins `bridge` and `portmap` note the network's name and the container's id in a rule. */
+/* Returns whether a rule belongs to one of the owners. The CNI plugins `bridge` and `portmap` write the network's name
+ * and the container's ID into the rule's comment. */
 static bool rule_is_of(struct str line, const struct map *owners)
 {
     struct str id = text_between(line, "id: \\\"", "\\\"");
@@ -41,8 +42,8 @@ static void put_chain_removal(struct str chain, struct buf *out)
     if (!text_is_in(out, removal)) buf_puts(out, removal);
 }
 
-/* Each container has chains of its own, which end with all that they hold. A plugin that was ended in
- * the middle of its work may have left one without the rule that leads to it. */
+/* Each container has its own chains, which are removed with all of their rules. A plugin that was killed midway may
+ * have left a chain without the rule that jumps to it, so chains are also recognized by their contents. */
 void network_rules_removal(struct str rules, const struct map *owners, struct buf *out)
 {
     buf_auto struct buf gone = BUF_INIT, chains = BUF_INIT;
@@ -75,7 +76,8 @@ void network_ports_removal(struct str rules, struct buf *out)
     struct str line;
     while (rules.p && str_split(&rules, '\n', &line)) {
         bool own = str_starts(line, "-A CNI-HOSTPORT-");
-        if (str_starts(line, "-A CNI-HOSTPORT-DNAT ")) { /* a pod uses them */
+        if (str_starts(line, "-A CNI-HOSTPORT-DNAT ")) {
+            /* A pod still uses the shared chains, so nothing is removed. */
             out->len = start;
             return;
         }
@@ -90,7 +92,7 @@ void network_ports_removal(struct str rules, struct buf *out)
     buf_puts(out, "COMMIT\n");
 }
 
-/* Directories are called after pods: pods/UID and logs/NAMESPACE_NAME_UID. */
+/* Collects pod UIDs from the ends of directory names, which are pods/UID and logs/NAMESPACE_NAME_UID. */
 static void uids_collect(const char *dir, const char *below, struct map *uids)
 {
     mem_auto char *path = mem_printf("%s/%s", dir, below);
@@ -141,8 +143,8 @@ static void rules_remove(removal_fn *removal, const struct map *owners)
         trace_warn("node", "iptables rules of pods remain: %s", err.text);
 }
 
-/* Earlier releases put pods onto the bridge itself. The kernel removes a pod's end some time after its
- * network namespace. */
+/* Waits briefly until the bridge has no ports. Older versions attached pods to the bridge itself, and the kernel
+ * removes a pod's link only some time after its network namespace. */
 static bool bridge_is_unused(const char *name)
 {
     for (int waited_ms = 0; waited_ms < PORTS_GONE_MS; waited_ms += 10) {
@@ -152,11 +154,12 @@ static bool bridge_is_unused(const char *name)
         if (!ports.len) return true;
         nanosleep(&(struct timespec){0, 10000000}, NULL);
     }
-    return false; /* another cluster's pods use it */
+    return false; /* Pods of another cluster are using the bridge. */
 }
 
-/* The plugin `host-local` keeps the addresses of a network in a directory with its name, which is
- * that of the bridge. Networks that users configured have other names, and may serve others too. */
+/* Collects the names of the node's default networks. The `host-local` plugin stores the addresses of a network in a
+ * directory named after the network, which is also the name of the bridge. Networks that users configured have other
+ * names and are skipped, because they may be shared with others. */
 static void networks_collect(const char *dir, struct map *names)
 {
     mem_auto char *networks = mem_printf("%s/cni", dir);

@@ -1,5 +1,5 @@
-/* Removes what the pods of a node that does not run any more left in this machine's network: their
- * masquerading rules (iptables) and the node's bridge. Blocking; root. */
+/* Removes what the pods of a stopped node left in this machine's network configuration: their iptables masquerading
+ * rules and the node's bridge. The functions block and require root. */
 #ifndef LOGSHIP_NODE_NETWORK_WIPE_H
 #define LOGSHIP_NODE_NETWORK_WIPE_H
 
@@ -7,20 +7,23 @@
 #include "base/map.h"
 #include "base/str.h"
 
-/* `rules` is the output of 'iptables -t nat -S'. Appends the input of iptables-restore that removes
- * the rules and chains of CNI networks and of containers whose name or id is a key of `owners`;
- * nothing if there are none. Pure. */
+/* Appends the iptables-restore input that removes the rules and chains of every CNI network or container whose name or
+ * ID is a key in `owners`. It appends nothing if there are none. `rules` is the output of `iptables -t nat -S`. The
+ * function does no I/O. */
 void network_rules_removal(struct str rules, const struct map *owners, struct buf *out);
-/* The same for the chains that all host ports share, once they are empty. */
+/* Appends the iptables-restore input that removes the chains that all host ports share, unless a pod still uses them.
+ * `rules` is the output of `iptables -t nat -S`. */
 void network_ports_removal(struct str rules, struct buf *out);
 
-/* Earlier releases masqueraded what the pods of this network send to other nodes. Removes those rules,
- * which would also hit later pods with the same addresses, and leaves host ports. */
+/* Removes the rules with which older versions masqueraded the traffic from this network's pods to other nodes. Those
+ * rules would also match later pods with the same addresses. The rules for host ports are kept. */
 void network_stop_masquerading(const char *name);
 
-/* Adds the uids of all pods that the node knows, as keys; free the values with mem_free. */
+/* Adds the UID of every pod that has files in the node's directory to the map. The caller frees the values with
+ * mem_free. */
 void node_uids_collect(const char *dir, struct map *uids);
-/* dir: the node's. After its containers and network namespaces are gone. */
+/* Removes the iptables rules and the bridge of the node whose directory is `dir`. Call it after the node's containers
+ * and network namespaces have been removed. */
 void network_wipe(const char *dir);
 
 #endif

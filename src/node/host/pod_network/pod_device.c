@@ -11,7 +11,7 @@
 #include <net/if.h>
 #include <stdio.h>
 
-/* Four bytes that tell the pod ranges of one machine apart. */
+/* Returns a 32-bit number that distinguishes the pod ranges on one machine. */
 static uint32_t range_number(struct ip_range range)
 {
     const uint8_t *b = range.first.bytes;
@@ -32,7 +32,7 @@ uint32_t pod_route_metric(struct ip_range range)
     return range_number(range);
 }
 
-/* The device has no carrier, so an IPv6 address would wait forever for the check of duplicates. */
+/* IPv6 addresses get "nodad", because the device has no carrier and duplicate address detection would never finish. */
 void pod_device_commands(const struct pod_device_ranges *ranges, const char *alias, bool exists,
                          struct buf *out)
 {
@@ -47,8 +47,8 @@ void pod_device_commands(const struct pod_device_ranges *ranges, const char *ali
     }
 }
 
-/* A node that forwards IPv6 ignores the router's advertisements, and loses its way out, unless it is
- * told otherwise. */
+/* Enables IPv6 forwarding. A machine that forwards ignores router advertisements and loses its default route, unless
+ * accept_ra is set to 2. */
 static int forward_six(struct error *err)
 {
     struct if_nameindex *all = if_nameindex();
@@ -95,7 +95,8 @@ int pod_device_make(const char *node, const struct pod_device_ranges *ranges, st
     const struct exec_options options = {.input = commands.data, .input_len = commands.len};
     int rc = exec_run(EXEC("ip", "-batch", "-"), &options, NULL, err);
     if (rc < 0) return error_wrap(err, rc, "the node's device in the pod network, %s", name);
-    /* For pods that an earlier release put onto this bridge: they look there for all others. */
+    /* Pods that an older version attached to this bridge send ARP requests for all other pods, so they need proxy
+     * ARP. */
     mem_auto char *proxy = mem_printf("/proc/sys/net/ipv4/conf/%s/proxy_arp", name);
     (void)setting_write(proxy, "1", NULL);
     rc = setting_write("/proc/sys/net/ipv4/ip_forward", "1", err);

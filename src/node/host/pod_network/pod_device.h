@@ -1,7 +1,8 @@
-/* The node's own device in the pod network: an empty bridge that holds the first address of each of
- * its pod ranges. The routes to cluster IPs lead to it (node/network/services/cluster_ip_routes.h).
+/* Manages the node's own device in the pod network. The device is a bridge without ports that holds the first address
+ * of each of the node's pod ranges. The routes to cluster IPs point to it (node/network/services/cluster_ip_routes.h).
  *
- * Name and metric are made from the range, so that several nodes fit on one machine. Needs root. */
+ * The device's name and the route metric are derived from the pod range, so that several nodes can share one machine.
+ * Changing the device requires root. */
 #ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_H
 #define LOGSHIP_NODE_HOST_POD_NETWORK_POD_DEVICE_H
 
@@ -12,26 +13,27 @@
 
 enum {
     POD_DEVICE_NAME = 16,
-    ROUTE_PROTOCOL = 76, /* of the routes to pods, so that leftovers are found */
+    /* The protocol number that marks the routes to pods, so that leftover routes can be found. */
+    ROUTE_PROTOCOL = 76,
 };
 
 struct pod_device_ranges {
-    const struct ip_range *pods; /* one of each family */
+    const struct ip_range *pods; /* There is at most one range for each IP family. */
     unsigned pod_count;
 };
 
-/* "ls0af40300" for 10.244.3.0/24. */
+/* Writes the name of the device for a pod range, such as "ls0af40300" for 10.244.3.0/24. */
 void pod_device_name(struct ip_range range, char out[POD_DEVICE_NAME]);
-/* Of all routes of the node with this first range. */
+/* Returns the metric for all routes of the node whose first pod range is `range`. */
 uint32_t pod_route_metric(struct ip_range range);
 
-/* Makes the device, or what is missing of it, and switches forwarding on. `node` is the node's
- * directory, which is noted on the device as its owner. E_EXISTS: the range is in use by another node
- * of this machine (pod_device_owner.h). Blocking. */
+/* Creates the device or completes its configuration, and enables IP forwarding. `node` is the node's directory, which
+ * is recorded on the device as its owner. Returns E_EXISTS if another node on this machine is using the range
+ * (pod_device_owner.h). The call blocks. */
 int pod_device_make(const char *node, const struct pod_device_ranges *ranges, struct error *err);
-/* Removes it, unless another node owns it now. Blocking. */
+/* Removes the device, unless another node now owns it. The call blocks. */
 void pod_device_remove(const char *node, const char *name);
-/* The input of 'ip -batch' for it. Pure. */
+/* Appends the input for `ip -batch` that creates and configures the device. It does no I/O. */
 void pod_device_commands(const struct pod_device_ranges *ranges, const char *alias, bool exists,
                          struct buf *out);
 

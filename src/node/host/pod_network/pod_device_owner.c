@@ -13,7 +13,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#define OWNER "alias logship-" /* as 'ip link' writes it */
+#define OWNER "alias logship-" /* This precedes the digest in the output of `ip link`. */
 
 enum { DIGEST_SHOWN = 12 };
 
@@ -27,7 +27,7 @@ void pod_device_alias(const char *node, char out[POD_DEVICE_ALIAS])
     struct digest digest = digest_of(dir, strlen(dir));
     digest_hex(&digest, hex);
     int n = snprintf(out, POD_DEVICE_ALIAS, "logship-%.*s %s", DIGEST_SHOWN, hex, dir);
-    /* 'ip -batch' would not read these characters as parts of it. */
+    /* Omit the directory if it is too long, or has characters that `ip -batch` would not read as part of the alias. */
     if (n >= POD_DEVICE_ALIAS || strpbrk(dir, "\"\n\\"))
         snprintf(out, POD_DEVICE_ALIAS, "logship-%.*s", DIGEST_SHOWN, hex);
 }
@@ -40,7 +40,7 @@ bool pod_device_owner_read(const char *node, const char *name, struct pod_device
     if (!if_nametoindex(name)) return false;
     if (exec_run(EXEC("ip", "link", "show", "dev", name), NULL, &link, NULL) < 0) return false;
     const char *alias = link.len ? strstr(link.data, OWNER) : NULL;
-    if (!alias) return true; /* an earlier release made it */
+    if (!alias) return true; /* A device without an alias was created by an older version. */
     pod_device_alias(node, own);
     alias += strlen("alias ");
     size_t shown = strlen("logship-") + DIGEST_SHOWN;
@@ -51,9 +51,9 @@ bool pod_device_owner_read(const char *node, const char *name, struct pod_device
     return true;
 }
 
-/* --- is it used? --- */
+/* --- whether a device is in use --- */
 
-/* The agent locks a file of its directory while it runs. */
+/* A running agent holds a lock on a file in its directory. */
 static bool agent_runs(const char *dir)
 {
     mem_auto char *file = mem_printf("%s/agent.lock", dir);
@@ -63,7 +63,7 @@ static bool agent_runs(const char *dir)
     return runs;
 }
 
-/* "ls0af40300" and "lv0af40300" belong to one node. */
+/* Returns whether the device belongs to the same node as the device `name`, as "lv0af40300" and "ls0af40300" do. */
 static bool is_own_device(struct str device, const char *name)
 {
     enum { KIND = 2 };
@@ -71,7 +71,7 @@ static bool is_own_device(struct str device, const char *name)
            str_starts((struct str){device.p + KIND, device.n - KIND}, name + KIND);
 }
 
-/* A line of 'ip route show' that leads to a pod of this machine, which has a link of its own. */
+/* Returns whether a line of `ip route show` is a route to a pod on this machine. Each such pod has its own link. */
 static bool leads_to_pod(struct str line, const char *name)
 {
     struct str word, device;
@@ -101,7 +101,8 @@ static bool has_pods(const char *name, struct ip_range range)
 bool pod_device_is_used(const char *name, const struct pod_device_owner *owner,
                         const struct ip_range *pods, unsigned count)
 {
-    char test[IF_NAMESIZE]; /* a device that is there while the agent runs (network/packet_check) */
+    /* The name of the packet check's test device, which exists while the agent runs (node/network/packet_check). */
+    char test[IF_NAMESIZE];
     snprintf(test, sizeof test, "%.14st", name);
     if (!*owner->dir) return if_nametoindex(test) != 0;
     if (agent_runs(owner->dir)) return true;

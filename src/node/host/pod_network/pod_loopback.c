@@ -37,7 +37,7 @@ void pod_loopback_unguard(const char *device)
     (void)exec_run(EXEC("nft", "delete", "table", "inet", table), NULL, NULL, NULL);
 }
 
-/* Each pod has a route of its own, over its link. The kernel prints addresses as the machine's
+/* The pod's link is found through its host route in /proc/net/route, which prints addresses as native-endian
  * integers. */
 void pod_loopback_open(struct ip pod)
 {

@@ -1,20 +1,22 @@
-/* A way for pods to servers that listen on this machine's loopback addresses only, such as the masters
- * of 'logship up'. The rules of Services lead a pod there; the kernel refuses such packets from
- * outside unless their device allows them.
+/* Lets pods reach servers that listen only on this machine's loopback addresses, such as the masters of `logship up`.
+ * The rules for Services send a pod's packets there, but the kernel drops such packets unless the device on which they
+ * arrive has route_localnet enabled.
  *
- * It is allowed for the links of pods alone, and after a guard is in force: what a pod itself sends to
- * a loopback address is dropped before any rule translates it. So pods reach what a Service leads
- * to, and nothing else on loopback. */
+ * That setting is enabled only on the links of pods, and only after a guard rule is installed. The guard drops packets
+ * that a pod itself addresses to loopback, before any rule translates addresses. Pods can therefore reach the backends
+ * of Services, and nothing else on loopback. */
 #ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_LOOPBACK_H
 #define LOGSHIP_NODE_HOST_POD_NETWORK_POD_LOOPBACK_H
 
 #include "base/error.h"
 #include "proto/scalar/address.h"
 
-/* device: the node's (pod_device.h); its own pods, of earlier releases, get the way too. Blocking. */
+/* Installs the guard rule for the node's device (pod_device.h). It also opens loopback access for pods that an older
+ * version attached to that device. The call blocks. */
 int pod_loopback_guard(const char *device, struct error *err);
 void pod_loopback_unguard(const char *device);
-/* For the link of the pod with this address, once there is a guard. Quick. */
+/* Opens loopback access on the link of the pod with this address. The guard rule must already be installed. The call
+ * returns quickly. */
 void pod_loopback_open(struct ip pod);
 
 #endif
