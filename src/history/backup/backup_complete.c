@@ -1,5 +1,5 @@
-/* The end of a backup that has arrived: is it what the source says, and to which state does it
- * lead? */
+/* Finishes a backup that has been fully received. It verifies the log against the source's description, and folds it to
+ * compute the final state. */
 #include "base/files.h"
 #include "base/mem.h"
 #include "history/backup/backup_internal.h"
@@ -7,7 +7,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { STATE_SPACING = 1000000 }; /* entries between two saved states, as a master keeps them */
+/* The number of entries between two keyframes, which is the spacing that a master keeps. */
+enum { STATE_SPACING = 1000000 };
 
 static int complete_check_log(struct backup_writer *w, struct error *err)
 {

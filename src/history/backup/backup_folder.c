@@ -24,14 +24,14 @@ static bool is_subfolder(const char *name)
     return false;
 }
 
-/* Every directory of a store has one of these from the beginning on. */
+/* Every store directory contains one of these files from the time it is created. */
 static bool folder_is_of_a_store(const char *path)
 {
     mem_auto char *lock = mem_printf("%s/lock", path), *slots = mem_printf("%s/slots", path);
     return files_exists(lock) || files_exists(slots);
 }
 
-/* Gets a name within the folder, such as "log/00000000000000000001.mdb". */
+/* Called for each file. `name` is relative to the directory, such as "log/00000000000000000001.mdb". */
 typedef int folder_fn(void *ctx, const char *folder, const char *name, struct error *err);
 
 static int folder_each_in(const char *folder, const char *sub, folder_fn *fn, void *ctx,
@@ -107,7 +107,8 @@ static int copy_bytes(int from, int to, const char *path, struct error *err)
         if (n == 0) return 0;
         if (at || (errno != EXDEV && errno != EINVAL && errno != ENOSYS && errno != EOPNOTSUPP))
             return files_errno(err, "write", path);
-        break; /* this filesystem cannot: read and write */
+        /* The file system does not support copy_file_range, so fall back to read and write. */
+        break;
     }
     for (uint64_t at = 0;;) {
         ssize_t n = pread(from, chunk, COPY_BYTES, (off_t)at);
@@ -137,7 +138,8 @@ int folder_clone(const char *from, const char *to, struct error *err)
 {
     mem_auto char *lock = mem_printf("%s/lock", to);
     int rc = files_make_dir(to, err);
-    if (!rc) rc = files_replace(lock, "", 0, 0644, false, err); /* first: see folder_discard */
+    /* The lock file comes first, so that folder_discard recognizes the directory. */
+    if (!rc) rc = files_replace(lock, "", 0, 0644, false, err);
     for (size_t i = 0; !rc && i < SUBFOLDERS; i++) {
         mem_auto char *sub = mem_printf("%s/%s", to, subfolders[i]);
         rc = files_make_dir(sub, err);

@@ -1,17 +1,17 @@
-/* The directory of a backup, or of a new master, while it is written: it gets its name when it is
- * whole. Apart from single files it has the two folders of a store (store/store.h). */
+/* Manages the directory of a backup or of a restored master while it is being written. The directory gets its final
+ * name only when it is complete. Besides plain files, it contains the two subdirectories of a store (store/store.h). */
 #ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_FOLDER_H
 #define LOGSHIP_HISTORY_BACKUP_BACKUP_FOLDER_H
 
 #include "base/error.h"
 
-/* E_EXISTS: the path is taken, other than by an empty directory. Nothing is ever overwritten. */
+/* Returns E_EXISTS if the path exists and is not an empty directory, so that nothing is ever overwritten. */
 int folder_check_free(const char *path, struct error *err);
-/* Removes what an earlier attempt has left. 0 also when there is nothing. E_LOCKED: a process is
- * writing it. E_EXISTS: it is not the directory of a store; nothing was removed. */
+/* Removes the directory that an earlier attempt left behind. It also returns 0 if there is none. Returns E_LOCKED if a
+ * process is writing to it, and E_EXISTS, without removing anything, if it is not the directory of a store. */
 int folder_discard(const char *path, struct error *err);
 int folder_clone(const char *from, const char *to, struct error *err);
-/* Makes all of it durable and renames it to `path`, which must be free. */
+/* Syncs the directory `partial` and all of its files to disk, and renames it to `path`, which must not be in use. */
 int folder_publish(const char *partial, const char *path, struct error *err);
 
 #endif

@@ -12,7 +12,7 @@
 
 enum { FORMAT = 1, INFO_MAX = 4096 };
 
-/* As it is written: the description's own members, and texts for the others. */
+/* The serialized form. Numbers are taken directly from `info`, while the other fields are converted to strings. */
 struct info_text {
     struct backup_info info;
     int64_t format;

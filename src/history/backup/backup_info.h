@@ -1,5 +1,6 @@
-/* What a backup holds: the file `backup` in its directory, and the first thing that a master sends
- * when it is asked for one. JSON, for people and programs. */
+/* The description of a backup's contents. It is stored as the file `backup` in the backup's directory, and is the first
+ * thing that a master sends in response to a backup request. It is JSON, so that both people and programs can read
+ * it. */
 #ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_INFO_H
 #define LOGSHIP_HISTORY_BACKUP_BACKUP_INFO_H
 
@@ -12,18 +13,23 @@
 
 struct backup_info {
     char cluster[37];
-    uint64_t revision;          /* of its state */
-    int64_t time_ms;            /* of the last change */
-    uint64_t index, term;       /* of its last entry */
-    struct digest state, chain; /* state: all zero in what a stopped master's files say */
-    uint64_t last_master; /* the highest id that a master of this cluster is known to have had */
-    struct fingerprint seal_key; /* with which Secrets can be read; all zero: not known */
+    uint64_t revision;    /* The revision of the backed-up state. */
+    int64_t time_ms;      /* The time of the last change. */
+    uint64_t index, term; /* The Raft index and term of the last entry. */
+    /* The digest of the state, and the log's hash chain after the last entry. `state` is all zeros if the description
+     * was derived from a stopped master's files. */
+    struct digest state, chain;
+    /* The highest ID that any master of this cluster is known to have had. */
+    uint64_t last_master;
+    /* The fingerprint of the key that decrypts the Secrets, or all zeros if it is unknown. */
+    struct fingerprint seal_key;
 };
 
 void backup_info_write(const struct backup_info *info, struct buf *out);
-/* E_INVALID: not the description of a backup, or damaged. E_UNSUPPORTED: from a newer build. */
+/* Parses a description. Returns E_INVALID if it is damaged or does not describe a backup, and E_UNSUPPORTED if a newer
+ * version wrote it. */
 int backup_info_read(struct str json, struct backup_info *out, struct error *err);
-/* Of the backup in this directory. E_NOTFOUND: it is none. */
+/* Reads the description of the backup in `dir`. Returns E_NOTFOUND if the directory is not a backup. */
 int backup_info_load(const char *dir, struct backup_info *out, struct error *err);
 
 #endif

@@ -12,15 +12,16 @@ enum { PIECE_BYTES = 256 << 10 };
 struct backup_reader {
     struct store *store;
     struct backup_info info;
-    struct keyframe *keyframe; /* NULL: there is none to send, or it was sent */
-    uint64_t offset, size;     /* in the keyframe */
+    /* The keyframe to send, or NULL if there is none or it has been sent. */
+    struct keyframe *keyframe;
+    uint64_t offset, size; /* The read position in the keyframe's file, and the file's size. */
     struct store_cursor *cursor;
-    uint64_t next; /* the entry to send next */
+    uint64_t next; /* The index of the next entry to send. */
     bool begun;
 };
 
-/* The state before the first entry that is sent: the newest keyframe at or before `since`, else the
- * oldest one from which the log goes on. None is needed when the log is whole. */
+/* Chooses the state that precedes the first entry sent. This is the newest keyframe at or before `since`, or failing
+ * that, the oldest keyframe from which the log continues. If the log starts at entry 1, that fallback is not needed. */
 static int reader_pick_keyframe(struct backup_reader *r, uint64_t since, struct error *err)
 {
     uint64_t first = store_bounds(r->store).first_index, at_most = UINT64_MAX;

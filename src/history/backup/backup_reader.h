@@ -1,12 +1,13 @@
-/* Reads a backup out of a master's store, as a stream of frames for backup_writer.h: over HTTP, or
- * within a process.
+/* Reads a backup from a master's store as a stream of frames. A backup_writer (backup_writer.h) consumes the stream,
+ * either over HTTP or in the same process.
  *
- *   frame = length (4 bytes, little-endian), then
- *     the first one: a backup_info, as JSON
- *     then, unless the log goes from the first entry on: the keyframe before it, as CHUNK frames
- *     then all entries up to the one that the backup_info names, as RECORDS frames (raft/wire/wire.h)
+ * Each frame is a 4-byte little-endian length followed by its payload. The frames are, in order:
  *
- * The store may be written meanwhile. Any thread, one user per handle. */
+ *   1. A backup_info, as JSON.
+ *   2. The keyframe that precedes the first entry, as CHUNK frames. It is omitted if the whole log is sent.
+ *   3. All entries up to the one that the backup_info names, as RECORDS frames (raft/wire/wire.h).
+ *
+ * The store may be written concurrently. Any thread may use a reader, but only one at a time. */
 #ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_READER_H
 #define LOGSHIP_HISTORY_BACKUP_BACKUP_READER_H
 
@@ -16,14 +17,16 @@
 enum { BACKUP_FRAME_MAX = 16 << 20 };
 
 struct backup_reader;
-/* `info` says what the caller knows; info->index is the last entry to read, which must be committed,
- * and its term and chain are filled in here. Only a keyframe that lies beyond the log (a follower
- * gets it first) needs them from the caller, and is then all that is read. `since`: begin with the
- * newest state that is kept from this revision or before, so that the past from there on can be
- * shown. 0: with the first one. */
+/* Opens a reader. `info` holds what the caller knows about the backup. info->index is the last entry to read and must
+ * be committed. The reader looks up that entry's term and hash chain itself, except if the index belongs to a keyframe
+ * beyond the end of the log, as on a follower that received the keyframe first. In that case, the caller must supply
+ * them, and only the keyframe is read.
+ *
+ * The backup starts with the newest keyframe at or before the revision `since`, so that it covers the history from that
+ * revision on. If `since` is 0, it starts as early as possible. */
 int backup_reader_open(struct backup_reader **out, struct store *s, const struct backup_info *info,
                        uint64_t since, struct error *err);
-/* Appends the next frame, of some 100 KiB. E_NOTFOUND: that was all. */
+/* Appends the next frame, which is a few hundred KiB in size. Returns E_NOTFOUND after the last frame. */
 int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *err);
 void backup_reader_close(struct backup_reader *r);
 

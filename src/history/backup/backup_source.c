@@ -42,7 +42,8 @@ int backup_source_describe(struct backup_source *s, struct error *err)
     return 0;
 }
 
-/* A follower that was far behind has got a keyframe, but not yet the log before it. */
+/* A follower that was far behind may have received a keyframe but not yet the log before it. The keyframe is then its
+ * newest state. */
 static void source_look_beyond(struct backup_source *s)
 {
     struct keyframe *k;
@@ -56,7 +57,7 @@ static void source_look_beyond(struct backup_source *s)
     keyframe_close(k);
 }
 
-/* Is the log still the one that the backup was made with? */
+/* Checks that the log still matches the description that was written with the backup. */
 static int source_check_backup(const struct backup_source *s, struct error *err)
 {
     struct log_bounds bounds = store_bounds(s->store);

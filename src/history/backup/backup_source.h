@@ -1,29 +1,32 @@
-/* What a backup or a restore reads: a backup, the directory of a master, or that of a cluster with
- * several masters. None of them may be in use. */
+/* Opens the data that a backup or restore reads from. This can be a backup, a master's directory, or the directory of a
+ * cluster with several masters. None of them may be in use. */
 #ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_SOURCE_H
 #define LOGSHIP_HISTORY_BACKUP_BACKUP_SOURCE_H
 
 #include "history/backup/backup_info.h"
 #include "store/store.h"
 
-enum { SOURCE_MASTERS = 64 }; /* in a cluster's directory, m1 to m64 are tried */
+/* In a cluster's directory, the subdirectories m1 to m64 are tried. */
+enum { SOURCE_MASTERS = 64 };
 
 struct backup_source {
     struct store *store;
-    struct backup_info info; /* as backup_reader_open wants it */
-    char *dir;               /* what is read */
+    struct backup_info info; /* The description to pass to backup_reader_open. */
+    char *dir;               /* The directory that is actually read. */
     bool is_backup;
-    /* Of the last masters of the cluster, so many were found with a whole log. 0: it is a backup. */
+    /* The number of the cluster's most recent masters that were found with an intact log, or 0 if the source is a
+     * backup. */
     unsigned masters;
-    uint64_t members; /* a bit for each of the last masters: bit 0 for m1 */
+    /* A bit for each of the cluster's most recent masters, with bit 0 for m1. */
+    uint64_t members;
 };
 
-/* Reads the logs of all masters that it finds, and takes the one that Raft would take: the newest
- * term, then the longest. It has every acknowledged write if most masters were found, and their
- * files are those of one moment. Damaged ones are passed over with a line on stderr.
- * E_LOCKED: in use. E_NOTFOUND: no data. E_CORRUPT: no log is whole. */
+/* Reads the logs of all masters in `dir`, and chooses the one that Raft would choose: the one with the newest term, and
+ * among those the longest. That log has every acknowledged write if a majority of the masters was found and their files
+ * date from the same point in time. Damaged logs are skipped with a message on stderr. Returns E_LOCKED if a directory
+ * is in use, E_NOTFOUND if there is no data, and E_CORRUPT if no log is intact. */
 int backup_source_open(struct backup_source *out, const char *dir, struct error *err);
-/* Fills in s->info from the files of a master, which may be running: s->store is open. */
+/* Fills in s->info from the files of a master, which may be running. s->store must already be open. */
 int backup_source_describe(struct backup_source *s, struct error *err);
 void backup_source_close(struct backup_source *s);
 

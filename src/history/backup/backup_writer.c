@@ -25,7 +25,7 @@ int backup_writer_open(struct backup_writer **out, const char *path, struct erro
     return rc;
 }
 
-/* The first frame says what will come. */
+/* Handles the first frame, which describes the backup. */
 static int writer_begin(struct backup_writer *w, struct str frame, struct error *err)
 {
     int rc = backup_info_read(frame, &w->info, err);
@@ -39,8 +39,8 @@ static int writer_begin(struct backup_writer *w, struct str frame, struct error 
     return rc ? rc : store_hard_state_set(w->store, w->info.term, 0, err);
 }
 
-/* Masters were added or removed. New ones that are made from this copy begin with fixed slots again, one for
- * each voter. */
+/* Handles a member list, which records that masters were added or removed. Masters that are restored from this copy
+ * start with fixed member slots again, one for each voter. */
 static int writer_list(struct backup_writer *w, const struct member_list *l, uint64_t index,
                        struct error *err)
 {
@@ -73,7 +73,8 @@ int backup_writer_keep_one_master(struct backup_writer *w, struct error *err)
     return writer_list(w, &l, w->configuration_index, err);
 }
 
-/* Which masters there are. libraft's configuration never changes, so a later one only repeats it. */
+/* Records the masters in a Raft configuration. libraft's configuration never changes, so a later one only repeats the
+ * first. */
 static int writer_configuration(struct backup_writer *w, struct str bytes, uint64_t index,
                                 struct error *err)
 {
@@ -95,7 +96,7 @@ static int writer_configuration(struct backup_writer *w, struct str bytes, uint6
     return 0;
 }
 
-/* The log will continue behind this state. */
+/* Finishes the received keyframe, and resets the log so that it continues after that state. */
 static int writer_keyframe_done(struct backup_writer *w, struct error *err)
 {
     struct keyframe_meta meta;
@@ -163,7 +164,7 @@ static int writer_records(struct backup_writer *w, const struct wire *f, struct 
     return rc ? rc : store_append(w->store, records, n, err);
 }
 
-/* Masters on the same disk refuse to create objects when little is free, so a backup ends before. */
+/* Masters on the same disk stop creating objects when space is low, so the backup fails before that happens. */
 static int writer_check_space(struct backup_writer *w, struct error *err)
 {
     if (!store_usage(w->store).low) return 0;
@@ -201,7 +202,7 @@ int backup_writer_take(struct backup_writer *w, const void *bytes, size_t n, str
     return rc;
 }
 
-/* Says what the directory holds, and gives it its name. */
+/* Writes the backup's description and renames the directory to its final name. */
 static int writer_publish(struct backup_writer *w, struct error *err)
 {
     buf_auto struct buf json = BUF_INIT;
@@ -239,5 +240,5 @@ void backup_writer_abandon(struct backup_writer *w)
     if (!w) return;
     mem_auto char *partial = mem_strdup(w->partial);
     backup_writer_free(w);
-    (void)folder_discard(partial, NULL); /* what stays is removed by the next attempt */
+    (void)folder_discard(partial, NULL); /* The next attempt removes any leftovers. */
 }

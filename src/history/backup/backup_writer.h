@@ -1,21 +1,21 @@
-/* Writes a backup from the frames of a backup_reader. It is checked as it is written: every entry by
- * the hash chain, and the state by folding the whole log.
+/* Writes a backup from the frames of a backup_reader, and verifies it along the way. Each entry is checked against the
+ * hash chain, and the state is checked by folding the whole log.
  *
- * All goes to a directory beside the wanted one (PATH.partial), which gets its name when it is whole
- * and on the disk. So PATH is a complete backup or does not exist, whatever happens, and a failed
- * attempt is replaced by the next one. Any thread, one user per handle. */
+ * Everything is written to PATH.partial, which is renamed to PATH once it is complete and synced to disk. PATH is
+ * therefore always either a complete backup or absent, and the next attempt replaces the remains of a failed one. Any
+ * thread may use a writer, but only one at a time. */
 #ifndef LOGSHIP_HISTORY_BACKUP_BACKUP_WRITER_H
 #define LOGSHIP_HISTORY_BACKUP_BACKUP_WRITER_H
 
 #include "history/backup/backup_info.h"
 
 struct backup_writer;
-/* E_EXISTS: the path is taken. */
+/* Starts writing a backup to `path`. Returns E_EXISTS if the path is already in use. */
 int backup_writer_open(struct backup_writer **out, const char *path, struct error *err);
-/* The next bytes of the stream, cut anywhere. */
+/* Processes the next bytes of the stream, which need not end at a frame boundary. */
 int backup_writer_take(struct backup_writer *w, const void *bytes, size_t n, struct error *err);
-/* The stream has ended. E_CORRUPT: it was cut short, or is not what the source says. Frees the
- * writer in any case; after a failure nothing is left. */
+/* Verifies and publishes the backup after the stream has ended. Returns E_CORRUPT if the stream was truncated or does
+ * not match the source's description. It always frees the writer, and leaves no files behind on failure. */
 int backup_writer_finish(struct backup_writer *w, struct backup_info *out, struct error *err);
 void backup_writer_abandon(struct backup_writer *w);
 

@@ -47,7 +47,7 @@ static void add_master(struct earlier_runs *runs, const char *dir, const char *c
     store_close(s);
 }
 
-/* A node remembers the highest revision that it has seen, and refuses masters that are below it. */
+/* A node remembers the highest revision that it has seen, and rejects masters that are below it. */
 static void add_node(struct earlier_runs *runs, const char *dir, int64_t now_ms)
 {
     mem_auto char *file = mem_printf("%s/masters", dir);

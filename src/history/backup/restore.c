@@ -22,10 +22,12 @@ enum {
 
 struct restore {
     struct restore_options options;
-    struct backup_writer *first; /* the directory of the first master; the others are copies */
+    /* Writes the directory of the first master. The other directories are copies of it. */
+    struct backup_writer *first;
     struct restore_result result;
     struct earlier_runs earlier;
-    uint64_t entries[STORE_PEERS_MAX]; /* by slot: the entry that gives it to its new master */
+    /* For each member slot, the index of the entry that assigns it to its new master. */
+    uint64_t entries[STORE_PEERS_MAX];
 };
 
 static char *restore_partial(const struct restore *r, unsigned slot)
@@ -47,7 +49,7 @@ static int restore_copy(struct restore *r, const struct backup_source *from, str
     return rc == E_NOTFOUND ? backup_writer_complete(r->first, err) : rc;
 }
 
-/* Each slot gets the first of its ids above all that were ever used. */
+/* Gives each member slot a new master ID, from the first round of IDs above all that were ever used. */
 static int restore_choose_ids(struct restore *r, struct error *err)
 {
     struct restore_result *out = &r->result;
@@ -93,8 +95,8 @@ static int restore_skip_revisions(struct restore *r, struct error *err)
     r->result.revision = revision_bound(backup, r->options.now_ms);
     if (r->result.revision < r->earlier.revision) r->result.revision = r->earlier.revision;
     entry_begin(&writer);
-    writer.format = feature_level(
-        FEATURE_REVISION_GAPS); /* else earlier builds would take the gap for damage */
+    /* Older versions would otherwise mistake the gap for corruption. */
+    writer.format = feature_level(FEATURE_REVISION_GAPS);
     entry_finish(&writer, r->options.now_ms, r->result.revision + 1, &entry);
     entry_free(&writer);
     struct record record = {.type = RAFT_COMMAND,
@@ -104,8 +106,8 @@ static int restore_skip_revisions(struct restore *r, struct error *err)
     return restore_append(r, &record, err);
 }
 
-/* The new term is above those of the lost quorum, and depends on the time: directories of two
- * restores that are put together by mistake do not hold different entries of one term. */
+/* The new term is above those of the lost masters and depends on the time. If directories from two restores are mixed
+ * by mistake, they therefore do not hold different entries with the same term. */
 static int restore_found_quorum(struct restore *r, struct error *err)
 {
     struct backup_writer *w = r->first;
@@ -120,7 +122,8 @@ static int restore_found_quorum(struct restore *r, struct error *err)
     return rc ? rc : backup_writer_save_state(w, err);
 }
 
-/* What makes the directory that of one master: its id, and that all slots have new masters. */
+/* Turns a copy into the directory of one specific master, by writing its ID and recording that every member slot has a
+ * new master. */
 static int restore_make_master(const struct restore *r, unsigned slot, struct error *err)
 {
     mem_auto char *dir = restore_partial(r, slot), *old = mem_printf("%s/identity", dir);

@@ -1,11 +1,14 @@
-/* Makes a new quorum from a backup, or from what is left of a lost one.
+/* Creates the directories of a new set of masters from a backup, or from the remains of a cluster that has lost its
+ * quorum.
  *
- * The new masters begin with equal logs: that of the source, and behind it
- *   - a replacement for each member slot (raft/members/membership.h). So the new masters have new
- *     ids, and those of the lost quorum can never take part again, should they come back;
- *   - an entry without events, which leaves out all revisions that the lost cluster can have given
- *     out since, also after other restores (revision_bound.h, proto/log/event.h).
- * The id of the cluster stays, and with it the uids of all objects. */
+ * The new masters start with identical logs. Each is the source's log, followed by:
+ *
+ *   - A replacement entry for each member slot (raft/members/membership.h). The new masters therefore have new
+ *     IDs, and the lost masters can never rejoin, even if they come back.
+ *   - An entry without events, which skips every revision that the lost cluster could have issued since the
+ *     backup, including after other restores (revision_bound.h, proto/log/event.h).
+ *
+ * The cluster's ID is preserved, and so are the UIDs of all objects. */
 #ifndef LOGSHIP_HISTORY_BACKUP_RESTORE_H
 #define LOGSHIP_HISTORY_BACKUP_RESTORE_H
 
@@ -15,28 +18,35 @@ struct world;
 
 struct restore_preview {
     struct world *world;
-    const char *masters[STORE_PEERS_MAX]; /* the addresses at which the voters of that time met */
+    /* The Raft addresses of the voters at the time of the restored state. */
+    const char *masters[STORE_PEERS_MAX];
     size_t master_count;
 };
 
 struct restore_result {
-    struct backup_info info; /* what was restored */
-    uint64_t revision;       /* the new cluster continues after this one */
+    struct backup_info info; /* The description of the data that was restored. */
+    uint64_t revision;       /* The new cluster continues after this revision. */
     unsigned masters;
-    uint64_t ids[STORE_PEERS_MAX]; /* by member slot */
+    uint64_t ids[STORE_PEERS_MAX]; /* The IDs of the new masters, indexed by member slot - 1. */
 };
 
 struct restore_options {
-    const char *into;     /* gets m4, m5 and so on */
-    unsigned masters;     /* how many there must be; 0: as many as there were */
-    bool alone;           /* only one master, whatever there were; others can be added later */
-    uint64_t last_master; /* the highest id that is taken, besides those that the source knows */
+    /* The directory in which the masters' directories are created, such as m4, m5 and m6. */
+    const char *into;
+    /* The number of masters that the source must have, or 0 to accept any number. */
+    unsigned masters;
+    /* Restore only one master, however many the source had. Others can be added later. */
+    bool alone;
+    /* The highest master ID that is in use, in addition to those that the source knows about. */
+    uint64_t last_master;
     int64_t now_ms;
-    /* May be NULL: looks at the restored state before any directory gets its name. */
+    /* An optional callback that inspects the restored state before any directory gets its final name. An error aborts
+     * the restore. */
     int (*check)(void *ctx, const struct restore_preview *preview, struct error *err);
     void *ctx;
 };
-/* The directories get their names when all are whole and on the disk, and nothing is overwritten. */
+/* Performs the restore. The directories get their final names only when all of them are complete and on disk, and
+ * nothing is overwritten. */
 int restore_masters(const struct backup_source *from, const struct restore_options *options,
                     struct restore_result *out, struct error *err);
 /* Warns on stderr if the clock is behind the last restored change, in which case revisions may repeat. */

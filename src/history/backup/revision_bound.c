@@ -16,8 +16,9 @@ uint64_t revision_bound(struct revision_sample known, int64_t now_ms)
 {
     uint64_t now = now_ms > 0 ? (uint64_t)now_ms : 0;
     uint64_t then = known.time_ms > 0 ? (uint64_t)known.time_ms : 0;
-    /* A sample from the future, or a revision that is ahead of its time, proves that some clock was wrong. Only then
-     * does the bound get a margin, because a margin puts it ahead of what later restores take from their clocks. */
+    /* A sample from the future, or a revision that is ahead of its timestamp, proves that some clock was wrong. A
+     * margin is added only in that case, because it puts the bound ahead of what later restores derive from their
+     * clocks. */
     uint64_t error_ms =
         excess(larger(then, known.revision / REVISIONS_PER_MS), now < then ? now : then);
     uint64_t margin_ms = error_ms < MARGIN_MAX_MS ? error_ms : MARGIN_MAX_MS;

@@ -6,17 +6,19 @@
 
 #include <inttypes.h>
 
-/* What one erasure makes of one entry. */
+/* The change that one erasure makes to one log entry. */
 struct erased_change {
     struct erasure_entry entry;
     const struct recorded_erasure *by;
 };
 
-struct erased_changes { /* by entry, then by erasure */
+/* The items are sorted by entry index, then by the erasure's revision. */
+struct erased_changes {
     struct erased_change *items;
     size_t count, cap;
-    size_t next;        /* while a segment is written: the first one that is not behind it */
-    uint64_t last_seen; /* the last entry of the segment that was written */
+    /* While a segment is being rewritten, this is the first change that has not been passed yet. */
+    size_t next;
+    uint64_t last_seen; /* The index of the last entry in the segment that was rewritten. */
 };
 
 static int change_order(const void *a, const void *b)
@@ -43,7 +45,7 @@ static int changes_gather(struct erased_changes *all, const struct recorded_eras
     return 0;
 }
 
-/* The end of the changes of the same entry. */
+/* Returns the position after the last change that applies to the same entry as change `i`. */
 static size_t changes_end(const struct erased_changes *all, size_t i)
 {
     uint64_t index = all->items[i].entry.index;
@@ -51,7 +53,7 @@ static size_t changes_end(const struct erased_changes *all, size_t i)
     return i;
 }
 
-/* How many of them the entry has already had. */
+/* Returns how many of the changes from `from` to `end` have already been applied to the entry. */
 static size_t changes_had(const struct erased_changes *all, size_t from, size_t end,
                           struct str payload)
 {
@@ -107,7 +109,7 @@ static int erase_in_log(struct store *s, struct erased_changes *all, struct erro
     int rc = 0;
     for (size_t i = 0; !rc && i < all->count;) {
         uint64_t index = all->items[i].entry.index;
-        bool done = index < first; /* this log begins later */
+        bool done = index < first; /* This log starts after the entry. */
         if (!done) rc = entry_is_done(s, all, i, &done, err);
         if (!rc && done) i = changes_end(all, i);
         if (rc || done) continue;
@@ -118,7 +120,7 @@ static int erase_in_log(struct store *s, struct erased_changes *all, struct erro
     return rc;
 }
 
-/* Leaves out those of expired objects, which are about entries only. */
+/* Skips the erasures of expired objects, which affect only log entries. */
 static int erase_values_in_keyframes(struct store *s, const struct recorded_erasure *erasures,
                                      size_t count, struct error *err)
 {
@@ -138,7 +140,8 @@ static int carry_out(struct store *s, const uint64_t *revisions, size_t count, b
     int rc = 0;
     for (size_t i = 0; !rc && i < count; i++) {
         rc = recorded_load(&erasures[known], s, revisions[i], err);
-        if (rc == E_NOTFOUND) rc = 0; /* this log begins later, without the old values */
+        /* This log starts after the erasure, so it lacks the old values. */
+        if (rc == E_NOTFOUND) rc = 0;
         if (!in_log && erasures[known].erasure.expired) recorded_free(&erasures[known]);
         known += erasures[known].body != NULL;
     }

@@ -1,15 +1,15 @@
-/* Carries out erasures on the files of one master, or of a backup: the segments of the log, then the
- * keyframes. Each file is replaced as a whole, so it can end at any moment and begin again. What is erased
- * already stays as it is. Blocks for long; any thread, one call at a time.
+/* Applies recorded erasures to the files of one master or backup, first to the log segments and then to the keyframes.
+ * Each file is replaced atomically, so the work can be interrupted at any time and repeated; values that are already
+ * erased stay unchanged. The calls block for a long time. Any thread may make them, but only one at a time.
  *
- * E_BUSY: an entry is in the newest segment (store_roll), or a file is in use. E_FULL: there is no space for a
- * copy of a file. E_CORRUPT: a file is damaged, and stays as it is. */
+ * They return E_BUSY if an affected entry is in the newest segment (see store_roll) or a file is in use, E_FULL if
+ * there is no space to copy a file, and E_CORRUPT if a file is damaged, in which case it is left unchanged. */
 #ifndef LOGSHIP_HISTORY_ERASURE_CARRY_OUT_H
 #define LOGSHIP_HISTORY_ERASURE_CARRY_OUT_H
 
 #include "store/store.h"
 
-/* revisions: of the erasures, ascending. */
+/* `revisions` lists the revisions of the erasures in ascending order. The second function leaves the log unchanged. */
 int erasures_carry_out(struct store *s, const uint64_t *revisions, size_t count, struct error *err);
 int erasures_carry_out_in_keyframes(struct store *s, const uint64_t *revisions, size_t count,
                                     struct error *err);

@@ -7,25 +7,26 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* An entry that lacks values. */
+/* A log entry from which values have been erased. */
 struct erased_record {
     uint64_t index, head;
     struct digest digest;
-    bool named; /* by an erasure, with these bytes */
+    bool named; /* An erasure lists this entry with a matching digest. */
 };
 
-/* Revisions that a restore has left out: they were given out by a cluster whose log was cut. */
+/* A range of revisions that a restore skipped, because the cluster may have issued them after the point at which its
+ * log was cut. */
 struct gap {
     uint64_t first, last;
 };
 
 struct erasure_check {
-    struct erased_record *records; /* by index */
+    struct erased_record *records; /* The erased entries, sorted by index. */
     size_t count, cap;
     struct recorded_erasure *erasures;
     size_t erasure_count, erasure_cap;
     uint64_t last_revision;
-    struct buf gaps; /* struct gap */
+    struct buf gaps; /* An array of struct gap. */
     struct error *err;
 };
 
@@ -86,7 +87,7 @@ static struct erased_record *record_of(const struct erasure_check *c, uint64_t i
     return low < c->count && c->records[low].index == index ? &c->records[low] : NULL;
 }
 
-/* Returns how many entries still have their old values. */
+/* Marks the entries that the erasure accounts for. Returns how many of its entries still have their old values. */
 static unsigned mark_named(const struct erasure_check *c, const struct erasure *e, uint64_t first)
 {
     unsigned left = 0;
@@ -126,7 +127,7 @@ static void report_erasure(const struct recorded_erasure *r, unsigned left, stor
     report(ctx, false, more);
 }
 
-/* Was the erasure recorded behind the place where the log was cut? */
+/* Returns whether the entry's erasure was recorded after the point at which a restore cut the log. */
 static bool record_was_cut(const struct erasure_check *c, const struct erased_record *r)
 {
     const struct gap *gaps = (const struct gap *)c->gaps.data;

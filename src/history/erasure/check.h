@@ -1,11 +1,12 @@
-/* Whether what was erased in a log was erased by a request that the log holds. */
+/* Verifies that every value that is missing from a log was removed by an erasure that the log records. */
 #ifndef LOGSHIP_HISTORY_ERASURE_CHECK_H
 #define LOGSHIP_HISTORY_ERASURE_CHECK_H
 
 #include "store/store.h"
 
-/* Reads the whole log. Reports each erasure, and as damage every entry that lacks values without one. `is_copy`: a
- * backup, which may have been made while values were being erased. 0 or E_CORRUPT. */
+/* Reads the whole log and reports each erasure. Every entry that lacks values without a matching erasure is reported as
+ * damage, unless a restore cut off the erasure or `is_copy` is set. `is_copy` means that the store is a backup, which
+ * may have been taken while values were being erased. Returns E_CORRUPT if there is damage. */
 int erasures_check(struct store *s, bool is_copy, store_report_fn *report, void *ctx,
                    struct error *err);
 

@@ -1,5 +1,5 @@
-/* Erasing in keyframes: the versions of the objects that they hold, as actors/objects/world/world_image.c writes
- * them, and those of the changes that a base keyframe keeps. */
+/* Applies erasures to keyframes. This covers the object versions in a keyframe, in the format of
+ * actors/objects/world/world_image.c, and the versions in the changes that a base keyframe retains ("kept changes"). */
 #include "base/mem.h"
 #include "history/erasure/erasure_internal.h"
 #include "proto/log/kept_change.h"
@@ -8,15 +8,18 @@
 struct keyframe_change {
     const struct recorded_erasure *erasures;
     size_t count;
-    uint64_t revision;       /* of the keyframe */
-    struct doc_index wanted; /* signs of the documents that an object loses */
-    struct doc_index docs;   /* these documents, and all that were erased before or are now */
-    struct map written;      /* which of them are in the new file, by key */
-    bool in_kept;            /* kept changes lose documents */
+    uint64_t revision; /* The revision of the keyframe. */
+    /* Placeholders for the documents that are erased from at least one object. */
+    struct doc_index wanted;
+    /* The contents of the `wanted` documents, plus all documents that are already erased or are being erased. */
+    struct doc_index docs;
+    /* The documents in `docs` that have been written to the new file, by key. */
+    struct map written;
+    bool in_kept; /* At least one kept change has a document to erase. */
     struct keyframe_writer *writer;
 };
 
-/* Does this erasure name the document as one that it erases? */
+/* Returns whether the erasure lists the document with this digest. */
 static bool names_document(const struct erasure *e, const struct digest *d)
 {
     for (struct mp_iter it = mp_items(e->others); mp_iter_next(&it);)
@@ -37,7 +40,7 @@ static bool is_target(const struct keyframe_change *c, const struct recorded_era
            str_is(o->name, r->name) && str_eq(o->ns, str_of(r->ns ? r->ns : ""));
 }
 
-/* What the erasures leave of a document of this object: a new reference. */
+/* Returns a new reference to what remains of one of the object's documents after the erasures. */
 static struct doc *document_left(const struct keyframe_change *c, const struct object_reference *o,
                                  struct doc *d, bool is_status)
 {
@@ -59,7 +62,7 @@ static struct doc *document_find(void *ctx, const struct digest *key)
     return doc_ref(doc_index_find(&c->docs, key));
 }
 
-/* The same, or a sign of it: the other documents are only passed on. */
+/* Works like document_find, but returns a placeholder for an unknown document, since those are only copied through. */
 static struct doc *document_find_any(void *ctx, const struct digest *key)
 {
     struct doc *d = document_find(ctx, key);
@@ -68,8 +71,8 @@ static struct doc *document_find_any(void *ctx, const struct digest *key)
 
 /* --- kept changes --- */
 
-/* *out: a reference to the version as the erasures leave it, or NULL. They count whatever the keyframe's
- * revision is. */
+/* Sets *out to a new reference to the version after the erasures, or to NULL if there is no version. Sets *lost if
+ * anything was erased. For kept changes, the erasures apply regardless of the keyframe's revision. */
 static int version_left(const struct keyframe_change *c, struct mp version, struct object **out,
                         bool *lost, struct error *err)
 {
@@ -89,7 +92,7 @@ static int version_left(const struct keyframe_change *c, struct mp version, stru
     return 0;
 }
 
-/* Appends the record as it is left; nothing: it stays as it is. */
+/* Appends the record of a kept change after the erasures, or nothing if the record is unaffected. */
 static int kept_left(const struct keyframe_change *c, const struct kept_change *kept,
                      struct buf *out, struct error *err)
 {
@@ -120,7 +123,7 @@ static int rewrite_kept(struct keyframe_change *c, const struct kept_change *kep
     return rc ? rc : keyframe_add(c->writer, left.len ? buf_str(&left) : record, err);
 }
 
-/* --- what has to change --- */
+/* --- finding what has to change --- */
 
 static bool loses(struct keyframe_change *c, const struct object_reference *o,
                   const struct digest *key, bool is_status)
@@ -172,9 +175,10 @@ static int look_at_all(struct store *s, struct keyframe_change *c, struct error 
     struct keyframe *k;
     struct str record;
     int rc = keyframe_open(s, c->revision, &k, err);
-    if (rc) return rc == E_NOTFOUND ? 0 : rc; /* deleted meanwhile */
-    bool older =
-        c->revision < c->erasures[c->count - 1].revision; /* else its state has no old values */
+    /* The keyframe has been deleted in the meantime. */
+    if (rc) return rc == E_NOTFOUND ? 0 : rc;
+    /* The state in a newer keyframe has no old values. */
+    bool older = c->revision < c->erasures[c->count - 1].revision;
     while (!rc && keyframe_meta(k)->revision == c->revision &&
            !(rc = keyframe_next(k, &record, err)) &&
            (older || base_record_is(mp_at(mp_read(record.p, record.n), 0))))
@@ -183,7 +187,7 @@ static int look_at_all(struct store *s, struct keyframe_change *c, struct error 
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-/* --- changing it --- */
+/* --- rewriting the keyframe --- */
 
 static int put_record(struct keyframe_change *c, const char *tag, struct str bytes,
                       struct error *err)
@@ -200,7 +204,8 @@ static bool is_wanted(const struct keyframe_change *c, const struct digest *key)
     return doc_index_find(&c->wanted, key) != NULL;
 }
 
-/* `key`: of the document that it was before. */
+/* Writes a document unless it has already been written or copied through. `key` identifies the document before the
+ * erasure. */
 static int put_document(struct keyframe_change *c, struct doc *d, const struct digest *key,
                         struct error *err)
 {
@@ -213,7 +218,8 @@ static int put_document(struct keyframe_change *c, struct doc *d, const struct d
     return put_record(c, "d", buf_str(&form), err);
 }
 
-/* An object whose documents were held back: they come now, as they are or as they are left. */
+/* Writes an object whose documents were held back. The documents are written first, either unchanged or in their erased
+ * form. */
 static int put_object(struct keyframe_change *c, const struct object_reference *names,
                       struct str bytes, struct error *err)
 {
@@ -238,7 +244,8 @@ static int put_object(struct keyframe_change *c, const struct object_reference *
     return rc;
 }
 
-/* A document is held back if an object loses it: others may still have it. */
+/* A document that is erased from some object is held back rather than dropped, because other objects may still use
+ * it. */
 static int rewrite_document(struct keyframe_change *c, struct str record, struct str stored,
                             struct error *err)
 {

@@ -1,10 +1,11 @@
-/* Shared by the files of this folder. */
+/* Declarations shared by the files in history/erasure. */
 #ifndef LOGSHIP_HISTORY_ERASURE_ERASURE_INTERNAL_H
 #define LOGSHIP_HISTORY_ERASURE_ERASURE_INTERNAL_H
 
 #include "history/erasure/recorded.h"
 
-/* erase_keyframes.c: the same in all keyframes that are older than these erasures. */
+/* Applies the erasures to the state in all keyframes that are older than them, and to the changes that base keyframes
+ * retain. It is defined in erase_keyframes.c. */
 int erase_in_keyframes(struct store *s, const struct recorded_erasure *erasures, size_t count,
                        struct error *err);
 

@@ -1,8 +1,10 @@
-/* Which documents of an object are old. Pure.
+/* Decides which documents (bodies and statuses) in an object's history are old, and can therefore be erased. It does no
+ * I/O.
  *
- * A document is old if the object does not hold it any more. Those that the fold made from one another, such as a
- * status and the same with a new condition, stay or go together: without the first the others cannot be made.
- * So does a document that was written twice. */
+ * A document is old if the object no longer holds it. Documents that the fold derived from one another, such as a
+ * status and the same status with a new condition, form a chain. A chain is kept or erased as a whole, because the
+ * later documents cannot be computed without the first. Two chains that contain the same document are also kept or
+ * erased together. */
 #ifndef LOGSHIP_HISTORY_ERASURE_OLD_DOCUMENTS_H
 #define LOGSHIP_HISTORY_ERASURE_OLD_DOCUMENTS_H
 
@@ -11,19 +13,25 @@
 enum { PART_BODY, PART_STATUS, PARTS };
 
 struct old_documents {
-    struct buf written; /* struct written: all documents */
-    struct buf chains;  /* bool: does the chain stay? */
+    /* An array of struct written, with every document in the object's history. */
+    struct buf written;
+    /* An array with one bool for each chain, which is true if the chain is kept. */
+    struct buf chains;
     struct map kept;
-    int64_t chain[PARTS]; /* of the object's document now, + 1; 0: it has none */
+    /* For each part, the index + 1 of the chain of the object's current document, or 0 if it has none. */
+    int64_t chain[PARTS];
     struct digest last[PARTS];
 };
 
-/* The object's next version, in order; NULL: it was removed. given: the event brought this part, else it was made from
- * the one before. stays: it is not to be erased. */
+/* Adds the object's next version, or NULL if the object was removed. Versions must be added in order. given[part] is
+ * true if the event carried that part, and false if it was derived from the previous version. `stays` protects the
+ * version from being erased. */
 void old_documents_add(struct old_documents *o, const struct object *version,
                        const bool given[PARTS], bool stays);
-/* After the last one. `present`: what the object holds now, or NULL. */
+/* Decides which documents are old. Call it after the last version has been added. `present` is the object's current
+ * version, or NULL. */
 void old_documents_decide(struct old_documents *o, const struct object *present);
+/* Returns whether the document is old. Call old_documents_decide first. */
 bool old_documents_have(const struct old_documents *o, const struct doc *d);
 void old_documents_free(struct old_documents *o);
 

@@ -15,32 +15,36 @@
 
 enum { BODY_MAX = 4 << 20, PLAN_MS = 120 * 1000, WAIT_MS = 10 * 1000 };
 
-/* The events of the object, folded twice: as the log has them, and as it will have them. */
+/* The state of a pass over the object's events. They are folded twice: as the log has them (`now`), and as it will have
+ * them after the erasure (`then`). */
 struct erasure_walk {
     struct erasure_plan *plan;
     struct past_log *log;
     struct erasure erasure;
     uint64_t until;
-    struct object *present; /* NULL: it was deleted */
-    struct object *first;   /* as the log found it, if it begins with a keyframe */
+    struct object *present; /* The object's current version, or NULL if it has been deleted. */
+    /* The object's version at the start of the log, if the log starts with a keyframe. */
+    struct object *first;
     struct object *now, *then;
     struct old_documents old;
-    struct buf versions; /* encoded, one for each event that changes */
-    struct buf marks;    /* struct mark */
-    struct buf others;   /* encoded digests */
+    /* The encoded `versions` of the erasure, with one element for each event that changes. */
+    struct buf versions;
+    struct buf marks; /* An array of struct mark. */
+    /* The encoded digests of erased documents that exist only in keyframes. */
+    struct buf others;
     uint32_t other_count;
-    struct doc_index named; /* their documents */
-    int64_t kept_ms;        /* of the kept change that is looked at */
+    struct doc_index named; /* The documents that are already listed in `others`. */
+    int64_t kept_ms;        /* The time of the kept change that is being visited. */
     bool existed;
 };
 struct mark {
     uint64_t revision;
-    size_t begin; /* in walk.versions */
+    size_t begin; /* The offset in erasure_walk.versions. */
 };
 
-/* --- which documents are old --- */
+/* --- finding the old documents --- */
 
-/* Whether an earlier erasure has already removed all of these values. */
+/* Returns whether an earlier erasure has already removed all of these values. */
 static bool were_erased(const struct doc *d, const struct buf *values)
 {
     struct mp_cursor c = {values->data, values->len ? values->data + values->len : NULL};
@@ -84,10 +88,10 @@ static int note_event(struct erasure_walk *w, const struct past_event *e, struct
     return 0;
 }
 
-/* --- what becomes of an event --- */
+/* --- the effect on each event --- */
 
-/* Takes the reference to the document that the fold made of the entry as it will be. Returns what the version is to
- * have, and writes what the entry has to say of that. */
+/* Returns the document that the version will have after the erasure, and appends its element to w->versions. `folded`
+ * is the result of folding the event on top of the erased history; this function releases that reference. */
 static struct doc *plan_document(struct erasure_walk *w, const struct event *e, struct doc *now,
                                  struct doc *folded, int part, bool *fits)
 {
@@ -141,7 +145,7 @@ static int plan_event(struct erasure_walk *w, const struct past_event *e, struct
                      "with --until");
 }
 
-/* --- its events --- */
+/* --- the object's events --- */
 
 typedef int event_fn(struct erasure_walk *w, const struct past_event *e, struct error *err);
 
@@ -175,7 +179,7 @@ static int visit_version(struct erasure_walk *w, struct mp version, version_fn *
     return rc;
 }
 
-/* Those in changes that are kept longer than the log. */
+/* Visits the object's versions in the changes that are retained for longer than the log. */
 static int each_kept_version(struct erasure_walk *w, version_fn *fn, struct error *err)
 {
     struct kept_past kept;
@@ -196,7 +200,7 @@ static void note_kept_version(struct erasure_walk *w, const struct object *o)
     w->existed = true;
 }
 
-/* A log that was begun with a keyframe lacks the object's creation. */
+/* Loads the object's initial version, because a log that starts with a keyframe may lack its creation. */
 static int find_beginning(struct erasure_walk *w, struct error *err)
 {
     struct replay *r;
@@ -251,9 +255,10 @@ static int plan_events(struct erasure_walk *w, struct error *err)
     return each_event(w, plan_event, err);
 }
 
-/* --- the entries --- */
+/* --- the log entries --- */
 
-/* Appends what becomes of the entry, and notes whether the erasure has to say `shared` for that. */
+/* Appends the entry as it will be after the erasure, and sets the erasure's `shared` flag if that result depends on
+ * it. */
 static int apply_to_entry(struct erasure_walk *w, struct mp versions, struct str entry,
                           const struct digest *chain, struct buf *out, struct error *err)
 {
@@ -275,7 +280,8 @@ static int apply_to_entry(struct erasure_walk *w, struct mp versions, struct str
         w->plan->keeps_shared);
 }
 
-/* Appends the entry of the marks from *next on, and moves behind them. */
+/* Appends the erasure's element for the log entry that contains mark *next, and advances *next past all marks in that
+ * entry. */
 static int plan_entry(struct erasure_walk *w, size_t *next, struct buf *out, struct error *err)
 {
     const struct mark *marks = (const struct mark *)w->marks.data;
@@ -339,9 +345,9 @@ static int plan_body(struct erasure_walk *w, struct error *err)
     return 0;
 }
 
-/* --- beginning and end --- */
+/* --- running the plan --- */
 
-/* What the core has folded may be on its way to this master's disk. */
+/* Waits for the log, because entries that the core thread has folded may not have reached this master's disk yet. */
 static int wait_for(struct past_log *log, uint64_t revision, struct error *err)
 {
     uint64_t end = clock_now_ms() + WAIT_MS;

@@ -1,8 +1,8 @@
-/* Planning an erasure: which documents of an object are old, and which entries of the log hold them. Reads the
- * log on the thread of history/query/past_thread.h.
+/* Plans an erasure by finding the old documents of an object and the log entries that hold them. It reads the log on
+ * the history thread (history/query/past_thread.h).
  *
- * What the object holds now stays, in older versions too: it is not past yet. All objects that ever had the
- * name count. */
+ * The object's current values are never erased, not even from older versions, because they are not history yet. The
+ * erasure covers every object that has ever had the name. */
 #ifndef LOGSHIP_HISTORY_ERASURE_PLAN_H
 #define LOGSHIP_HISTORY_ERASURE_PLAN_H
 
@@ -14,17 +14,21 @@ struct seal_keys;
 struct erasure_plan {
     const struct kind *kind;
     struct str ns, name;
-    const char *until; /* a moment (proto/scalar/moment.h); NULL: now */
-    struct mp fields;  /* names of fields; MP_END: everything */
-    struct str by;     /* the user */
+    /* Only versions up to this point in time (proto/scalar/moment.h) are erased. NULL means now. */
+    const char *until;
+    /* The names of the fields to erase, or MP_END to erase whole documents. */
+    struct mp fields;
+    struct str by; /* The user who requested the erasure. */
     int64_t now_ms;
-    uint64_t after;    /* the revision of the erasure before */
-    uint64_t at_least; /* a revision that has to be on the disk */
+    uint64_t after;    /* The revision of the previous erasure. */
+    uint64_t at_least; /* Planning waits until this revision is on the local disk. */
     const struct seal_keys *seal_key;
-    char keeps_shared[16]; /* a master that is not known to erase shared documents, or "" */
-    /* The result. */
-    struct doc *body;    /* an erasure */
-    struct buf versions; /* struct plan_version: what loses a document */
+    /* The name of a master that is not known to support erasing shared documents, or "" if all do. */
+    char keeps_shared[16];
+    /* The remaining fields hold the result. */
+    struct doc *body; /* The body of the Erased event (proto/log/erasure.h). */
+    /* An array of struct plan_version, with the versions that lose a document. */
+    struct buf versions;
     uint64_t documents;
     struct error err;
 };
@@ -33,8 +37,8 @@ struct plan_version {
     int64_t time_ms;
 };
 
-/* E_NOTFOUND: there was no such object. E_CONFLICT: what is to be erased is still its value. E_TOOBIG: more
- * than one erasure can name. */
+/* Plans the erasure and fills in the result fields of `p`. Returns E_NOTFOUND if the object never existed, E_CONFLICT
+ * if the values to erase are still current, and E_TOOBIG if there are more than one erasure can list. */
 int erasure_plan(struct erasure_plan *p, struct past_log *log);
 void erasure_plan_free(struct erasure_plan *p);
 

@@ -18,8 +18,8 @@ bool applied_differs(const struct doc *d, const struct object *present)
     return old.n && !str_eq(old, now);
 }
 
-/* Has the copy a value that the object lacks? Lists are compared only if they have the same length: others may have
- * added to them. */
+/* Returns whether the copy has a value that the object lacks. Lists are compared only if they have the same length,
+ * because other clients may have added to them. */
 static bool is_outdated(struct mp copy, struct mp now)
 {
     uint32_t i = 0;
@@ -32,7 +32,7 @@ static bool is_outdated(struct mp copy, struct mp now)
     return false;
 }
 
-/* stringData becomes data, in Base64. */
+/* A Secret's stringData is stored as `data`, so it has to be compared in base64. */
 static bool is_outdated_text(struct mp copy, struct mp data)
 {
     for (struct mp_iter it = mp_items(copy); mp_iter_next(&it);) {

@@ -1,5 +1,6 @@
-/* `kubectl apply` keeps a copy of the manifest in an annotation. After a change by other means the copy still
- * has the old values, and is part of what the object holds now. */
+/* Checks the last-applied-configuration annotation, in which `kubectl apply` keeps a copy of the manifest. If the
+ * object is changed by other means, the copy still has the old values. Since the copy is part of the current object, an
+ * erasure would not remove them. */
 #ifndef LOGSHIP_HISTORY_ERASURE_PRESENT_H
 #define LOGSHIP_HISTORY_ERASURE_PRESENT_H
 
@@ -8,11 +9,11 @@
 
 struct seal_keys;
 
-/* Has the document another copy than the object now? */
+/* Returns whether the document has a last-applied annotation that differs from that of the current object. */
 bool applied_differs(const struct doc *d, const struct object *present);
 
-/* E_CONFLICT: the copy has data that the object itself no longer has. `present` may be NULL. Looks at the data of
- * ConfigMaps and Secrets, and at the spec of custom objects. */
+/* Returns E_CONFLICT if the last-applied annotation has data that the object itself no longer has. It compares the data
+ * of ConfigMaps and Secrets, and the spec of custom resources. `present` may be NULL. */
 int present_check(struct object *present, const struct seal_keys *seal_key, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* Erasures that the log holds: the events Erased. */
+/* Reads the erasures that are recorded in the log as Erased events. */
 #ifndef LOGSHIP_HISTORY_ERASURE_RECORDED_H
 #define LOGSHIP_HISTORY_ERASURE_RECORDED_H
 
@@ -9,18 +9,18 @@
 struct recorded_erasure {
     uint64_t revision;
     int64_t time_ms;
-    const struct kind *kind; /* of the object */
-    char *ns, *name;         /* ns NULL: none */
+    const struct kind *kind; /* The kind of the object whose values were erased. */
+    char *ns, *name; /* The object's namespace, which is NULL if it has none, and its name. */
     struct request_id request;
     struct doc *body;
-    struct erasure erasure; /* slices of the body */
+    struct erasure erasure; /* The parsed erasure, whose slices point into `body`. */
 };
 
-/* Copies an event. E_CORRUPT: it is damaged. */
+/* Copies an Erased event into `out`. Returns E_CORRUPT if the event is damaged. */
 int recorded_take(struct recorded_erasure *out, const struct entry_head *head,
                   const struct txn *txn, uint64_t revision, const struct event *e,
                   struct error *err);
-/* Reads the one of this revision. E_NOTFOUND: the log lacks it. */
+/* Reads the erasure with this revision from the log. Returns E_NOTFOUND if the log does not have it. */
 int recorded_load(struct recorded_erasure *out, struct store *s, uint64_t revision,
                   struct error *err);
 void recorded_free(struct recorded_erasure *r);

@@ -1,8 +1,8 @@
-/* When a node is short of memory, disk or processes, and which pod it ends then, by the kubelet's
- * rules. Pure.
+/* Node-pressure eviction by the kubelet's rules: decides when a node is low on memory, disk space or process IDs, and
+ * which pod it should evict. It does no I/O.
  *
- * A pressure, which becomes a condition of the node, stays for five minutes after the shortage, so
- * that the scheduler does not send new pods at once. */
+ * Each pressure is reported as a node condition. It lasts for five minutes after the shortage has ended, so that the
+ * scheduler does not send new pods immediately. */
 #ifndef LOGSHIP_NODE_POD_EVICTION_H
 #define LOGSHIP_NODE_POD_EVICTION_H
 
@@ -17,45 +17,51 @@ enum { PRESSURE_HOLD_MS = 5 * 60 * 1000 };
 
 enum eviction_signal {
     SIGNAL_MEMORY,
-    SIGNAL_DISK,       /* where the node's files are */
-    SIGNAL_INODES,     /* there */
-    SIGNAL_IMAGE_DISK, /* where images are */
+    SIGNAL_DISK,       /* Free space on the file system of the node's directory. */
+    SIGNAL_INODES,     /* Free inodes on the file system of the node's directory. */
+    SIGNAL_IMAGE_DISK, /* Free space on the file system that stores images. */
     SIGNAL_PROCESSES,
     SIGNALS
 };
 enum pressure { PRESSURE_MEMORY, PRESSURE_DISK, PRESSURE_PROCESSES, PRESSURES };
 
-/* The node is short of something when less than this is available. */
+/* The eviction thresholds. The node is low on a resource when less than its threshold is available. */
 struct eviction_limits {
     struct {
         int64_t amount;
-        unsigned percent; /* of the capacity, if amount is 0 */
+        /* The threshold as a percentage of the capacity. It applies if `amount` is 0. */
+        unsigned percent;
     } below[SIGNALS];
 };
-/* text: as kubelets take it, such as "memory.available<100Mi,nodefs.available<10%"; what it does not
- * name has no limit. NULL: the kubelet's own limits. */
+/* Parses eviction thresholds in the kubelet's syntax, such as "memory.available<100Mi,nodefs.available<10%". A signal
+ * that `text` does not mention gets no threshold. If `text` is NULL, the kubelet's defaults apply. */
 int eviction_limits_parse(const char *text, struct eviction_limits *out, struct error *err);
 
 struct machine_state {
-    int64_t available[SIGNALS], capacity[SIGNALS]; /* capacity 0: unknown, never short */
+    /* The available and total amount of each resource. A capacity of 0 means unknown, and never counts as a
+     * shortage. */
+    int64_t available[SIGNALS], capacity[SIGNALS];
 };
 
 struct pressures {
-    uint64_t seen_ms[PRESSURES]; /* the last shortage; 0: none */
+    /* The time of the last shortage for each pressure, or 0 if there was none. */
+    uint64_t seen_ms[PRESSURES];
 };
-/* Returns the signal that is short now, or SIGNALS. */
+/* Records the current shortages in `p`. Returns the first signal that is below its threshold, or SIGNALS if none is. */
 enum eviction_signal pressures_update(struct pressures *p, const struct eviction_limits *limits,
                                       const struct machine_state *now, uint64_t now_ms);
 bool pressure_holds(const struct pressures *p, enum pressure which, uint64_t now_ms);
 
 struct eviction_candidate {
     int64_t priority;
-    int64_t used, requested; /* of what is short */
+    /* The pod's usage and request of the resource that the node is low on. */
+    int64_t used, requested;
 };
-/* The pod to end: first those that use more than they requested, of these the lowest priority, of
- * these the largest excess. -1: there is none, since critical pods stay. */
+/* Returns the index of the pod to evict. Pods that use more than they requested come first; ties are broken by the
+ * lowest priority, then by the largest excess. Critical pods are never evicted. Returns -1 if no pod qualifies. */
 int eviction_choose(const struct eviction_candidate *list, size_t count);
-/* "memory", "ephemeral-storage", "pids": for the message. */
+/* Returns the name of the signal's resource for the eviction message, such as "memory", "ephemeral-storage" or
+ * "pids". */
 const char *eviction_resource(enum eviction_signal signal);
 
 #endif

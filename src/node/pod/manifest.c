@@ -19,7 +19,7 @@ static void edit_text(struct buf *doc, const char *path, struct str text)
     buf_append(doc, next.data, next.len);
 }
 
-/* Annotations have dots in their names, which edit_put would take for a path. */
+/* Sets annotations. Their names contain dots, which edit_put would treat as path separators. */
 static void annotate(struct buf *doc, const char *const (*pairs)[2], size_t count)
 {
     struct buf buf_auto map = BUF_INIT, next = BUF_INIT;
@@ -36,7 +36,8 @@ static void annotate(struct buf *doc, const char *const (*pairs)[2], size_t coun
     for (size_t i = 0; i < count; i++) buf_free(&values[i]);
 }
 
-/* Names what a static pod refers to although it cannot have it; NULL: nothing. */
+/* Returns the kind of the first reference to an API object, which static pods must not have, or NULL if there is
+ * none. */
 static const char *foreign_reference(struct mp spec)
 {
     if (mp_str(mp_get(spec, "serviceAccountName")).n) return "a service account";
@@ -72,7 +73,7 @@ static int manifest_check(struct mp doc, struct error *err)
     return rc;
 }
 
-/* The document in its stored form, called after the node. */
+/* Converts the manifest to the stored form of a Pod, appends the node's name to the pod's, and validates the result. */
 static int manifest_parse(struct str text, const char *node, struct buf *out, struct error *err)
 {
     struct buf buf_auto given = BUF_INIT, pruned = BUF_INIT;

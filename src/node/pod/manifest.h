@@ -1,8 +1,8 @@
-/* Static pods: files in a directory of the node (--pod-manifest-path) that its agent runs without the
- * masters. Pure.
+/* Parses the manifests of static pods. These are files in a directory on the node (--pod-manifest-path), which the node
+ * agent runs without involving the masters. This code does no I/O.
  *
- * Such a pod is called NAME-NODE. Its uid follows from its text, so that a changed file is another
- * pod. The masters show it as a mirror pod, an object that only pictures it. */
+ * A static pod is named NAME-NODE. Its UID is derived from the manifest, so a changed file describes a different pod.
+ * In the API, it appears as a mirror pod, an object that represents the pod but does not control it. */
 #ifndef LOGSHIP_NODE_POD_MANIFEST_H
 #define LOGSHIP_NODE_POD_MANIFEST_H
 
@@ -14,11 +14,12 @@ struct manifest {
     struct uid uid;
     char *ns, *name;
     char hash[DIGEST_HEX];
-    struct doc *body;  /* as the masters send one */
-    struct buf mirror; /* the mirror pod's object, JSON */
+    /* The pod's body, in the same form in which the masters send other pods. */
+    struct doc *body;
+    struct buf mirror; /* The mirror pod's API object, as JSON. */
 };
-/* text: YAML or JSON of one Pod. E_INVALID: the error says which field is wrong; a static pod cannot
- * use what only the masters have, such as Secrets and service accounts. */
+/* Parses `text`, which is one Pod in YAML or JSON. Returns E_INVALID, with an error that names the field, if the pod is
+ * invalid. A static pod must not refer to objects that only the masters have, such as Secrets and service accounts. */
 int manifest_read(struct str text, const char *node, const char *file, struct manifest *out,
                   struct error *err);
 void manifest_free(struct manifest *m);

@@ -29,7 +29,7 @@ bool resize_is_deferred(const struct resize_pending *pending)
     return pending->reason && strcmp(pending->reason, "Deferred") == 0;
 }
 
-/* Messages have CPU in thousandths and memory in bytes, as those of a kubelet. */
+/* Like the kubelet's messages, ours state CPU in millicores and memory in bytes. */
 static long long in_message_units(enum resizable resource, int64_t milli)
 {
     return resource == RESIZABLE_CPU ? milli : milli / 1000;

@@ -1,38 +1,42 @@
-/* Decides whether a node has room for the resize of one of its pods, and describes a resize that
- * has to wait. Real and simulated nodes share this. Pure. */
+/* Decides whether a node has the capacity for an in-place resize of one of its pods, and describes a resize that has to
+ * wait. Both real and simulated nodes use this code. It does no I/O. */
 #ifndef LOGSHIP_NODE_POD_POD_ALLOCATION_H
 #define LOGSHIP_NODE_POD_POD_ALLOCATION_H
 
 #include "proto/object/pod_resize.h"
 #include "proto/record/record.h"
 
-/* CPU and memory, both in thousandths. */
+/* An amount of CPU and memory, in thousandths of a core and of a byte. */
 struct allocation {
     int64_t milli[RESIZABLE_COUNT];
 };
 struct allocation allocation_of_node(struct str cpu, struct str memory);
-/* Adds the requests and the overhead of a pod's spec. */
+/* Adds the resource requests and the overhead of a pod's spec to `sum`. */
 void allocation_add_pod(struct allocation *sum, struct mp spec);
 
-/* The state of the condition PodResizePending. */
+/* The state of the pod's PodResizePending condition. */
 struct resize_pending {
-    const char *reason; /* "Deferred" or "Infeasible"; NULL if no resize is pending */
+    /* The reason is "Deferred" or "Infeasible", or NULL if no resize is pending. */
+    const char *reason;
     char message[160];
     int64_t since_s;
 };
 bool resize_is_deferred(const struct resize_pending *pending);
 
 struct resize_request {
-    struct mp allocated, desired; /* two specs of the pod */
-    struct allocation node;       /* what the node offers */
-    struct allocation used;       /* what all of its pods have been allocated, including this one */
+    /* The pod's spec with its currently allocated resources, and its spec with the desired resources. */
+    struct mp allocated, desired;
+    struct allocation node; /* The node's allocatable resources. */
+    /* The resources allocated to all pods on the node, including this pod. */
+    struct allocation used;
 };
-/* Returns true if the desired resources fit, and updates `pending` in either case. A request that
- * does not grow always fits. */
+/* Returns whether the desired resources fit on the node, and updates `pending` in either case. A request that does not
+ * grow always fits. */
 bool allocation_admits(const struct resize_request *request, int64_t now_s,
                        struct resize_pending *pending);
 
-/* Returns the body `desired` with the resources of the spec `allocated`, as a new reference. */
+/* Returns a new reference to a copy of the pod body `desired` in which the resources are those of the spec
+ * `allocated`. */
 struct doc *allocation_keep(const struct doc *desired, struct mp allocated);
 
 /* Adds the condition PodResizePending, if a resize is pending. */

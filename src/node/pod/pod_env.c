@@ -5,8 +5,8 @@
 #include "kube/validation/checker.h"
 #include "node/pod/pod_services.h"
 
-/* An environment in the making. Services can bring ten thousands of variables, so the places of the
- * names are kept: name -> index + 1. */
+/* An environment that is being built. Services can add tens of thousands of variables, so `places` maps each name to
+ * its index + 1. */
 struct draft {
     const struct pod_context *pod;
     struct pod_env env;
@@ -23,7 +23,7 @@ static void draft_set(struct draft *d, struct str name, struct str value)
     if (value.n) memcpy(item + name.n + 1, value.p, value.n);
     item[name.n + 1 + value.n] = '\0';
     if (place) {
-        map_del(&d->places, name.p, name.n); /* the key is part of the old item */
+        map_del(&d->places, name.p, name.n); /* The map's key points into the old item. */
         mem_free(d->env.items[place - 1]);
     } else {
         mem_grow(d->env.items, d->env.count, d->cap, 16);
@@ -38,7 +38,7 @@ static void draft_set_service(void *draft, struct str name, struct str value)
     draft_set(draft, name, value);
 }
 
-/* Sets a value that a user chose, which may be anything. */
+/* Sets a variable whose name and value come from the user, and therefore have to be validated. */
 static int draft_set_value(struct draft *d, struct str name, const struct buf *value,
                            struct error *err)
 {
@@ -95,16 +95,16 @@ void pod_env_expand(const struct pod_env *env, struct str text, struct buf *out)
     }
 }
 
-/* --- config maps and secrets --- */
+/* --- ConfigMaps and Secrets --- */
 
 struct source {
-    const char *kind;                    /* in the pod's needs */
-    const char *object, *title, *events; /* its names in errors and Events */
+    const char *kind;                    /* The object's kind as it appears in pod_context.needs. */
+    const char *object, *title, *events; /* The spellings of the kind in errors and Events. */
 };
 static const struct source config_maps = {"configmaps", "configmap", "ConfigMap", "configMap"},
                            secrets = {"secrets", "secret", "Secret", "secret"};
 
-/* Finds the object that ref names. data->type MP_END: it is missing, but optional. */
+/* Finds the data of the object that `ref` names. If the object is missing but optional, data->type is MP_END. */
 static int source_find(const struct draft *d, const struct source *from, struct mp ref,
                        struct mp *data, struct error *err)
 {
@@ -122,7 +122,7 @@ static int env_of_key(struct draft *d, struct str variable, const struct source 
     struct mp data;
     int rc = source_find(d, from, ref, &data, err);
     if (rc < 0 || data.type == MP_END) return rc;
-    /* Binary data of a config map can be mounted, but is not for variables. */
+    /* A ConfigMap's binaryData can be mounted, but cannot be used for variables. */
     if (mp_get_str(data, key).type != MP_END &&
         pod_need_value(d->pod->needs, from->kind, name, key, &value))
         return draft_set_value(d, variable, &value, err);
@@ -154,7 +154,7 @@ static void warn_of_names(struct draft *d, const struct source *from, struct str
     d->env.warning = buf_detach(&text);
 }
 
-/* Sets a variable for each key of an object. */
+/* Sets one variable for each key of a ConfigMap or Secret. */
 static int env_of_object(struct draft *d, const struct source *from, struct mp ref,
                          struct str prefix, struct error *err)
 {
@@ -229,7 +229,7 @@ int pod_env_make(const struct pod_context *p, struct mp container, struct pod_en
     if (p->services.type != MP_ARRAY)
         return error_set(err, E_BUSY,
                          "services have not yet been read at least once, cannot construct envvars");
-    /* First, since all else replaces them and may refer to them. */
+    /* Service variables come first, because all other variables may override them or refer to them. */
     pod_services_each(p, draft_set_service, &d);
     for (struct mp_iter it = mp_items(mp_get(container, "envFrom")); rc == 0 && mp_iter_next(&it);)
         rc = env_from(&d, it.value, err);

@@ -1,4 +1,4 @@
-/* Writes the Event object for something that happened to a pod, as the kubelet does. Pure. */
+/* Builds the Event object for something that happened to a pod, in the same form as the kubelet. It does no I/O. */
 #ifndef LOGSHIP_NODE_POD_EVENT_H
 #define LOGSHIP_NODE_POD_EVENT_H
 
@@ -9,17 +9,20 @@
 #include <stdint.h>
 
 struct pod_event {
-    struct str ns, pod, uid;  /* namespace, name and uid of the pod */
-    struct str container;     /* empty: the Event is about the whole pod */
-    struct str host, message; /* host: the node's name */
+    struct str ns, pod, uid; /* The pod's namespace, name and UID. */
+    /* The container's name, or empty if the Event is about the whole pod. */
+    struct str container;
+    struct str host, message; /* The node's name, and the Event's message. */
     const char *reason;
     bool warning;
-    unsigned count;        /* how often it happened; 0 means 1 */
-    int64_t first_s, at_s; /* for the first time (0: now), and now */
+    unsigned count; /* The number of occurrences. 0 is treated as 1. */
+    /* The Unix times of the first and the current occurrence. If first_s is 0, at_s is used for both. */
+    int64_t first_s, at_s;
 };
 void pod_event_put(const struct pod_event *e, struct buf *out);
 
-/* A name for the Event: unique for the pod if the caller raises `number` each time. mem_free. */
+/* Returns a name for the Event. It is unique for the pod as long as the caller increments `number` for each Event. The
+ * caller frees the result with mem_free. */
 char *pod_event_name(const struct pod_event *e, uint64_t number);
 
 #endif

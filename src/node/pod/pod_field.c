@@ -5,7 +5,7 @@
 #include "proto/node/node_message.h"
 #include "proto/scalar/quantity.h"
 
-/* --- config maps and secrets --- */
+/* --- ConfigMaps and Secrets --- */
 
 static struct node_message_need need_find(struct mp needs, const char *kind, struct str name)
 {
@@ -22,7 +22,8 @@ struct mp pod_need_data(struct mp needs, const char *kind, struct str name)
     if (need.body.type != MP_MAP) return (struct mp){0};
     struct mp data = mp_get(need.body, "data");
     if (data.type == MP_MAP) return data;
-    static const char empty[] = "\x80"; /* an empty map: the object exists, without data */
+    /* An empty map means that the object exists but has no data. */
+    static const char empty[] = "\x80";
     return mp_read(empty, 1);
 }
 
@@ -45,7 +46,7 @@ bool pod_need_value(struct mp needs, const char *kind, struct str name, struct s
 
 /* --- fields --- */
 
-/* Reads one character; text must be UTF-8. */
+/* Decodes the character at *i and advances past it. The text must be valid UTF-8. */
 static uint32_t rune_next(struct str text, size_t *i)
 {
     unsigned char lead = (unsigned char)text.p[(*i)++];
@@ -55,7 +56,8 @@ static uint32_t rune_next(struct str text, size_t *i)
     return rune;
 }
 
-/* Spaces other than ' ', marks without a shape, private characters: Go does not print them. */
+/* Returns whether Go considers the character unprintable. This covers spaces other than ' ', invisible format
+ * characters and private-use characters. */
 static bool rune_is_invisible(uint32_t rune)
 {
     static const uint32_t ranges[][2] = {
@@ -67,7 +69,7 @@ static bool rune_is_invisible(uint32_t rune)
     return false;
 }
 
-/* As %q in Go, which is how kubelets write labels and annotations to files. */
+/* Quotes text like Go's %q, which is how the kubelet writes labels and annotations to files. */
 static void put_quoted(struct str text, struct buf *out)
 {
     static const char escapes[] = "\a\b\f\n\r\t\v\"\\", letters[] = "abfnrtv\"\\";
@@ -94,7 +96,7 @@ static int compare_keys(const void *a, const void *b)
     return str_cmp(x->key, y->key);
 }
 
-/* A line key="value" for each label or annotation, by key. */
+/* Appends a line key="value" for each label or annotation, sorted by key. */
 static void put_map_lines(struct mp map, struct buf *out)
 {
     if (map.type != MP_MAP || !map.count) return;
@@ -108,7 +110,7 @@ static void put_map_lines(struct mp map, struct buf *out)
     }
 }
 
-/* Cuts ['key'] off a path. */
+/* Splits a trailing ['key'] off the path. Returns false if there is none. */
 static bool split_subscript(struct str *path, struct str *key)
 {
     const char *open = path->n ? memchr(path->p, '[', path->n) : NULL;

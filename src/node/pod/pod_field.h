@@ -1,5 +1,5 @@
-/* What a container can refer to in its pod: fields and resources (the downward API), and the config
- * maps and secrets that the pod uses. Pure. */
+/* Resolves the references that a container can make: to the fields and resources of its pod (the downward API), and to
+ * the ConfigMaps and Secrets that the pod uses. It does no I/O. */
 #ifndef LOGSHIP_NODE_POD_FIELD_H
 #define LOGSHIP_NODE_POD_FIELD_H
 
@@ -10,31 +10,39 @@ struct node_amounts {
     int64_t cpu_milli, memory, storage;
 };
 
-/* The pod that references are resolved for. */
+/* Everything about a pod that is needed to resolve its references. */
 struct pod_context {
-    struct mp body, needs; /* its object; config maps and secrets it uses (struct node_message) */
-    struct mp services;    /* the Services of its namespace, and default/kubernetes: an array of
-                              objects. MP_END: they could not be read yet */
+    /* The pod object, and the ConfigMaps and Secrets that it uses, as sent in struct node_message. */
+    struct mp body, needs;
+    /* An array of the Services in the pod's namespace, plus default/kubernetes. It is MP_END if they have not been read
+     * yet. */
+    struct mp services;
     struct str ns, name, uid;
     const char *node, *host_ip;
-    const char *pod_ip;  /* with hostNetwork: the node's */
-    const char *pod_ips; /* all addresses, separated by commas; NULL: pod_ip is the only one */
-    struct node_amounts allocatable; /* of the node: what limits.cpu is without a limit */
+    /* The pod's address, which is the node's if the pod uses hostNetwork. */
+    const char *pod_ip;
+    /* All of the pod's addresses, separated by commas, or NULL if pod_ip is the only one. */
+    const char *pod_ips;
+    /* The node's allocatable resources. A reference such as limits.cpu resolves to these if the container has no
+     * limit. */
+    struct node_amounts allocatable;
 };
 
-/* The data of a config map (kind "configmaps") or secret ("secrets"). MP_END: it does not
+/* Returns the data of a ConfigMap (kind "configmaps") or a Secret (kind "secrets"), or MP_END if the object does not
  * exist. */
 struct mp pod_need_data(struct mp needs, const char *kind, struct str name);
-/* Appends the value of a key; decodes base64 of secrets and binary data. False: no such key. */
+/* Appends the value of a key in a ConfigMap or Secret. Secret data and binaryData are decoded from base64. Returns
+ * false if the key does not exist. */
 bool pod_need_value(struct mp needs, const char *kind, struct str name, struct str key,
                     struct buf *out);
 
-/* Appends a field of the pod for the downward API: metadata.name, metadata.labels['x'],
- * spec.nodeName, status.podIP and so on. False: the path is not supported. */
+/* Appends a field of the pod for the downward API, such as metadata.name, metadata.labels['x'], spec.nodeName or
+ * status.podIP. Returns false if the path is not supported. */
 bool pod_field(const struct pod_context *p, struct str path, struct buf *out);
-/* Appends a resource, such as limits.cpu, for the downward API: whole multiples of the divisor,
- * rounded up. ref: a resourceFieldRef. container: whose resources count if ref names no container;
- * MP_END: it must. E_NOTFOUND, E_INVALID. */
+/* Appends the value of the resourceFieldRef `ref`, such as limits.cpu, for the downward API. The amount is divided by
+ * the divisor and rounded up. If `ref` names no container, the resources of `container` are used; if `container` is
+ * MP_END, `ref` must name one. Returns E_NOTFOUND for an unknown container and E_INVALID for an unsupported
+ * resource. */
 int pod_resource(const struct pod_context *p, struct mp container, struct mp ref, struct buf *out,
                  struct error *err);
 

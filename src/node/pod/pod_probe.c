@@ -86,9 +86,11 @@ bool container_probes_done(struct container_probes *p, enum probe_kind kind,
                            enum probe_result result, uint64_t now_ms)
 {
     struct probe *probe = &p->probes[kind];
-    if (!probe->running) return false; /* it began in an earlier run of the container */
+    /* The probe was started in an earlier run of the container. */
+    if (!probe->running) return false;
     probe->running = false;
-    uint64_t next = probe->due_ms + probe->period_ms; /* keeps the rhythm if the probe was quick */
+    /* Counting from the due time keeps the period steady if the probe was quick. */
+    uint64_t next = probe->due_ms + probe->period_ms;
     probe->due_ms = next > now_ms ? next : now_ms + 1;
     if (result == PROBE_ERROR) {
         probe->due_ms = now_ms + ERROR_RETRY_MS;
@@ -101,7 +103,8 @@ bool container_probes_done(struct container_probes *p, enum probe_kind kind,
     bool was_good = probe->good;
     probe->good = good;
     if (kind == PROBE_READINESS) return false;
-    if (kind == PROBE_STARTUP && good) { /* the others begin now, unless their delay is longer */
+    if (kind == PROBE_STARTUP && good) {
+        /* The other probes start now, unless their initial delay has not passed yet. */
         for (int i = PROBE_LIVENESS; i < PROBE_KINDS; i++) {
             if (p->probes[i].due_ms < now_ms) p->probes[i].due_ms = now_ms;
         }

@@ -1,8 +1,8 @@
-/* When a container's probes run, and what their results mean. Pure: the caller runs the probes and
- * passes the time in.
+/* Decides when a container's probes run and what their results mean. It does no I/O: the caller runs the probes and
+ * passes in the time.
  *
- * A result counts once as many equal ones came in a row as the probe's thresholds say. Until then a
- * container is not ready, is alive, and has not started. */
+ * A result takes effect once it has occurred as many times in a row as the probe's success or failure threshold
+ * requires. Until then, a container with probes counts as alive, but neither started nor ready. */
 #ifndef LOGSHIP_NODE_POD_POD_PROBE_H
 #define LOGSHIP_NODE_POD_POD_PROBE_H
 
@@ -11,48 +11,53 @@
 enum probe_kind { PROBE_STARTUP, PROBE_LIVENESS, PROBE_READINESS, PROBE_KINDS };
 enum probe_result {
     PROBE_GOOD,
-    PROBE_BAD,  /* the container is not well, or did not answer in time */
-    PROBE_ERROR /* it could not be asked, as with an unknown port or a missing runtime, or the call
-                   was cancelled: says nothing about the container */
+    PROBE_BAD, /* The container is unhealthy, or did not respond in time. */
+    /* The probe could not be run or was canceled, for example because the port is unknown or the runtime is down. This
+     * says nothing about the container's health. */
+    PROBE_ERROR
 };
 enum { PROBE_RESULTS = PROBE_ERROR + 1 };
 
 struct probe {
     bool present, running;
     unsigned period_ms, delay_ms;
-    unsigned success, failure; /* thresholds */
-    int64_t grace_s;           /* of the container that it ends; -1: the pod's */
-    /* Since the container's start: */
+    unsigned success, failure; /* The probe's successThreshold and failureThreshold. */
+    /* The grace period for stopping the container when this probe fails, or -1 to use the pod's. */
+    int64_t grace_s;
+    /* The remaining fields describe the current run of the container, and are reset when it starts. */
     uint64_t due_ms;
-    unsigned streak; /* equal results in a row */
+    unsigned streak; /* The number of consecutive identical results. */
     bool last_good;
-    bool good; /* what counts now */
-    bool held; /* the container ends for it: no more until the next run */
+    bool good; /* The result that is in effect, after applying the thresholds. */
+    /* The container is being stopped because this probe failed, so the probe is suspended until the restart. */
+    bool held;
 };
 
 struct container_probes {
     struct probe probes[PROBE_KINDS];
 };
 
-/* "startupProbe", for each kind; and "Startup", as Events name it. */
+/* For each kind of probe, the name of its field in the spec ("startupProbe") and its name in Events ("Startup"). */
 extern const char *const probe_fields[PROBE_KINDS];
 extern const char *const probe_titles[PROBE_KINDS];
 
-/* container: its spec. */
+/* Reads the probe settings from the container's spec. */
 void container_probes_init(struct container_probes *p, struct mp container);
-/* The container has started. */
+/* Resets the probes and schedules their first runs. Call it when the container has started. */
 void container_probes_begin(struct container_probes *p, uint64_t now_ms);
-/* The agent has started, and takes over a container whose probes had these results. */
+/* Restores the results of the probes when a newly started node agent takes over a running container. */
 void container_probes_resume(struct container_probes *p, bool started, bool ready);
-/* Which probe is due now, or PROBE_KINDS. *wake_ms: when to ask again, lowered if needed (0: never).
- * stopping: the pod is ending, and only its readiness still matters. */
+/* Returns the probe that is due and marks it as running, or returns PROBE_KINDS if none is due. It lowers *wake_ms to
+ * the time of the next probe if that is earlier; 0 means never. If `stopping` is set, the pod is terminating and only
+ * the readiness probe still runs. */
 enum probe_kind container_probes_next(struct container_probes *p, bool stopping, uint64_t now_ms,
                                       uint64_t *wake_ms);
-/* The probe has ended. True: the container must be ended for it. */
+/* Records the result of a probe. Returns true if the container must be stopped because of it. */
 bool container_probes_done(struct container_probes *p, enum probe_kind kind,
                            enum probe_result result, uint64_t now_ms);
 
 bool container_has_started(const struct container_probes *p);
-bool container_is_ready(const struct container_probes *p); /* if it runs */
+/* The result is meaningful only while the container is running. */
+bool container_is_ready(const struct container_probes *p);
 
 #endif

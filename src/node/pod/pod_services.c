@@ -5,7 +5,7 @@ struct listener {
     void *arg;
 };
 
-/* "my-db" is MY_DB in the names of variables. */
+/* Converts a name for use in a variable name, for example "my-db" to MY_DB. */
 static void put_name(struct str text, struct buf *out)
 {
     for (size_t i = 0; i < text.n; i++) {
@@ -22,7 +22,7 @@ static void tell(const struct listener *to, struct buf *name, const char *end, s
     name->len = stem;
 }
 
-/* The variables of one port. first: also those that have no port in their name. */
+/* Emits the variables of one port. For the first port, this includes the variables that have no port in their name. */
 static void tell_port(const struct listener *to, struct str service, struct str ip, struct mp port,
                       bool first)
 {
@@ -56,7 +56,7 @@ static void tell_port(const struct listener *to, struct str service, struct str 
     tell(to, &name, "_ADDR", ip);
 }
 
-/* False: it has no address of its own, so no variables. */
+/* Emits the variables of one Service. Returns false if it has no cluster IP, and therefore no variables. */
 static bool tell_service(const struct listener *to, struct mp service)
 {
     struct str name = mp_str(mp_path(service, "metadata.name"));

@@ -1,13 +1,12 @@
-/* The variables that tell containers where Services are: NAME_SERVICE_HOST, NAME_SERVICE_PORT and
- * those that Docker's links had. Pure. */
+/* Generates the environment variables that give containers the addresses of Services: NAME_SERVICE_HOST,
+ * NAME_SERVICE_PORT and the variables that are compatible with Docker links. It does no I/O. */
 #ifndef LOGSHIP_NODE_POD_SERVICES_H
 #define LOGSHIP_NODE_POD_SERVICES_H
 
 #include "node/pod/pod_field.h"
 
-/* Calls `add` for each variable of the pod's services: of those in its namespace, unless
- * enableServiceLinks is false, and of default/kubernetes always. A name may come twice; the later
- * value counts. */
+/* Calls `add` for each Service variable of the pod. This covers the Services in its namespace unless enableServiceLinks
+ * is false, and always default/kubernetes. If a name occurs twice, the later value wins. */
 void pod_services_each(const struct pod_context *p,
                        void (*add)(void *arg, struct str name, struct str value), void *arg);
 

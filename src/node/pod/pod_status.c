@@ -10,9 +10,10 @@ enum { MESSAGES_MAX = 12 * 1024 };
 /* --- conditions --- */
 
 struct condition {
-    const char *type, *reason, *message; /* reason and message: why it is false */
+    /* The reason and message are reported while the condition is false. */
+    const char *type, *reason, *message;
     struct pod_condition_state *state;
-    const char *good_reason; /* why it is true, or NULL */
+    const char *good_reason; /* The reason to report while the condition is true, or NULL. */
 };
 
 static void add_condition(struct record_list *list, const struct condition *c, uint64_t generation)
@@ -34,7 +35,7 @@ static void condition_update(struct pod_condition_state *s, bool value, int64_t 
     *s = (struct pod_condition_state){true, value, now_s};
 }
 
-/* "containers with unready status: [a b]" */
+/* Appends a message such as "containers with unready status: [a b]". */
 static void put_unready(const struct pod_worker *w, bool init, struct buf *out)
 {
     buf_puts(out,
@@ -61,7 +62,7 @@ static bool condition_is_true(struct mp told, struct mp type)
     return false;
 }
 
-/* The first readiness gate that is not passed, and why; or NULL. */
+/* Returns a message about the first readiness gate that is not satisfied, or NULL if all are. */
 static char *closed_gate(struct mp spec, struct mp told)
 {
     for (struct mp_iter it = mp_items(mp_get(spec, "readinessGates")); mp_iter_next(&it);) {
@@ -74,7 +75,7 @@ static char *closed_gate(struct mp spec, struct mp told)
     return NULL;
 }
 
-/* The conditions of `list` that hold a state, then those of the masters that are not in it. */
+/* Adds the conditions in `list` whose state is set, followed by all other conditions that the masters have stored. */
 static void add_conditions(struct record_list *conditions, const struct condition *list,
                            unsigned count, struct mp told, const struct pod_info *f)
 {
@@ -94,7 +95,7 @@ static void add_conditions(struct record_list *conditions, const struct conditio
                                                      FIELD_INT("observedGeneration", f->generation))
                                         : FIELD_VALUE(NULL, it.value));
     }
-    /* The scheduler knows nothing of pods that name their node themselves. */
+    /* A pod that was created with a nodeName bypasses the scheduler, so the node has to add PodScheduled. */
     struct pod_condition_state here = {true, true, f->started_s};
     if (!scheduled)
         add_condition(conditions, &(struct condition){.type = "PodScheduled", .state = &here},
@@ -154,7 +155,7 @@ static void list_conditions(struct pod_info *f, struct record_list *conditions, 
 
 /* --- resources --- */
 
-/* Appends the requests or limits `given`, which are the allocated ones, with the actual amounts. */
+/* Appends the allocated requests or limits in `given`, with CPU and memory replaced by the actual amounts. */
 static void put_actual_amounts(struct mp given, const int64_t *allocated, const int64_t *actual,
                                struct buf *out)
 {
@@ -171,7 +172,7 @@ static void put_actual_amounts(struct mp given, const int64_t *allocated, const 
     for (unsigned i = 0; i < RESIZABLE_COUNT; i++) buf_free(&texts[i]);
 }
 
-/* Appends the `resources` of a status. `owner` is a container or the pod's spec. */
+/* Appends the `resources` field of a status. `owner` is a container's spec or the pod's spec. */
 static void put_actual_resources(struct mp owner, const struct worker_resources *allocated,
                                  const struct worker_resources *actual, struct buf *out)
 {
@@ -198,13 +199,14 @@ static struct record_field container_id(const struct pod_info *f, const char *id
     return OMIT_EMPTY(FIELD_TEXT("containerID", text));
 }
 
-/* The containers of a pod share the space for their messages. */
+/* Returns the termination message, truncated because all containers of a pod share MESSAGES_MAX bytes. */
 static struct str end_message(const struct pod_worker *w, const struct container_end *end)
 {
     struct str text = str_of(end->message);
     size_t room = MESSAGES_MAX / (w->count ? w->count : 1);
     if (text.n <= room) return text;
-    while (room > 0 && ((unsigned char)text.p[room] & 0xc0) == 0x80) room--; /* whole characters */
+    /* Do not cut a UTF-8 character in half. */
+    while (room > 0 && ((unsigned char)text.p[room] & 0xc0) == 0x80) room--;
     return (struct str){text.p, room};
 }
 
@@ -227,13 +229,14 @@ static const char *waiting_reason(const struct pod_worker *w, const struct worke
     return after_others ? "PodInitializing" : "ContainerCreating";
 }
 
-/* Ended, and about to start again without a delay: it still shows how it ended. */
+/* Returns whether a waiting container still reports its last termination as its state. It does so if it is about to
+ * restart without a delay, or if the pod is stopping. */
 static bool shows_last_end(const struct pod_worker *w, const struct worker_container *c)
 {
     return c->state == CONTAINER_WAITING && c->last.known && (!c->reason[0] || w->stopping);
 }
 
-/* The pod ended before the container could start. */
+/* Returns whether the pod finished before the container could start. */
 static bool never_starts(const struct pod_worker *w, const struct worker_container *c)
 {
     return c->state == CONTAINER_WAITING && c->kind == CONTAINER_MAIN && pod_worker_is_over(w) &&
@@ -249,7 +252,7 @@ static void put_never_started(struct buf *state)
                                          FIELD_NULL("startedAt"))));
 }
 
-/* "back-off 10s restarting failed container=a pod=web_shop(UID)" */
+/* Appends the waiting state, with a message such as "back-off 10s restarting failed container=a pod=web_shop(UID)". */
 static void put_waiting(const struct pod_info *f, const struct worker_container *c,
                         struct buf *state)
 {
@@ -297,7 +300,8 @@ static void add_container(const struct pod_info *f, const struct worker_containe
             FIELD_VALUE("state", &state)));
 }
 
-/* One of the three lists: containers `from` to `to`, which `specs` describes in this order. */
+/* Builds one of the three lists of container statuses, for the indexes from `from` up to but excluding `to`. `specs`
+ * holds the specs of these containers in the same order. */
 static void list_containers(const struct pod_info *f, struct mp specs, unsigned from, unsigned to,
                             struct record_list *list)
 {
@@ -307,7 +311,7 @@ static void list_containers(const struct pod_info *f, struct mp specs, unsigned 
 
 /* --- the pod --- */
 
-/* Returns the first one, or NULL. */
+/* Adds the pod's addresses to `ips`. Returns the first address, or NULL if the pod has none. */
 static const char *list_addresses(const struct pod_info *f, struct mp spec, struct record_list *ips)
 {
     bool host = mp_bool(mp_get(spec, "hostNetwork"), false);

@@ -1,11 +1,12 @@
-/* Writes the status of a pod as the kubelet reports it. Pure. */
+/* Builds the status of a pod in the form in which the kubelet reports it. It does no I/O. */
 #ifndef LOGSHIP_NODE_POD_STATUS_H
 #define LOGSHIP_NODE_POD_STATUS_H
 
 #include "node/pod/pod_allocation.h"
 #include "node/pod/pod_worker.h"
 
-/* A condition, and when it changed last. set: false until the first status. */
+/* The value of a pod condition and the time of its last transition. `set` is false until the condition is first
+ * reported. */
 struct pod_condition_state {
     bool set, value;
     int64_t since_s;
@@ -14,20 +15,23 @@ struct pod_condition_state {
 struct pod_info {
     const struct pod_worker *worker;
     const char *host_ip;
-    const char *runtime;   /* "containerd": in front of containers' ids */
-    const char *full_name; /* "web_shop(UID)", for messages */
-    int64_t started_s;     /* when the node first received the pod */
-    uint64_t generation;   /* that the masters sent; 0: unknown */
+    /* The runtime's name, such as "containerd", which is the prefix of container IDs. */
+    const char *runtime;
+    const char *full_name; /* The pod's name for messages, in the form "NAME_NAMESPACE(UID)". */
+    int64_t started_s;     /* The time at which the node first received the pod. */
+    /* The pod's generation as sent by the masters, or 0 if it is unknown. */
+    uint64_t generation;
     struct resize_pending resize_pending;
-    uint64_t resize_generation; /* whose resources were allocated last */
-    int64_t resize_since_s;     /* when that happened */
-    /* pod_status_put updates them: */
+    /* The generation of the pod whose resources were allocated last. */
+    uint64_t resize_generation;
+    int64_t resize_since_s; /* The time at which the pod's resources were last allocated. */
+    /* The states of the pod's conditions, which pod_status_put updates. */
     struct pod_condition_state sandbox, initialized, containers_ready, ready, disrupted;
 };
 
-/* `body` has the resources that the node has allocated.
- * told: the status that the masters hold. Its qosClass is kept, and so is each condition that the
- * node does not write itself, such as PodScheduled and those of readiness gates. */
+/* Appends the pod's status. `body` is the pod with the resources that the node has allocated, and `told` is the status
+ * that the masters have stored. The qosClass of `told` is kept, and so is each condition that the node does not write
+ * itself, such as PodScheduled and those of readiness gates. */
 void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t now_s,
                     struct buf *out);
 

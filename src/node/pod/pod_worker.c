@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { SIDECAR_GRACE_MS = 2000 }; /* at least, after the other containers took all the time */
+/* A sidecar gets at least this long to stop, even if other containers used up the grace period. */
+enum { SIDECAR_GRACE_MS = 2000 };
 
 static void name_copy(char *to, size_t n, struct str from)
 {
@@ -60,7 +61,7 @@ static struct worker_container *worker_find(struct pod_worker *w, struct str nam
     return NULL;
 }
 
-/* A container with a new image starts without the delay that the old one had earned. */
+/* Records the image that the spec names. A new image resets the backoff, and restarts a running container. */
 static void container_take_image(struct worker_container *c, struct str image)
 {
     bool changed = c->wanted[0] && !str_is(image, c->wanted);
@@ -160,8 +161,8 @@ static bool init_has_failed(const struct pod_worker *w)
     return false;
 }
 
-/* How many main containers have never run, will not run again, and failed. Those that wait when
- * nothing of the pod is left have failed, too. */
+/* The numbers of regular containers that have never run, that will not run again, and that have failed. A container
+ * that is still waiting after the pod has been torn down also counts as failed. */
 struct main_counts {
     unsigned fresh, over, failed;
 };
@@ -180,7 +181,7 @@ static struct main_counts worker_count(const struct pod_worker *w)
     return n;
 }
 
-/* Nothing of the pod will start again, though sidecars may still run. */
+/* Returns whether no container of the pod will start again. Sidecars may still be running. */
 static bool worker_has_finished(const struct pod_worker *w)
 {
     if (w->failed_reason[0] || init_has_failed(w)) return true;
@@ -203,7 +204,7 @@ bool pod_worker_is_over(const struct pod_worker *w)
     return worker_has_finished(w) && !worker_any_running(w);
 }
 
-/* --- the end of a pod --- */
+/* --- terminating a pod --- */
 
 static struct pod_step step(enum pod_step_kind kind, unsigned container, uint64_t wake_ms)
 {
@@ -215,8 +216,8 @@ static void step_wake_by(struct pod_step *s, uint64_t wake_ms)
     if (s->wake_ms == 0 || wake_ms < s->wake_ms) s->wake_ms = wake_ms;
 }
 
-/* Marks what ends next: all other containers together, then sidecars one by one, the last first.
- * False: none runs. */
+/* Marks the containers to stop next. All containers other than sidecars stop together, and then the sidecars stop one
+ * at a time in reverse order. Returns false if no container is running. */
 static bool worker_mark_ending(struct pod_worker *w, bool *sidecar)
 {
     bool any = false;
@@ -237,7 +238,7 @@ static struct pod_step worker_end_step(struct pod_worker *w, uint64_t now_ms)
 {
     bool sidecar;
     if (now_ms < w->stop_retry_ms) return step(STEP_NONE, 0, w->stop_retry_ms);
-    if (!w->kill_ms) { /* the pod has finished by itself */
+    if (!w->kill_ms) { /* The pod has finished on its own. */
         w->grace_ms = w->spec_grace_ms;
         w->kill_ms = now_ms + w->grace_ms;
     }
@@ -252,9 +253,9 @@ static struct pod_step worker_end_step(struct pod_worker *w, uint64_t now_ms)
     return step(released ? STEP_NONE : STEP_RELEASE, 0, 0);
 }
 
-/* --- the life of a pod --- */
+/* --- running a pod --- */
 
-/* Makes an ended container wait for its next run, until its back-off has passed. */
+/* Moves a terminated container to the waiting state, where it stays until its backoff has passed. */
 static void container_requeue(struct worker_container *c, uint64_t now_ms)
 {
     c->last = c->end;
@@ -269,7 +270,7 @@ static void container_requeue(struct worker_container *c, uint64_t now_ms)
     }
 }
 
-/* True: the container is to be started now. */
+/* Returns whether the container should be started now. Otherwise, it schedules any wake-up in `wait`. */
 static bool container_is_due(struct pod_worker *w, struct worker_container *c, uint64_t now_ms,
                              struct pod_step *wait)
 {
@@ -300,7 +301,7 @@ static bool worker_mark_wanted_end(struct pod_worker *w, struct pod_step *s)
     return false;
 }
 
-/* All init containers of a lost sandbox run again in the next one. */
+/* After a sandbox is lost, all init containers have to run again in the next one. */
 static void worker_requeue_init(struct pod_worker *w)
 {
     for (unsigned i = 0; i < w->init_count; i++) {
@@ -314,7 +315,7 @@ static void worker_requeue_init(struct pod_worker *w)
 static struct pod_step worker_setup_step(struct pod_worker *w, uint64_t now_ms)
 {
     if (now_ms < w->stop_retry_ms) return step(STEP_NONE, 0, w->stop_retry_ms);
-    if (worker_any_running(w)) { /* in the sandbox that is lost */
+    if (worker_any_running(w)) { /* These containers still run in the lost sandbox. */
         struct pod_step end = step(STEP_STOP, 0, 0);
         for (unsigned i = 0; i < w->count; i++)
             w->containers[i].ending = w->containers[i].state == CONTAINER_RUNNING;
@@ -332,14 +333,15 @@ static struct pod_step worker_run_step(struct pod_worker *w, uint64_t now_ms)
     if (now_ms < w->stop_retry_ms) return step(STEP_NONE, 0, w->stop_retry_ms);
     pod_worker_mark_resize_restarts(w);
     if (worker_mark_wanted_end(w, &end)) return end;
-    /* A resize comes before starts, since a container may need the larger cgroup of its pod. */
+    /* A resize takes precedence over starting containers, because they may need the pod's enlarged cgroup. */
     if (w->resize.due && now_ms >= w->resize.retry_ms) return step(STEP_RESIZE, 0, 0);
     if (w->resize.due) step_wake_by(&wait, w->resize.retry_ms);
     for (unsigned i = 0; i < w->init_count; i++) {
         struct worker_container *c = &w->containers[i];
         if (w->initialized && c->kind == CONTAINER_INIT) continue;
         if (container_is_due(w, c, now_ms, &wait)) return step(STEP_START, i, 0);
-        if (!w->initialized && !init_is_done(c)) return wait; /* they start one after the other */
+        /* Init containers start one at a time. */
+        if (!w->initialized && !init_is_done(c)) return wait;
     }
     w->initialized = true;
     for (unsigned i = w->init_count; i < w->count; i++) {

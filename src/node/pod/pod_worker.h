@@ -1,9 +1,9 @@
-/* The state machine of one pod: decides the next step from the pod's spec and what happened so far,
- * by the kubelet's rules.
+/* The state machine of one pod on a node. It decides the next step from the pod's spec and from what has happened so
+ * far, following the kubelet's rules.
  *
- * The agent calls pod_worker_next, runs the step through the runtime (one at a time for each pod)
- * and reports the result with one of the functions below. The caller passes the time in: now_ms is
- * monotonic; names with _s are Unix seconds, for the pod's status. No I/O; allocates only its array
+ * The node agent calls pod_worker_next, executes the step through the container runtime (one step at a time for each
+ * pod), and reports the result with one of the functions below. The caller passes in the time: now_ms is monotonic,
+ * while names that end in _s are Unix seconds for the pod's status. The worker does no I/O and allocates only its array
  * of containers. */
 #ifndef LOGSHIP_NODE_POD_WORKER_H
 #define LOGSHIP_NODE_POD_WORKER_H
@@ -14,35 +14,41 @@
 enum {
     BACKOFF_FIRST_MS = 10 * 1000,
     BACKOFF_MAX_MS = 300 * 1000,
-    BACKOFF_FORGET_S = 600, /* a run of this length resets the container's back-off */
+    BACKOFF_FORGET_S = 600, /* A container's backoff is reset once it has run for this long. */
     CONFIG_RETRY_MS = 5 * 1000,
-    END_SHOWN_MS = 3 * 1000, /* of a back-off, the status shows so long how the container ended */
-    WORKER_ID = 96,          /* size of a buffer for a container's id */
+    /* At the start of a backoff, the status shows the container as terminated for this long. */
+    END_SHOWN_MS = 3 * 1000,
+    WORKER_ID = 96, /* The size of a buffer for a container or sandbox ID. */
 };
 
 enum container_state { CONTAINER_WAITING, CONTAINER_RUNNING, CONTAINER_ENDED };
 
 enum container_kind {
-    CONTAINER_INIT,     /* runs to its end before the next one starts */
-    CONTAINER_SIDECAR,  /* an init container that keeps running: restartPolicy Always */
-    CONTAINER_MAIN,     /* of spec.containers */
-    CONTAINER_EPHEMERAL /* added to a running pod; never restarted */
+    /* An init container, which runs to completion before the next container starts. */
+    CONTAINER_INIT,
+    CONTAINER_SIDECAR, /* An init container with restartPolicy Always, which keeps running. */
+    CONTAINER_MAIN,    /* A regular container from spec.containers. */
+    /* A container that was added to a running pod. It is never restarted. */
+    CONTAINER_EPHEMERAL
 };
 
-/* How a run of a container ended. known: false if there was none. */
+/* Describes how one run of a container terminated. `known` is false if there was no such run. */
 struct container_end {
     bool known;
     int code;
-    char reason[32]; /* Completed, Error, OOMKilled, StartError ... */
+    /* The reason for the status, such as Completed, Error, OOMKilled or StartError. */
+    char reason[32];
     char message[4097];
     int64_t started_s, finished_s;
     char id[WORKER_ID];
 };
 
-/* The CPU and memory of a container or a pod, in thousandths; 0 means none. */
+/* The CPU and memory of a container or pod, in thousandths of a core and of a byte. 0 means that the value is not
+ * set. */
 struct worker_resources {
     int64_t request[RESIZABLE_COUNT], limit[RESIZABLE_COUNT];
-    int64_t pod_limit[RESIZABLE_COUNT]; /* applies to a container without a limit of its own */
+    /* The pod-level limit, which applies to a container that has no limit of its own. */
+    int64_t pod_limit[RESIZABLE_COUNT];
 };
 struct worker_sizes {
     struct worker_resources allocated, actual;
@@ -54,151 +60,180 @@ struct worker_resize {
     bool outdated; /* The allocation has changed since the last STEP_RESIZE began. */
     unsigned backoff_ms;
     uint64_t retry_ms;
-    char error[512]; /* why the last attempt failed, or empty */
+    char error[512]; /* The error of the last attempt to resize, or empty. */
 };
 
 struct worker_container {
     char name[64];
     enum container_kind kind;
     enum container_state state;
-    unsigned restarts; /* also the number in the name of the log file */
+    /* The restart count, which is also the number in the name of the log file. */
+    unsigned restarts;
     char id[WORKER_ID], image_id[256];
-    char image[256];  /* that it was started from; the spec may name another one since */
-    char wanted[256]; /* the image that the spec names now */
+    /* The image that the container was started from. The spec may have changed since. */
+    char image[256];
+    char wanted[256]; /* The image that the spec currently names. */
     int64_t started_s;
-    struct container_end end, last; /* of this run (if ENDED), of the run before */
-    char reason[40], message[512];  /* if WAITING: why */
-    unsigned backoff_ms;            /* how long to wait after the next failure */
-    unsigned waits_ms;              /* how long it waits after the last one */
-    uint64_t retry_ms;              /* earliest time of the next start */
-    uint64_t shown_ms;              /* it stays ENDED until then, if it does not start earlier */
+    /* The termination of the current run (valid in CONTAINER_ENDED) and of the previous run. */
+    struct container_end end, last;
+    char reason[40], message[512]; /* The reason and message for the state CONTAINER_WAITING. */
+    unsigned backoff_ms;           /* The restart delay that will apply after the next failure. */
+    unsigned waits_ms;             /* The restart delay that applied after the last failure. */
+    uint64_t retry_ms;             /* The earliest time of the next start. */
+    /* The container stays in CONTAINER_ENDED until this time, unless it restarts earlier. */
+    uint64_t shown_ms;
     struct container_probes probes;
-    bool must_end;       /* a probe failed, or the spec has another image: end this run */
-    bool again;          /* it runs again then, whatever its exit code is */
-    int64_t end_grace_s; /* -1: the pod's */
-    char end_why[128];   /* for the Event */
-    bool ending;         /* STEP_STOP is about it */
+    /* The current run must be stopped, because a probe failed, the image changed or a resize needs a restart. */
+    bool must_end;
+    bool again; /* The container restarts after the current run, regardless of its exit code. */
+    /* The grace period that applies to `must_end`, or -1 to use the pod's. */
+    int64_t end_grace_s;
+    /* The message of the Event that explains why the container is stopped. */
+    char end_why[128];
+    bool ending; /* The current STEP_STOP applies to this container. */
     struct worker_sizes sizes;
-    bool restarts_to_resize[RESIZABLE_COUNT]; /* Its resizePolicy is RestartContainer. */
+    /* For each resource, whether the container's resizePolicy is RestartContainer. */
+    bool restarts_to_resize[RESIZABLE_COUNT];
 };
 
 enum pod_sandbox {
     SANDBOX_NONE,
     SANDBOX_READY,
-    SANDBOX_REMOVED, /* nothing of the pod is left */
-    SANDBOX_RELEASED /* the pod has finished: its network and volumes are gone, its logs are not */
+    SANDBOX_REMOVED, /* The sandbox has been torn down, and nothing of the pod is left. */
+    /* The pod has finished. Its network and volumes are gone, but its logs remain. */
+    SANDBOX_RELEASED
 };
 enum restart_policy { RESTART_ALWAYS, RESTART_ON_FAILURE, RESTART_NEVER };
 
 struct pod_worker {
     enum restart_policy policy;
-    struct worker_container *containers; /* init containers first, ephemeral ones last */
+    /* The init containers come first, then the regular ones, then the ephemeral ones. */
+    struct worker_container *containers;
     unsigned count, init_count, main_count;
     enum pod_sandbox sandbox;
-    unsigned sandboxes;            /* how many the pod has had: the attempt of the next one */
-    char ip[64], more_ips[160];    /* more_ips: separated by spaces */
-    char reason[40], message[512]; /* why the last setup of the sandbox failed */
+    /* The number of sandboxes that the pod has had, which is the attempt number of the next one. */
+    unsigned sandboxes;
+    /* The pod's primary address, and its other addresses separated by spaces. */
+    char ip[64], more_ips[160];
+    /* The reason and message of the last failure to set up the sandbox. */
+    char reason[40], message[512];
     unsigned sandbox_backoff_ms;
     uint64_t sandbox_retry_ms;
-    bool initialized;       /* all init containers have done their work in this sandbox */
-    bool busy;              /* a step is in progress */
-    bool cut;               /* it was told to end early */
-    bool stopping;          /* the pod must end: deleted, removed, evicted or out of time */
-    unsigned spec_grace_ms; /* terminationGracePeriodSeconds */
-    unsigned grace_ms;      /* of the pod's end, once it has begun */
-    uint64_t kill_ms;       /* end of the grace period; 0: the end has not begun */
-    uint64_t stop_retry_ms; /* a container could not be stopped: try again then */
-    char failed_reason[40],
-        failed_message[512];   /* why the node ended it: Evicted, DeadlineExceeded */
-    struct worker_sizes sizes; /* of spec.resources */
+    /* All init containers have completed (or started, for sidecars) in the current sandbox. */
+    bool initialized;
+    bool busy; /* A step is in progress. */
+    bool cut;  /* The step in progress has been canceled. */
+    /* The pod must be stopped and torn down, because it was deleted or removed (pod_worker_stop). */
+    bool stopping;
+    unsigned spec_grace_ms; /* The pod's terminationGracePeriodSeconds, in milliseconds. */
+    unsigned grace_ms; /* The grace period in effect, once the pod's termination has started. */
+    /* The end of the grace period, or 0 if the termination has not started. */
+    uint64_t kill_ms;
+    /* The time of the next attempt after a stop, release or teardown has failed. */
+    uint64_t stop_retry_ms;
+    /* The reason (such as Evicted or DeadlineExceeded) and message if the node has failed the pod. */
+    char failed_reason[40], failed_message[512];
+    struct worker_sizes sizes; /* The pod-level resources from spec.resources. */
     struct worker_resize resize;
 };
 
 void pod_worker_init(struct pod_worker *w, struct mp spec);
 void pod_worker_free(struct pod_worker *w);
-/* The pod ran on this node before the agent lost its files: continues the restart counts of its last
- * status. */
+/* Continues the restart counts from the pod's last status. Call it for a pod that ran on this node before the node
+ * agent lost its files. */
 void pod_worker_recall(struct pod_worker *w, struct mp status);
-/* The pod's spec has changed: adds ephemeral containers, ends containers whose image changed, and
- * begins a resize if the resources changed. */
+/* Applies a changed spec. It adds new ephemeral containers, schedules a restart of containers whose image changed, and
+ * starts a resize if the resources changed. */
 void pod_worker_update(struct pod_worker *w, struct mp spec);
 
 enum pod_step_kind {
-    STEP_NONE,     /* wait until wake_ms (0: for an event) */
-    STEP_SETUP,    /* volumes, sandbox, network */
-    STEP_START,    /* start `container` */
-    STEP_STOP,     /* end the containers that are marked as `ending`, within grace_ms */
-    STEP_RESIZE,   /* give the pod's cgroup and its running containers the allocated resources */
-    STEP_RELEASE,  /* the pod has finished: undo setup, but keep what its logs need */
-    STEP_TEARDOWN, /* remove all */
-    STEP_GONE,     /* nothing of the pod is left on the node */
+    STEP_NONE,  /* Wait until wake_ms, or for an external event if wake_ms is 0. */
+    STEP_SETUP, /* Set up the volumes, the sandbox and the network. */
+    STEP_START, /* Start the container with the index `container`. */
+    STEP_STOP,  /* Stop the containers that are marked as `ending`, within grace_ms. */
+    /* Apply the allocated resources to the pod's cgroup and its running containers. */
+    STEP_RESIZE,
+    /* Undo the setup of a finished pod, but keep what is needed to read its logs. */
+    STEP_RELEASE,
+    STEP_TEARDOWN, /* Remove the pod's sandbox, containers and files. */
+    STEP_GONE,     /* Nothing of the pod is left on the node. */
 };
 struct pod_step {
     enum pod_step_kind kind;
-    unsigned container; /* index in pod_worker.containers */
+    unsigned container; /* An index into pod_worker.containers. */
     unsigned grace_ms;
     uint64_t wake_ms;
 };
-/* Every step but NONE and GONE counts as begun: until its result is reported, the next is NONE. */
+/* Returns the next step. Every step other than STEP_NONE and STEP_GONE counts as started, and further calls return
+ * STEP_NONE until its result has been reported. */
 struct pod_step pod_worker_next(struct pod_worker *w, uint64_t now_ms);
 
-/* The results of steps. */
+/* The following functions report the results of steps. These three are for STEP_SETUP and STEP_START. */
 void pod_worker_setup_done(struct pod_worker *w, const char *ip, const char *more_ips);
 void pod_worker_setup_failed(struct pod_worker *w, const char *reason, const char *message,
                              uint64_t now_ms);
 void pod_worker_started(struct pod_worker *w, unsigned i, const char *id, const char *image_id,
                         int64_t now_s, uint64_t now_ms);
-/* The start in progress takes long; `text` says why. True: the status changes. */
+/* Sets the waiting message of a container whose start is taking a long time. `text` says what it is waiting for.
+ * Returns true if the pod's status has changed. */
 bool pod_worker_waits(struct pod_worker *w, const char *container, const char *text);
-/* With a reason that may pass (ErrImagePull, CreateContainerConfigError and others, see
- * pod_worker_results.c) the container waits and is tried again. With any other, this counts as a run
- * that ended with exit code 128. */
+/* Reports that STEP_START failed. If the reason may be temporary (ErrImagePull, CreateContainerConfigError and others
+ * listed in pod_worker_results.c), the container keeps waiting and is retried. Any other reason counts as a run that
+ * terminated with exit code 128. */
 void pod_worker_start_failed(struct pod_worker *w, unsigned i, const char *reason,
                              const char *message, uint64_t now_ms, int64_t now_s);
-/* After STEP_STOP. Exits are reported by pod_worker_exited, before this. */
+/* Reports that STEP_STOP has finished. The caller must first report each exit with pod_worker_exited. */
 void pod_worker_stopped(struct pod_worker *w, uint64_t now_ms);
-/* After STEP_RESIZE, which tried to give the pod the resources `pod`. `error` is NULL on success.
+/* Reports the result of STEP_RESIZE, which tried to apply the pod-level resources `pod`. `error` is NULL on success.
  * The caller sets sizes.actual of each container that was updated. */
 void pod_worker_resized(struct pod_worker *w, const struct worker_resources *pod, const char *error,
                         uint64_t now_ms);
 void pod_worker_released(struct pod_worker *w, bool done, uint64_t now_ms);
 void pod_worker_torn_down(struct pod_worker *w, bool done, uint64_t now_ms);
 
-/* Events at any time, even during a step. */
+/* The exit of a container. Exits, and the events that the following functions report, may occur at any time, even
+ * during a step. */
 struct exit_report {
     int code;
-    const char *reason, *message; /* of the runtime, or NULL: Completed or Error */
+    /* The runtime's reason and message, or NULL. The reason defaults to Completed or Error. */
+    const char *reason, *message;
     int64_t started_s, finished_s;
 };
 void pod_worker_exited(struct pod_worker *w, unsigned i, const struct exit_report *e,
                        uint64_t now_ms);
-/* The sandbox is gone, as after a restart of the machine. Containers that still run in it are ended;
- * then a new one is made, and the init containers run again. */
+/* Reports that the sandbox is gone, for example after a reboot. The worker stops any containers that still run in it,
+ * creates a new sandbox and runs the init containers again. */
 void pod_worker_sandbox_lost(struct pod_worker *w);
-/* Takes a probe's result. True: the container will be ended for it. */
+/* Records the result of a probe of container `i`. Returns true if the container will be stopped because of it. */
 bool pod_worker_probed(struct pod_worker *w, unsigned i, enum probe_kind kind,
                        enum probe_result result, uint64_t now_ms);
-/* Ends the pod. A repeated call may shorten the grace period, not extend it. True: a step in progress
- * must be cut short for it. */
+/* Starts terminating the pod. A repeated call can shorten the grace period but not extend it. Returns true if the
+ * caller must cancel the step in progress. */
 bool pod_worker_stop(struct pod_worker *w, unsigned grace_ms, uint64_t now_ms);
-/* The node ends the pod, which counts as failed. Returns like pod_worker_stop. */
+/* Terminates the pod on the node's own decision, for example for an eviction, and marks it as failed. Returns true if
+ * the caller must cancel the step in progress. */
 bool pod_worker_fail(struct pod_worker *w, const char *reason, const char *message,
                      unsigned grace_ms, uint64_t now_ms);
-/* Config maps or secrets have arrived: retry at once what may have failed without them. */
+/* Skips the delay before retrying a setup or start that may have failed for lack of a ConfigMap or Secret. Call it when
+ * such objects have arrived. */
 void pod_worker_retry(struct pod_worker *w);
 
-const char *pod_worker_phase(const struct pod_worker *w); /* Pending, Running, Succeeded, Failed */
-bool pod_worker_is_over(const struct pod_worker *w);      /* Succeeded or Failed */
+/* Returns "Pending", "Running", "Succeeded" or "Failed". */
+const char *pod_worker_phase(const struct pod_worker *w);
+/* Returns whether the phase is Succeeded or Failed. */
+bool pod_worker_is_over(const struct pod_worker *w);
 bool pod_worker_initialized(const struct pod_worker *w);
-bool pod_worker_ready(const struct pod_worker *w); /* every container is ready */
+/* Returns whether all regular containers and sidecars are ready. */
+bool pod_worker_ready(const struct pod_worker *w);
 bool pod_worker_is_resizing(const struct pod_worker *w);
-/* A single container, as its status shows it. */
+/* These return the `started` and `ready` fields of a container's status, and whether it restarts after its exit. */
 bool worker_container_started(const struct worker_container *c);
 bool worker_container_ready(const struct worker_container *c);
 bool worker_container_restarts(const struct pod_worker *w, const struct worker_container *c);
 
-/* pod_worker.c calls these of pod_worker_resize.c. The first notes the resources of the spec as
- * allocated and returns whether they changed; the second also begins a resize then. */
+/* These internal functions are defined in pod_worker_resize.c for pod_worker.c. pod_worker_allocate records the spec's
+ * resources as allocated and returns whether they changed. pod_worker_resize does the same, and starts a resize if they
+ * changed. */
 bool pod_worker_allocate(struct pod_worker *w, struct mp spec);
 void pod_worker_resize(struct pod_worker *w, struct mp spec);
 void pod_worker_mark_resize_restarts(struct pod_worker *w);

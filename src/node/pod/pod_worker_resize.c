@@ -1,5 +1,5 @@
-/* The part of a pod worker that brings running containers to the resources that the node has
- * allocated to them: in place, or by a restart if their resizePolicy asks for one. */
+/* The part of the pod worker that applies newly allocated resources to running containers. A container is resized in
+ * place, or restarted if its resizePolicy requires that. */
 #include "node/pod/pod_worker.h"
 
 #include "proto/object/pod_resources.h"
@@ -8,7 +8,7 @@
 
 enum { RESIZE_RETRY_FIRST_MS = 1000, RESIZE_RETRY_MAX_MS = 30 * 1000 };
 
-/* `owner` is a container, or the pod's spec itself. */
+/* `owner` is a container's spec, or the pod's spec for pod-level resources. */
 static struct worker_resources resources_read(struct mp owner, struct mp spec)
 {
     struct worker_resources out = {0};

@@ -36,7 +36,7 @@ void pod_worker_setup_failed(struct pod_worker *w, const char *reason, const cha
                              uint64_t now_ms)
 {
     w->busy = false;
-    w->sandboxes++; /* its name may still be taken */
+    w->sandboxes++; /* The runtime may still reserve the name of the failed sandbox. */
     TEXT(w->reason, reason);
     TEXT(w->message, message);
     w->sandbox_backoff_ms = w->sandbox_backoff_ms ? 2 * w->sandbox_backoff_ms : 1000;
@@ -60,7 +60,7 @@ void pod_worker_started(struct pod_worker *w, unsigned i, const char *id, const 
     TEXT(c->image_id, image_id);
 }
 
-/* A container that has failed before keeps the reason for that. */
+/* A container that has failed before keeps the reason and message of that failure. */
 bool pod_worker_waits(struct pod_worker *w, const char *container, const char *text)
 {
     for (unsigned i = 0; w->busy && i < w->count; i++) {
@@ -81,11 +81,11 @@ static void container_back_off(struct worker_container *c, uint64_t now_ms)
     c->backoff_ms = backoff_next(c->backoff_ms);
 }
 
-/* What a failed start means for the container. */
+/* The ways in which a failed start is handled. */
 enum start_failure {
-    FAILURE_RUN,   /* it counts as a run that ended */
-    FAILURE_IMAGE, /* wait longer each time */
-    FAILURE_CONFIG /* what is missing may appear: try again soon */
+    FAILURE_RUN,   /* The failure counts as a run that has terminated. */
+    FAILURE_IMAGE, /* The image pull is retried with a growing backoff. */
+    FAILURE_CONFIG /* The start is retried soon, because a missing object may appear. */
 };
 
 static enum start_failure start_failure(const char *reason)
@@ -184,7 +184,8 @@ void pod_worker_exited(struct pod_worker *w, unsigned i, const struct exit_repor
     TEXT(c->end.reason, e->reason && e->reason[0] ? e->reason : reason);
     TEXT(c->end.message, e->message);
     TEXT(c->end.id, c->id);
-    if (w->sandbox != SANDBOX_READY) return; /* it did not fail by itself */
+    /* The container stopped because the sandbox was lost, so it gets no backoff. */
+    if (w->sandbox != SANDBOX_READY) return;
     if (c->end.finished_s - c->end.started_s >= BACKOFF_FORGET_S) c->backoff_ms = 0;
     container_back_off(c, now_ms);
 }
@@ -199,7 +200,8 @@ void pod_worker_sandbox_lost(struct pod_worker *w)
         struct worker_container *c = &w->containers[i];
         if (c->state == CONTAINER_RUNNING)
             c->again = w->policy != RESTART_NEVER && c->kind != CONTAINER_EPHEMERAL;
-        if (c->state == CONTAINER_ENDED) c->retry_ms = 0; /* it probably ended with the sandbox */
+        /* The container probably terminated along with the sandbox. */
+        if (c->state == CONTAINER_ENDED) c->retry_ms = 0;
     }
 }
 
@@ -218,12 +220,13 @@ bool pod_worker_probed(struct pod_worker *w, unsigned i, enum probe_kind kind,
     return true;
 }
 
-/* Nobody saw the end of a container that ran. */
+/* Restores a container's restart count and last termination from its status. If the status shows no termination, nobody
+ * observed the exit, and it is reported as ContainerStatusUnknown. */
 static void container_recall(struct worker_container *c, struct mp status)
 {
     struct mp end = mp_path(status, "state.terminated");
     struct str reason = mp_str(mp_get(end, "reason"));
-    if (!mp_str(mp_get(status, "containerID")).n) return; /* it never ran */
+    if (!mp_str(mp_get(status, "containerID")).n) return; /* The container never ran. */
     c->restarts = (unsigned)mp_i64(mp_get(status, "restartCount"), 0) + 1;
     c->last =
         (struct container_end){.known = true, .code = (int)mp_i64(mp_get(end, "exitCode"), 137)};

@@ -16,7 +16,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* --- a connection, perhaps with TLS --- */
+/* --- a connection, with optional TLS --- */
 
 struct stream {
     int fd;
@@ -26,7 +26,7 @@ struct stream {
 
 static SSL_CTX *tls_context;
 
-/* A container's own certificate says nothing about its health, so each is good, however weak. */
+/* A container's certificate says nothing about its health, so every certificate is accepted, however weak. */
 static void tls_context_make(void)
 {
     tls_context = SSL_CTX_new(TLS_client_method());
@@ -37,7 +37,7 @@ static void tls_context_make(void)
     SSL_CTX_set_mode(tls_context, SSL_MODE_AUTO_RETRY);
 }
 
-/* Waits for what OpenSSL or the socket wants before the same call can go on. */
+/* Waits until the socket is ready for the failed OpenSSL or socket call to be retried. */
 static int stream_wait(const struct stream *s, int result, short events, struct error *err)
 {
     short ready = 0;
@@ -88,7 +88,7 @@ static int stream_write(const struct stream *s, struct str bytes, struct error *
     return 0;
 }
 
-/* Returns the number of bytes; 0: the end. */
+/* Returns the number of bytes read, 0 at the end of the stream, or a negative error code. */
 static int stream_read(const struct stream *s, char *out, int space, struct error *err)
 {
     for (;;) {
@@ -109,11 +109,11 @@ static void stream_close(struct stream *s)
     close(s->fd);
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 struct reading {
     struct probe_answer *answer;
-    struct buf name; /* of the header that is being read */
+    struct buf name; /* The name of the header that is being read. */
     bool in_value, headers, done;
 };
 
@@ -139,15 +139,16 @@ static int on_headers(http_parser *parser)
 {
     struct reading *r = parser->data;
     r->answer->status = parser->status_code;
-    r->headers = parser->status_code >= 200; /* or another answer follows */
+    /* A 1xx response is followed by another response. */
+    r->headers = parser->status_code >= 200;
     return 0;
 }
 
 static int on_body(http_parser *parser, const char *text, size_t n)
 {
     struct reading *r = parser->data;
-    size_t space =
-        PROBE_TEXT_MAX + 4 - r->answer->body.len; /* the caller cuts between characters */
+    /* The extra bytes let the caller truncate at a character boundary. */
+    size_t space = PROBE_TEXT_MAX + 4 - r->answer->body.len;
     buf_append(&r->answer->body, text, n < space ? n : space);
     r->done = n >= space;
     return 0;
@@ -231,7 +232,7 @@ static int address_dial(const char *address, const struct patience *p, int *fd, 
                                tolower((unsigned char)why.text[0]), why.text + 1);
 }
 
-/* Tries the addresses of the host in their order. */
+/* The host's addresses are tried in the order in which the resolver returns them. */
 int probe_dial(const char *host, unsigned port, const struct patience *p, int *fd,
                struct error *err)
 {

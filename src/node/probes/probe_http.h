@@ -1,6 +1,6 @@
-/* One HTTP GET with a connection of its own, for probes: any certificate is good, and only the first
- * bytes of the body count. Blocking. Not net/http_client, which checks certificates, needs an event loop,
- * and fails with other texts than those that kubelets put into Events. */
+/* A minimal blocking HTTP client for probes. Each GET uses its own connection, any TLS certificate is accepted, and
+ * only the start of the body is read. Probes cannot use net/http_client, because it verifies certificates, needs an
+ * event loop, and has error messages that differ from those that the kubelet puts into Events. */
 #ifndef LOGSHIP_NODE_PROBES_PROBE_HTTP_H
 #define LOGSHIP_NODE_PROBES_PROBE_HTTP_H
 
@@ -10,20 +10,23 @@
 
 #include <stdbool.h>
 
-enum { PROBE_TEXT_MAX = 10 * 1024 }; /* of what a container answers */
+/* The maximum number of bytes that are kept from a container's response. */
+enum { PROBE_TEXT_MAX = 10 * 1024 };
 
 struct probe_url {
     bool tls;
-    char host[256]; /* a name or an address, without brackets */
+    char host[256]; /* A host name or an IP address, without brackets. */
     unsigned port;
-    struct buf target; /* "/path?query" */
+    struct buf target; /* The request target, such as "/path?query". */
 };
 void probe_url_free(struct probe_url *u);
-/* Appends "http://host:port/path". */
+/* Appends the URL in the form "http://host:port/path". */
 void probe_url_write(const struct probe_url *u, struct buf *out);
-/* Where a redirect from `from` leads. False: nowhere. Pure. */
+/* Resolves the Location header of a redirect relative to `from`. Returns false if it is not a usable HTTP or HTTPS URL.
+ * It does no I/O. */
 bool probe_url_follow(const struct probe_url *from, struct str location, struct probe_url *out);
-/* A path as people write it, made fit for a request line. Pure. */
+/* Appends a user-supplied path in a form that is valid in a request line: with a leading slash, without a fragment, and
+ * with spaces and unprintable bytes percent-encoded. It does no I/O. */
 void probe_target_write(struct str path, struct buf *out);
 
 struct probe_answer {
@@ -31,15 +34,16 @@ struct probe_answer {
     struct buf location, body;
 };
 void probe_answer_free(struct probe_answer *a);
-/* headers: lines that end with \r\n. The error is Go's text without the URL. */
+/* Sends a GET request and reads the response. `headers` consists of lines that end with \r\n. The error message is the
+ * one that Go would give, without the URL. */
 int probe_get(const struct probe_url *url, struct str headers, const struct patience *p,
               struct probe_answer *out, struct error *err);
 
-/* "10.1.2.3:80", or "[fd00::1]:80", for a host's name or address; a name is looked up. False: it is
- * not known. */
+/* probe_address formats a host and port as "10.1.2.3:80" or "[fd00::1]:80", resolving the host if it is a name. It
+ * returns false if the name cannot be resolved. PROBE_ADDRESS is the size of its buffer. */
 enum { PROBE_ADDRESS = 80 };
 bool probe_address(const char *host, unsigned port, char out[PROBE_ADDRESS]);
-/* Connects, with Go's texts for errors. */
+/* Opens a TCP connection. The error messages match those of Go. */
 int probe_dial(const char *host, unsigned port, const struct patience *p, int *fd,
                struct error *err);
 

@@ -14,9 +14,9 @@
 
 enum { REDIRECTS_MAX = 10, EXEC_ANSWER_MS = 3000 };
 
-/* --- texts --- */
+/* --- messages --- */
 
-/* What containers answer goes into Events, which hold UTF-8. */
+/* Truncates and sanitizes a container's output, because it goes into Events, which must be valid UTF-8. */
 static void text_add(struct buf *out, struct str bytes)
 {
     size_t space = out->len < PROBE_TEXT_MAX ? PROBE_TEXT_MAX - out->len : 0, start = out->len;
@@ -44,7 +44,7 @@ static enum probe_result bad(struct buf *text, const char *format, ...)
     return PROBE_BAD;
 }
 
-/* --- where to --- */
+/* --- the target address --- */
 
 /* A port is a number, or the name of one of the container's ports. */
 static bool port_find(const struct probe_call *call, struct mp port, unsigned *out)
@@ -79,7 +79,7 @@ static const char *host_of(const struct probe_call *call, struct mp action, char
     return out;
 }
 
-/* --- the kinds --- */
+/* --- the kinds of handlers --- */
 
 static enum probe_result run_tcp(const struct probe_call *call, struct mp action, struct buf *text)
 {
@@ -121,7 +121,8 @@ static bool header_is(struct mp header, const char *name)
     return own.n == strlen(name) && !strncasecmp(own.p, name, own.n);
 }
 
-/* A header of the probe replaces the default; an empty value removes it. */
+/* A header in the probe's spec replaces the default header of that name, and an empty value removes it. Returns false
+ * if a header is invalid. */
 static bool headers_write(const struct probe_call *call, const struct probe_url *url,
                           struct mp given, struct buf *out)
 {
@@ -168,7 +169,8 @@ static enum probe_result http_judge(const struct probe_call *call,
     return PROBE_GOOD;
 }
 
-/* Redirects are followed on the same host only: one to another says that this one works. */
+/* Updates `url` and returns true for a redirect to the same host. A redirect to another host is not followed, and
+ * counts as success. */
 static bool http_follow(struct probe_url *url, const struct probe_answer *answer)
 {
     struct probe_url next;
@@ -205,7 +207,8 @@ static enum probe_result http_run(const struct probe_call *call, struct mp actio
 static enum probe_result run_http(const struct probe_call *call, struct mp action, struct buf *text)
 {
     struct str scheme = mp_str(mp_get(action, "scheme"));
-    struct probe_url url = {.tls = scheme.n == 5}; /* HTTPS */
+    /* The only scheme with five letters is HTTPS. */
+    struct probe_url url = {.tls = scheme.n == 5};
     if (!port_find(call, mp_get(action, "port"), &url.port))
         return port_unknown(mp_get(action, "port"), text);
     host_of(call, action, url.host);
@@ -278,8 +281,8 @@ static enum probe_result exec_judge(const struct probe_call *call, int rc, const
     return answer->exit_code ? PROBE_BAD : PROBE_GOOD;
 }
 
-/* The runtime ends the command at its timeout, but answers only when all that it left in the
- * background has closed its output. That may take for ever, so the call ends a little later. */
+/* The runtime kills the command at the timeout, but responds only after all of the command's background processes have
+ * closed their output. That may never happen, so the call itself times out a little later. */
 static enum probe_result run_exec(const struct probe_call *call, struct mp action, struct buf *text)
 {
     Cri__ExecSyncRequest request = CRI__EXEC_SYNC_REQUEST__INIT;

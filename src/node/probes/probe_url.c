@@ -51,7 +51,7 @@ static bool follow_absolute(struct str url, struct probe_url *out)
     return true;
 }
 
-/* "other" from "/a/b?c" leads to "/a/other". */
+/* Resolves a relative reference. For example, "other" relative to "/a/b?c" is "/a/other". */
 static void follow_relative(const struct probe_url *from, struct str path, struct probe_url *out)
 {
     struct buf buf_auto whole = BUF_INIT;
@@ -80,7 +80,8 @@ bool probe_url_follow(const struct probe_url *from, struct str location, struct 
     }
     size_t scheme = 0;
     while (scheme < location.n && !strchr(":/?#", location.p[scheme])) scheme++;
-    if (scheme < location.n && location.p[scheme] == ':') return false; /* another protocol */
+    /* The URL has an unsupported scheme. */
+    if (scheme < location.n && location.p[scheme] == ':') return false;
     follow_relative(from, location, out);
     return true;
 }

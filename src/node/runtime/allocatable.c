@@ -31,10 +31,10 @@ void allocatable_withdraw(const char *dir, const char *node)
 {
     mem_auto char *file = file_of(dir, node);
     (void)unlink(file);
-    (void)rmdir(dir); /* if no other node is there */
+    (void)rmdir(dir); /* This succeeds only if no other node has a file there. */
 }
 
-/* What cannot be read counts as the whole machine, so that a mistake never limits another node's pods. */
+/* An unparsable amount counts as the whole machine, so that an error never restricts another node's pods. */
 static int64_t add_up_to(int64_t sum, struct str text, int64_t most)
 {
     uint64_t more;

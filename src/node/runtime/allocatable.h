@@ -1,7 +1,7 @@
-/* What all pods of a machine may use together: the limits of the control group /kubepods.
+/* Computes the limits of the cgroup /kubepods, which cap the resources that all pods on a machine use together.
  *
- * The nodes of one machine share that group. So each leaves its allocatable CPU and memory in a file below
- * /run, and the group gets their sum. Blocking. */
+ * Several nodes can run on one machine, and they share that cgroup. Each node therefore writes its allocatable CPU and
+ * memory to a file under /run, and the cgroup gets the sum. All functions block. */
 #ifndef LOGSHIP_NODE_RUNTIME_ALLOCATABLE_H
 #define LOGSHIP_NODE_RUNTIME_ALLOCATABLE_H
 
@@ -15,11 +15,12 @@ struct allocatable {
     int64_t cpu_milli, memory;
 };
 
-/* `dir` is ALLOCATABLE_DIR, and `node` the real path of the node's directory. */
+/* Writes the file with a node's allocatable resources. `dir` is ALLOCATABLE_DIR, and `node` is the real path of the
+ * node's directory. */
 int allocatable_publish(const char *dir, const char *node, struct allocatable amounts,
                         struct error *err);
 void allocatable_withdraw(const char *dir, const char *node);
-/* The sum over all nodes, but no more than the machine has. */
+/* Returns the sum of the amounts that all nodes have published, capped at the machine's capacity. */
 struct allocatable allocatable_sum(const char *dir, struct allocatable machine);
 
 #endif

@@ -8,7 +8,7 @@
 #define CGROUPFS "cgroupfs"
 #define SYSTEMD  "systemd"
 
-/* `json` is the configuration of containerd's CRI plugin. NULL: it does not name a driver. */
+/* Returns the cgroup driver in `json`, the configuration of containerd's CRI plugin, or NULL if it names none. */
 static const char *driver_in_config(const char *json)
 {
     struct buf buf_auto packed = BUF_INIT;
@@ -22,7 +22,7 @@ static const char *driver_in_config(const char *json)
     return mp_bool(setting, false) ? SYSTEMD : CGROUPFS;
 }
 
-/* containerd before 2.0 lacks the call RuntimeConfig, but has its configuration in a verbose status. */
+/* containerd before 2.0 lacks the RuntimeConfig call, but includes its configuration in a verbose Status response. */
 static int ask_status(const struct cri *cri, const char **driver, struct error *err)
 {
     Cri__StatusRequest request = CRI__STATUS_REQUEST__INIT;

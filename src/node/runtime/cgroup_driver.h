@@ -1,12 +1,13 @@
-/* Finds out whether a container runtime has systemd make its control groups. The node must do the same for
- * those of pods, or no container starts. */
+/* Detects whether a container runtime creates its cgroups through systemd. The node must use the same cgroup driver for
+ * the cgroups of pods, or no container will start. */
 #ifndef LOGSHIP_NODE_RUNTIME_CGROUP_DRIVER_H
 #define LOGSHIP_NODE_RUNTIME_CGROUP_DRIVER_H
 
 #include "node/cri/cri.h"
 
-/* Asks the runtime. `option` is the value of --cgroup-driver, or NULL; it counts for a runtime that does not
- * tell, and is refused if the runtime tells otherwise. Blocking. */
+/* Queries the runtime for its cgroup driver and sets *systemd. `option` is the value of --cgroup-driver, or NULL. It is
+ * used if the runtime does not report a driver, and is an error if the runtime reports a different one. The call
+ * blocks. */
 int cgroup_driver_find(const struct cri *cri, const char *option, bool *systemd, struct error *err);
 
 #endif

@@ -1,7 +1,7 @@
-/* Translates a pod's spec into what the runtime is asked for: the configurations of its sandbox and
- * of each container. Pure: all that comes from the machine, the runtime or the masters is passed in.
- * The results live in the caller's arena. What the spec asks for and the node cannot do is an error
- * with the kubelet's words. */
+/* Translates a pod's spec into the CRI configurations of its sandbox and of each container. This code does no I/O: the
+ * caller passes in everything that comes from the machine, the runtime or the masters. The results are allocated in the
+ * caller's arena. If the spec requests something that the node does not support, the error is worded like the
+ * kubelet's. */
 #ifndef LOGSHIP_NODE_RUNTIME_CONFIG_H
 #define LOGSHIP_NODE_RUNTIME_CONFIG_H
 
@@ -10,15 +10,16 @@
 #include "node/host/cgroup.h"
 #include "node/pod/pod_env.h"
 
-/* What a node offers to its pods. */
+/* The properties of the node that affect how its pods are configured. */
 struct node_offer {
-    int64_t memory;             /* of the machine, in bytes */
-    const char *resolv_conf;    /* the text of the machine's file for its pods */
-    const char *cluster_dns;    /* address of the cluster's name server; NULL: it has none, and pods
-                                   use the machine's */
-    const char *cluster_domain; /* NULL: cluster.local */
-    bool apparmor, selinux;     /* does the kernel have it? */
-    bool no_limits, unified;    /* as in struct cgroups */
+    int64_t memory;          /* The machine's memory, in bytes. */
+    const char *resolv_conf; /* The contents of the machine's resolv.conf for pods. */
+    /* The address of the cluster's DNS server, or NULL if there is none and pods use the machine's servers. */
+    const char *cluster_dns;
+    const char *cluster_domain; /* The cluster's DNS domain, or NULL for cluster.local. */
+    bool apparmor, selinux;     /* Whether AppArmor and SELinux are enabled in the kernel. */
+    /* Whether cgroup limits are unavailable, and whether the machine uses cgroup v2 (see struct cgroups). */
+    bool no_limits, unified;
 };
 
 struct sandbox_plan {
@@ -27,23 +28,24 @@ struct sandbox_plan {
     unsigned attempt;
     const char *log_directory, *cgroup_parent;
 };
-/* *warning (in the arena): a text for an Event, such as too many DNS servers; or NULL. */
+/* Builds the configuration of a pod's sandbox. *warning is set to a message for an Event, for example about too many
+ * DNS servers, or to NULL. The message is allocated in the arena. */
 int sandbox_config_make(const struct sandbox_plan *plan, struct arena *arena,
                         Cri__SandboxConfig **out, const char **warning, struct error *err);
-/* E_DENIED: the pod wants a sysctl that could disturb other pods, or the node's own. A kubelet ends
- * such a pod at once: phase Failed, reason SysctlForbidden. */
+/* Returns E_DENIED if the pod sets a sysctl that could affect other pods or the node itself. The kubelet fails such a
+ * pod immediately, with the reason SysctlForbidden. */
 int pod_sysctls_check(struct mp spec, struct error *err);
 
 struct container_mount {
-    struct str path; /* in the container */
+    struct str path; /* The mount's path inside the container. */
     const char *host_path;
     bool readonly;
-    bool relabel; /* for SELinux: files that only this pod uses */
+    bool relabel; /* SELinux may relabel the files, because only this pod uses them. */
     Cri__Propagation propagation;
 };
 
 struct container_device {
-    struct str path; /* in the container */
+    struct str path; /* The device's path inside the container. */
     const char *host_path;
     bool readonly;
 };
@@ -51,41 +53,51 @@ struct container_device {
 struct container_plan {
     const struct pod_context *pod;
     const struct node_offer *node;
-    struct mp container; /* an element of containers, initContainers or ephemeralContainers */
+    /* An element of containers, initContainers or ephemeralContainers in the pod's spec. */
+    struct mp container;
     unsigned attempt;
     const struct pod_env *env;
-    const char *image;  /* its id or reference in the runtime */
-    bool image_has_uid; /* the image's user: a number, or a name ("" if none) */
+    const char *image; /* The image's ID or reference in the runtime. */
+    /* The image's user is the number in image_uid. Otherwise it is the name in image_user, which is "" if the image
+     * sets no user. */
+    bool image_has_uid;
     int64_t image_uid;
     const char *image_user;
     const struct container_mount *mounts;
     size_t mount_count;
-    const struct container_device *devices; /* for its volumeDevices */
+    /* The block devices for the container's volumeDevices. */
+    const struct container_device *devices;
     size_t device_count;
-    const char *target_id;   /* the id of targetContainerName's container, or NULL */
-    const char *seccomp_dir; /* directory of Localhost profiles */
+    /* The ID of the container that targetContainerName refers to, or NULL. */
+    const char *target_id;
+    const char *seccomp_dir; /* The directory of the seccomp profiles of type Localhost. */
 };
-/* On failure *reason is a waiting reason of Kubernetes (CreateContainerConfigError). */
+/* Builds the configuration of a container. On failure, *reason is the waiting reason for the container's status
+ * (CreateContainerConfigError). */
 int container_config_make(const struct container_plan *plan, struct arena *arena,
                           Cri__ContainerConfig **out, const char **reason, struct error *err);
-/* The CPU, memory and OOM score of a container. Only pod, node and container of the plan are read. */
+/* Returns the CPU and memory settings and the OOM score of a container. It reads only the fields `pod`, `node` and
+ * `container` of the plan. */
 Cri__Resources *config_resources(const struct container_plan *plan, struct arena *arena);
-/* Changes if a running container no longer matches its spec: by name and image. It is the
- * annotation io.kubernetes.container.hash, in hexadecimal digits. */
+/* Returns a hash of the container's name and image, which changes when a running container no longer matches its spec.
+ * It is stored in hexadecimal in the annotation io.kubernetes.container.hash. */
 uint32_t container_hash(struct mp container);
 
-/* The pod's cgroup below the root of the hierarchies: "/kubepods/burstable/podUID". Classes compete
- * as groups: /kubepods/burstable needs the sum of its pods' cpu_shares, /kubepods/besteffort 2. */
+/* Appends the path of the pod's cgroup relative to the cgroup root, such as "/kubepods/burstable/podUID". QoS classes
+ * compete for CPU as groups, so /kubepods/burstable must get the sum of its pods' cpu_shares, and /kubepods/besteffort
+ * must get 2. */
 void pod_cgroup_path(const struct pod_context *pod, struct buf *out);
-/* Its limits: CPU and memory each only if all containers have one. */
+/* Returns the limits of the pod's cgroup. CPU and memory are each limited only if the pod has a pod-level limit or
+ * every container has a limit. */
 struct cgroup_limits pod_cgroup_limits(struct mp spec);
 
-/* The text of the pod's /etc/hosts, once it has its address. machine: the machine's own file, used
- * with hostNetwork. */
+/* Appends the contents of the pod's /etc/hosts. The pod must already have its address. `machine` is the contents of the
+ * machine's own file, which is used with hostNetwork. */
 void pod_hosts_file(const struct pod_context *pod, struct str machine, const char *cluster_domain,
                     struct buf *out);
-/* The name of the machine that the pod's containers see: spec.hostname or the pod's name, cut to 63
- * characters, with the domain if setHostnameAsFQDN says so. E_TOOBIG: then it is too long. */
+/* Appends the hostname that the pod's containers see. This is spec.hostnameOverride, spec.hostname or the pod's name,
+ * truncated to 63 characters. With setHostnameAsFQDN it includes the domain, and the function returns E_TOOBIG if that
+ * makes it too long. */
 int pod_hostname(const struct pod_context *pod, const char *cluster_domain, struct buf *out,
                  struct error *err);
 

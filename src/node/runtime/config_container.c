@@ -9,7 +9,8 @@ uint32_t container_hash(struct mp container)
 {
     const struct str parts[] = {mp_str(mp_get(container, "name")), STR("\n"),
                                 mp_str(mp_get(container, "image"))};
-    uint32_t hash = 2166136261u; /* FNV-1a, which will give the same value in all versions */
+    /* This is FNV-1a. The value must be the same in all versions of Logship. */
+    uint32_t hash = 2166136261u;
     for (unsigned i = 0; i < 3; i++)
         for (size_t k = 0; k < parts[i].n; k++)
             hash = (hash ^ (unsigned char)parts[i].p[k]) * 16777619u;
@@ -42,7 +43,8 @@ static void annotate_json(struct arena *arena, Cri__ContainerConfig *config, con
     annotate(arena, config, name, buf_str(&text));
 }
 
-/* Enough to stop the container properly and to tell how it ended when its pod's object is gone. */
+/* These annotations are enough to stop the container gracefully and report its termination after the Pod object is
+ * gone. */
 static void add_annotations(const struct container_plan *plan, struct arena *arena,
                             Cri__ContainerConfig *config)
 {
@@ -146,7 +148,8 @@ static void add_mounts(const struct container_plan *plan, struct arena *arena,
 
 /* --- the container --- */
 
-/* The runtime interface numbers signals by its own list; 0: the image's, which is the default. */
+/* Converts a signal name to its CRI number, since the CRI has its own numbering. 0 selects the image's stop signal,
+ * which is the default. */
 static int32_t stop_signal(struct str name)
 {
     static const char *const names[] = {
@@ -169,7 +172,8 @@ static int32_t stop_signal(struct str name)
                                         : 0;
 }
 
-/* Runtimes and programs take texts that end at a NUL, so the rest would be lost. */
+/* Returns whether any string contains a NUL byte. Runtimes and programs use NUL-terminated strings, so the rest of the
+ * string would be lost. */
 static bool has_nul(struct mp value)
 {
     struct mp_cursor c = {value.raw.p, value.raw.p + value.raw.n};
@@ -178,7 +182,7 @@ static bool has_nul(struct mp value)
     return false;
 }
 
-/* What the spec asks for and this version of the runtime interface has no field for. */
+/* Rejects settings of the container that this version of the CRI cannot express. */
 static int check_support(const struct container_plan *plan, struct error *err)
 {
     struct mp security = mp_path(plan->pod->body, "spec.securityContext");

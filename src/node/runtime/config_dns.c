@@ -1,10 +1,11 @@
-/* The resolv.conf of a pod, by dnsPolicy and dnsConfig. */
+/* Builds a pod's resolv.conf from its dnsPolicy and dnsConfig. */
 #include "node/host/resolv_conf.h"
 #include "node/runtime/config_internal.h"
 
 #include "proto/scalar/address.h"
 
-/* Of resolvers: glibc asks three servers; longer names of domains end the program. */
+/* These are the limits of resolvers. glibc queries only three servers, and a longer search domain aborts the
+ * program. */
 enum { SERVERS_MAX = 3, SEARCHES_MAX = 32, SEARCHES_LENGTH_MAX = 2048, DOMAIN_MAX = 253 };
 
 static bool is_listed(char *const *texts, size_t count, struct str text)
@@ -26,7 +27,7 @@ static void add_search(struct arena *arena, Cri__DNSConfig *dns, struct str doma
         CONFIG_ADD(arena, dns, searches, arena_text(arena, domain));
 }
 
-/* "ndots:5" replaces an option of the same name. */
+/* Sets an option such as "ndots:5", replacing any option with the same name. */
 static void set_option(struct arena *arena, Cri__DNSConfig *dns, struct str option)
 {
     struct str rest = option, name = {0}, other;
@@ -45,7 +46,8 @@ static void read_line(struct arena *arena, Cri__DNSConfig *dns, struct str line)
     struct str key, word;
     if (!resolv_conf_word(&line, &key) || key.p[0] == '#' || key.p[0] == ';') return;
     if (str_is(key, "nameserver") && resolv_conf_word(&line, &word)) add_server(arena, dns, word);
-    if (str_is(key, "search")) dns->n_searches = 0; /* the last line counts */
+    /* Only the last search line takes effect. */
+    if (str_is(key, "search")) dns->n_searches = 0;
     while (str_is(key, "search") && resolv_conf_word(&line, &word)) {
         if (word.p[word.n - 1] == '.') word.n--;
         add_search(arena, dns, word);
@@ -64,7 +66,7 @@ static void warn(struct buf *warning, const char *text)
     buf_printf(warning, "%s%s", warning->len ? "; " : "", text);
 }
 
-/* What listens on the machine's loopback is out of reach for pods with a network of their own. */
+/* A pod with its own network namespace cannot reach a DNS server on the machine's loopback address. */
 static void drop_loopback(Cri__DNSConfig *dns, struct buf *warning)
 {
     size_t kept = 0;
@@ -79,7 +81,7 @@ static void drop_loopback(Cri__DNSConfig *dns, struct buf *warning)
     dns->n_servers = kept;
 }
 
-/* The cluster's name server knows its Services and asks others for the rest. */
+/* The cluster's DNS server replaces the machine's, because it resolves Services and forwards all other queries. */
 static void use_cluster(const struct sandbox_plan *plan, struct arena *arena, Cri__DNSConfig *dns)
 {
     const char *domain = plan->node->cluster_domain;

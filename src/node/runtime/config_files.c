@@ -1,12 +1,13 @@
-/* The names of a pod's machine, and its /etc/hosts. */
+/* Builds a pod's hostname and its /etc/hosts. */
 #include "node/runtime/config_internal.h"
 
 enum {
     HOSTNAME_MAX = 63,
-    KERNEL_NAME_MAX = 64, /* of the kernel, for names with a domain */
+    /* The kernel's limit on the hostname, which matters when the name includes a domain. */
+    KERNEL_NAME_MAX = 64,
 };
 
-/* The name without a domain. */
+/* Returns the pod's hostname without a domain. */
 static struct str short_name(const struct pod_context *pod)
 {
     struct mp spec = mp_get(pod->body, "spec");
@@ -19,7 +20,8 @@ static struct str short_name(const struct pod_context *pod)
     return name;
 }
 
-/* Appends the name, and the domain that a pod has with spec.subdomain. False: it has none. */
+/* Appends the hostname, followed by the domain if the pod has one through spec.subdomain. Returns whether it has a
+ * domain. */
 static bool put_full_name(const struct pod_context *pod, const char *cluster_domain,
                           struct buf *out)
 {

@@ -1,4 +1,5 @@
-/* CPU, memory and huge pages of containers and pods, and who dies first when memory runs out. */
+/* Computes the CPU, memory and huge page settings of containers and pods, and the OOM scores that decide which
+ * containers are killed first when memory runs out. */
 #include "node/runtime/config_internal.h"
 
 #include "proto/object/pod.h"
@@ -7,7 +8,7 @@
 #include <stdio.h>
 
 enum {
-    SHARES_MIN = 2, /* the kernel's limits */
+    SHARES_MIN = 2, /* SHARES_MIN, SHARES_MAX and QUOTA_MIN are limits of the kernel. */
     SHARES_MAX = 262144,
     QUOTA_MIN = 1000,
     OOM_PROTECTED = -997,
@@ -17,7 +18,7 @@ enum {
 
 /* --- amounts --- */
 
-/* CPU in thousandths, all else in whole units; 0: not given. */
+/* Returns a request or limit, in millicores for CPU and in whole units otherwise, or 0 if it is not set. */
 static int64_t amount_in(struct mp resources, const char *side, const char *resource)
 {
     int64_t amount = 0;
@@ -40,8 +41,8 @@ static int64_t limit_of(const struct container_plan *plan, const char *resource)
     return own ? own : amount_in(mp_path(plan->pod->body, "spec.resources"), "limits", resource);
 }
 
-/* What the containers need together: init containers run one after the other, each beside the
- * sidecars before it. *all: every container has an amount. */
+/* Returns the combined request or limit of the pod's containers. Init containers run one at a time, each alongside the
+ * sidecars that precede it. *all is set to whether every container specifies an amount. */
 static int64_t amount_of_containers(struct mp spec, const char *side, const char *resource,
                                     bool *all)
 {
@@ -63,7 +64,8 @@ static int64_t amount_of_containers(struct mp spec, const char *side, const char
     return most > sum ? most : sum;
 }
 
-/* The same with spec.resources, which counts instead where it is given, and the overhead. */
+/* Returns the request or limit of the whole pod, including its overhead. A pod-level amount in spec.resources takes
+ * precedence over that of the containers. */
 static int64_t amount_of_pod(struct mp spec, const char *side, const char *resource, bool *all)
 {
     int64_t sum = amount_of_containers(spec, side, resource, all);
@@ -72,7 +74,7 @@ static int64_t amount_of_pod(struct mp spec, const char *side, const char *resou
     return sum ? sum_or_most(sum, amount_in(spec, "overhead", resource)) : 0;
 }
 
-/* --- what the kernel is told --- */
+/* --- values for the kernel --- */
 
 static int64_t shares_of(int64_t cpu_milli)
 {
@@ -88,7 +90,7 @@ static int64_t quota_of(int64_t cpu_milli)
     return quota < QUOTA_MIN ? QUOTA_MIN : quota;
 }
 
-/* What the pod requests beyond its containers is theirs in equal parts. */
+/* Returns each container's equal share of the memory that the pod requests beyond its containers' requests. */
 static int64_t shared_request(struct mp spec)
 {
     bool ignored;
@@ -100,7 +102,7 @@ static int64_t shared_request(struct mp spec)
     return whole && rest > 0 && sharers ? rest / sharers : 0;
 }
 
-/* The least memory that one of the containers beside a sidecar requests. */
+/* Returns the smallest memory request among the pod's regular containers. */
 static int64_t least_request(struct mp spec)
 {
     int64_t least = INT64_MAX;
@@ -111,8 +113,8 @@ static int64_t least_request(struct mp spec)
     return least;
 }
 
-/* The kernel kills the processes with the highest scores first: those of pods that requested
- * nothing, then those that use more of the memory than they requested. */
+/* The kernel kills the processes with the highest scores first. These are the processes of pods that requested nothing,
+ * followed by those that use more memory than they requested. */
 static int64_t oom_score(const struct container_plan *plan)
 {
     struct mp spec = mp_get(plan->pod->body, "spec");
@@ -122,7 +124,8 @@ static int64_t oom_score(const struct container_plan *plan)
     if (critical || !strcmp(qos, "Guaranteed")) return OOM_PROTECTED;
     if (!strcmp(qos, "BestEffort")) return OOM_FIRST;
     int64_t request = amount_in(mp_get(plan->container, "resources"), "requests", "memory");
-    if (container_is_sidecar(plan->container)) { /* it lives as long as what it serves */
+    if (container_is_sidecar(plan->container)) {
+        /* A sidecar must live as long as the containers that it serves. */
         int64_t least = least_request(spec);
         if (least > request) request = least;
     }
@@ -134,7 +137,7 @@ static int64_t oom_score(const struct container_plan *plan)
                                         : score;
 }
 
-/* "2Mi" is "2MB" to the kernel. */
+/* Converts a page size to the kernel's notation, for example "2Mi" to "2MB". */
 static char *page_size(struct arena *arena, struct str quantity)
 {
     static const char units[] = "\0KMGTP";
@@ -178,7 +181,7 @@ Cri__Resources *config_resources(const struct container_plan *plan, struct arena
     if (r->cpu_quota) r->cpu_period = CPU_PERIOD_US;
     r->memory_limit_in_bytes = limit_of(plan, "memory");
     add_huge_pages(plan, arena, r);
-    /* The OOM killer then ends the whole container, which is restarted, and not one process of it. */
+    /* This makes the OOM killer kill the whole container, which is then restarted, rather than one of its processes. */
     if (plan->node->unified)
         CONFIG_ADD(arena, r, unified, config_entry(arena, STR("memory.oom.group"), STR("1")));
     return r;

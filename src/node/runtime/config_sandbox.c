@@ -10,7 +10,8 @@ void *config_copy(struct arena *arena, const void *from, size_t size)
 
 void *config_more(struct arena *arena, void *items, size_t count, size_t size)
 {
-    if (count & (count - 1)) return items; /* the capacity is the next power of two */
+    /* The capacity is the next power of two, so there is still space. */
+    if (count & (count - 1)) return items;
     void *grown = arena_alloc(arena, (count ? 2 * count : 1) * size);
     if (count) memcpy(grown, items, count * size);
     return grown;
@@ -34,7 +35,8 @@ Cri__Int64 *config_int(struct arena *arena, struct mp value)
 
 /* --- sysctls --- */
 
-/* "net/ipv4/x" is another way to write "net.ipv4.x": the first of the two signs separates. */
+/* Normalizes a sysctl name, since "net/ipv4/x" is another way to write "net.ipv4.x". Whichever of '.' and '/' occurs
+ * first is the separator. */
 static char *sysctl_name(struct arena *arena, struct str name)
 {
     char *text = arena_text(arena, name);
@@ -45,7 +47,8 @@ static char *sysctl_name(struct arena *arena, struct str name)
 
 static int sysctl_check(const char *name, bool host_network, bool host_ipc, struct error *err)
 {
-    /* Those that have no influence on other pods. The first belongs to the IPC namespace. */
+    /* These sysctls cannot affect other pods. The first belongs to the IPC namespace, the rest to the network
+     * namespace. */
     static const char *const safe[] = {
         "kernel.shm_rmid_forced",
         "net.ipv4.ip_local_port_range",
@@ -113,7 +116,7 @@ static void add_ports(struct arena *arena, struct mp container, Cri__SandboxConf
     }
 }
 
-/* With hostNetwork the containers listen on the node's ports themselves. */
+/* With hostNetwork, no ports are mapped, because the containers listen on the node's ports directly. */
 static void add_all_ports(struct arena *arena, struct mp spec, Cri__SandboxConfig *config)
 {
     if (mp_bool(mp_get(spec, "hostNetwork"), false)) return;
@@ -143,12 +146,12 @@ static Cri__SandboxSecurityContext *sandbox_security(const struct sandbox_plan *
     s->namespace_options = config_namespaces(spec, arena);
     s->privileged = any_is_privileged(spec);
     s->run_as_user = config_int(arena, mp_get(own, "runAsUser"));
-    /* Runtimes refuse a group without a user. */
+    /* Runtimes reject a group without a user. */
     if (s->run_as_user) s->run_as_group = config_int(arena, mp_get(own, "runAsGroup"));
     if (plan->node->selinux)
         s->selinux_options = config_selinux(mp_get(own, "seLinuxOptions"), arena);
     s->supplemental_groups = config_groups(spec, arena, &s->n_supplemental_groups);
-    /* The sandbox's own process needs no more, whatever the containers have. */
+    /* The default profile is enough for the sandbox's pause process, whatever profiles the containers use. */
     s->seccomp = CONFIG_NEW(arena, Cri__SecurityProfile, CRI__SECURITY_PROFILE__INIT);
     s->seccomp->profile_type = CRI__PROFILE_TYPE__PROFILE_RUNTIME_DEFAULT;
     return s;
@@ -170,7 +173,7 @@ static Cri__SandboxLinux *sandbox_linux(const struct sandbox_plan *plan, struct 
 
 /* --- the sandbox --- */
 
-/* What the spec asks for and the runtime's interface here has no field for. */
+/* Rejects settings of the pod that this version of the CRI cannot express, and forbidden sysctls. */
 static int check_support(struct mp spec, struct error *err)
 {
     if (!mp_bool(mp_get(spec, "hostUsers"), true))
@@ -214,7 +217,7 @@ int sandbox_config_make(const struct sandbox_plan *plan, struct arena *arena,
     struct mp spec = mp_get(plan->pod->body, "spec");
     struct buf buf_auto hostname = BUF_INIT, warnings = BUF_INIT;
     int rc = check_support(spec, err);
-    /* With hostNetwork the pod keeps the node's name, and runtimes refuse another one. */
+    /* With hostNetwork, the pod keeps the node's hostname, and runtimes reject any other. */
     if (rc == 0 && !mp_bool(mp_get(spec, "hostNetwork"), false))
         rc = pod_hostname(plan->pod, plan->node->cluster_domain, &hostname, err);
     if (rc < 0) return rc;

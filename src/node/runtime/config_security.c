@@ -1,4 +1,4 @@
-/* As whom a container runs, and what the kernel lets it do. */
+/* Translates a container's securityContext, which sets the user that it runs as and what the kernel allows it to do. */
 #include "node/runtime/config_internal.h"
 
 #include "base/mem.h"
@@ -44,7 +44,7 @@ Cri__SELinuxOption *config_selinux(struct mp options, struct arena *arena)
     return s;
 }
 
-/* The container's setting, else the pod's. */
+/* Returns a field of the container's securityContext, or of the pod's if the container does not set it. */
 static struct mp setting(const struct container_plan *plan, const char *key)
 {
     struct mp own = mp_get(mp_get(plan->container, "securityContext"), key);
@@ -80,13 +80,13 @@ static int check_non_root(const struct container_plan *plan, struct error *err)
     return refuse_root(plan, err, why.data);
 }
 
-/* Without settings the image's user and group apply, which the runtime knows. */
+/* If the spec sets no user or group, the runtime applies those of the image. */
 static void set_user(const struct container_plan *plan, struct arena *arena,
                      Cri__ContainerSecurityContext *s)
 {
     s->run_as_user = config_int(arena, setting(plan, "runAsUser"));
     s->run_as_group = config_int(arena, setting(plan, "runAsGroup"));
-    if (s->run_as_group && !s->run_as_user) { /* runtimes refuse a group without a user */
+    if (s->run_as_group && !s->run_as_user) { /* Runtimes reject a group without a user. */
         if (plan->image_user && *plan->image_user) {
             s->run_as_username = arena_text(arena, str_of(plan->image_user));
         } else {
@@ -100,8 +100,8 @@ static void set_user(const struct container_plan *plan, struct arena *arena,
 
 /* --- capabilities --- */
 
-/* The runtime's form of a name: NET_RAW, also for CAP_NET_RAW. NULL: there is no such capability;
- * runtimes would ignore it, and a container keep what it was to lose. */
+/* Returns the runtime's spelling of a capability, for example NET_RAW for CAP_NET_RAW, or NULL if it is unknown.
+ * Runtimes ignore unknown names, so a container would keep a capability that the user meant to drop. */
 static char *capability_name(struct arena *arena, struct str name)
 {
     static const char known[] =
@@ -182,7 +182,8 @@ static int set_seccomp(const struct container_plan *plan, struct arena *arena,
     return 0;
 }
 
-/* The annotation that clients used before the field: runtime/default, unconfined, localhost/NAME. */
+/* Returns the legacy annotation that predates the appArmorProfile field. Its value is runtime/default, unconfined or
+ * localhost/NAME. */
 static struct str apparmor_annotation(const struct container_plan *plan)
 {
     struct buf buf_auto key = BUF_INIT;
@@ -192,7 +193,8 @@ static struct str apparmor_annotation(const struct container_plan *plan)
     return mp_str(mp_get_str(annotations, buf_str(&key)));
 }
 
-/* No profile is left out, not sent empty: runtimes then use their own where the kernel can. */
+/* If the spec names no profile, the field is omitted rather than sent empty. Runtimes then apply their default profile
+ * if the kernel supports AppArmor. */
 static int set_apparmor(const struct container_plan *plan, struct arena *arena,
                         Cri__ContainerSecurityContext *s, struct error *err)
 {
@@ -219,9 +221,10 @@ static int set_apparmor(const struct container_plan *plan, struct arena *arena,
     return 0;
 }
 
-/* --- all of it --- */
+/* --- the whole security context --- */
 
-/* What of /proc and /sys tells about the machine or changes it. An empty list hides nothing. */
+/* Masks or write-protects the parts of /proc and /sys that expose or change the machine. The lists must be sent,
+ * because an empty list hides nothing. */
 static void set_paths(const struct container_plan *plan, struct arena *arena,
                       Cri__ContainerSecurityContext *s)
 {

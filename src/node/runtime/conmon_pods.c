@@ -37,7 +37,7 @@ static void container_delete(const char *path, const char *name, const void *roo
     }
 }
 
-/* Removes the group of a pod below one hierarchy. */
+/* Removes a pod's cgroup from one cgroup hierarchy. */
 static void hierarchy_clean(const char *path, const char *name, const void *uid)
 {
     (void)name;

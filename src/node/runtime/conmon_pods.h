@@ -1,10 +1,10 @@
-/* Ends containers of agents that used no runtime interface: they ran runc or crun under conmon. A
- * newer agent with the same directory starts their pods again. */
+/* Cleans up after older node agents, which ran runc or crun under conmon instead of using the CRI. A newer agent that
+ * uses the same directory then starts their pods again. */
 #ifndef LOGSHIP_NODE_RUNTIME_CONMON_PODS_H
 #define LOGSHIP_NODE_RUNTIME_CONMON_PODS_H
 
-/* Removes their containers, mounts, namespaces, cgroups and addresses; none is fine. dir: the node's,
- * without links. Blocking. */
+/* Removes the containers, mounts, namespaces, cgroups and addresses that an older agent left behind, if there are any.
+ * `dir` is the node's directory, with symbolic links resolved. The call blocks. */
 void conmon_pods_end(const char *dir);
 
 #endif

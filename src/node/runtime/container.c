@@ -1,4 +1,4 @@
-/* Starts containers. */
+/* Creates and starts containers through the CRI. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* What the start of one container puts together. */
+/* The state that is collected while starting one container. */
 struct launch {
     const struct runtime_pod *p;
     struct pod_environment v;
@@ -20,13 +20,14 @@ struct launch {
     unsigned attempt;
     struct arena *arena;
     struct image image;
-    struct str awaited; /* the name of the image that is looked for: its own, or that of a volume */
+    /* The name of the image being fetched, which is either the container's or that of an image volume. */
+    struct str awaited;
     struct pod_env env;
     struct container_mount *mounts;
     size_t mount_count;
     struct container_device *devices;
     size_t device_count;
-    char target[WORKER_ID]; /* the id of targetContainerName's container */
+    char target[WORKER_ID]; /* The ID of the container that targetContainerName refers to. */
 };
 
 static void launch_event(const struct launch *l, bool warning, const char *reason,
@@ -43,7 +44,7 @@ static void launch_event(const struct launch *l, bool warning, const char *reaso
     l->p->event(l->p->ctx, name, warning, reason, text.data);
 }
 
-/* --- what is left of earlier runs --- */
+/* --- leftovers of earlier runs --- */
 
 static void remove_container(const struct runtime_pod *p, char *id)
 {
@@ -52,7 +53,8 @@ static void remove_container(const struct runtime_pod *p, char *id)
     (void)cri_call(p->runtime->cri, CRI_REMOVE_CONTAINER, &request, NULL, NULL, NULL);
 }
 
-/* An agent that ended right after the start did not learn of it. */
+/* Returns whether `c` is the run that is about to be started. That happens if the node agent exited right after
+ * starting it, before it saw the result. */
 static bool is_this_run(const struct launch *l, const Cri__ContainerListItem *c)
 {
     char hash[16];
@@ -66,9 +68,9 @@ static bool is_this_run(const struct launch *l, const Cri__ContainerListItem *c)
     return false;
 }
 
-/* Removes earlier runs of the container, whose ends are known, and what a start that was cut short
- * has left: its name would be taken. If the container runs already, out has its id. Finds also the
- * container whose processes an ephemeral one wants to see. */
+/* Removes earlier runs of the container, whose exits are already known, and the remains of an interrupted start, whose
+ * name would conflict. If the container is already running, its ID is stored in `out`. This also looks up the target
+ * container of an ephemeral container. */
 static int remove_earlier_runs(struct launch *l, struct container_made *out, struct error *err)
 {
     struct str target = mp_str(mp_get(l->spec, "targetContainerName"));
@@ -97,7 +99,7 @@ static int remove_earlier_runs(struct launch *l, struct container_made *out, str
     return rc;
 }
 
-/* Keeps the log of the run before, for `kubectl logs --previous`. */
+/* Removes the logs of older runs, but keeps that of the previous run for `kubectl logs --previous`. */
 static void remove_old_logs(const char *dir, unsigned attempt)
 {
     DIR *d = opendir(dir);
@@ -169,7 +171,7 @@ static int launch_mounts(struct launch *l, struct error *err)
     return termination_file_make(file, err);
 }
 
-/* Persistent volumes with volumeMode Block. */
+/* Resolves the container's volumeDevices, which are persistent volumes with volumeMode Block. */
 static int launch_devices(struct launch *l, struct error *err)
 {
     struct mp list = mp_get(l->spec, "volumeDevices");
@@ -191,7 +193,7 @@ static int launch_devices(struct launch *l, struct error *err)
 
 /* --- the start --- */
 
-/* Both take long for large images. */
+/* Reports that an image is being pulled or unpacked, because both take a long time for large images. */
 static void launch_on_image(void *ctx, const char *layout)
 {
     const struct launch *l = ctx;
@@ -202,7 +204,7 @@ static void launch_on_image(void *ctx, const char *layout)
     l->p->waits(l->p->ctx, arena_text(l->arena, l->name), text);
 }
 
-/* `wanted` has the fields image and imagePullPolicy. */
+/* `wanted` is a map with the fields image and imagePullPolicy. */
 static int launch_image(struct launch *l, struct mp wanted, struct image *out, const char **reason,
                         struct error *err)
 {
@@ -312,7 +314,7 @@ static bool is_cancelled(const struct runtime_pod *p)
     return p->cancel > 0 && poll(&fd, 1, 0) > 0;
 }
 
-/* The hook holds up the pod's next step; if it fails, the container is ended. */
+/* The postStart hook blocks the pod's next step. If the hook fails, the container is stopped. */
 static void run_post_start(const struct launch *l, const char *id)
 {
     struct buf buf_auto text = BUF_INIT;
@@ -328,7 +330,8 @@ static void run_post_start(const struct launch *l, const char *id)
         .cancel = l->p->cancel,
     };
     bool good = probe_run(&call, &text) == PROBE_GOOD;
-    if (good || is_cancelled(l->p)) return; /* the pod ends: the container gets its time then */
+    /* If the pod is terminating, that stops the container with its grace period. */
+    if (good || is_cancelled(l->p)) return;
     launch_event(l, true, "FailedPostStartHook", "PostStartHook failed");
     int64_t grace_s = mp_i64(mp_path(l->v.context.body, "spec.terminationGracePeriodSeconds"), 30);
     const struct container_to_stop stop = {arena_text(l->arena, l->name), id,

@@ -1,7 +1,8 @@
 /* Changes the CPU and memory of running containers and of their pod's cgroup. */
 #include "node/runtime/runtime_internal.h"
 
-/* Below what a group uses, a new limit would make the kernel kill its processes at once. */
+/* Rejects a memory limit below the cgroup's current usage, which would make the kernel kill its processes
+ * immediately. */
 static int memory_check(const struct cgroups *c, const char *path, int64_t limit, const char *whose,
                         struct error *err)
 {
@@ -35,7 +36,7 @@ static int container_update(const struct runtime_pod *p, const struct pod_contex
     int rc =
         memory_check(&r->cgroups, path.data, resources->memory_limit_in_bytes, whose.data, err);
     if (rc < 0) return rc;
-    /* Runtimes leave a limit as it is when they get 0, so one that was set to zero is lifted. */
+    /* Runtimes treat 0 as "leave unchanged", so a limit that was removed must be lifted explicitly. */
     cgroup_read_details(&r->cgroups, path.data, &now);
     if (!resources->memory_limit_in_bytes && now.memory_limit)
         resources->memory_limit_in_bytes = CGROUP_UNLIMITED;
@@ -45,8 +46,8 @@ static int container_update(const struct runtime_pod *p, const struct pod_contex
     return error_wrap(err, rc, "failed to update the resources of %s", whose.data);
 }
 
-/* Returns the value to write for a limit that may only grow, or 0 to leave it as it is. A limit of
- * 0 is none. */
+/* Returns the value to write for a limit that may only grow, or 0 to leave it unchanged. In the arguments, 0 means
+ * unlimited. */
 static int64_t limit_if_larger(int64_t wanted, uint64_t now)
 {
     if (!now) return 0;
@@ -64,8 +65,8 @@ static int pod_cgroup_grow(const struct cgroups *c, const char *path,
     return cgroup_make(c, path, &larger, err);
 }
 
-/* The pod's cgroup grows before its containers and shrinks after them, because the kernel refuses
- * a CPU limit above that of the parent, and enforces the parent's memory limit. */
+/* The pod's cgroup grows before its containers and shrinks after them, because the kernel rejects a CPU limit above
+ * that of the parent, and enforces the parent's memory limit. */
 int runtime_resize(const struct runtime_pod *p, struct container_to_resize *list, size_t count,
                    struct error *err)
 {

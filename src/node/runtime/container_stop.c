@@ -1,4 +1,4 @@
-/* Ends containers: preStop hooks, then the signal, then the kill. */
+/* Stops containers by running their preStop hooks, sending the stop signal, and finally killing them. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/clock.h"
@@ -39,7 +39,7 @@ static void run_pre_stop(const struct stop *s)
         p->event(p->ctx, s->container->name, true, "FailedPreStopHook", "PreStopHook failed");
 }
 
-/* The hook counts against the grace period, but the container gets some time after it. */
+/* The preStop hook counts against the grace period, but the container still gets STOP_AT_LEAST_MS afterwards. */
 static void *stop_one(void *arg)
 {
     const struct stop *s = arg;
@@ -70,7 +70,7 @@ void runtime_stop(const struct runtime_pod *p, const struct container_to_stop *l
         mem_auto char *text = mem_printf("Stopping container %s", list[i].name);
         p->event(p->ctx, list[i].name, false, "Killing", list[i].why ? list[i].why : text);
         stops[i] = (struct stop){.p = p, .container = &list[i], .grace_ms = grace_ms};
-        if (i + 1 < count) /* the last one is ended by this thread */
+        if (i + 1 < count) /* The calling thread stops the last container itself. */
             stops[i].threaded = pthread_create(&stops[i].thread, NULL, stop_one, &stops[i]) == 0;
         if (!stops[i].threaded) stop_one(&stops[i]);
     }

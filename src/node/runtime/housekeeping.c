@@ -24,7 +24,7 @@ static int compare_names(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* The rotated files of one run, the oldest first: their names have the time. */
+/* Lists the rotated log files of one run. Their names contain the time, so sorting puts the oldest first. */
 static size_t rotated_list(const char *dir, const char *prefix, char ***out)
 {
     DIR *d = opendir(dir);
@@ -42,7 +42,7 @@ static size_t rotated_list(const char *dir, const char *prefix, char ***out)
     return count;
 }
 
-/* Removes the oldest files, and compresses all but the newest, which somebody may still follow. */
+/* Removes the oldest files, and compresses all but the newest, which a client may still be following. */
 static void rotated_tidy(const char *dir, const char *prefix)
 {
     char **names;
@@ -85,7 +85,7 @@ void runtime_rotate_log(const struct runtime_pod *p, const char *container, unsi
     rotated_tidy(dir, prefix);
 }
 
-/* --- what runs short --- */
+/* --- resources for eviction --- */
 
 static int64_t memory_line(struct str text, const char *name)
 {
@@ -111,7 +111,7 @@ static void disk_state(const char *path, struct machine_state *out, enum evictio
     out->available[inodes] = (int64_t)disk.f_favail;
 }
 
-/* The fourth word of /proc/loadavg is "running/all threads". */
+/* The fourth field of /proc/loadavg has the form RUNNING/TOTAL, and counts threads. */
 static void process_state(struct machine_state *out)
 {
     struct buf buf_auto load = BUF_INIT, max = BUF_INIT;
@@ -142,7 +142,8 @@ void runtime_machine_state(const struct runtime *r, struct machine_state *out)
 void runtime_collect_images(struct runtime *r, bool all)
 {
     struct error err = {0};
-    if (!r->own) return; /* others may use them too, and their owner collects them */
+    /* Others may use the images of a shared runtime, and its owner collects them. */
+    if (!r->own) return;
     containerd_trim_log(r->dir);
     int64_t freed = images_collect(r->images, all, &err);
     if (freed < 0)

@@ -1,35 +1,36 @@
-/* What a node does now and then for its runtime: rotates logs, collects images, and measures what
- * runs short. Blocking, for worker threads. */
+/* The node's periodic maintenance of its container runtime: rotating logs, garbage-collecting images, and measuring
+ * resources for eviction. All functions block and are meant for worker threads. */
 #ifndef LOGSHIP_NODE_RUNTIME_HOUSEKEEPING_H
 #define LOGSHIP_NODE_RUNTIME_HOUSEKEEPING_H
 
 #include "node/pod/eviction.h"
 #include "node/runtime/runtime.h"
 
-/* Begins a new log file if a running container's has grown beyond 10 MiB. The old ones are renamed to
- * N.log.YYYYMMDD-HHMMSS and compressed, all but the newest; five files stay in all. */
+/* Rotates the log of a running container if it has grown beyond 10 MiB. Old files are renamed to N.log.YYYYMMDD-HHMMSS,
+ * and all but the newest of them are compressed. Five files are kept in total. */
 void runtime_rotate_log(const struct runtime_pod *p, const char *container, unsigned attempt,
                         const char *id);
-/* Fills in what can be measured. */
+/* Measures the machine's memory, disks and process IDs for eviction. A resource that cannot be measured gets a capacity
+ * of 0. */
 void runtime_machine_state(const struct runtime *r, struct machine_state *out);
-/* Removes images that nobody uses if the disk is rather full; all: in any case. */
+/* Removes unused images if the disk is nearly full, or regardless of the disk usage if `all` is set. */
 void runtime_collect_images(struct runtime *r, bool all);
-/* Pods with requests compete as a group against those without: gives both groups their shares of the
- * processor, and all pods together their limits. Other nodes of this machine have pods there, too. */
+/* Updates the CPU shares of the Burstable and BestEffort cgroups, which compete as groups, and the limits of all pods
+ * together. These cgroups also hold the pods of other nodes on this machine. */
 void runtime_update_cgroups(const struct runtime *r);
-/* Deletes data of persistent volumes whose claims are gone, as their reclaim policy says. */
+/* Deletes the data of persistent volumes whose claims are gone, if their reclaim policy requires it. */
 void runtime_reclaim_volumes(struct runtime *r);
 
-/* What each container has written to its own file system, by its id. */
+/* The number of bytes that a container has written to its writable layer. */
 struct container_disk {
     char id[WORKER_ID];
     int64_t bytes;
 };
-/* *out: mem_free. */
+/* Returns the disk usage of this node's containers. The caller frees *out with mem_free. */
 int runtime_list_disk(struct runtime *r, struct container_disk **out, size_t *count,
                       struct error *err);
-/* What a pod's emptyDir volumes and logs take. *over: the first volume above its sizeLimit
- * (mem_free), or NULL. */
+/* Returns the bytes that a pod's emptyDir volumes and logs use on disk. *over is set to the name of the first volume
+ * that exceeds its sizeLimit, or to NULL. The caller frees it with mem_free. */
 int64_t runtime_pod_disk(const struct runtime_pod *p, char **over);
 
 #endif

@@ -21,9 +21,10 @@
 #endif
 
 enum {
-    READS = 5, /* while somebody writes the file */
+    /* The number of attempts to parse a file, since another process may be writing it. */
+    READS = 5,
     READ_PAUSE_MS = 20,
-    INDEX_DEPTH = 3, /* an index may hold others */
+    INDEX_DEPTH = 3, /* The maximum depth of nested image indexes. */
 };
 
 /* --- finding --- */
@@ -43,7 +44,8 @@ static int json_read(const char *path, struct buf *out, struct error *err)
     return error_wrap(err, rc, "%s", path);
 }
 
-/* "sha256:0123..." -> "blobs/sha256/0123...", its place in the layout; NULL: it is no digest. */
+/* Converts a digest such as "sha256:0123..." to its path in the layout, "blobs/sha256/0123...". Returns NULL if the
+ * digest is invalid. */
 static char *blob_name(struct str digest)
 {
     struct str hex = digest, algorithm;
@@ -63,7 +65,7 @@ static int blob_read(const char *layout, struct str digest, struct buf *out, str
     return rc == E_NOTFOUND ? error_set(err, E_CORRUPT, "%s is missing", path) : rc;
 }
 
-/* Most entries of a layout name no platform. */
+/* An entry without a platform matches, because most entries of a layout have none. */
 static bool fits_machine(struct mp entry)
 {
     struct mp platform = mp_get(entry, "platform");
@@ -112,8 +114,8 @@ int layout_find(const char *layout, const char *full, struct layout_image *out, 
 
 /* --- importing --- */
 
-/* containerd takes a layout in a tar archive. It gets one with this image alone, under its full name:
- * an index of our own, and the blobs from the user's directory. */
+/* containerd imports a layout as a tar archive. Ours contains only this image, under its full name. It consists of the
+ * index written here and the blobs from the user's directory. */
 static void index_write(const struct layout_image *image, const struct buf *raw, struct mp manifest,
                         const char *full, struct buf *json)
 {
@@ -125,7 +127,7 @@ static void index_write(const struct layout_image *image, const struct buf *raw,
     record_write_json(json, RECORD(FIELD_INT("schemaVersion", 2), FIELD_ARRAY("manifests", entry)));
 }
 
-/* The names of the files that make up the image; NULL: one of its digests is none. */
+/* Returns the names of the files that make up the image. An element is NULL if its digest is invalid. */
 static char **blobs_list(const struct layout_image *image, struct mp manifest, size_t *count)
 {
     struct mp layers = mp_get(manifest, "layers");

@@ -1,5 +1,5 @@
-/* Images in the node's OCI layout: a directory that scripts/make-image, umoci and skopeo write. It
- * may change at any time. Blocking. */
+/* Finds and imports images from the node's OCI image layout, a directory that scripts/make-image, umoci or skopeo
+ * writes. The directory may change at any time. All functions block. */
 #ifndef LOGSHIP_NODE_RUNTIME_IMAGE_LAYOUT_H
 #define LOGSHIP_NODE_RUNTIME_IMAGE_LAYOUT_H
 
@@ -8,16 +8,21 @@
 
 enum {
     IMAGE_DIGEST = 160,
-    IMAGE_MS = 15 * 60 * 1000, /* for a large image to be copied or unpacked on a busy machine */
+    /* The timeout for copying or unpacking an image, which allows for a large image on a busy machine. */
+    IMAGE_MS = 15 * 60 * 1000,
 };
 
 struct layout_image {
-    char manifest[IMAGE_DIGEST]; /* for this machine's processor */
-    char id[IMAGE_DIGEST];       /* the digest of its configuration: the image's id in a runtime */
+    /* The digest of the manifest for this machine's CPU architecture. */
+    char manifest[IMAGE_DIGEST];
+    /* The digest of the image's configuration, which runtimes use as the image ID. */
+    char id[IMAGE_DIGEST];
 };
-/* full: as image_name_full makes it. E_NOTFOUND: the layout does not have it, or there is none. */
+/* Looks up an image in the layout by its full name, as returned by image_name_full. Returns E_NOTFOUND if the image or
+ * the layout does not exist. */
 int layout_find(const char *layout, const char *full, struct layout_image *out, struct error *err);
-/* Copies it into the runtime's store, which must be containerd's. cancel: as in struct exec_options. */
+/* Copies the image into the image store of the runtime, which must be containerd. `cancel` works as in struct
+ * exec_options. */
 int layout_import(const char *layout, const struct layout_image *image, const char *full,
                   const struct cri *cri, int cancel, struct error *err);
 

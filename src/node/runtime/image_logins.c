@@ -7,9 +7,10 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 
-#define DOCKER_HUB "index.docker.io" /* what `docker login` calls it */
+/* This is the name that `docker login` uses for Docker Hub. */
+#define DOCKER_HUB "index.docker.io"
 
-/* "https://registry.example/v2/team" -> "registry.example/team" */
+/* Strips the scheme and API version, so that "https://registry.example/v2/team" becomes "registry.example/team". */
 static char *place_of(struct str url)
 {
     static const char *const schemes[] = {"https://", "http://"}, *const versions[] = {"/v1/",
@@ -27,7 +28,7 @@ static char *place_of(struct str url)
     return mem_printf("%.*s%.*s", STR_ARGS(host), STR_ARGS(path));
 }
 
-/* "user:password" in Base64, often without its padding. */
+/* Decodes an `auth` field, which is "user:password" in base64 and often lacks its padding. */
 static bool auth_decode(struct str auth, struct buf *out)
 {
     mem_auto char *padded =
@@ -53,8 +54,8 @@ static void login_add(struct image_logins *l, struct str url, struct mp entry)
                              .password = mem_strndup(password.n ? password.p : "", password.n)};
 }
 
-/* Secrets of the type kubernetes.io/dockerconfigjson have the entries below "auths", those of the
- * older type kubernetes.io/dockercfg at the top. */
+/* Secrets of type kubernetes.io/dockerconfigjson have their entries under "auths", while those of the older type
+ * kubernetes.io/dockercfg have them at the top level. */
 static void secret_read(const struct pod_context *pod, struct str name, struct image_logins *l)
 {
     static const struct {
@@ -81,7 +82,7 @@ static struct str cut_path(struct str *place)
     return host;
 }
 
-/* "*.example.com" fits "eu.example.com": each part of a host may be a pattern. Ports are equal. */
+/* Each label of the host may be a glob, so "*.example.com" matches "eu.example.com". The ports must be equal. */
 static bool host_fits(struct str pattern, struct str host)
 {
     struct str pattern_name, name;
@@ -115,7 +116,7 @@ static void login_free(struct image_login *l)
     mem_free(l->place), mem_free(l->username), mem_free(l->password);
 }
 
-/* Keeps the logins for the image, or, if `hub`, those for Docker Hub. */
+/* Keeps only the credentials that match the image, or only those for Docker Hub if `hub` is set. */
 static void logins_keep(struct image_logins *l, const char *full, bool hub)
 {
     size_t kept = 0;

@@ -1,20 +1,21 @@
-/* Users and passwords for registries, from a pod's imagePullSecrets. Which of them fit an image is
- * decided as kubelets do it. Pure. */
+/* Reads registry credentials from a pod's imagePullSecrets, and matches them against an image by the kubelet's rules.
+ * It does no I/O. */
 #ifndef LOGSHIP_NODE_RUNTIME_IMAGE_LOGINS_H
 #define LOGSHIP_NODE_RUNTIME_IMAGE_LOGINS_H
 
 #include "node/pod/pod_env.h"
 
 struct image_login {
-    char *place; /* "registry.example:5000/team": the registry, perhaps with a path */
+    char *place; /* The registry with an optional path, such as "registry.example:5000/team". */
     char *username, *password;
 };
 struct image_logins {
-    struct image_login *items; /* those to try, the longest place first */
+    /* The credentials to try, with the most specific `place` first. */
+    struct image_login *items;
     size_t count, cap;
 };
-/* full: the image's full name (image_name.h). Secrets that are missing or damaged are skipped: the
- * image may be public. */
+/* Finds the credentials for the image with the full name `full` (see image_name.h). Missing or malformed Secrets are
+ * skipped, because the image may be public. */
 void image_logins_find(const struct pod_context *pod, const char *full, struct image_logins *out);
 void image_logins_free(struct image_logins *l);
 

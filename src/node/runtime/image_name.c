@@ -6,7 +6,7 @@
 
 enum { NAME_MAX_LENGTH = 255, TAG_MAX = 128 };
 
-/* The parts of a name: "docker.io", "library/busybox", "latest", "sha256:...". */
+/* The parts of an image name, such as "docker.io", "library/busybox", "latest" and "sha256:...". */
 struct image_name {
     struct str domain, path, tag, digest;
 };
@@ -23,7 +23,8 @@ static bool is_low(char c)
     return islower((unsigned char)c) || isdigit((unsigned char)c);
 }
 
-/* Small letters and digits, with one dot, one or two underscores, or hyphens between them. */
+/* A path component consists of lowercase letters and digits, which may be separated by one dot, one or two underscores,
+ * or any number of hyphens. */
 static bool is_path_part(struct str s)
 {
     if (!s.n || !is_low(s.p[0]) || !is_low(s.p[s.n - 1])) return false;
@@ -77,7 +78,7 @@ static bool is_digest(struct str digest)
     return length && digest.n == length;
 }
 
-/* The first part is a registry if it looks like a host, else a part of a path on Docker Hub. */
+/* The first component is a registry if it looks like a host name. Otherwise it is part of a path on Docker Hub. */
 static void name_split(struct str name, struct image_name *out)
 {
     *out = (struct image_name){.path = name};
@@ -138,7 +139,7 @@ struct str image_name_digest(const char *full)
     return at ? str_of(at + 1) : (struct str){0};
 }
 
-/* Without the parts that images of this machine may lack. */
+/* Strips the registry prefixes that the names of locally built images may omit. */
 static struct str name_short(struct str name)
 {
     static const char *const prefixes[] = {"docker.io/library/", "docker.io/", "localhost/"};

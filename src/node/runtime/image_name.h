@@ -1,18 +1,19 @@
-/* Names of images, as registries and runtimes have them: REGISTRY/PATH:TAG or REGISTRY/PATH@DIGEST.
- * Pure. */
+/* Parses and normalizes image names to the form that registries and runtimes use, REGISTRY/PATH:TAG or
+ * REGISTRY/PATH@DIGEST. It does no I/O. */
 #ifndef LOGSHIP_NODE_RUNTIME_IMAGE_NAME_H
 #define LOGSHIP_NODE_RUNTIME_IMAGE_NAME_H
 
 #include "base/error.h"
 #include "base/str.h"
 
-/* "busybox" -> "docker.io/library/busybox:latest"; mem_free. The error is a kubelet's text. */
+/* Expands an image name to its full form, for example "busybox" to "docker.io/library/busybox:latest". The caller frees
+ * *out with mem_free. The error message matches the kubelet's. */
 int image_name_full(struct str name, char **out, struct error *err);
-/* "sha256:..." of a full name that has a digest, or empty. */
+/* Returns the digest ("sha256:...") of a full name, or an empty string if it has none. */
 struct str image_name_digest(const char *full);
-/* Does the name that an image has in a node's OCI layout mean this full name? Tags of a layout may
- * have neither / nor :, so "busybox_new" is also "busybox:new"; and an image that was made on this
- * machine is found with and without "localhost/" or "docker.io/" in front. */
+/* Returns whether `tag`, the name of an image in the node's OCI layout, refers to the full name `full`. A tag may have
+ * '_' in place of '/' or ':', so "busybox_new" also matches "busybox:new". A locally built image matches with or
+ * without the prefix "localhost/" or "docker.io/". */
 bool image_name_is_tag(const char *full, struct str tag);
 
 #endif

@@ -1,9 +1,8 @@
-/* Volumes of the type `image`, on any version of containerd.
+/* Implements volumes of type `image` in a way that works on any version of containerd.
  *
- * For each one the node creates a container from the image in the pod's sandbox and never starts
- * it. The root file system of this holder is mounted read-only as the volume. The holder keeps the
- * image from being collected, and the runtime removes it with the sandbox, so nothing is left if
- * the agent ends at a bad moment. */
+ * For each volume, the node creates a "holder" container from the image in the pod's sandbox, and never starts it. The
+ * holder's root file system is mounted read-only as the volume. The holder protects the image from garbage collection,
+ * and the runtime removes it with the sandbox, so nothing leaks if the node agent crashes. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
@@ -18,8 +17,9 @@
 struct holder {
     const struct runtime_pod *p;
     const struct pod_environment *v;
-    char *name;         /* It has a dot, which the name of no real container has. */
-    char id[WORKER_ID]; /* empty if there is none */
+    /* The holder's name contains a dot, so it cannot collide with that of a real container. */
+    char *name;
+    char id[WORKER_ID]; /* The holder's container ID, or empty if it does not exist. */
 };
 
 static int holder_find(struct holder *h, struct error *err)
@@ -39,7 +39,7 @@ static int holder_find(struct holder *h, struct error *err)
     return rc;
 }
 
-/* The command and the user are given because an image with only data may have neither. */
+/* The command and the user are set explicitly, because a data-only image may define neither. */
 static Cri__ContainerConfig *holder_config(const struct holder *h, const char *image,
                                            struct arena *arena)
 {
@@ -107,7 +107,7 @@ static int image_volume_mount(const struct image_volume_request *request, struct
                          r->name);
     int rc = holder_find(&h, err);
     if (rc < 0 || (h.id[0] && mount_points_has(path))) return rc;
-    mount_remove(path); /* This may be the image of an earlier sandbox. */
+    mount_remove(path); /* The image of an earlier sandbox may still be mounted here. */
     if (!h.id[0]) rc = holder_make(&h, request, source, reason, err);
     if (rc == 0) rc = path_make_dir(path, 0755, err);
     return rc < 0 ? rc : snapshot_mount(r->cri, h.id, path, err);

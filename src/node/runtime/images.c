@@ -162,7 +162,7 @@ static int image_find(struct images *im, const struct image_params *w, struct im
     return rc == E_NOTFOUND ? error_set(err, rc, "%s was removed just now", w->full) : rc;
 }
 
-/* As the masters' defaults, for objects that came without them. */
+/* Applies the same default as the API server, for pods that arrive without an imagePullPolicy. */
 static struct str policy_of(struct mp container, const char *full)
 {
     struct str policy = mp_str(mp_get(container, "imagePullPolicy"));

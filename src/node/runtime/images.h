@@ -1,5 +1,6 @@
-/* Images for containers: from the runtime's store, from the node's OCI layout (--images), or pulled
- * from a registry, as imagePullPolicy says. Blocking; several threads at a time. */
+/* Provides the images for containers. An image comes from the runtime's image store, from the node's OCI layout
+ * (--images), or from a registry, according to imagePullPolicy. The functions block, and several threads may call them
+ * concurrently. */
 #ifndef LOGSHIP_NODE_RUNTIME_IMAGES_H
 #define LOGSHIP_NODE_RUNTIME_IMAGES_H
 
@@ -7,37 +8,39 @@
 #include "node/pod/pod_env.h"
 
 struct images;
-/* layout: an OCI layout directory, whose images take precedence over those of registries; it may be
- * missing, and change at any time. */
+/* `layout` is an OCI layout directory whose images take precedence over those in registries. It need not exist, and may
+ * change at any time. */
 struct images *images_new(const struct cri *cri, const char *layout);
 void images_free(struct images *i);
 
 struct image {
-    char *ref;      /* its id, for ContainerConfig.image */
-    bool has_uid;   /* the image's user is a number */
-    int64_t uid;    /* else 0, if it names none */
-    char *username; /* or a name; "" */
+    char *ref;      /* The image's ID, for ContainerConfig.image. */
+    bool has_uid;   /* The image specifies its user as a number. */
+    int64_t uid;    /* The numeric user if has_uid is set, and 0 otherwise. */
+    char *username; /* The image's user if it is specified by name, and "" otherwise. */
 };
 struct image_request {
     const struct pod_context *pod;
-    struct mp container; /* an element of spec.containers */
-    int cancel;          /* as in struct cri_options */
-    /* Called before it is copied from this layout, or pulled from a registry (NULL); may be NULL. */
+    /* An element of spec.containers, or another map with `image` and `imagePullPolicy`. */
+    struct mp container;
+    int cancel; /* A file descriptor that cancels the request, as in struct cri_options. */
+    /* Called before the image is copied from the OCI layout `layout`, or pulled from a registry if `layout` is NULL.
+     * The callback is optional. */
     void (*bringing)(void *ctx, const char *layout);
     void *ctx;
 };
-/* Finds the image, or pulls it with the pod's imagePullSecrets (the Secrets are in pod->needs).
- * On failure *reason is one of Kubernetes' (ErrImagePull,
- * ErrImageNeverPull, ImageInspectError, InvalidImageName), and the error has the text for the
- * container's status. *pulled: how long it took in ms to bring the image, 0: it was there. */
+/* Finds the image, or pulls it with the pod's imagePullSecrets, which are taken from pod->needs. *pulled is set to the
+ * milliseconds spent fetching the image, or to 0 if it was already present. On failure, *reason is a Kubernetes waiting
+ * reason (ErrImagePull, ErrImageNeverPull, ImageInspectError or InvalidImageName), and the error has the message for
+ * the container's status. */
 int images_get(struct images *i, const struct image_request *request, struct image *out,
                unsigned *pulled, const char **reason, struct error *err);
 void image_free(struct image *i);
 
-/* Removes images that no container uses, oldest use first, if the disk is fuller than a kubelet
- * allows (85 %), down to 80 %; force: all of them. Spares those that came or were used in the last
- * two minutes, and the image of pods' first process. Returns the bytes freed, or E_*; E_FULL: it
- * could not free enough. */
+/* Removes images that no container uses, least recently used first. Like the kubelet, it starts when the disk is 85%
+ * full and stops at 80%; with `force`, it removes all unused images. It spares the pause image and images that arrived
+ * or were used in the last two minutes. Returns the number of bytes freed or a negative error code, which is E_FULL if
+ * it could not free enough. */
 int64_t images_collect(struct images *i, bool force, struct error *err);
 
 #endif

@@ -1,5 +1,5 @@
-/* Copies images from the node's layout into containerd's store, and unpacks them there. containerd would unpack
- * an image for each container that is created from it, within the time for that. */
+/* Copies images from the node's OCI layout into containerd's image store and unpacks them there. Otherwise containerd
+ * would unpack the image for each container that is created from it, within the timeout of that call. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -20,7 +20,7 @@ static bool image_is(const struct images *im, const char *name, const char *id)
     return same;
 }
 
-/* The runtime notices changes of its store a moment later. */
+/* Waits until the image is visible, because the runtime notices changes to its store only after a short delay. */
 static int image_await(const struct images *im, const char *name, const char *id, struct error *err)
 {
     for (unsigned waited = 0; waited < NOTICE_MS; waited += NOTICE_STEP_MS) {
@@ -31,7 +31,7 @@ static int image_await(const struct images *im, const char *name, const char *id
                      name);
 }
 
-/* Gives an image of the store one more name. */
+/* Adds another name to an image that is already in the store. */
 static int image_tag(const struct images *im, const char *id, const char *name, struct error *err)
 {
     return exec_run(EXEC("ctr", "--address", cri_socket(im->cri), "--namespace", "k8s.io", "images",
@@ -39,7 +39,7 @@ static int image_tag(const struct images *im, const char *id, const char *name, 
                     NULL, NULL, err);
 }
 
-/* Other runtimes keep their images in places of their own. */
+/* Only containerd can import from the layout, because other runtimes store their images elsewhere. */
 static int layout_is_of_use(const struct images *im, const char *full, struct error *err)
 {
     Cri__VersionRequest request = CRI__VERSION_REQUEST__INIT;
@@ -56,8 +56,8 @@ static int layout_is_of_use(const struct images *im, const char *full, struct er
 
 /* --- unpacking --- */
 
-/* "overlayfs", from the directory where containerd unpacks images; NULL: it cannot be told, or the runtime is
- * another one. mem_free. */
+/* Returns the name of containerd's snapshotter, such as "overlayfs", derived from the directory where it unpacks
+ * images. Returns NULL if that fails or the runtime is not containerd. The caller frees the result with mem_free. */
 static char *snapshotter_name(const struct images *im)
 {
     static const char plugin[] = "/io.containerd.snapshotter.v1.";
@@ -72,7 +72,7 @@ static char *snapshotter_name(const struct images *im)
     return name;
 }
 
-/* Without this, the container's creation still does it. */
+/* Unpacking in advance is best effort, because creating the container also unpacks the image. */
 static int image_unpack(const struct images *im, const struct layout_image *image, int cancel,
                         struct error *err)
 {
@@ -87,7 +87,7 @@ static int image_unpack(const struct images *im, const struct layout_image *imag
     return 0;
 }
 
-/* --- one thread an image --- */
+/* --- one thread per image --- */
 
 static bool is_cancelled(int cancel)
 {
@@ -95,7 +95,7 @@ static bool is_cancelled(int cancel)
     return cancel > 0 && poll(&fd, 1, 0) > 0;
 }
 
-/* Waits while another thread brings the image. E_GONE. */
+/* Claims the image for this thread, waiting while another thread is importing it. Returns E_GONE if canceled. */
 static int turn_take(struct images *im, const char *id, int cancel)
 {
     int rc = 0;

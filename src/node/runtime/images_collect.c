@@ -1,4 +1,4 @@
-/* Removes images that nobody uses, by a kubelet's rules. */
+/* Garbage-collects unused images by the kubelet's rules. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "node/runtime/images_internal.h"
@@ -19,7 +19,7 @@ int64_t images_excess(int64_t capacity, int64_t available)
     return capacity * (100 - IMAGES_LOW) / 100 - available;
 }
 
-/* The bytes to free. Runtimes tell where the disk is, not how full. */
+/* Computes the number of bytes to free. The runtime reports where the image file system is, but not how full it is. */
 static int excess_find(const struct images *im, int64_t *out, struct error *err)
 {
     Cri__Nothing request = CRI__NOTHING__INIT;
@@ -36,7 +36,8 @@ static int excess_find(const struct images *im, int64_t *out, struct error *err)
     return 0;
 }
 
-/* "registry.k8s.io/pause:3.6", "localhost/logship-pause:1": runtimes need it for each pod. */
+/* Recognizes pause images such as "registry.k8s.io/pause:3.6" and "localhost/logship-pause:1", which the runtime needs
+ * for every pod. */
 static bool is_pause(const char *name)
 {
     const char *last = strrchr(name, '/') ? strrchr(name, '/') + 1 : name;
@@ -61,7 +62,7 @@ static bool is_used(const Cri__Image *image, const Cri__ListContainersResponse *
     return false;
 }
 
-/* When it was used last; 0: it came or was used too recently to go. */
+/* Returns the time of the image's last use, or 0 if it arrived or was used too recently to be removed. */
 static int64_t last_use(struct images *im, const char *id)
 {
     int64_t last = 0, now = (int64_t)clock_now_ms();

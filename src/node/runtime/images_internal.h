@@ -1,4 +1,4 @@
-/* What the files about a node's images share. */
+/* Declarations shared by images.c, images_bring.c and images_collect.c, which manage a node's images. */
 #ifndef LOGSHIP_NODE_RUNTIME_IMAGES_INTERNAL_H
 #define LOGSHIP_NODE_RUNTIME_IMAGES_INTERNAL_H
 
@@ -10,34 +10,37 @@
 
 struct image_use {
     char *id;
-    int64_t first_ms, last_ms; /* when it was seen first, and used last */
-    bool coming;               /* a thread copies or unpacks it */
-    bool unpacked;             /* since the agent has started */
+    int64_t first_ms, last_ms; /* The times at which the image was first seen and last used. */
+    bool coming;               /* A thread is currently copying or unpacking the image. */
+    bool unpacked;             /* The image has been unpacked since the node agent started. */
 };
 
 struct images {
     const struct cri *cri;
     char *layout;
-    pthread_mutex_t lock;   /* guards `uses` */
-    pthread_cond_t brought; /* an image is no longer `coming` */
-    struct map uses;        /* by id */
+    pthread_mutex_t lock;   /* Protects `uses`. */
+    pthread_cond_t brought; /* Signaled when the `coming` flag of an image is cleared. */
+    struct map uses;        /* Maps image IDs to struct image_use. */
 };
 
-/* A disk that is IMAGES_HIGH % full is emptied to IMAGES_LOW %. */
+/* When the disk is IMAGES_HIGH percent full, images are removed until it is IMAGES_LOW percent full. */
 enum { IMAGES_HIGH = 85, IMAGES_LOW = 80 };
-int64_t images_excess(int64_t capacity, int64_t available); /* the bytes to free */
+/* Returns the number of bytes to free on a disk. */
+int64_t images_excess(int64_t capacity, int64_t available);
 
-/* E_NOTFOUND: the runtime does not have it. name: a full name or an id. out may be NULL. */
+/* Looks up an image in the runtime by its full name or ID. `out` may be NULL. Returns E_NOTFOUND if the runtime does
+ * not have the image. */
 int image_look(const struct images *i, const char *name, struct image *out, struct error *err);
 
-/* Brings the layout's version of the image into the runtime's store and unpacks it there, unless that is done.
- * One thread does it for an image, and others wait. *took_ms: 0 if there was nothing to do. */
+/* Imports the layout's version of the image into the runtime's store and unpacks it, unless that has already been done.
+ * Only one thread does this for each image, while others wait. If the image was missing from the store, *took_ms is set
+ * to the time spent; otherwise it is left unchanged. */
 int image_bring(struct images *i, const struct image_request *request, const char *full,
                 const struct layout_image *there, unsigned *took_ms, struct error *err);
 
-/* What is known of the image; the caller holds the lock. */
+/* Returns the usage record of an image, creating it if necessary. The caller must hold the lock. */
 struct image_use *image_use_of(struct images *i, const char *id);
-/* Notes that the image is used now. Takes the lock. */
+/* Records that the image is in use at this time. It takes the lock itself. */
 void images_note_use(struct images *i, const char *id);
 void images_forget_use(struct images *i, const char *id);
 

@@ -1,4 +1,4 @@
-/* Finds out what runs. */
+/* Lists this node's sandboxes and containers in the runtime, and reads the exit status of containers. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
@@ -82,7 +82,7 @@ int runtime_list(struct runtime *r, struct runtime_list *out, struct error *err)
     struct label_filter labels;
     *out = (struct runtime_list){0};
     label_filter_make(r, NULL, &labels);
-    /* Containers first: a sandbox that is missing later has really gone. */
+    /* Containers are listed first, so that a sandbox that is missing from the later list is really gone. */
     int rc = list_containers(r, &labels, out, err);
     if (rc == 0) rc = list_sandboxes(r, &labels, out, err);
     if (rc < 0) runtime_list_free(out);
@@ -96,7 +96,7 @@ void runtime_list_free(struct runtime_list *list)
     *list = (struct runtime_list){0};
 }
 
-/* --- the end of a container --- */
+/* --- the exit of a container --- */
 
 bool runtime_exit(const struct runtime_pod *p, const char *container, unsigned attempt,
                   const char *id, struct container_exit *out)

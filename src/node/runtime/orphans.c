@@ -17,7 +17,7 @@ static void uid_add(struct map *uids, const char *text)
     map_put(uids, copy, UID_TEXT - 1, copy);
 }
 
-/* Calls `visit` for each entry whose name ends with a uid. */
+/* Calls `visit` for each directory entry whose name is long enough to end with a UID. */
 static void each_entry(const char *dir, void (*visit)(void *arg, const char *name, const char *uid),
                        void *arg)
 {
@@ -68,7 +68,7 @@ static void logs_remove(void *arg, const char *name, const char *uid)
     path_remove_tree(dir);
 }
 
-/* Its class is unknown, as its spec is. */
+/* The pod's spec, and therefore its QoS class, is unknown, so the cgroup paths of all classes are tried. */
 static int cgroups_remove(const struct runtime *r, const char *uid, struct error *err)
 {
     static const char *const classes[] = {"", "/burstable", "/besteffort"};

@@ -1,15 +1,16 @@
-/* What pods have left on this node, whether anybody knows them or not. Blocking, for worker threads. */
+/* Finds and removes what pods have left on this node, even if the node agent no longer knows those pods. The functions
+ * block and are meant for worker threads. */
 #ifndef LOGSHIP_NODE_RUNTIME_ORPHANS_H
 #define LOGSHIP_NODE_RUNTIME_ORPHANS_H
 
 #include "base/map.h"
 #include "node/runtime/runtime.h"
 
-/* Adds the uid of each pod that has a sandbox, a directory or logs here: a text (mem_free), which is
- * also the key. In a runtime that is shared with others, only those with a directory are the node's
- * for sure. */
+/* Adds the UID of each pod that has a sandbox, a directory or logs on this node to `uids`. Each value is the UID as a
+ * string, which is also the key; the caller frees it with mem_free. If the runtime is shared, sandboxes are ignored,
+ * because only pods with a directory certainly belong to this node. */
 void runtime_find_pods(struct runtime *r, struct map *uids);
-/* Removes all that is left of the pod, also its logs. Data of persistent volumes stays. */
+/* Removes everything that is left of the pod, including its logs. The data of persistent volumes is kept. */
 int runtime_remove_pod(struct runtime *r, const char *uid, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* The control groups of pods, of their QoS classes, and of all pods together. */
+/* Manages the cgroups of individual pods, of the QoS classes, and of all pods together. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
@@ -15,7 +15,7 @@ void runtime_pod_cgroup(const struct runtime *r, const struct pod_context *pod, 
     cgroup_path(&r->cgroups, name.data, out);
 }
 
-/* The runtime names a container's group after its id, below the pod's. */
+/* The runtime creates a container's cgroup under the pod's, and names it after the container ID. */
 void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p, const char *id,
                               struct buf *out)
 {
@@ -36,7 +36,8 @@ int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, 
     return rc;
 }
 
-/* The node publishes its amounts each time, as the directory goes when another node is wiped at the wrong moment. */
+/* The node publishes its allocatable resources again on every call, because wiping another node at the wrong time can
+ * remove the shared directory. */
 static int limit_all_pods(const struct runtime *r, struct error *err)
 {
     struct buf buf_auto path = BUF_INIT;
@@ -51,7 +52,8 @@ static int limit_all_pods(const struct runtime *r, struct error *err)
 
 void runtime_update_cgroups(const struct runtime *r)
 {
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* the last sum must be the newest */
+    /* The lock ensures that the last sum written is the newest. */
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
     static bool failed;
     struct buf buf_auto burstable = BUF_INIT, best_effort = BUF_INIT;
     struct error err = {0};

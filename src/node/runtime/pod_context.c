@@ -1,4 +1,5 @@
-/* Gathers what the translation of a pod's spec and its volumes need to know. */
+/* Collects the information about a pod that is needed to translate its spec for the runtime and to set up its
+ * volumes. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
@@ -59,7 +60,7 @@ void pod_environment_close(struct pod_environment *v)
     buf_free(&v->services);
 }
 
-/* Adds the Services that a GET answers. */
+/* Sends a GET request to `path`, and adds the Service or Services in the response to `out`. */
 static int services_get(struct node_api *api, const char *path, struct record_list *out,
                         struct error *err)
 {
@@ -92,7 +93,8 @@ int pod_environment_read_services(const struct runtime_pod *p, struct pod_enviro
     }
     record_write(&v->services, FIELD_LIST(NULL, &services));
     v->context.services = mp_read_buf(&v->services);
-    if (rc == E_BUSY) return 0; /* the masters are older than this interface: go without */
+    /* The masters have not granted API access (older versions never do), so continue without Services. */
+    if (rc == E_BUSY) return 0;
     if (rc < 0) error_wrap(err, rc, "services have not yet been read, cannot construct envvars");
     return rc;
 }

@@ -11,7 +11,8 @@
 
 /* --- the network --- */
 
-/* Of "  eth0: 1 2 3 4 0 0 0 0 5 6 7 8 0 0 0 0": bytes, packets, errors and drops, received and then sent. */
+/* Parses a line such as "eth0: 1 2 3 4 0 0 0 0 5 6 7 8 0 0 0 0". Its first half counts received traffic and its second
+ * half sent traffic, each starting with bytes, packets, errors and drops. */
 static bool read_interface(struct str line, struct pod_traffic *out)
 {
     enum { SENT = 8, FIELDS = 16 };
@@ -56,7 +57,8 @@ bool runtime_pod_traffic(const struct runtime_pod *p, const char *container,
 
 /* --- claims --- */
 
-/* Drivers measure their own volumes. Network file systems are left out: one that hangs would stop the node's upkeep. */
+/* CSI drivers measure their own volumes. Network file systems are skipped, because one that hangs would block the
+ * node's housekeeping. */
 static bool claim_measure(const struct pod_environment *v, struct str volume,
                           struct claim_stats *out)
 {

@@ -1,4 +1,4 @@
-/* Opens a container runtime and watches over it. */
+/* Connects to a container runtime and monitors its health. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
@@ -14,8 +14,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* The machine's resolver configuration for pods. systemd-resolved listens on loopback, where pods do
- * not reach it, and keeps the real servers in a file of its own. */
+/* Returns the machine's resolver configuration for pods. systemd-resolved listens on loopback, which pods cannot reach,
+ * so its separate file with the upstream servers is preferred. */
 static char *read_resolv_conf(void)
 {
     static const char *const files[] = {"/run/systemd/resolve/resolv.conf", "/etc/resolv.conf"};
@@ -63,7 +63,7 @@ static int runtime_connect(struct runtime *r, const struct runtime_options *o, s
     return rc;
 }
 
-/* Each node answers its pods' questions for names, at its own address in their network. */
+/* Each node serves DNS for its own pods, at the node's address in the pod network. */
 static void cluster_dns_set(struct runtime *r, const struct pod_network *network)
 {
     char text[IP_TEXT];
@@ -94,7 +94,7 @@ static bool apparmor_is_on(void)
            text.data[0] == 'Y';
 }
 
-/* What containers may refer to and use. */
+/* Detects the machine's resources and features, which containers can use or refer to through the downward API. */
 static void runtime_measure_machine(struct runtime *r, const struct runtime_options *o)
 {
     struct error err = {0};

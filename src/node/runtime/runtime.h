@@ -1,13 +1,14 @@
-/* Runs pods through a container runtime: what a pod_worker's steps do.
+/* Runs pods through a CRI container runtime. These functions execute the steps that a pod worker
+ * (node/pod/pod_worker.h) decides on.
  *
- * All functions block and are for worker threads, one step at a time for each pod; runtime_open and
- * runtime_close are for the agent's start and end. Containers and sandboxes carry labels with the
- * node's name, so that several agents can share a runtime.
+ * All functions block and are meant for worker threads, with one step at a time for each pod. runtime_open and
+ * runtime_close are called when the node agent starts and exits. Containers and sandboxes are labeled with the node's
+ * name, so that several agents can share a runtime. The node's directory DIR contains:
  *
  *   DIR/pods/UID/                 a pod's files: hosts, termination messages, emptyDir volumes
- *   DIR/logs/NS_POD_UID/NAME/     the containers' logs, N.log for run N
- *   DIR/run/ (tmpfs)              what must not reach a disk: secrets, tokens
- *   DIR/storage/                  persistent volumes that were made on demand */
+ *   DIR/logs/NS_POD_UID/NAME/     a container's logs, N.log for run N
+ *   DIR/run/ (tmpfs)              data that must not be written to disk: Secrets, tokens
+ *   DIR/storage/                  dynamically provisioned persistent volumes */
 #ifndef LOGSHIP_NODE_RUNTIME_RUNTIME_H
 #define LOGSHIP_NODE_RUNTIME_RUNTIME_H
 
@@ -21,53 +22,63 @@ struct csi;
 struct node_api;
 
 struct runtime_options {
-    const char *dir; /* of the node */
+    const char *dir; /* The node's directory. */
     const char *node, *address;
-    const char *cri; /* socket of a runtime; NULL: a containerd of the node's own */
-    const char *images, *cni_conf, *cni_bin, *runtime; /* see node.h */
-    const char *cgroup_driver;                         /* likewise */
+    /* The socket of an existing runtime, or NULL to have the node start its own containerd. */
+    const char *cri;
+    /* These options are described in node/node.h. */
+    const char *images, *cni_conf, *cni_bin, *runtime;
+    const char *cgroup_driver; /* The value of --cgroup-driver, or NULL. */
     struct pod_network network;
-    const char *cpu, *memory; /* that the node offers; NULL: all of the machine */
+    /* The CPU and memory that the node offers to pods, or NULL for the whole machine. */
+    const char *cpu, *memory;
     struct node_api *api;
 };
 struct runtime;
 int runtime_open(struct runtime **out, const struct runtime_options *options, struct error *err);
 void runtime_close(struct runtime *r);
-/* "containerd://1.6.20"; valid as long as r. */
+/* Returns a string such as "containerd://1.6.20", which is valid as long as `r`. */
 const char *runtime_version(const struct runtime *r);
-const char *runtime_name(const struct runtime *r); /* "containerd" */
-/* What the agent learns only from the masters: the node's address, and that of its pods. */
+/* Returns the runtime's name, such as "containerd". */
+const char *runtime_name(const struct runtime *r);
+/* These set the node's address and its pod network, which the node agent learns only from the masters. */
 void runtime_set_address(struct runtime *r, istr address);
 int runtime_set_network(struct runtime *r, const struct pod_network *network, struct error *err);
-void runtime_set_csi(struct runtime *r, struct csi *csi); /* before the first step */
+/* Call this before the first step. */
+void runtime_set_csi(struct runtime *r, struct csi *csi);
 const struct cri *runtime_cri(const struct runtime *r);
-/* Asks whether the runtime can run pods, and starts the node's own again if it has ended. False: the
- * text says why it cannot ("container runtime network not ready: ..."). *advice: what the runtime says
- * besides, such as which of its settings will go. */
+/* Returns whether the runtime can run pods, and restarts the node's own containerd if it has exited or hangs. If the
+ * result is false, the reason is appended to `why` ("container runtime network not ready: ..."). Other warnings from
+ * the runtime, for example about deprecated settings, are appended to `advice`. */
 bool runtime_check(struct runtime *r, struct buf *why, struct buf *advice);
 
-/* What a step knows of its pod: copies that no message from the masters changes meanwhile. */
+/* A snapshot of a pod for one step. Messages that arrive from the masters during the step do not change it. */
 struct pod_brief {
     char *ns, *name;
     char uid[40];
     char ip[64], more_ips[160];
-    char sandbox[WORKER_ID]; /* its id in the runtime; empty before setup */
+    /* The sandbox's ID in the runtime. It is empty before the setup. */
+    char sandbox[WORKER_ID];
     struct doc *body;
-    struct doc *needs; /* config maps and secrets the pod uses (struct node_message), or NULL */
+    /* The ConfigMaps and Secrets that the pod uses, as sent in struct node_message, or NULL. */
+    struct doc *needs;
 };
 struct runtime_pod {
     struct runtime *runtime;
     const struct pod_brief *brief;
-    int cancel; /* readable when the step is to end early; as in struct cri_options */
-    /* Called from the step's thread for an Event about the pod; container may be NULL. */
+    /* A file descriptor that becomes readable to cancel the step, as in struct cri_options. */
+    int cancel;
+    /* Called on the step's thread to record an Event about the pod. `container` may be NULL. */
     void (*event)(void *ctx, const char *container, bool warning, const char *reason,
                   const char *text);
-    /* Called from the step's thread before something that may take minutes: what the container waits for. */
+    /* Called on the step's thread before an operation that may take minutes. `text` says what the container is waiting
+     * for. */
     void (*waits)(void *ctx, const char *container, const char *text);
     void *ctx;
 };
 
-/* Makes volumes, sandbox and network; removes earlier sandboxes of the pod. */
+/* The result of runtime_setup, which removes the pod's earlier sandboxes and then creates its volumes, sandbox and
+ * network. */
 struct pod_sandbox_made {
     char id[WORKER_ID], ip[64], more_ips[160];
 };
@@ -76,43 +87,46 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
 
 struct container_made {
     char id[WORKER_ID], image_id[256];
-    char image[256]; /* as the spec names it */
+    char image[256]; /* The image's name as written in the spec. */
 };
-/* attempt: how often it was restarted before. On failure *reason is one of those that
- * pod_worker_start_failed takes. If the container runs, but its postStart hook failed, it has been
- * ended again, and this succeeds. */
+/* Creates and starts a container. `attempt` is the number of its earlier restarts. On failure, *reason is set to a
+ * value for pod_worker_start_failed. If the container starts but its postStart hook fails, the container is stopped
+ * again and the call still succeeds. */
 int runtime_start(const struct runtime_pod *p, const char *container, unsigned attempt,
                   struct container_made *out, const char **reason, struct error *err);
 
 struct container_to_stop {
     const char *name, *id;
-    const char *why; /* for the Event: "Stopping container x" if NULL */
+    /* The message of the Killing Event, or NULL for "Stopping container NAME". */
+    const char *why;
 };
-/* Runs the preStop hooks and ends the containers, all at once. */
+/* Runs the preStop hooks and stops the containers, all in parallel. */
 void runtime_stop(const struct runtime_pod *p, const struct container_to_stop *list, size_t count,
                   unsigned grace_ms);
 
 struct container_to_resize {
     const char *name, *id;
-    bool done; /* The container has its new resources. */
+    bool done; /* runtime_resize sets this once the container has its new resources. */
 };
-/* Gives the pod's cgroup and these running containers the resources of the pod's spec. It may be
- * repeated. E_BUSY: a new memory limit is below what is in use. */
+/* Applies the resources in the pod's spec to the pod's cgroup and to the running containers in `list`. It is safe to
+ * repeat. Returns E_BUSY if a new memory limit is below the current usage. */
 int runtime_resize(const struct runtime_pod *p, struct container_to_resize *list, size_t count,
                    struct error *err);
 
-/* Whether the pod's sandbox has ended, or is unknown to the runtime. False if that cannot be asked. */
+/* Returns whether the pod's sandbox has stopped or is unknown to the runtime. Returns false if the runtime cannot be
+ * queried. */
 bool runtime_sandbox_is_lost(const struct runtime_pod *p);
 
-/* Undoes setup, and keeps the containers' exit codes and logs. */
+/* Undoes runtime_setup for a finished pod, but keeps the exit codes and logs of its containers. */
 int runtime_release(const struct runtime_pod *p, struct error *err);
-/* Removes all of the pod but its logs. */
+/* Removes everything that belongs to the pod except its logs. */
 int runtime_teardown(const struct runtime_pod *p, struct error *err);
 
-/* Updates volumes with what has changed. *next_s: when tokens must be renewed (Unix time), or 0. */
+/* Updates the contents of the pod's volumes. *next_s is set to the Unix time at which a token must be renewed next, or
+ * to 0 if there is none. */
 int runtime_refresh(const struct runtime_pod *p, int64_t *next_s, struct error *err);
 
-/* --- what runs --- */
+/* --- listing sandboxes and containers --- */
 
 struct runtime_sandbox {
     char id[WORKER_ID], uid[40];
@@ -120,7 +134,7 @@ struct runtime_sandbox {
 };
 struct runtime_container {
     char id[WORKER_ID], uid[40];
-    bool ended; /* or unknown to the runtime */
+    bool ended; /* The container has exited, or the runtime reports its state as unknown. */
 };
 struct runtime_list {
     struct runtime_sandbox *sandboxes;
@@ -130,7 +144,8 @@ struct runtime_list {
 int runtime_list(struct runtime *r, struct runtime_list *out, struct error *err);
 void runtime_list_free(struct runtime_list *list);
 
-/* How a container ended, with its termination message. False: it has not, or cannot be asked now. */
+/* The exit status and termination message of a container. runtime_exit fills it in, and returns false if the container
+ * has not exited or the runtime cannot be queried. */
 struct container_exit {
     int code;
     char reason[32], message[4097];
@@ -142,33 +157,35 @@ bool runtime_exit(const struct runtime_pod *p, const char *container, unsigned a
 /* --- streams --- */
 
 struct runtime_streams {
-    const char *id; /* of the container */
+    const char *id; /* The container's ID. */
     char **command;
     size_t command_count;
     bool input, output, error, tty;
 };
-/* *url (mem_free) is on 127.0.0.1 and can be used once, within a minute. The client's own upgrade
- * request goes there. */
+/* Requests a streaming URL from the runtime, to which the caller forwards the client's upgrade request. The URL is on
+ * 127.0.0.1 and can be used once, within a minute. The caller frees *url with mem_free. */
 int runtime_exec_url(const struct runtime *r, const struct runtime_streams *s, char **url,
                      struct error *err);
 int runtime_attach_url(const struct runtime *r, const struct runtime_streams *s, char **url,
                        struct error *err);
-/* ports: none for SPDY clients, which name them later. */
+/* Requests a streaming URL for port forwarding. `ports` is empty for SPDY clients, which specify their ports later. */
 int runtime_port_forward_url(const struct runtime *r, const char *sandbox, const int32_t *ports,
                              size_t count, char **url, struct error *err);
 
 /* --- cgroups --- */
 
 struct container_usage {
-    uint64_t cpu_us; /* processor time since its start */
-    uint64_t memory; /* bytes that cannot be reclaimed at once: the working set */
+    uint64_t cpu_us; /* The CPU time used since the container started. */
+    /* The working set, which is the bytes of memory that cannot be reclaimed immediately. */
+    uint64_t memory;
 };
-/* Quick; may be called on the loop's thread. False: it has perhaps just ended. */
+/* Reads a container's usage from its cgroup. This is fast enough to call on the event loop thread. Returns false on
+ * failure, for example if the container has just exited. */
 bool runtime_measure(const struct runtime *r, const struct pod_brief *p, const char *id,
                      struct container_usage *out);
 void runtime_read_details(const struct runtime *r, const struct pod_brief *p, const char *id,
                           struct cgroup_details *out);
-/* One of its processes; 0: there is none. */
+/* Returns the PID of one of the container's processes, or 0 if it has none. */
 int64_t runtime_process(const struct runtime *r, const struct pod_brief *p, const char *id);
 
 #endif

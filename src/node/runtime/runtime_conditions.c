@@ -1,4 +1,4 @@
-/* What the conditions mean that a runtime answers to Status. */
+/* Interprets the conditions in a runtime's response to the CRI Status call. */
 #include "node/runtime/runtime_internal.h"
 
 bool runtime_conditions_hold(const Cri__Conditions *status, struct buf *why, struct buf *advice)

@@ -1,5 +1,6 @@
-/* Internal to src/node/runtime: runtime.c (the runtime itself), pod_context.c (what config and volumes
- * need to know of a pod), sandbox.c, container.c, container_stop.c, termination.c, listing.c. */
+/* Declarations shared by the files in src/node/runtime that implement runtime.h: runtime.c (the connection to the
+ * runtime), pod_context.c (the pod's data for configuration and volumes), sandbox.c, container.c, container_stop.c,
+ * termination.c and listing.c, among others. */
 #ifndef LOGSHIP_NODE_RUNTIME_RUNTIME_INTERNAL_H
 #define LOGSHIP_NODE_RUNTIME_RUNTIME_INTERNAL_H
 
@@ -18,25 +19,28 @@
 struct runtime {
     struct cri *cri;
     char *dir, *node, *version, *name, *resolv_conf;
-    _Atomic istr address;                 /* of the node */
-    _Atomic istr cluster_dns;             /* the node's server for names; NULL: none */
-    pthread_mutex_t lock;                 /* of containerd.network */
-    struct containerd_options containerd; /* of the node's own; texts in `texts` */
+    _Atomic istr address; /* The node's IP address. */
+    /* The address of the node's DNS server for pods, or NULL if there is none. */
+    _Atomic istr cluster_dns;
+    pthread_mutex_t lock; /* Protects containerd.network. */
+    /* The options of the containerd that the node starts itself. Their strings are owned by `texts`. */
+    struct containerd_options containerd;
     char *texts[3];
     bool own;
     struct images *images;
     struct node_api *api;
-    struct csi *csi; /* or NULL */
+    struct csi *csi; /* The node's CSI drivers, or NULL. */
     struct node_offer offer;
     struct node_amounts allocatable;
     struct cgroups cgroups;
 };
 
-/* Can it run pods? Only the conditions RuntimeReady and NetworkReady decide; others, such as
- * ContainerdHasNoDeprecationWarnings, go into `advice` if they do not hold. */
+/* Returns whether the runtime can run pods. Only the conditions RuntimeReady and NetworkReady decide this, and their
+ * failures are appended to `why`. Other conditions that are false, such as ContainerdHasNoDeprecationWarnings, are
+ * appended to `advice`. */
 bool runtime_conditions_hold(const Cri__Conditions *status, struct buf *why, struct buf *advice);
 
-/* The pod as the pure parts see it; the slices point into the brief. */
+/* A pod in the form that the configuration and volume code needs. Its slices point into the pod_brief. */
 struct pod_environment {
     struct pod_context context;
     struct volumes volumes;
@@ -45,17 +49,17 @@ struct pod_environment {
     struct buf services;
 };
 void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v);
-/* Reads the Services for environment variables. */
+/* Fetches the Services from which the pod's environment variables are generated. */
 int pod_environment_read_services(const struct runtime_pod *p, struct pod_environment *v,
                                   struct error *err);
-/* more: further addresses, separated by spaces. */
+/* Sets the pod's addresses. `more` holds any additional addresses, separated by spaces. */
 void pod_environment_addresses(struct pod_environment *v, const char *ip, const char *more);
 void pod_environment_close(struct pod_environment *v);
 
-/* A container's spec, from any of the three lists; MP_END: there is none. */
+/* Returns the spec of the named regular, init or ephemeral container, or MP_END if there is none. */
 struct mp container_spec(const struct pod_brief *p, struct str name);
 
-/* The label for the lists: of this node, and of one pod if uid is given. */
+/* A label selector for CRI list calls. It selects this node's objects, or only those of one pod if a UID is given. */
 struct label_filter {
     Cri__Entry node, uid;
     Cri__Entry *entries[2];
@@ -63,21 +67,21 @@ struct label_filter {
 };
 void label_filter_make(const struct runtime *r, const char *uid, struct label_filter *out);
 
-/* Adds the label of this node to a configuration's. */
+/* Adds the label that identifies this node to the labels of a sandbox or container configuration. */
 void label_node(const struct runtime *r, struct arena *arena, Cri__Entry ***labels, size_t *count);
-/* The sandbox's configuration, which also each container is created with. */
+/* Builds the sandbox's configuration, which the CRI also requires when creating each container. */
 int sandbox_config(const struct runtime_pod *p, const struct pod_environment *v, unsigned attempt,
                    struct arena *arena, Cri__SandboxConfig **out, const char **warning,
                    struct error *err);
 
-/* pod_cgroups.c. The first two append a path from the root of the hierarchies. */
+/* These are defined in pod_cgroups.c. The first two append the path of a cgroup, relative to the cgroup root. */
 void runtime_pod_cgroup(const struct runtime *r, const struct pod_context *pod, struct buf *out);
 void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p, const char *id,
                               struct buf *out);
 int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err);
 
-/* image_volumes.c: mounts the image volumes that a container uses, unless its sandbox has them
- * already. On failure *reason is as for runtime_start. */
+/* The arguments of image_volumes_mount (image_volumes.c), which mounts the image volumes that a container uses unless
+ * its sandbox already has them. On failure, it sets *reason like runtime_start. */
 struct image_volume_request {
     const struct runtime_pod *pod;
     const struct pod_environment *environment;
@@ -90,13 +94,15 @@ struct image_volume_request {
 int image_volumes_mount(const struct image_volume_request *request, const char **reason,
                         struct error *err);
 
-/* Ends and removes all sandboxes of a pod, with their containers. keep: only stops them. */
+/* Stops all sandboxes of a pod along with their containers, and removes them unless `keep` is set. */
 int sandboxes_end(const struct runtime_pod *p, bool keep, struct error *err);
 
-/* The file for a container's termination message, mounted into it. */
+/* Returns the path of the host file that is mounted into a container for its termination message. The caller frees the
+ * result with mem_free. */
 char *termination_file(const struct pod_environment *v, struct str container, unsigned attempt);
 int termination_file_make(const char *file, struct error *err);
-/* The message after the container's end: the end of the file, or of its log if the spec says so. */
+/* Reads the termination message of a container that has exited. This is the end of its message file. If that is empty,
+ * the container failed, and the policy is FallbackToLogsOnError, it is the end of its log. */
 void termination_read(const struct pod_environment *v, struct mp container, unsigned attempt,
                       bool failed, char *out, size_t n);
 

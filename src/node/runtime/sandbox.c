@@ -1,4 +1,4 @@
-/* Makes and removes what the containers of a pod share. */
+/* Creates and removes what the containers of a pod share: the sandbox, the volumes and the cgroup. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
@@ -11,7 +11,7 @@
 
 enum { API_MS = 10000 };
 
-/* --- the end --- */
+/* --- teardown --- */
 
 static int sandbox_call(const struct runtime_pod *p, enum cri_method method, char *id,
                         struct error *err)
@@ -66,9 +66,9 @@ int runtime_teardown(const struct runtime_pod *p, struct error *err)
     return 0;
 }
 
-/* --- the start --- */
+/* --- setup --- */
 
-/* The runtime's name for the pod's runtimeClassName; "" if it names none. */
+/* Appends the handler of the pod's RuntimeClass, or "" if the pod has no runtimeClassName. */
 static int runtime_handler(const struct runtime_pod *p, struct buf *out, struct error *err)
 {
     struct str name = mp_str(doc_path(p->brief->body, "spec.runtimeClassName"));

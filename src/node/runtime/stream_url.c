@@ -1,4 +1,4 @@
-/* Asks the runtime for the address of a command's streams, a container's or a port's. */
+/* Requests streaming URLs from the runtime for exec, attach and port forwarding. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"

@@ -1,4 +1,5 @@
-/* Termination messages: a file of the node, mounted into the container, or the end of its log. */
+/* Handles termination messages. A message comes from a host file that is mounted into the container, or from the end of
+ * the container's log. */
 #include "node/runtime/runtime_internal.h"
 
 #include "base/mem.h"
@@ -22,12 +23,12 @@ int termination_file_make(const char *file, struct error *err)
     *strrchr(dir, '/') = '\0';
     int rc = path_make_dir(dir, 0755, err);
     if (rc == 0) rc = path_write(file, STR(""), 0666, err);
-    if (rc == 0 && chmod(file, 0666) < 0) /* whatever the umask is */
+    if (rc == 0 && chmod(file, 0666) < 0) /* The mode must not depend on the umask. */
         rc = error_set(err, E_IO, "%s: cannot be made writable for all", file);
     return rc;
 }
 
-/* Reads the last bytes of a file, which a container may have made as large as it likes. */
+/* Reads only the last bytes of a file, because a container can make it arbitrarily large. */
 static void read_tail(const char *file, size_t max, struct buf *out)
 {
     int fd = open(file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -41,15 +42,16 @@ static void read_tail(const char *file, size_t max, struct buf *out)
     close(fd);
 }
 
-/* The text behind "TIME stream F " of each of the last lines, within the limit. */
+/* Appends the last lines of a log without their "TIME stream F " prefixes, up to LOG_LINES lines and LOG_MAX bytes. */
 static void log_end(const char *log, struct buf *out)
 {
     struct buf buf_auto raw = BUF_INIT, text = BUF_INIT;
     read_tail(log, LOG_TAIL, &raw);
     struct str rest = {raw.data, raw.len}, line, word;
-    if (raw.len == LOG_TAIL) str_split(&rest, '\n', &line); /* perhaps not from its beginning */
+    /* The first line may be incomplete. */
+    if (raw.len == LOG_TAIL) str_split(&rest, '\n', &line);
     while (rest.n && str_split(&rest, '\n', &line)) {
-        int left = 3; /* time, stream, F or P */
+        int left = 3; /* Skip the time, the stream and the F or P tag. */
         while (left && str_split(&line, ' ', &word)) left--;
         if (left) continue;
         buf_append(&text, line.p, line.n);
@@ -63,7 +65,7 @@ static void log_end(const char *log, struct buf *out)
     if (text.len > from) buf_append(out, text.data + from, text.len - from);
 }
 
-/* The bytes of the first character; 0: they are no UTF-8. */
+/* Returns the length in bytes of the first character, or 0 if it is not valid UTF-8. */
 static size_t utf8_width(struct str text)
 {
     for (size_t n = 1; n <= 4 && n <= text.n; n++) {
@@ -72,7 +74,7 @@ static size_t utf8_width(struct str text)
     return 0;
 }
 
-/* Copies the end of the text as valid UTF-8, since statuses are text. */
+/* Copies the end of the text and replaces invalid bytes, because a pod status must be valid UTF-8. */
 static void copy_utf8_end(const struct buf *text, char *out, size_t n)
 {
     size_t room = n - 1 < MESSAGE_MAX ? n - 1 : MESSAGE_MAX, to = 0;

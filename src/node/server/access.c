@@ -24,7 +24,7 @@ struct access_attributes access_attributes_of(struct str method, struct str part
         {.part = "healthz", .subresources = {"healthz", "proxy"}},
         {.part = "configz", .subresources = {"configz", "proxy"}},
     };
-    /* WebSockets begin with GET, but whoever may only look must not run commands. */
+    /* A WebSocket starts with GET, but read-only permission must not allow a client to run commands. */
     static const char *const streams[] = {"exec", "attach", "portForward"};
     struct access_attributes wanted = {verb_of(method), {"proxy"}};
     for (size_t i = 0; i < COUNT_OF(rows); i++)

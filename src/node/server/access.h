@@ -1,25 +1,29 @@
-/* Who may use the node's server beside the masters: the masters are asked, as a kubelet asks them. Pure. */
+/* Types for authorizing clients of the node's server other than the masters. Like the kubelet, the node delegates
+ * authentication and authorization to the masters. This code does no I/O. */
 #ifndef LOGSHIP_NODE_ACCESS_H
 #define LOGSHIP_NODE_ACCESS_H
 
 #include "base/str.h"
 
-/* A request as access rules name it: a verb on the resource `nodes/SUBRESOURCE`, with this node's name. One of
- * the subresources is enough. */
+/* The authorization attributes of a request: a verb on the resource `nodes/SUBRESOURCE` with this node's name.
+ * Permission for either of the subresources is sufficient. */
 struct access_attributes {
-    const char *verb;            /* "get" */
-    const char *subresources[2]; /* "pods", "proxy"; the second may be NULL */
+    const char *verb; /* An API verb, such as "get". */
+    /* For example, "pods" and "proxy". The second element may be NULL. */
+    const char *subresources[2];
 };
-/* part: the first of the path, such as "metrics". */
+/* Returns the attributes of a request. `part` is the first segment of its path, such as "metrics". */
 struct access_attributes access_attributes_of(struct str method, struct str part);
 
-/* What the masters are asked. */
+/* An access review that the node sends to the masters. */
 struct access_question {
-    const char *token; /* a bearer token; NULL: the client has shown a certificate, of this user */
-    const char *user, *const *groups; /* groups: NULL-terminated */
+    const char *token; /* The client's bearer token, or NULL if it presented a certificate. */
+    /* The user and the NULL-terminated groups from the client's certificate. */
+    const char *user, *const *groups;
     struct access_attributes wanted;
 };
-/* status: 200, 401: nobody knows the client, 403, or 503: the masters do not answer. */
+/* Receives the result of an access review. `status` is 200 if access is allowed, 401 if the client is not
+ * authenticated, 403 if access is denied, or 503 if the masters do not respond. */
 typedef void access_then(void *arg, int status, const char *text);
 
 #endif

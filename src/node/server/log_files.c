@@ -15,18 +15,21 @@
 
 enum {
     LOG_BLOCK = 64 * 1024,
-    SETTLE_MS = 150, /* the runtime opens a new part before it has written all to the last one */
+    /* The time to wait before leaving a rotated part. The runtime opens the new part before it has finished writing to
+     * the old one. */
+    SETTLE_MS = 150,
 };
 
 /* --- the parts of a log --- */
 
 struct log_parts {
-    char (
-        *times)[LOG_PART_TIME]; /* ascending; the present part, if it is there, is "" at the end */
+    /* The timestamps in ascending order. The current part, if it exists, is "" and comes last. */
+    char (*times)[LOG_PART_TIME];
     size_t count, cap;
 };
 
-/* Is it the name of a part of this log? Files that are still being compressed have other names. */
+/* Returns whether `name` is a part of this log, and extracts its timestamp. Files that are still being compressed have
+ * other names. */
 static bool part_name(const char *name, unsigned attempt, char time[LOG_PART_TIME])
 {
     char prefix[24];
@@ -46,7 +49,7 @@ static bool part_name(const char *name, unsigned attempt, char time[LOG_PART_TIM
 static int part_order(const void *a, const void *b)
 {
     const char *x = a, *y = b;
-    if (!*x || !*y) return !*x - !*y; /* the present one comes last */
+    if (!*x || !*y) return !*x - !*y; /* The current part sorts last. */
     return strcmp(x, y);
 }
 
@@ -65,7 +68,8 @@ static struct log_parts parts_list(const char *dir, unsigned attempt)
     if (!parts.count) return parts;
     qsort(parts.times, parts.count, sizeof *parts.times, part_order);
     size_t kept = 1;
-    for (size_t i = 1; i < parts.count; i++) /* one that is being compressed has two files */
+    /* A part that is being compressed has two files. */
+    for (size_t i = 1; i < parts.count; i++)
         if (part_order(parts.times[i], parts.times[kept - 1]) != 0)
             memmove(parts.times[kept++], parts.times[i], LOG_PART_TIME);
     parts.count = kept;
@@ -77,8 +81,8 @@ static char *part_path(const struct log_reader *r, const char *time)
     return mem_printf("%s/%u.log%s%s", r->dir, r->attempt, *time ? "." : "", time);
 }
 
-/* Opens a part in place of the present one. A compressed part may still have its uncompressed file
- * beside it. */
+/* Switches the reader to another part. It tries the uncompressed file first, which may still exist next to the
+ * compressed one. */
 static bool part_open(struct log_reader *r, const char time[LOG_PART_TIME])
 {
     enum { FLAGS = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK };
@@ -108,15 +112,15 @@ static size_t part_read(struct log_reader *r, void *to, size_t n)
     return got > 0 ? (size_t)got : 0;
 }
 
-/* --- where to begin --- */
+/* --- finding the starting position --- */
 
-/* Skips to the last `*lines` lines of a file that is not compressed, or to its begin if it has
- * fewer; then *lines is what is missing. */
+/* Seeks to the last *lines lines of an uncompressed file, or to its beginning if it has fewer. Afterwards, *lines is
+ * the number of lines that are still missing. */
 static void plain_tail(int fd, int64_t *lines)
 {
     static char block[LOG_BLOCK];
     off_t at = lseek(fd, 0, SEEK_END);
-    int64_t seen = -1; /* the newline at the end of the file begins no line */
+    int64_t seen = -1; /* The newline at the end of the file does not start a line. */
     while (at > 0) {
         size_t take = at < LOG_BLOCK ? (size_t)at : LOG_BLOCK;
         at -= (off_t)take;
@@ -132,7 +136,7 @@ static void plain_tail(int fd, int64_t *lines)
     lseek(fd, 0, SEEK_SET);
 }
 
-/* Reads until after `lines` newlines (-1: to the end), and returns how many it has seen. */
+/* Skips past `lines` newlines, or to the end if `lines` is -1. Returns the number of newlines seen. */
 static int64_t packed_skip(gzFile gz, int64_t lines)
 {
     int64_t seen = 0;
@@ -148,7 +152,7 @@ static void packed_tail(gzFile gz, int64_t *lines)
     *lines -= count - skip;
 }
 
-/* Was everything before this part written before since_us? */
+/* Returns whether this part's first line is older than since_us, in which case all earlier parts are too. */
 static bool part_begins_before(struct log_reader *r, int64_t since_us)
 {
     char line[128];
@@ -159,7 +163,7 @@ static bool part_begins_before(struct log_reader *r, int64_t since_us)
     return n > 0 && log_line_time((struct str){line, (size_t)n}, &at) && at < since_us;
 }
 
-/* False: there is no part. */
+/* Positions the reader at the first line to send. Returns false if no part can be opened. */
 static bool log_reader_begin(struct log_reader *r, const struct log_parts *parts, int64_t tail,
                              int64_t since_us)
 {
@@ -180,7 +184,8 @@ int log_reader_open(struct log_reader *r, const char *dir, unsigned attempt, int
     enum { TRIES = 4 };
     bool found = false, same = false;
     *r = (struct log_reader){.dir = mem_strdup(dir), .attempt = attempt, .fd = -1};
-    for (int i = 0; i < TRIES && !same; i++) { /* until no part was renamed meanwhile */
+    for (int i = 0; i < TRIES && !same; i++) {
+        /* Retry if a part was renamed in the meantime. */
         struct log_parts before = parts_list(dir, attempt);
         found = log_reader_begin(r, &before, tail, since_us);
         struct log_parts after = parts_list(dir, attempt);
@@ -203,7 +208,7 @@ void log_reader_close(struct log_reader *r)
     *r = (struct log_reader){.fd = -1};
 }
 
-/* --- going on --- */
+/* --- advancing to the next part --- */
 
 static bool part_is_present(const struct log_reader *r)
 {
@@ -226,7 +231,7 @@ void log_reader_watch(struct log_reader *r)
     r->removed = !r->time[0] && own.st_nlink == 0;
 }
 
-/* The part after the one that is being read. False: there is none. */
+/* Finds the part after the one being read. Returns false if there is none. */
 static bool part_after(const struct log_reader *r, char time[LOG_PART_TIME])
 {
     struct log_parts parts = parts_list(r->dir, r->attempt);
@@ -248,12 +253,13 @@ size_t log_reader_read(struct log_reader *r, void *to, size_t n, bool complete)
         if (got) return got;
         log_reader_watch(r);
         if ((!r->time[0] && !r->removed) || !part_after(r, next)) return 0;
-        if (!next[0] && r->fd >= 0 && part_is_present(r)) { /* it was renamed back */
+        if (!next[0] && r->fd >= 0 && part_is_present(r)) { /* The rotation was reverted. */
             memset(r->time, 0, sizeof r->time);
             return 0;
         }
         if (!r->next_seen_ms) r->next_seen_ms = clock_now_ms();
-        bool last = !next[0]; /* else there are newer ones, and this one is complete */
+        /* If the next part is not the current one, the part being read is already complete. */
+        bool last = !next[0];
         if (last && !settled && !complete) return 0;
         if (!part_open(r, next)) return 0;
     }

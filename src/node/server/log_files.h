@@ -1,12 +1,12 @@
-/* Reads the log of one run of a container, which may be spread over several files:
+/* Reads the log of one run of a container. The log may consist of several files, called parts:
  *
  *   N.log.YYYYMMDD-HHMMSS.gz   older parts, compressed
- *   N.log.YYYYMMDD-HHMMSS      the part before the present one
- *   N.log                      the present part
+ *   N.log.YYYYMMDD-HHMMSS      the part before the current one
+ *   N.log                      the current part
  *
- * To rotate a log, the present part is renamed, and the runtime opens a new one. A reader goes
- * through all parts in order, and neither misses nor repeats a line when they are renamed or
- * compressed meanwhile. Blocking, but each call reads little. */
+ * To rotate a log, the node renames the current part, and the runtime opens a new one. A reader goes through all parts
+ * in order, and neither misses nor repeats a line if they are renamed or compressed in the meantime. The calls block,
+ * but each one reads only a small amount. */
 #ifndef LOGSHIP_NODE_SERVER_LOG_FILES_H
 #define LOGSHIP_NODE_SERVER_LOG_FILES_H
 
@@ -17,28 +17,30 @@
 #include <stdint.h>
 #include <zlib.h>
 
-#define LOG_PART_TIME 16 /* "YYYYMMDD-HHMMSS" */
+#define LOG_PART_TIME 16 /* The size of the string "YYYYMMDD-HHMMSS", including its NUL. */
 
 struct log_reader {
     char *dir;
     unsigned attempt;
-    int fd;                   /* of the file that is being read; -1: it is compressed */
-    gzFile packed;            /* the same, or NULL */
-    char time[LOG_PART_TIME]; /* when it was renamed; "": it is the present part */
-    bool removed;             /* it was replaced and has no name any more */
-    uint64_t next_seen_ms;    /* since when there is a newer part; 0: there is none */
+    int fd;        /* The descriptor of the part being read, or -1 if that part is compressed. */
+    gzFile packed; /* The part being read if it is compressed, or NULL. */
+    /* The timestamp in the name of the part being read, or "" for the current part. */
+    char time[LOG_PART_TIME];
+    bool removed; /* The file being read has been replaced and no longer has a name. */
+    /* The time at which a newer part was first seen, or 0 if there is none. */
+    uint64_t next_seen_ms;
 };
 
-/* Begins with the last `tail` lines (-1: all), and leaves out parts that were complete before
- * since_us. E_NOTFOUND: there is no log. */
+/* Opens a log at its last `tail` lines, or at the beginning if `tail` is -1. Parts that were complete before since_us
+ * are skipped. Returns E_NOTFOUND if there is no log. */
 int log_reader_open(struct log_reader *r, const char *dir, unsigned attempt, int64_t tail,
                     int64_t since_us, struct error *err);
 void log_reader_close(struct log_reader *r);
-/* 0: that was all up to now. `complete`: do not wait for what the runtime may still write to a part
- * that was renamed just now. */
+/* Reads up to `n` bytes and returns their number, or 0 if no more data is available yet. If `complete` is set, the
+ * reader does not wait for late writes by the runtime to a part that has just been renamed. */
 size_t log_reader_read(struct log_reader *r, void *to, size_t n, bool complete);
-/* To be called every few seconds while nothing is read, so that the reader learns the new name of
- * its file before that is compressed. */
+/* Checks whether the open file has been rotated. Call it every few seconds while not reading, so that the reader learns
+ * the file's new name before the file is compressed. */
 void log_reader_watch(struct log_reader *r);
 
 #endif

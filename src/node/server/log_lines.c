@@ -14,7 +14,8 @@ static void log_line(struct log_filter *f, struct str line, struct buf *out)
     struct str time, stream, tag, text = line;
     bool framed = str_split(&text, ' ', &time) && str_split(&text, ' ', &stream) &&
                   str_split(&text, ' ', &tag);
-    if (!framed || (!str_starts(tag, "F") && !str_starts(tag, "P"))) return; /* a damaged line */
+    /* Skip malformed lines. */
+    if (!framed || (!str_starts(tag, "F") && !str_starts(tag, "P"))) return;
     if (!text.p) text = STR("");
     if (f->stream && !str_is(stream, f->stream)) return;
     int64_t at = 0;

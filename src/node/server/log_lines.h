@@ -1,5 +1,5 @@
-/* The lines of container logs, as runtimes write them: "TIME stdout|stderr F|P TEXT". P marks a part
- * of a line that the next entry continues; a last line without a newline stays a part. */
+/* Parses and filters the lines of container logs in the CRI format, "TIME stdout|stderr F|P TEXT". F marks a full line,
+ * and P a partial line that the next entry continues. A final line without a newline remains partial. */
 #ifndef LOGSHIP_NODE_SERVER_LOG_LINES_H
 #define LOGSHIP_NODE_SERVER_LOG_LINES_H
 
@@ -9,18 +9,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Which lines a client gets, and in which form. */
+/* Selects which lines a client receives, and in which form. */
 struct log_filter {
     bool timestamps;
-    int64_t since_us;    /* omit older lines; 0: none */
-    const char *stream;  /* only "stdout" or "stderr"; NULL: both */
-    int64_t limit_bytes; /* how many bytes may still be written; -1: no limit */
-    bool inside;         /* the last line written was a part: no timestamp before the next */
+    int64_t since_us; /* Lines older than this time are omitted. 0 disables the filter. */
+    /* The only stream to include, "stdout" or "stderr", or NULL for both. */
+    const char *stream;
+    /* The number of bytes that may still be written, or -1 for no limit. */
+    int64_t limit_bytes;
+    bool inside; /* The last line written was partial, so its continuation gets no timestamp. */
 };
-/* Moves whole lines from raw to out, filtered and without their prefix. An incomplete last line
- * stays in raw. */
+/* Moves complete lines from `raw` to `out`, filtering them and removing their prefixes. An incomplete last line stays
+ * in `raw`. */
 void log_filter(struct log_filter *f, struct buf *raw, struct buf *out);
-/* The time of a line, in microseconds; false: it is no line of a log. */
+/* Parses the timestamp of a line, in microseconds. Returns false if it is not a valid log line. */
 bool log_line_time(struct str line, int64_t *at_us);
 
 #endif

@@ -1,5 +1,5 @@
-/* An open response with a container's log: reads, filters and sends it, and follows it if asked to.
- * Pauses while the client reads too slowly. */
+/* Serves a container's log as a streaming HTTP response. It reads, filters and sends the log, follows it if requested,
+ * and pauses while the client reads too slowly. */
 #include "base/clock.h"
 #include "net/http_forward/http_forward.h"
 #include "node/server/log_files.h"
@@ -20,8 +20,9 @@ struct log_response {
     struct log_reader reader;
     struct log_filter filter;
     struct buf raw;
-    bool follow, base64, ended; /* base64: for clients that only read text */
-    bool full;                  /* waits until the client has read */
+    /* `base64` is set for WebSocket clients that can only read text. */
+    bool follow, base64, ended;
+    bool full; /* The send queue is full, so the response waits for the client to read. */
     uv_timer_t timer;
 };
 
@@ -43,7 +44,7 @@ static void response_on_drain(struct http_exchange *x)
     response_send(s);
 }
 
-/* Returns what is queued for the client. */
+/* Returns the number of bytes that are queued for the client. */
 static size_t response_write(struct log_response *s, struct str text)
 {
     struct buf buf_auto encoded = BUF_INIT;
@@ -54,7 +55,8 @@ static size_t response_write(struct log_response *s, struct str text)
     return http_stream_write(s->x, text.p, text.n);
 }
 
-/* complete: the client learns that this is all; else that something is missing. */
+/* Ends the response normally if `complete` is set. Otherwise it aborts the response, so that the client knows that
+ * something is missing. */
 static void response_end(struct log_response *s, bool complete)
 {
     s->ended = true;
@@ -62,22 +64,23 @@ static void response_end(struct log_response *s, bool complete)
     (complete ? http_stream_end : http_stream_break)(s->x);
 }
 
-/* Sends the log until its end, the requested limit, or until too much is queued for the client. */
+/* Sends the log until it ends, the requested limit is reached, or too much is queued for the client. */
 static void response_send(struct log_response *s)
 {
     const struct server_source *source = &s->server->source;
-    /* Checked before the read, so that the last lines are sent. */
+    /* This is checked before reading, so that the last lines are not lost. */
     bool over = !s->follow || source->log_is_over(source->ctx, &s->run);
     while (!s->ended && s->filter.limit_bytes != 0) {
         size_t n = log_reader_read(&s->reader, buf_reserve(&s->raw, CHUNK), CHUNK, over);
         if (!n && over) break;
-        if (!n) return; /* response_on_timer continues */
+        if (!n) return; /* response_on_timer will continue. */
         s->raw.len += n;
         struct buf buf_auto out = BUF_INIT;
         log_filter(&s->filter, &s->raw, &out);
-        if (s->raw.len > LINE_MAX_BYTES) buf_clear(&s->raw); /* not written by a runtime */
+        /* No runtime writes lines this long. */
+        if (s->raw.len > LINE_MAX_BYTES) buf_clear(&s->raw);
         s->full = out.len && response_write(s, buf_str(&out)) > QUEUE_MAX;
-        if (s->full) return; /* response_on_drain continues */
+        if (s->full) return; /* response_on_drain will continue. */
     }
     if (!s->ended) response_end(s, true);
 }
@@ -112,7 +115,8 @@ static void response_begin(struct log_response *s, struct http_exchange *x, stru
     http_stream_on_drain(x, response_on_drain);
     if (http_wants_websocket(x)) {
         http_stream_begin_websocket(x, protocol, s->base64, NULL);
-        response_write(s, STR("")); /* as Kubernetes: the connection works */
+        /* Like Kubernetes, send an empty message to show that the connection works. */
+        response_write(s, STR(""));
     } else {
         http_stream_begin(x, 200, "text/plain; charset=utf-8", NULL);
     }
@@ -154,7 +158,8 @@ static bool log_read_options(struct http_exchange *x, struct log_options *o)
     return !bad;
 }
 
-/* Chooses among the protocols that the client offers; none is also good. */
+/* Chooses one of the WebSocket subprotocols that the client offers. Returns false if it offers only unsupported ones;
+ * offering none is allowed. */
 static bool log_choose_protocol(const struct http_exchange *x, struct str *out)
 {
     struct str offer;

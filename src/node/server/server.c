@@ -33,8 +33,8 @@ bool server_flag(struct http_exchange *x, const char *name)
 
 static const struct {
     const char *name, *methods;
-    unsigned min, max; /* parts of the path, with the name */
-    bool page;         /* also below /pages */
+    unsigned min, max; /* The allowed number of path segments, including the name. */
+    bool page;         /* The path is also served under /pages. */
     server_handler *handle;
 } server_paths[] = {
     {.name = "containerLogs",
@@ -90,7 +90,7 @@ static const struct {
      .handle = serve_config_page},
 };
 
-/* The last part holds the rest. */
+/* Splits a path at its slashes. If there are too many segments, the last part holds the remainder. */
 static struct server_path server_split(struct str path)
 {
     struct server_path p = {.count = 0};
@@ -162,7 +162,8 @@ static int server_listen_at(struct node_server *s, const char *ip, unsigned port
     return 0;
 }
 
-/* Several agents of a machine may share an address, and loopback is nobody's own. */
+/* Several node agents on one machine may share an address, so the kubelet's port may be taken. It is never used on
+ * loopback, which belongs to no single node. */
 static int server_listen(struct node_server *s, struct http_server **out, struct error *err)
 {
     const char *ip = s->options.address;

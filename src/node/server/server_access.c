@@ -1,4 +1,4 @@
-/* Lets clients in that are no masters, as far as these allow it. Their answers are kept for a while. */
+/* Authorizes clients other than the masters by sending access reviews to the masters, and caches the results. */
 #include "node/server/server_internal.h"
 
 #include "base/arena.h"
@@ -8,15 +8,18 @@
 #include <uv.h>
 
 enum {
-    ALLOWED_MS = 2 * 60 * 1000, /* as long as a kubelet trusts a token */
-    REFUSED_MS = 10 * 1000,     /* somebody is about to grant it */
+    /* An approval is cached for as long as the kubelet trusts a token. */
+    ALLOWED_MS = 2 * 60 * 1000,
+    /* A denial is cached only briefly, because somebody may be about to grant the permission. */
+    REFUSED_MS = 10 * 1000,
     KNOWN_MAX = 1000,
-    ASKED_MAX = 32, /* questions that wait for the masters */
+    ASKED_MAX = 32, /* The maximum number of reviews that wait for the masters. */
     TOKEN_MAX = 16 * 1024,
 };
 
 struct known_answer {
-    unsigned char key[BLAKE2B_BYTES]; /* of client and wish: tokens are not kept */
+    /* A hash of the client's identity and the request's attributes, so that tokens are not stored. */
+    unsigned char key[BLAKE2B_BYTES];
     uint64_t until_ms;
     int status;
     char *text;
@@ -57,12 +60,12 @@ static void answer_keep(struct node_server *s, const unsigned char *key, int sta
     map_put(&s->answers, a->key, sizeof a->key, a);
 }
 
-/* --- one question --- */
+/* --- one access review --- */
 
 struct access_request {
-    struct arena *arena; /* holds all of it */
+    struct arena *arena; /* The arena owns this struct and everything that it points to. */
     struct node_server *server;
-    struct http_exchange *x; /* NULL: the client has gone */
+    struct http_exchange *x; /* The HTTP exchange, or NULL if the client has disconnected. */
     struct access_question question;
     unsigned char key[BLAKE2B_BYTES];
 };
@@ -125,7 +128,7 @@ static struct str bearer_token(const struct http_exchange *x)
     return header;
 }
 
-/* False: it shows neither a certificate nor a token. */
+/* Copies the client's credentials into the review. Returns false if it presented neither a certificate nor a token. */
 static bool question_take_client(struct access_request *q)
 {
     struct str token = bearer_token(q->x);

@@ -1,5 +1,6 @@
-/* The server's certificate. A node makes one for itself, and again when its address changes. One that somebody
- * has put in its place, such as one that the cluster's CA has signed, is used as it is. */
+/* Manages the certificate of the node's server. The node creates a self-signed certificate, and creates a new one when
+ * its address changes. If an administrator has installed another certificate, such as one signed by the cluster's CA,
+ * it is used unchanged. */
 #include "node/server/server_internal.h"
 
 #include "base/clock.h"
@@ -9,7 +10,7 @@
 
 enum { VALID_DAYS = 3650, MONTH_S = 30 * 24 * 3600 };
 
-/* Its name and addresses. Fills `names` up with NULL. */
+/* Collects the node's name and addresses for the certificate. The remaining elements of `names` are NULL. */
 static void names_find(const struct node_server_options *o, char other[IP_TEXT],
                        const char *names[4])
 {

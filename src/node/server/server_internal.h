@@ -1,15 +1,15 @@
-/* Internal to src/node/server:
+/* Declarations shared by the files of the node's HTTPS server:
  *
- *   server.c            start, stop, and which path is whose
- *   server_certificate.c  its certificate
- *   server_access.c     clients that are no masters
- *   access.c            which right a request needs
- *   server_stream.c     exec, attach, port-forward
- *   server_proxy.c      requests and other connections to containers
- *   server_pages.c      pods, metrics, stats, healthz, configz
- *   log_response.c      an open response with a log
- *   log_files.c         the files of a run's log, in order
- *   log_lines.c         the lines in them */
+ *   server.c              startup, shutdown and routing
+ *   server_certificate.c  the server's certificate
+ *   server_access.c       authorization of clients other than the masters
+ *   access.c              the permission that a request needs
+ *   server_stream.c       exec, attach and port forwarding
+ *   server_proxy.c        HTTP requests and raw connections to containers
+ *   server_pages.c        pods, metrics, stats, healthz and configz
+ *   log_response.c        streaming a container's log to a client
+ *   log_files.c           reading the files of a log in order
+ *   log_lines.c           parsing and filtering log lines */
 #ifndef LOGSHIP_NODE_SERVER_SERVER_INTERNAL_H
 #define LOGSHIP_NODE_SERVER_SERVER_INTERNAL_H
 
@@ -24,43 +24,46 @@ struct node_server {
     struct node_server_options options;
     struct server_source source;
     struct http_server *http;
-    struct tls_config *tls, *pod_tls; /* pod_tls: for containers that speak HTTPS */
-    struct list logs;                 /* open responses */
-    struct map answers;               /* of the masters about clients */
-    unsigned asked;                   /* questions that they have not answered yet */
+    /* The server's own TLS configuration, and the one for connecting to containers over HTTPS. */
+    struct tls_config *tls, *pod_tls;
+    struct list logs;   /* The open log responses. */
+    struct map answers; /* The cached results of access reviews. */
+    /* The number of access reviews that wait for a response from the masters. */
+    unsigned asked;
     unsigned port;
 };
 
-/* The parts of a path between its slashes; part[0] is the name of the handler. */
+/* The segments of a request path. part[0] selects the handler. */
 struct server_path {
     struct str part[PATH_PARTS];
     unsigned count;
 };
 
-/* Answers with an error in plain text, as a kubelet does. */
+/* Responds with an error in plain text, as the kubelet does. */
 void server_refuse(struct http_exchange *x, int status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void server_refuse_error(struct http_exchange *x, const struct error *err);
 bool server_client_is_master(const struct http_exchange *x);
-/* Is a query parameter true? */
+/* Returns whether a query parameter is "true" or "1". */
 bool server_flag(struct http_exchange *x, const char *name);
 
-/* Finds out whether the client may do this, then dispatches the request or refuses it. */
+/* Checks whether the client may make this request, and then dispatches or rejects it. */
 void server_ask_access(struct node_server *s, struct http_exchange *x);
 void server_access_free(struct node_server *s);
-/* Gives the request to the handler of its path. */
+/* Passes the request to the handler for its path. */
 void server_dispatch(struct node_server *s, struct http_exchange *x);
 
-/* Loads the certificate, or makes one that is valid for the node's addresses. */
+/* Loads the certificate, or creates one that is valid for the node's addresses. */
 int server_load_certificate(struct node_server *s, struct error *err);
 
 typedef void server_handler(struct node_server *s, struct http_exchange *x,
                             const struct server_path *path);
-server_handler serve_exec, serve_attach, serve_port_forward; /* server_stream.c */
-server_handler serve_pod_proxy, serve_pod_connect;           /* server_proxy.c */
+/* These are defined in server_stream.c. */
+server_handler serve_exec, serve_attach, serve_port_forward;
+server_handler serve_pod_proxy, serve_pod_connect; /* These are defined in server_proxy.c. */
 server_handler serve_pods_page, serve_metrics_page, serve_health_page, serve_config_page,
     serve_stats_page, serve_running_page;
-server_handler serve_container_log; /* log_response.c */
+server_handler serve_container_log; /* This is defined in log_response.c. */
 void server_logs_break(struct node_server *s);
 
 #endif

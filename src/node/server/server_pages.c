@@ -1,4 +1,4 @@
-/* Pages about the node, as a kubelet has them. */
+/* Serves the kubelet's read-only endpoints: /pods, /runningpods, /stats, /metrics, /healthz and /configz. */
 #include "node/server/server_internal.h"
 
 #include "proto/record/record.h"
@@ -58,7 +58,7 @@ void serve_health_page(struct node_server *s, struct http_exchange *x,
     http_reply(x, 200, "text/plain; charset=utf-8", NULL, "ok", 2);
 }
 
-/* Tools read a node's limits here. Only what holds for this node is said. */
+/* Tools read a node's limits from /configz. The response contains only the settings that apply to this node. */
 void serve_config_page(struct node_server *s, struct http_exchange *x,
                        const struct server_path *path)
 {

@@ -1,4 +1,5 @@
-/* Requests to a port of a pod. Errors have the form of the API, since masters pass everything on. */
+/* Proxies requests to a port of a pod. Errors are API Status objects, because the masters pass responses on
+ * unchanged. */
 #include "node/server/server_internal.h"
 
 #include "base/mem.h"
@@ -25,7 +26,7 @@ static void proxy_ended(void *ctx)
     (void)ctx;
 }
 
-/* What follows /proxy/SCHEME/NS/POD/PORT in the request, as the client encoded it. */
+/* Returns the rest of the request target after /proxy/SCHEME/NS/POD/PORT, with the client's encoding intact. */
 static const char *proxy_target(const struct http_exchange *x)
 {
     struct str all = http_target(x), part;
@@ -34,7 +35,7 @@ static const char *proxy_target(const struct http_exchange *x)
     return from;
 }
 
-/* Appends the address of the port in the path, /NAME/../NS/POD/PORT, whose parts these are. */
+/* Appends the pod's "IP:PORT". `part` holds the path segments NS, POD and PORT. */
 static int proxy_address(struct node_server *s, const struct str part[3], struct buf *out,
                          struct error *err)
 {
@@ -72,7 +73,7 @@ void serve_pod_proxy(struct node_server *s, struct http_exchange *x, const struc
     http_forward(x, &options);
 }
 
-/* --- plain bytes --- */
+/* --- raw byte streams --- */
 
 static void connect_refused(void *ctx, struct http_exchange *x, int status, struct str text,
                             const struct error *err)
@@ -92,7 +93,8 @@ void serve_pod_connect(struct node_server *s, struct http_exchange *x,
     } else if (!http_wants_upgrade(x, &to)) {
         server_refuse(x, 400, "Upgrade request required");
     } else if (proxy_address(s, path->part + 1, &address, &err)) {
-        server_refuse(x, 503, "%s", err.text); /* 404 is what earlier builds say to this path */
+        /* 404 is avoided, because it is how older versions respond to this path. */
+        server_refuse(x, 503, "%s", err.text);
     } else {
         struct http_forward_options options = {
             .loop = s->options.loop,

@@ -1,14 +1,14 @@
-/* exec, attach and port-forward: the runtime names a URL that works once, and the client's request
- * goes there as it is. */
+/* Serves exec, attach and port forwarding. The runtime provides a single-use URL, and the client's request is forwarded
+ * there unchanged. */
 #include "node/server/server_internal.h"
 
 #include "base/arena.h"
 #include "net/http_forward/http_forward.h"
 
 struct stream {
-    struct arena *arena; /* holds all of it */
+    struct arena *arena; /* The arena owns this struct and everything that it points to. */
     struct node_server *server;
-    struct http_exchange *x; /* NULL: the client has gone */
+    struct http_exchange *x; /* The HTTP exchange, or NULL if the client has disconnected. */
     struct stream_request request;
 };
 
@@ -33,7 +33,7 @@ static void stream_ended(void *ctx)
     (void)ctx;
 }
 
-/* It should have changed the protocol: the caller says what it said instead. */
+/* The runtime should have upgraded the connection. Any other response is withheld, and stream_refused reports it. */
 static enum http_forward_way stream_on_response(void *ctx, int status, struct buf *headers)
 {
     (void)ctx, (void)status, (void)headers;
@@ -92,7 +92,7 @@ static void stream_read_command(struct stream *s)
         r->command[i] = stream_copy(s, http_param_at(s->x, "command", i));
 }
 
-/* "port=80,443&port=53" */
+/* Parses the ports from a query such as "port=80,443&port=53". */
 static bool stream_read_ports(struct stream *s)
 {
     struct stream_request *r = &s->request;
@@ -133,7 +133,8 @@ static void stream_begin(struct node_server *server, struct http_exchange *x,
         .container = stream_copy(s, path->part[3]),
         .input = server_flag(x, "input"),
         .output = server_flag(x, "output"),
-        .error = server_flag(x, "error") && !server_flag(x, "tty"), /* a terminal has one output */
+        /* A terminal has only one output stream. */
+        .error = server_flag(x, "error") && !server_flag(x, "tty"),
         .tty = server_flag(x, "tty"),
     };
     stream_read_command(s);

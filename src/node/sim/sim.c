@@ -1,4 +1,4 @@
-/* Simulated nodes: their start and stop, and their connections to the masters. */
+/* Starts and stops simulated nodes, and handles their connections to the masters. */
 #include "node/sim/sim_internal.h"
 
 #include "base/clock.h"
@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* Limit for the whole process: many new pods must not cause as many Events. */
+/* This rate limit applies to the whole process, so that a flood of new pods does not cause a flood of Events. */
 enum { EVENTS_PER_S = 20, EVENTS_BURST = 50 };
 
 static struct sim_node *sim_node_of(struct master_link *l)
@@ -72,7 +72,7 @@ static void sim_put_body(struct sim_node *node, struct buf *out)
 static void sim_on_hello(struct master_link *l, struct node_message *m)
 {
     struct sim_node *node = sim_node_of(l);
-    /* Static, as they must outlive this call: the caller sends them next. */
+    /* These are static because the caller sends them after this function returns. */
     static struct buf body, status;
     buf_clear(&body);
     buf_clear(&status);
@@ -165,8 +165,9 @@ static void sim_on_signal(uv_signal_t *signal, int number)
     for (unsigned i = 0; i < sim->options.count; i++) master_link_stop(&sim->nodes[i].link);
 }
 
-/* Nodes of separate processes must not share addresses, and only their names tell them apart. The
- * numbers are above those of `logship simnodes` and outside the addresses of Services. */
+/* Derives a node's number, and thus its address, from its name. Nodes in separate processes must not share an address,
+ * and only their names distinguish them. The numbers are above those of `logship simnodes` and outside the address
+ * range of Services. */
 static unsigned sim_number_of(const char *name)
 {
     unsigned n = 0;
@@ -174,7 +175,7 @@ static unsigned sim_number_of(const char *name)
     return 50000 + n % 20000;
 }
 
-/* The first nodes take the places of others; the rest are all alike. */
+/* The first nodes stand in for real Nodes and take their names. The remaining ones are named from the prefix. */
 static void sim_name_node(struct sim_node *node, unsigned i)
 {
     const struct simnodes_options *o = &node->sim->options;
@@ -231,7 +232,7 @@ static void sim_free(struct sim *sim)
     mem_free(sim);
 }
 
-/* What was not given has its default. */
+/* Loads the real Nodes to imitate, and fills in defaults for the options that were not given. */
 static int sim_prepare(struct sim *sim, struct error *err)
 {
     struct simnodes_options *o = &sim->options;

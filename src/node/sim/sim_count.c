@@ -1,9 +1,9 @@
-/* How many simulated nodes a machine carries. */
+/* Determines how many simulated nodes one process can run, and whether they must share connections. */
 #include "node/sim/sim_internal.h"
 
 #include "base/open_files.h"
 
-enum { ADDRESSES = (1 << 22) - 2 }; /* in 100.64.0.0/10 */
+enum { ADDRESSES = (1 << 22) - 2 }; /* The number of node addresses in 100.64.0.0/10. */
 
 int simnodes_count_check(unsigned long long count, struct error *err)
 {

@@ -1,6 +1,5 @@
-/* Events of simulated nodes about their pods. They look like the kubelet's, but there are none
- * about images, since none is pulled. Their rate is limited, so that many pods do not cause as many
- * Events. */
+/* Sends Events about the pods of simulated nodes. They look like the kubelet's, but there are none about images,
+ * because nothing is pulled. They are rate-limited, so that a flood of pods does not cause a flood of Events. */
 #include "node/sim/sim_internal.h"
 
 #include "base/clock.h"

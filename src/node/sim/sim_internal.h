@@ -1,6 +1,6 @@
-/* Simulated nodes: the state that sim.c (the nodes and their connections), sim_pod.c (their pods),
- * sim_status.c, sim_event.c, sim_usage.c, sim_resize.c and sim_like.c share.
- * One loop thread for all nodes of the process. */
+/* The state of simulated nodes, which report pods as running without starting any containers. It is shared by sim.c
+ * (the nodes and their connections), sim_pod.c (their pods), sim_status.c, sim_event.c, sim_usage.c, sim_resize.c and
+ * sim_like.c. All nodes of a process run on one event loop thread. */
 #ifndef LOGSHIP_NODE_SIM_INTERNAL_H
 #define LOGSHIP_NODE_SIM_INTERNAL_H
 
@@ -12,46 +12,51 @@
 enum {
     SIM_TICK_MS = 10,
     SIM_WHEEL = 1024,
-    SIM_LINKS_EACH = 500, /* nodes that share a connection to a master */
+    SIM_LINKS_EACH = 500, /* The number of nodes that share one connection to a master. */
 };
 
-/* A timer wheel: pods that start or stop later, in one bucket for each tick (modulo SIM_WHEEL). */
+/* A timer wheel for pods that will change state later. It has one bucket for each tick, modulo SIM_WHEEL. */
 struct sim_wheel {
     struct list buckets[SIM_WHEEL];
-    uint64_t tick;  /* the last one handled */
-    size_t waiting; /* pods in all buckets */
+    uint64_t tick;  /* The last tick that was processed. */
+    size_t waiting; /* The total number of pods in all buckets. */
 };
 
-/* Real nodes, whose places simulated ones take. */
+/* The real Nodes that simulated nodes stand in for. */
 struct sim_like {
-    struct buf packed; /* the list of Nodes */
-    struct mp *nodes;  /* those that were ready */
+    struct buf packed; /* The list of Nodes, as msgpack. */
+    struct mp *nodes;  /* The Nodes in the list that were ready. */
     unsigned count, cap;
-    unsigned pods; /* the most that one of them can run */
+    unsigned pods; /* The largest number of pods that any of these Nodes can run. */
 };
 
 struct sim_node {
-    struct master_link link; /* must not move in memory: libuv holds its timer's address */
+    /* The link must not move in memory, because libuv holds the address of its timer. */
+    struct master_link link;
     struct sim *sim;
     char *name;
     unsigned number;
-    const struct mp *like; /* the Node whose place it takes, or NULL */
+    const struct mp *like; /* The real Node that this node stands in for, or NULL. */
     int64_t ready_since_s;
-    struct map pods; /* uid -> sim_pod */
-    uint64_t *slots; /* bit set of the pod addresses in use */
-    uint64_t sync;   /* number of the connection to the masters, raised at each welcome */
+    struct map pods; /* Maps pod UIDs to struct sim_pod. */
+    uint64_t *slots; /* A bit set of the pod addresses in use. */
+    /* Counts the node's connections to the masters. Each welcome message increments it. */
+    uint64_t sync;
     unsigned pending_resizes;
 };
 
 struct sim {
-    struct simnodes_options options; /* count: of all nodes */
+    /* options.count is the total number of nodes, including those that stand in for real ones. */
+    struct simnodes_options options;
     struct sim_like like;
     uv_loop_t loop;
     struct masters masters;
-    char id[32];           /* of this process: others with the same nodes are refused */
-    struct docs docs;      /* equal bodies are stored once: pods of one template share theirs */
-    struct doc *last_body; /* of the pod received last */
-    bool last_is_measured; /* of that body: see sim_play */
+    /* The ID of this process. The masters use it to reject other processes that have the same nodes. */
+    char id[32];
+    /* Deduplicates documents, so that the pods of one template share their body. */
+    struct docs docs;
+    struct doc *last_body; /* The body of the most recently received pod. */
+    bool last_is_measured; /* The value of sim_play.is_measured for last_body. */
     struct sim_wheel wheel;
     uv_timer_t ticker;
     uv_signal_t signals[2];
@@ -61,88 +66,96 @@ struct sim {
     struct rate_limit event_rate;
 };
 
-/* EXITED: the containers have ended, which the masters may not know yet; ENDED: the masters hold a
- * final phase. */
+/* The states of a simulated pod. In SIM_EXITED, the containers have exited, but the masters may not know yet. In
+ * SIM_ENDED, the masters have stored a terminal phase. */
 enum sim_state { SIM_STARTING, SIM_RUNNING, SIM_EXITED, SIM_ENDED, SIM_STOPPING, SIM_GONE };
 
-/* A resize that does not fit the node. */
+/* A pending resize that does not fit on the node. */
 struct sim_resize {
-    struct doc *allocated; /* an earlier body, whose resources the pod still has */
+    /* An earlier body of the pod, whose resources are still allocated. */
+    struct doc *allocated;
     struct resize_pending pending;
 };
 
 struct sim_pod {
-    struct list waiting; /* in a bucket of the wheel */
+    struct list waiting; /* Links the pod into a bucket of the timer wheel. */
     struct sim_node *node;
     struct uid uid;
     istr ns;
     char *name;
-    /* revision: of the masters' last message about the pod; reports carry it. due: the tick at
-     * which the pod leaves its state. sync: the node's `sync` when the masters sent the pod
-     * last. */
+    /* `revision` is that of the masters' last message about the pod, and is included in status reports. `due` is the
+     * tick at which the pod leaves its current state. `sync` is the value of the node's `sync` when the masters last
+     * sent the pod. */
     uint64_t revision, due, sync;
-    uint64_t ready_ms, end_ms; /* by the loop's clock; end_ms 0: its containers do not end */
-    struct doc *body;          /* shared */
-    struct doc *scheduled; /* its PodScheduled condition as the masters sent it, shared; or NULL */
-    struct sim_resize *resize; /* or NULL */
+    /* The event loop times at which the containers become ready and exit. end_ms is 0 if they never exit. */
+    uint64_t ready_ms, end_ms;
+    struct doc *body; /* The pod's body, which is shared with identical pods. */
+    /* The shared PodScheduled condition as the masters sent it, or NULL. */
+    struct doc *scheduled;
+    struct sim_resize *resize; /* The pending resize, or NULL. */
     int64_t started_s;
-    /* As the masters sent them. A status without the class costs them a copy of it. */
+    /* The generation and QoS class as the masters sent them. Status reports include the class, because the masters
+     * would otherwise have to copy the status to add it. */
     uint64_t generation;
-    istr qos_class; /* or NULL */
-    uint32_t slot;  /* number of its address, a bit in node->slots */
+    istr qos_class; /* The QoS class is NULL if the masters sent none. */
+    uint32_t slot;  /* The index of the pod's address, which is a bit in node->slots. */
     uint32_t restarts;
     enum sim_state state;
-    bool is_measured; /* as in its sim_play */
+    bool is_measured; /* A cached copy of sim_play.is_measured for the pod's body. */
 };
 
-/* What a pod's annotations say about its containers: sim.logship/ready, sim.logship/ready-ms,
- * sim.logship/runs-ms, sim.logship/exit-code, sim.logship/cpu, sim.logship/memory and
- * sim.logship/node-lost-ms. */
+/* The simulated behavior of a pod's containers, as set by the annotations sim.logship/ready, sim.logship/ready-ms,
+ * sim.logship/runs-ms, sim.logship/exit-code, sim.logship/cpu, sim.logship/memory and sim.logship/node-lost-ms. */
 struct sim_play {
-    bool unready, ends, restarts; /* restarts: the pod's policy says so when they end */
+    /* Whether the containers never become ready, whether they exit, and whether restartPolicy then restarts them. */
+    bool unready, ends, restarts;
     unsigned ready_ms, runs_ms;
-    unsigned lost_ms; /* its node loses the masters for that long when the pod comes */
+    /* When the pod arrives, its node disconnects from the masters for this long. */
+    unsigned lost_ms;
     int exit_code;
-    uint32_t cpu; /* that each container uses, in millionths of a core */
+    uint32_t cpu; /* The CPU usage of each container, in millionths of a core. */
     uint64_t memory;
-    bool is_measured; /* it says how much CPU or memory they use */
+    bool is_measured; /* The annotations specify a CPU or memory usage. */
 };
 struct sim_play sim_play_of(struct mp body);
-/* sim_status.c: the status of a pod that is running or has exited. */
+/* Appends the status of a pod that is running or has exited. It is defined in sim_status.c. */
 void sim_pod_put_status(const struct sim_pod *pod, struct buf *out);
 
-static inline uint32_t sim_node_slots(const struct sim_node *node) /* addresses for its pods */
+/* Returns the number of addresses for the node's pods. */
+static inline uint32_t sim_node_slots(const struct sim_node *node)
 {
     return node->sim->options.pods * 2;
 }
 void sim_node_address(const struct sim_node *node, char out[16]);
-/* One function for each message from the masters: a pod's desired state; a pod's object was
- * removed; send a pod's status again; all pods were sent. */
+/* These four functions handle the messages from the masters. In order, the messages carry a pod's desired state, report
+ * that a Pod object was removed, request a pod's status again, and signal that all pods have been sent. */
 void sim_pod_told(struct sim_node *node, const struct node_message *m);
 void sim_pod_removed(struct sim_node *node, const struct uid *uid);
 void sim_pod_again(struct sim_node *node, const struct uid *uid);
 void sim_pods_synced(struct sim_node *node);
 void sim_pods_free(struct sim_node *node);
-/* sim_resize.c: returns a spec with the resources that are allocated to the pod. */
+/* Returns a spec with the resources that are allocated to the pod. It is defined in sim_resize.c. */
 struct mp sim_pod_allocated(const struct sim_pod *pod);
-/* The first is called when the pod's body has replaced `before`, the second for a pending resize.
- * Both return true if the pod has been resized. */
+/* Call sim_resize_follow after the pod's body has replaced `before`, and sim_resize_try to retry a pending resize. Both
+ * return true if the pod has been resized. */
 bool sim_resize_follow(struct sim_pod *pod, struct doc *before);
 bool sim_resize_try(struct sim_pod *pod);
 void sim_resize_forget(struct sim_pod *pod);
-/* sim_event.c: sends an Event for each container of the pod, with the given reason and the message
- * "VERB container NAME (simulated)". */
+/* Sends an Event for each container of the pod, with the given reason and the message "VERB container NAME
+ * (simulated)". It is defined in sim_event.c. */
 void sim_tell(struct sim_pod *pod, const char *reason, const char *verb);
-/* sim_usage.c: what the node's pods use, until the next call. */
+/* Returns the encoded resource usage of the node's pods, which is valid until the next call. It is defined in
+ * sim_usage.c. */
 struct str sim_usage(struct sim_node *node);
-/* sim_count.c */
+/* Returns whether there are so many nodes that they share connections to the masters. It is defined in sim_count.c. */
 bool sim_shares_connections(const struct simnodes_options *o);
-/* sim_like.c: the Nodes of a JSON list, or a single one. E_INVALID: it holds something else. */
+/* Reads the ready Nodes from JSON that holds a list of Nodes or a single Node. Returns E_INVALID if it holds anything
+ * else. It is defined in sim_like.c. */
 int sim_like_read(struct sim_like *like, struct str json, struct error *err);
 int sim_like_load(struct sim_like *like, const char *path, struct error *err);
 void sim_like_free(struct sim_like *like);
 void sim_like_put_body(struct mp node, struct buf *out);
-/* Handles all pods that are due. */
+/* Advances the timer wheel, and changes the state of all pods that are due. */
 void sim_wheel_turn(struct sim *sim, uint64_t now_ms);
 
 #endif

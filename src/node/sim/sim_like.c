@@ -1,4 +1,4 @@
-/* Simulated nodes that take the places of real ones, from a list of Nodes as kubectl prints it. */
+/* Lets simulated nodes stand in for real ones, which are read from a list of Nodes as kubectl prints it. */
 #include "node/sim/sim_internal.h"
 
 #include "base/text_file.h"
@@ -9,7 +9,8 @@
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
 
-enum { PODS_MAX = 10000 }; /* addresses are kept for twice as many */
+/* This caps the pods of one node, which reserves addresses for twice as many. */
+enum { PODS_MAX = 10000 };
 
 static unsigned like_pods(struct mp node)
 {
@@ -59,7 +60,7 @@ void sim_like_free(struct sim_like *like)
     mem_free(like->nodes);
 }
 
-/* Of the Node object, unless the masters have it already. */
+/* Appends the body from which the masters create the Node object if they do not already have it. */
 void sim_like_put_body(struct mp node, struct buf *out)
 {
     struct mp spec = mp_get(node, "spec");

@@ -1,4 +1,4 @@
-/* The pods of simulated nodes: they become running, and stop, after a configured delay. */
+/* The lifecycle of pods on simulated nodes. Pods start and stop after configurable delays. */
 #include "node/sim/sim_internal.h"
 
 #include "base/clock.h"
@@ -41,7 +41,8 @@ static void sim_pod_send_status(struct sim_pod *pod)
     master_link_say(&pod->node->link, &m);
 }
 
-/* Called when a pod may have freed resources. Each resize can make room for another. */
+/* Retries the pending resizes after a pod may have freed resources. It loops, because each resize can free capacity for
+ * another. */
 static void sim_retry_resizes(struct sim_node *node)
 {
     for (bool again = true; again && node->pending_resizes;) {
@@ -55,7 +56,7 @@ static void sim_retry_resizes(struct sim_node *node)
     }
 }
 
-/* --- delayed changes of state --- */
+/* --- delayed state changes --- */
 
 static void sim_pod_unlink(struct sim_pod *pod)
 {
@@ -74,13 +75,13 @@ static void sim_pod_wait(struct sim_pod *pod, unsigned ms)
     w->waiting++;
 }
 
-/* Restarted containers run longer each time, up to five minutes, where real ones would back off. */
+/* Real containers back off between restarts. Simulated ones instead run longer each time, up to five minutes. */
 static unsigned restart_delay(const struct sim_pod *pod)
 {
     return pod->restarts < 12 ? (1U << pod->restarts) * 100 - 100 : 300 * 1000;
 }
 
-/* Until the pod becomes ready or its containers end. */
+/* Schedules the pod for the time at which it becomes ready or its containers exit, whichever is first. */
 static void sim_pod_wait_next(struct sim_pod *pod)
 {
     uint64_t now = uv_now(&pod->node->sim->loop), next = pod->end_ms;
@@ -129,7 +130,7 @@ static void sim_pod_delay(struct sim_pod *pod, enum sim_state state, unsigned ms
         sim_pod_delay_over(pod);
 }
 
-/* Masters that cannot keep up with the reports of a million pods ask for fewer. */
+/* Applies backpressure, because masters that cannot keep up with the reports of a million pods request a lower rate. */
 static bool sim_may_report(const struct sim *sim, unsigned pods)
 {
     enum { LOOK_EVERY = 64 };
@@ -144,14 +145,14 @@ void sim_wheel_turn(struct sim *sim, uint64_t now_ms)
     unsigned pods = 0;
     while (w->waiting && w->tick < now) {
         w->tick++;
-        /* The last pod that waits may move the wheel on when it waits again. */
+        /* The bucket is chosen up front, because w->tick jumps ahead if the last waiting pod is scheduled again. */
         struct list *bucket = &w->buckets[w->tick % SIM_WHEEL];
         list_each_safe(it, bucket)
         {
             struct sim_pod *pod = container_of(it, struct sim_pod, waiting);
             if (pod->due > w->tick) continue;
             if (!sim_may_report(sim, pods++)) {
-                w->tick--; /* the others of this bucket come next time */
+                w->tick--; /* The rest of this bucket is processed on the next call. */
                 return;
             }
             list_remove(&pod->waiting);
@@ -168,7 +169,7 @@ static struct doc *sim_intern(struct sim *sim, struct str raw)
     return raw.n ? docs_intern(&sim->docs, doc_new(raw.p, raw.n)) : NULL;
 }
 
-/* Pods of one template arrive one after the other: tries the last body before a look-up. */
+/* Pods of one template arrive consecutively, so the last body is compared before doing a lookup. */
 static struct doc *sim_intern_body(struct sim *sim, struct str raw)
 {
     const struct doc *last = sim->last_body;
@@ -259,7 +260,8 @@ void sim_pod_told(struct sim_node *node, const struct node_message *m)
     } else if (mp_is(phase, "Succeeded") || mp_is(phase, "Failed")) {
         pod->state = SIM_ENDED;
     } else if (fresh && mp_is(phase, "Running")) {
-        pod->started_s = clock_wall_s(); /* of an earlier process: it is still running */
+        /* An earlier process started this pod, so it is treated as still running. */
+        pod->started_s = clock_wall_s();
         sim_pod_delay(pod, SIM_STARTING, 0);
     } else if (fresh) {
         sim_pod_delay(pod, SIM_STARTING, sim_start_delay(o));

@@ -1,5 +1,5 @@
-/* In-place resize on simulated nodes: it takes effect at once if the node has room, and is pending
- * otherwise. */
+/* In-place resize on simulated nodes. A resize takes effect immediately if the node has enough capacity, and stays
+ * pending otherwise. */
 #include "node/sim/sim_internal.h"
 
 #include "base/clock.h"

@@ -1,4 +1,4 @@
-/* The status of a simulated pod, and what its annotations say about it. */
+/* Builds the status of a simulated pod, and parses the annotations that control its behavior. */
 #include "node/sim/sim_internal.h"
 
 #include "proto/record/record.h"
@@ -51,7 +51,8 @@ static bool is_ready(const struct sim_pod *pod, const struct sim_play *play)
     return !play->unready && uv_now(&pod->node->sim->loop) >= pod->ready_ms;
 }
 
-/* init: it has ended before the others began, or is a sidecar, which runs as long as the pod. */
+/* Adds one container's status. An init container has completed before the others started, unless it is a sidecar, which
+ * runs as long as the pod. */
 static void add_container(const struct sim_pod *pod, const struct sim_play *play,
                           struct mp container, bool init, struct record_list *list)
 {

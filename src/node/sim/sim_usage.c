@@ -1,10 +1,11 @@
-/* What the pods of a simulated node use of CPU and memory, as their annotations say. */
+/* Reports the CPU and memory usage of a simulated node's pods, as specified by their annotations. */
 #include "node/sim/sim_internal.h"
 
 #include "proto/node/usage.h"
 
 struct stats {
-    struct usage_sample *at; /* the first is the node's own: the sum */
+    /* The first sample is that of the node, and holds the sum of the others. */
+    struct usage_sample *at;
     size_t count, cap;
 };
 
@@ -23,8 +24,9 @@ static void add_pod(const struct sim_pod *pod, const struct sim_play *play, stru
 
 struct str sim_usage(struct sim_node *node)
 {
-    static struct buf report;      /* must outlive this call: the caller sends it next */
-    const struct doc *last = NULL; /* the pods of one template share their body */
+    static struct buf report; /* The caller sends the report after this function returns. */
+    /* Pods of one template share their body, so it is parsed only once. */
+    const struct doc *last = NULL;
     struct sim_play play = {0};
     struct stats f = {0};
     struct sim_pod *pod;

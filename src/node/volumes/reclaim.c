@@ -1,4 +1,4 @@
-/* Removes persistent volumes that were made on demand and that nobody needs any more. */
+/* Deletes dynamically provisioned persistent volumes that are no longer needed. */
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/api/api_calls.h"
@@ -18,7 +18,8 @@ static bool is_ours_and_over(struct mp pv, const char *node)
            local_path_is_over(pv, mp_str(mp_path(pv, "status.phase")));
 }
 
-/* In "disk2/pvc-1", disk2 is missing if that disk is not mounted: the data may still be there. */
+/* For a path such as "disk2/pvc-1", checks that disk2 exists. It is missing if that disk is not mounted, in which case
+ * the data may still exist. */
 static bool has_disk(const char *storage, struct str dir)
 {
     const char *slash = memchr(dir.p, '/', dir.n);
@@ -38,8 +39,8 @@ static int delete_object(struct node_api *api, const char *path, struct str uid,
     return rc == 404 ? 0 : api_status(rc, 200, &answer, err);
 }
 
-/* Asks again before the data go: the list may be old, and an administrator may have kept the volume
- * for another claim meanwhile. */
+/* The volume is fetched again before its data is deleted, because the list may be stale and an administrator may have
+ * retained the volume for another claim in the meantime. */
 static int reclaim(struct node_api *api, const char *node, const char *storage, const char *pods,
                    struct str name, struct error *err)
 {
@@ -55,7 +56,7 @@ static int reclaim(struct node_api *api, const char *node, const char *storage, 
     if (!has_disk(storage, dir)) {
         return error_set(err, E_NOTFOUND, "the directory above %s is missing", path);
     }
-    /* The containers of a pod that was deleted by force outlive its object, and so its claim. */
+    /* The containers of a force-deleted pod outlive the Pod object, and therefore its claim. */
     if (volume_is_linked(pods, "", path))
         return error_set(err, E_BUSY, "a pod that has not stopped yet still uses it");
     rc = tree_erase(path, err);

@@ -1,4 +1,4 @@
-/* From a claim to its persistent volume, as the masters know them. */
+/* Resolves a PersistentVolumeClaim to its PersistentVolume by querying the masters. */
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
 #include "node/api/api_calls.h"
@@ -64,7 +64,8 @@ static int read_volume(const struct volumes *v, struct mp claim, struct buf *pv,
         STR_ARGS(name));
 }
 
-/* The scheduler sees to this, but a pod may also name its node itself. */
+/* Checks the volume's node affinity. The scheduler enforces it too, but a pod that sets nodeName bypasses the
+ * scheduler. */
 static int check_node(const struct volumes *v, struct mp pv, struct error *err)
 {
     struct mp required = mp_path(pv, "spec.nodeAffinity.required");

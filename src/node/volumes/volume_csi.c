@@ -1,4 +1,5 @@
-/* Volumes of storage drivers (node/csi). As with other persistent volumes, the pod has only a link to them. */
+/* Sets up volumes of CSI drivers (node/csi). As with other persistent volumes, the pod's directory holds only a
+ * symbolic link to the volume. */
 #include "base/files.h"
 #include "base/mem.h"
 #include "node/csi/csi.h"
@@ -8,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A claim that the pod names twice is mounted once. */
+/* A claim that the pod uses twice is mounted only once, so it is read-only only if every use is. */
 static bool claim_is_readonly(const struct volumes *v, const char *claim)
 {
     char name[CLAIM_NAME];

@@ -20,7 +20,7 @@
 
 /* --- the set of files --- */
 
-/* Without empty names and ".", so that equal paths are equal texts. */
+/* Validates a path and removes empty and "." components, so that equal paths compare equal as strings. */
 static int path_clean(struct str path, struct buf *out, struct error *err)
 {
     int n = (int)path.n;
@@ -70,7 +70,7 @@ void volume_files_free(struct volume_files *f)
     *f = (struct volume_files){0};
 }
 
-/* --- is there anything to write? --- */
+/* --- detecting changes --- */
 
 static int count_one(void *data, int parent, const char *name, const struct statx *st,
                      struct error *err)
@@ -105,8 +105,8 @@ static int give_to(const char *path, int64_t user, int64_t group, mode_t mode, s
     if ((user != NOBODY || group != NOBODY) && lchown(path, (uid_t)user, (gid_t)group) < 0) {
         return files_errno(err, "set the owner of", path);
     }
-    return chmod(path, mode) < 0 ? files_errno(err, "set the mode of", path)
-                                 : 0; /* after chown, which clears bits */
+    /* chmod comes last, because chown clears the setuid and setgid bits. */
+    return chmod(path, mode) < 0 ? files_errno(err, "set the mode of", path) : 0;
 }
 
 static mode_t dir_mode(int64_t group)
@@ -114,7 +114,7 @@ static mode_t dir_mode(int64_t group)
     return group == NOBODY ? 0755 : 02755;
 }
 
-/* Makes the directories of a file, "a" and "a/b" of "a/b/c". */
+/* Creates the parent directories of a file, for example "a" and "a/b" for "a/b/c". */
 static int write_dirs(const char *dir, const char *path, int64_t group, struct error *err)
 {
     int rc = 0;
@@ -157,7 +157,7 @@ static int make_links(const struct volume_files *f, const char *dir, struct erro
         int n = (int)first_name(f->items[i].path);
         mem_auto char *link = mem_printf("%s/%.*s", dir, n, f->items[i].path);
         mem_auto char *target = mem_printf(DATA "/%.*s", n, f->items[i].path);
-        /* What exists is the same link, or a mount point of another volume. */
+        /* An existing entry is either the same link or the mount point of another volume. */
         if (symlink(target, link) < 0 && errno != EEXIST) return files_errno(err, "create", link);
     }
     return 0;
@@ -172,8 +172,8 @@ static bool is_shown(const struct volume_files *f, const char *name)
     return false;
 }
 
-/* Removes links to files that are gone, and all directories of contents but the present one, also
- * those that a crash has left. */
+/* Removes the links to files that no longer exist, and all content directories except the current one, including any
+ * left by a crash. */
 static void remove_old(const struct volume_files *f, const char *dir, const char *present)
 {
     DIR *d = opendir(dir);
@@ -186,7 +186,7 @@ static void remove_old(const struct volume_files *f, const char *dir, const char
             if (strcmp(name, present) != 0) (void)tree_erase(path, NULL);
         } else if (!is_shown(f, name)) {
             char target[sizeof DATA];
-            /* What is no link is a mount point of another volume (volume_mount.c). */
+            /* An entry that is not a link is the mount point of another volume (volume_mount.c). */
             if (readlink(path, target, sizeof target) > 0) (void)unlink(path);
         }
     }

@@ -1,4 +1,4 @@
-/* The users and the group that a pod's securityContext gives its volumes to. */
+/* Sets the ownership of volumes according to the pod's securityContext (fsGroup and runAsUser). */
 #include "base/files.h"
 #include "base/mem.h"
 #include "node/host/tree_walk.h"
@@ -29,14 +29,15 @@ int64_t pod_common_user(struct mp pod)
     return common;
 }
 
-/* As a kubelet, keeps going when a file refuses, such as one that is immutable. */
+/* Like the kubelet, this ignores files that cannot be changed, such as immutable ones. */
 static void give(int fd, int64_t group)
 {
     struct stat st;
     if (fstat(fd, &st) < 0 || S_ISLNK(st.st_mode)) return;
     mode_t mode = (st.st_mode & 07777) | (S_ISDIR(st.st_mode) ? GROUP_DIR : GROUP_FILE);
     if (st.st_gid == (gid_t)group && mode == (st.st_mode & 07777)) return;
-    mem_auto char *path = mem_printf("/proc/self/fd/%d", fd); /* fchmod refuses O_PATH */
+    /* fchmod does not accept an O_PATH descriptor. */
+    mem_auto char *path = mem_printf("/proc/self/fd/%d", fd);
     if (fchownat(fd, "", (uid_t)-1, (gid_t)group, AT_EMPTY_PATH) == 0) (void)chmod(path, mode);
 }
 
@@ -66,7 +67,8 @@ int volume_give_to_group(struct mp pod, const char *path, struct error *err)
     int rc = 0;
     if (!matches || !mp_is(policy, "OnRootMismatch")) {
         rc = tree_walk(root, give_one, &group, err);
-        if (rc == 0) give(root, group); /* last, so that a walk that was cut short is repeated */
+        /* The root comes last, so that an interrupted walk is repeated. */
+        if (rc == 0) give(root, group);
     }
     close(root);
     return rc;

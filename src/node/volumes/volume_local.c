@@ -1,4 +1,4 @@
-/* emptyDir and hostPath. */
+/* Sets up emptyDir and hostPath volumes. */
 #include "base/files.h"
 #include "base/mem.h"
 #include "node/host/paths.h"
@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Its containers may change the mode of the directory, so it appears complete or not at all, and is
- * not touched again. */
+/* Containers may change the directory's mode, so an existing directory is never modified. A new one is therefore
+ * prepared under a temporary name and renamed into place. */
 static int make_on_disk(const struct volumes *v, struct str name, int64_t group, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/%.*s", v->disk, STR_ARGS(name));
@@ -31,7 +31,7 @@ static int make_on_disk(const struct volumes *v, struct str name, int64_t group,
     return 0;
 }
 
-/* What the pod may use at most, or 0: a container has no limit. */
+/* Returns the pod's total memory limit in bytes, or 0 if it is unlimited because a container has no limit. */
 static int64_t memory_of_pod(struct mp spec)
 {
     static const char *const lists[] = {"containers", "initContainers"};
@@ -45,12 +45,13 @@ static int64_t memory_of_pod(struct mp spec)
     return amount_of_pod(spec, "limits", memory).milli / 1000;
 }
 
-static int64_t smaller(int64_t a, int64_t b) /* 0: no limit */
+/* Returns the smaller limit, where 0 means unlimited. */
+static int64_t smaller(int64_t a, int64_t b)
 {
     return b > 0 && (a <= 0 || b < a) ? b : a;
 }
 
-/* The modes are those of an ordinary tmpfs. */
+/* Mounts a tmpfs for the volume, with the same sticky, world-writable mode as an ordinary tmpfs. */
 static int make_in_memory(const struct volumes *v, const struct volume *vol, int64_t group,
                           struct error *err)
 {

@@ -1,4 +1,4 @@
-/* From a container's volumeMounts to host paths. */
+/* Resolves a container's volumeMounts to paths on the host. */
 #include "base/files.h"
 #include "base/mem.h"
 #include "node/host/inside.h"
@@ -23,7 +23,8 @@ static bool is_set(const struct pod_env *env, struct str name)
     return value && *value;
 }
 
-/* Unlike in commands, a variable without a value is an error: the path would be another pod's. */
+/* Unlike in a command, a variable without a value is an error here, because the resulting path could be that of another
+ * pod. */
 static int expand(const struct pod_env *env, struct str text, struct buf *out, struct error *err)
 {
     for (size_t i = 0; i + 1 < text.n; i++) {
@@ -46,9 +47,11 @@ static char *bound_dir(const struct volumes *v, struct str container)
     return mem_printf("%s/subpaths/%.*s", v->memory, STR_ARGS(container));
 }
 
-#define SHARED "-shared" /* the end of the names of copies that share their mounts with the host */
+/* The name suffix of bind mounts that propagate their submounts to the host. */
+#define SHARED "-shared"
 
-/* Others are only unmounted, which does not wait for a file server that has died. */
+/* Removes a subPath bind mount. Only shared ones need mount_detach. The others are simply unmounted, which does not
+ * block on a dead file server. */
 static void release(const char *path)
 {
     if (str_ends(str_of(path), SHARED)) {
@@ -59,7 +62,7 @@ static void release(const char *path)
     if (unlink(path) < 0) (void)rmdir(path);
 }
 
-/* The index-th mount of an earlier start of the container. */
+/* Releases the mount with this index that an earlier start of the container left behind. */
 static void release_index(const char *dir, unsigned index)
 {
     mem_auto char *path = mem_printf("%s/%u", dir, index);
@@ -68,8 +71,8 @@ static void release_index(const char *dir, unsigned index)
     release(shared);
 }
 
-/* Binds what fd stands for to a file or directory of the node's own. What is mounted in it comes
- * along, but `shared` must be set if the host is to see what the container mounts there. */
+/* Bind-mounts the file or directory `fd` at `path`, which belongs to the node. Existing submounts are included.
+ * `shared` must be set if the host should see what the container mounts there. */
 static int bind_to(int fd, const char *path, bool shared, struct error *err)
 {
     struct stat st;
@@ -81,7 +84,7 @@ static int bind_to(int fd, const char *path, bool shared, struct error *err)
     if (file >= 0) close(file);
     mem_auto char *from = mem_printf("/proc/self/fd/%d", fd);
     int rc = mount(from, path, NULL, MS_BIND | MS_REC, NULL);
-    /* Else whoever unmounts this also unmounts the same in the original directory. */
+    /* Without this, unmounting a submount here would also unmount it in the original directory. */
     if (rc == 0 && !shared) rc = mount(NULL, path, NULL, MS_SLAVE | MS_REC, NULL);
     if (rc == 0) return 0;
     rc = files_errno(err, "mount the subPath at", path);
@@ -89,7 +92,8 @@ static int bind_to(int fd, const char *path, bool shared, struct error *err)
     return rc;
 }
 
-/* The mode for directories that are missing: that of the volume's root. */
+/* Returns the mode for missing subPath directories, which is that of the volume's root, or INSIDE_KEEP if they must not
+ * be created. */
 static int missing_mode(const struct volume *vol, int root)
 {
     struct stat st;
@@ -145,7 +149,7 @@ void volumes_release(const struct volumes *v, struct str container)
     (void)rmdir(dir);
 }
 
-/* --- volumes inside of others --- */
+/* --- nested volumes --- */
 
 static struct mp find_mounts(struct mp pod, struct str container)
 {
@@ -166,7 +170,7 @@ static struct str trim_slashes(struct str path)
     return path;
 }
 
-/* The part of `inner` below `outer`, or {0}. */
+/* Returns the path of `inner` relative to `outer`, or {0} if it is not below `outer`. */
 static struct str part_below(struct str inner, struct str outer)
 {
     inner = trim_slashes(inner);
@@ -202,8 +206,8 @@ static void make_mount_point(const char *volume, struct str part, const char *ho
     close(root);
 }
 
-/* A container may mount a volume inside of a config map, say. Runtimes cannot make a mount point
- * there, since it is read-only, so it is made here. If that fails, the runtime says why. */
+/* A container may mount a volume inside a read-only one, such as a ConfigMap. The runtime cannot create the mount point
+ * there, so this function does. If that fails, the runtime reports the error later. */
 static void make_nested(const struct volumes *v, struct str container, struct mp mount,
                         const char *host_path)
 {
@@ -233,7 +237,8 @@ static bool is_block_device(const char *path)
     return stat(path, &st) == 0 && S_ISBLK(st.st_mode);
 }
 
-/* Directories of the machine, and file servers, have labels of their own. */
+/* Returns whether SELinux may relabel the volume. Host directories and file servers have their own labels, which must
+ * not be changed. */
 static bool volume_is_own(const struct volumes *v, const struct volume *vol)
 {
     char path[PATH_MAX], storage[PATH_MAX];

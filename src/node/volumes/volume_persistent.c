@@ -1,6 +1,6 @@
-/* Persistent volumes on their node. A directory or device is reached through a link below the pod's
- * directory, so that removing the pod's volumes can never reach the data; file systems are mounted
- * there. */
+/* Makes persistent volumes available to a pod on its node. A directory or device is reached through a symbolic link in
+ * the pod's directory, so that removing the pod's volumes can never delete the data. A file system is mounted in the
+ * pod's directory. */
 #include "base/files.h"
 #include "base/mem.h"
 #include "node/host/exec.h"
@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { MOUNT_MS = 150000 }; /* mount.nfs tries for two minutes */
+enum { MOUNT_MS = 150000 }; /* mount.nfs keeps retrying for two minutes. */
 
 /* --- links --- */
 
@@ -44,7 +44,7 @@ bool volume_is_linked(const char *pods, const char *except, const char *target)
     return used;
 }
 
-/* Does another pod of this node use the same directory? Their directories lie side by side. */
+/* Returns whether another pod on this node uses the same volume. The directories of all pods have the same parent. */
 static bool is_used_elsewhere(const struct volumes *v, const char *target)
 {
     const char *slash = strrchr(v->memory, '/');
@@ -52,7 +52,8 @@ static bool is_used_elsewhere(const struct volumes *v, const char *target)
     return volume_is_linked(pods, slash + 1, target);
 }
 
-/* The link comes first and then the look around, so that of two pods at most one passes. */
+/* The link is created before checking for other users, so that at most one of two racing pods gets a ReadWriteOncePod
+ * volume. */
 static int link_to(const struct volumes *v, struct str name, struct mp spec, const char *path,
                    struct error *err)
 {
@@ -78,7 +79,7 @@ static void put_options(struct mp options, bool readonly, struct buf *out)
     }
 }
 
-/* type "auto": mount finds it out. */
+/* If `type` is "auto", mount detects the file system type. */
 static int mount_from(const char *from, struct str type, const struct buf *options, const char *dir,
                       struct error *err)
 {
@@ -108,8 +109,8 @@ int volume_make_nfs(const struct volumes *v, struct str name, struct mp source, 
 
 /* --- local volumes --- */
 
-/* The directory of a volume made on demand. In "disk2/pvc-1", disk2 is the administrator's, perhaps a
- * disk that is not mounted: it is not made. */
+/* Finds or creates the directory of a dynamically provisioned volume. In "disk2/pvc-1", disk2 is never created, because
+ * it belongs to the administrator and may be a disk that is not mounted. */
 static int find_on_demand(const struct volumes *v, struct mp pv, struct str dir, char **out,
                           struct error *err)
 {

@@ -1,4 +1,4 @@
-/* What is written to the files of config maps, secrets, the downward API and projected volumes. */
+/* Collects the file contents of configMap, secret, downwardAPI and projected volumes. */
 #include "node/volumes/volumes_internal.h"
 #include "proto/node/node_message.h"
 
@@ -11,12 +11,13 @@ struct collection {
     int64_t *next_s;
 };
 
-/* A config map or a secret. */
+/* A ConfigMap or Secret whose keys become files. */
 struct keys {
-    const char *kind, *what; /* "configmaps", "configmap" */
+    /* The kind for lookups ("configmaps") and for error messages ("configmap"). */
+    const char *kind, *what;
     const char *missing_key;
     struct str name;
-    struct mp source; /* items, optional */
+    struct mp source; /* The volume source, which has the fields `items` and `optional`. */
     mode_t mode;
 };
 
@@ -34,7 +35,7 @@ static struct mp need_body(struct mp needs, const struct keys *k)
     return (struct mp){0};
 }
 
-/* *found false: there is no such key. */
+/* Adds the file for one key. If the key does not exist, it sets *found to false and succeeds. */
 static int add_key(const struct collection *c, const struct keys *k, struct str key,
                    struct str path, mode_t mode, bool *found, struct error *err)
 {

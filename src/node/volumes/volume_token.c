@@ -1,5 +1,5 @@
-/* Tokens of the pod's service account, as long as they are good: kept in the pod's directory on the
- * tmpfs, so that an agent that starts again does not ask for new ones. */
+/* Requests and renews the pod's service account tokens. Valid tokens are cached in the pod's directory on the tmpfs, so
+ * that a restarted node agent does not have to request new ones. */
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
@@ -14,7 +14,8 @@
 enum {
     LIFE_DEFAULT_S = 3600,
     AGE_MAX_S = 24 * 3600,
-    SPREAD_S = 10, /* so that the tokens of many pods are not renewed in the same second */
+    /* This jitter keeps the tokens of many pods from being renewed in the same second. */
+    SPREAD_S = 10,
     RETRY_S = 30
 };
 
@@ -23,7 +24,7 @@ struct token {
     struct str text;
 };
 
-/* The file: both times and a newline, then the token. */
+/* The cache file has the renewal and expiration times on its first line, followed by the token. */
 static bool token_parse(const struct buf *file, struct token *out)
 {
     const char *line = file->len ? memchr(file->data, '\n', file->len) : NULL;
@@ -37,7 +38,8 @@ static bool token_parse(const struct buf *file, struct token *out)
 static int64_t token_life(struct mp answer, int64_t now_s)
 {
     int64_t expires_us, life = mp_i64(mp_path(answer, "spec.expirationSeconds"), 0);
-    if (life > 0) return life; /* independent of the difference between the clocks */
+    /* A duration is preferred, because clock skew does not affect it. */
+    if (life > 0) return life;
     bool dated = time_parse(mp_str(mp_path(answer, "status.expirationTimestamp")), &expires_us);
     return dated ? expires_us / 1000000 - now_s : LIFE_DEFAULT_S;
 }
@@ -85,12 +87,12 @@ int volume_token(const struct volumes *v, struct str volume, unsigned index, str
             if (rc == 0) rc = path_replace(path, buf_str(&file), 0600, err);
             if (rc < 0) return rc;
             token_parse(&file, &t);
-            /* While the key is changed, one master may sign with the old one and another with the new. */
+            /* During a key rotation, one master may still sign with the old key while another uses the new one. */
             if (node_api_finds_outdated(v->api, t.text)) t.renew_s = now + RETRY_S;
         } else if (!known || now >= t.expires_s) {
             return error_wrap(err, rc, "failed to fetch token");
         } else {
-            t.renew_s = now + RETRY_S; /* the old one is good for a while */
+            t.renew_s = now + RETRY_S; /* The old token is still valid for a while. */
         }
     }
     buf_append(token, t.text.p, t.text.n);

@@ -16,7 +16,7 @@
 #include <limits.h>
 #include <unistd.h>
 
-/* --- a volume of the spec --- */
+/* --- a volume in the pod's spec --- */
 
 struct volume volume_read(struct mp spec)
 {
@@ -73,7 +73,7 @@ char *volume_host_path(const struct volumes *v, const struct volume *vol)
     return mem_strndup(target, (size_t)length);
 }
 
-/* --- making --- */
+/* --- creating --- */
 
 static int make_files(const struct volumes *v, const struct volume *vol, int64_t *next_s,
                       struct error *err)
@@ -138,7 +138,8 @@ int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err)
         if (!volume_has_files(&vol) || name_check_dns_label(vol.name)) continue;
         int rc = make_files(v, &vol, next_s, &own);
         if (rc == 0 || result < 0) continue;
-        result = set_up_failed(&own, rc, vol.name); /* the others are still written */
+        /* The remaining volumes are still updated. */
+        result = set_up_failed(&own, rc, vol.name);
         if (err) *err = own;
     }
     return result;
@@ -146,8 +147,8 @@ int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err)
 
 /* --- removing --- */
 
-/* Detaches what a container has mounted into a volume of the host (mountPropagation Bidirectional).
- * The names of such mounts are the pod's, so they are walked without following links. */
+/* Detaches anything that a container has mounted inside a volume and propagated to the host (mountPropagation
+ * Bidirectional). The pod controls these paths, so they are walked without following links. */
 static void detach_below(const char *dir)
 {
     struct mount_points m = {0};
@@ -166,7 +167,7 @@ static void detach_below(const char *dir)
     close(root);
 }
 
-/* Calls for each name in memory/sub. */
+/* Calls `call` for each entry in the subdirectory `sub` of v->memory. */
 static void each_in(const struct volumes *v, const char *sub,
                     void (*call)(const struct volumes *v, struct str name))
 {
@@ -219,7 +220,8 @@ int64_t volumes_measure(const struct volumes *v, char **over)
         int64_t size = 0;
         int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
         if (fd < 0) continue;
-        (void)tree_walk(fd, add_size, &size, NULL); /* the next time, if others were faster */
+        /* If concurrent changes make the walk fail, the next measurement catches up. */
+        (void)tree_walk(fd, add_size, &size, NULL);
         close(fd);
         sum += size;
         if (!quantity_value(mp_str(mp_get(vol.source, "sizeLimit")), &limit) || limit <= 0)

@@ -1,10 +1,10 @@
-/* The volumes of a pod on its node: makes, updates and removes them, and finds the host paths for
- * containers' mounts.
+/* Creates, updates and removes the volumes of a pod on its node, and resolves the host paths for the mounts of its
+ * containers.
  *
- * Config maps, secrets, the downward API and tokens are written as the kubelet's atomic writer does:
- * a new directory, a link `..data` to it that is replaced in one step, and links to its files, on a
- * tmpfs. Root never follows a link that a pod can make. All blocking, for worker threads: one at a
- * time for each pod. */
+ * ConfigMaps, Secrets, the downward API and tokens are written to a tmpfs in the same way as by the kubelet's atomic
+ * writer: there is a new directory for each version, a link `..data` to it that is replaced atomically, and a link to
+ * each of its files. This code runs as root, and never follows a symbolic link that a pod could have created. All
+ * functions block and are meant for worker threads, with one call at a time for each pod. */
 #ifndef LOGSHIP_NODE_VOLUMES_VOLUMES_H
 #define LOGSHIP_NODE_VOLUMES_VOLUMES_H
 
@@ -15,53 +15,59 @@ struct node_api;
 
 struct volumes {
     const struct pod_context *pod;
-    struct node_api *api; /* of the masters: for claims and tokens; NULL: there is none */
-    struct csi *csi;      /* the node's storage drivers; NULL: there are none */
-    int cancel;           /* readable when the wait for a driver is to end; 0: never */
-    const char *disk;     /* directory for the pod's emptyDir volumes; removed with the pod */
-    const char *memory;  /* the pod's directory on a tmpfs, for all that must not reach a disk; next
-                             to it lie those of the node's other pods */
-    const char *storage; /* the node's directory for persistent volumes made on demand */
+    /* The client of the masters' API, for claims and tokens, or NULL if there is none. */
+    struct node_api *api;
+    struct csi *csi; /* The node's CSI drivers, or NULL if there are none. */
+    /* A file descriptor that becomes readable to cancel a wait for a CSI driver, or 0 for none. */
+    int cancel;
+    /* The directory for the pod's emptyDir volumes. It is removed with the pod. */
+    const char *disk;
+    /* The pod's directory on a tmpfs, for everything that must not be written to disk. The directories of the node's
+     * other pods have the same parent. */
+    const char *memory;
+    /* The node's directory for dynamically provisioned persistent volumes. */
+    const char *storage;
 };
 
-/* Makes all volumes of the pod that do not exist yet, so it may be called again after a failure.
- * The error is worded like the kubelet's: `MountVolume.SetUp failed for volume "x" : ...`. */
+/* Creates all of the pod's volumes that do not exist yet, so it can be called again after a failure. The error is
+ * worded like the kubelet's: `MountVolume.SetUp failed for volume "x" : ...`. */
 int volumes_make(const struct volumes *v, struct error *err);
-/* Writes what has changed in config maps, secrets, annotations and labels, and renews tokens.
- * *next_s: the Unix time of the next renewal; 0: none. */
+/* Writes changes of ConfigMaps, Secrets, annotations and labels to the volumes, and renews tokens. *next_s is set to
+ * the Unix time of the next renewal, or to 0 if there is none. */
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err);
-/* Unmounts and removes them. Data of persistent volumes stays, and drivers unmount theirs in the
- * background. Needs only `disk`, `memory` and the pod's uid. */
+/* Unmounts and removes the pod's volumes. The data of persistent volumes is kept, and CSI drivers unmount their volumes
+ * in the background. It needs only `disk`, `memory` and the pod's UID. */
 void volumes_remove(const struct volumes *v);
 
-/* Returns the place (mem_free) of a volume that is mounted by the caller, as those of images are.
- * volumes_remove unmounts it. */
+/* Returns the path for a volume that the caller mounts itself, such as an image volume. volumes_remove unmounts it. The
+ * caller frees the result with mem_free. */
 char *volumes_path(const struct volumes *v, struct str name);
 
-/* Where a container's mount is on the host. */
+/* The host side of a container's volume mount. */
 struct volume_mount {
-    char *host_path; /* mem_free */
+    char *host_path; /* The caller frees the path with mem_free. */
     bool readonly;
-    bool own; /* the node has made it for pods: SELinux may give it the pod's label */
+    /* The node created the volume for pods, so SELinux may relabel it with the pod's label. */
+    bool own;
 };
-/* mount: an element of the container's volumeMounts, the index-th. A subPath or subPathExpr (env: the
- * container's variables) is resolved below the volume without following links out of it, created if
- * missing, and bound to a path of the node's own. volumes_release undoes this after the container's
- * end, and so do the next volumes_mount and volumes_remove. */
+/* Resolves `mount`, the element at `index` in the container's volumeMounts, to a host path. A subPath or subPathExpr is
+ * resolved inside the volume without following links that lead out of it, created if it is missing, and bind-mounted at
+ * a path that belongs to the node. `env` holds the container's variables for subPathExpr. volumes_release removes the
+ * bind mount after the container has exited, as do the next volumes_mount and volumes_remove. */
 int volumes_mount(const struct volumes *v, struct str container, struct mp mount, unsigned index,
                   const struct pod_env *env, struct volume_mount *out, struct error *err);
-/* device: an element of volumeDevices. host_path is the block device. */
+/* Resolves `device`, an element of the container's volumeDevices. out->host_path is set to the block device. */
 int volumes_device(const struct volumes *v, struct mp device, struct volume_mount *out,
                    struct error *err);
 void volumes_release(const struct volumes *v, struct str container);
 
-/* Deletes the directories of persistent volumes that were released with the policy Delete, and then
- * their objects. One that a pod still has stays for now; `pods` holds the pods' `memory` directories.
- * Called now and then. */
+/* Deletes the directories of released persistent volumes whose reclaim policy is Delete, and then their
+ * PersistentVolume objects. A volume that a pod still uses is skipped. `pods` is the parent of all pods' `memory`
+ * directories. The node calls this periodically. */
 void volumes_reclaim(struct node_api *api, const char *node, const char *storage, const char *pods);
 
-/* Bytes that the pod's volumes on disk take, for its ephemeral-storage limits; *over: the name of an
- * emptyDir that exceeds its sizeLimit (mem_free), or NULL. */
+/* Returns the bytes that the pod's volumes use on disk, for enforcing its ephemeral-storage limits. *over is set to the
+ * name of an emptyDir that exceeds its sizeLimit, or to NULL. The caller frees it with mem_free. */
 int64_t volumes_measure(const struct volumes *v, char **over);
 
 #endif

@@ -1,61 +1,65 @@
-/* What the files of this folder share. Below the pod's directory on the tmpfs (volumes.memory) lie
+/* Declarations shared by the files that implement volumes.h. The pod's directory on the tmpfs (volumes.memory)
+ * contains:
  *
- *   volumes/NAME              a volume that is no emptyDir on disk: a directory, a mount, or a link to
- *                             the directory of a persistent volume
- *   subpaths/CONTAINER/INDEX  where subPaths are bound to
- *   tokens/NAME.INDEX         tokens with their times
+ *   volumes/NAME              each volume except a disk-backed emptyDir or a hostPath; it is a directory, a
+ *                             mount point, or a link to the directory of a persistent volume
+ *   subpaths/CONTAINER/INDEX  the bind mounts of subPaths
+ *   tokens/NAME.INDEX         cached tokens with their renewal and expiration times
  *
- * Pods cannot write to these directories, only into the volumes. */
+ * Pods can write only inside the volumes, not to these directories. */
 #ifndef LOGSHIP_NODE_VOLUMES_INTERNAL_H
 #define LOGSHIP_NODE_VOLUMES_INTERNAL_H
 
 #include "node/volumes/volume_files.h"
 #include "node/volumes/volumes.h"
 
-/* --- a volume of the pod's spec --- */
+/* --- a volume in the pod's spec --- */
 
 struct volume {
     struct str name;
-    struct str type;  /* "configMap" */
-    struct mp source; /* the value of this field */
-    struct mp spec;   /* the whole element of spec.volumes */
+    struct str type;  /* The name of the volume's source field, such as "configMap". */
+    struct mp source; /* The value of the volume's source field. */
+    struct mp spec;   /* The whole element of spec.volumes. */
 };
-/* spec: an element of spec.volumes. */
+/* Parses an element of spec.volumes. */
 struct volume volume_read(struct mp spec);
 bool volume_find(const struct volumes *v, struct str name, struct volume *out);
-/* Is it written with volume_files_write? */
+/* Returns whether the volume is written with volume_files_write, which is true for configMap, secret, downwardAPI and
+ * projected volumes. */
 bool volume_has_files(const struct volume *vol);
-/* Where it is on the host. mem_free. */
+/* Returns the volume's path on the host. The caller frees the result with mem_free. */
 char *volume_host_path(const struct volumes *v, const struct volume *vol);
-/* Must containers mount it read-only? */
+/* Returns whether containers must mount the volume read-only. */
 bool volume_is_readonly(const struct volume *vol);
 
 /* --- the pod's security context --- */
 
-int64_t pod_fs_group(struct mp pod); /* or NOBODY */
-/* The user of all containers of the pod, who then owns its tokens; or NOBODY. */
+int64_t pod_fs_group(struct mp pod); /* Returns the pod's fsGroup, or NOBODY if it has none. */
+/* Returns the user that all of the pod's containers run as, who then owns its tokens, or NOBODY if there is no such
+ * user. */
 int64_t pod_common_user(struct mp pod);
-/* Gives a volume to the pod's fsGroup, if there is one, as fsGroupChangePolicy says. */
+/* Makes the pod's fsGroup, if it has one, the group of all files in a volume. It honors fsGroupChangePolicy. */
 int volume_give_to_group(struct mp pod, const char *path, struct error *err);
 
-/* --- the types --- */
+/* --- the volume types --- */
 
 int volume_make_empty(const struct volumes *v, const struct volume *vol, struct error *err);
-/* source: a hostPath of a pod or of a persistent volume. Checks the type, and creates what it says. */
+/* Checks that the path of a hostPath volume has the required type, and creates it if the type says so. `source` is the
+ * hostPath field of a pod's volume or of a PersistentVolume. */
 int volume_check_host_path(struct mp source, struct error *err);
 int volume_make_claim(const struct volumes *v, const struct volume *vol, struct error *err);
 int volume_make_persistent(const struct volumes *v, const struct volume *vol, struct mp pv,
                            struct error *err);
-/* Whether a pod has a link to the persistent volume at `target`. `pods` holds the pods' directories on the
- * tmpfs; the one with the name `except` does not count. */
+/* Returns whether any pod has a link to the persistent volume at `target`. `pods` is the parent of the pods'
+ * directories on the tmpfs. The directory named `except` is ignored. */
 bool volume_is_linked(const char *pods, const char *except, const char *target);
-/* pv: MP_END for a volume that is written in the pod. */
+/* Sets up a CSI volume. `pv` is the PersistentVolume, or MP_END for an inline volume in the pod's spec. */
 int volume_make_csi(const struct volumes *v, const struct volume *vol, struct mp pv,
                     struct error *err);
 int volume_make_nfs(const struct volumes *v, struct str name, struct mp source, struct mp options,
                     bool readonly, struct error *err);
-/* What the files of a config map, secret, downwardAPI or projected volume are to be. *next_s is
- * lowered to the time at which one of its tokens is to be renewed; 0: none. */
+/* Collects the files that a configMap, secret, downwardAPI or projected volume should contain. It lowers *next_s to the
+ * earliest renewal time of the volume's tokens; 0 means that no renewal is scheduled. */
 int volume_collect(const struct volumes *v, const struct volume *vol, struct volume_files *out,
                    int64_t *next_s, struct error *err);
 int volume_token(const struct volumes *v, struct str volume, unsigned index, struct mp source,
