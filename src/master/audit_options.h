@@ -1,4 +1,5 @@
-/* Kubernetes' audit log of a master: what is recorded, and where it goes. What the pointers refer to has to stay. */
+/* Options for a master's Kubernetes audit log: what is recorded, and where it is sent. Everything that the pointers
+ * refer to must stay valid while the master runs. */
 #ifndef LOGSHIP_MASTER_AUDIT_OPTIONS_H
 #define LOGSHIP_MASTER_AUDIT_OPTIONS_H
 
@@ -7,24 +8,25 @@
 
 struct tls_config;
 
-/* An HTTP server that gets events, many at once. */
+/* An HTTP server that receives audit events in batches. */
 struct audit_webhook_options {
-    const char *address;    /* host:port; NULL: there is none */
-    const char *target;     /* the path */
-    const char *headers;    /* further lines, such as credentials, or NULL */
-    const char *tls_name;   /* in the server's certificate; NULL: the host of the address */
-    struct tls_config *tls; /* NULL: plain HTTP */
-    size_t batch_max;       /* events; 0: 400 */
-    unsigned batch_wait_ms; /* for a full batch; 0: 30 s */
-    size_t buffer_max;      /* events that wait; 0: 10,000 */
+    const char *address; /* The server's host:port, or NULL if there is no webhook. */
+    const char *target;  /* The URL path. */
+    const char *headers; /* Additional header lines, such as credentials, or NULL. */
+    /* The name expected in the server's certificate, or NULL for the host in `address`. */
+    const char *tls_name;
+    struct tls_config *tls; /* The TLS configuration, or NULL for plain HTTP. */
+    size_t batch_max;       /* The maximum number of events in a batch. 0 means 400. */
+    unsigned batch_wait_ms; /* How long to wait for a full batch. 0 means 30 s. */
+    size_t buffer_max;      /* The maximum number of queued events. 0 means 10,000. */
 };
 
 struct audit_options {
-    const char *policy_file; /* NULL: there is no audit log */
-    const char *log_path;    /* a file, "-" for standard output, or NULL */
-    uint64_t log_bytes_max;  /* then a new file begins; 0: 100 MiB */
-    unsigned log_days_max;   /* that earlier files are kept; 0: for good */
-    unsigned log_backup_max; /* earlier files; 0: any number */
+    const char *policy_file; /* The audit policy file, or NULL to disable the audit log. */
+    const char *log_path;    /* The log file, "-" for standard output, or NULL for neither. */
+    uint64_t log_bytes_max;  /* The size at which the file is rotated. 0 means 100 MiB. */
+    unsigned log_days_max;   /* How many days rotated files are kept. 0 means forever. */
+    unsigned log_backup_max; /* How many rotated files are kept. 0 means no limit. */
     struct audit_webhook_options webhook;
 };
 

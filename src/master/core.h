@@ -1,12 +1,11 @@
-/* The deterministic core of a master: quorum, world, actors, controllers, scheduler, remote nodes,
- * and the gate through which other threads reach them.
+/* The deterministic core of a master. It contains Raft (the quorum), the cluster state (the world), the actors, the
+ * controllers, the scheduler, the remote nodes, and the gate through which other threads reach them.
  *
- * It has no loop, thread, socket or file of its own. process/master.c runs it in a master,
- * tests/sim in virtual time. Whoever runs it passes frames and connection states to core->quorum,
- * drains the inbox that it was given, calls core_tick at every heartbeat and core_turn after
- * anything happened. Time and randomness come from `host`, frames go out through `net`, writes
- * through `disk`, long work through `bulk`. Edge threads use only core->gate.gate and
- * core->remotes. */
+ * The core has no event loop, thread, socket or file of its own. process/master.c runs it in a real master, and
+ * tests/sim runs it in virtual time. The runner passes frames and connection states to core->quorum, drains the inbox
+ * from the options, calls core_tick at every heartbeat, and calls core_turn after anything has happened. Time and
+ * randomness come from `host`. Frames are sent through `net`, writes go through `disk`, and long jobs run through
+ * `bulk`. Edge threads use only core->gate.gate and core->remotes. */
 #ifndef LOGSHIP_MASTER_CORE_H
 #define LOGSHIP_MASTER_CORE_H
 
@@ -32,8 +31,8 @@ struct retention_job;
 struct scheduler;
 struct scrub_job;
 
-/* Long work off the core's thread: `work` runs on any thread, then `done` on the core's (E_CLOSED:
- * `work` never ran). The sender owns the job. */
+/* A long job that runs off the core thread. `work` runs on any thread, and then `done` runs on the core thread, with
+ * the status E_CLOSED if `work` never ran. The submitter owns the job. */
 struct bulk_job {
     void (*work)(struct bulk_job *job);
     void (*done)(struct bulk_job *job, int status);
@@ -42,77 +41,96 @@ struct bulk {
     void (*submit)(struct bulk *b, struct bulk_job *job);
 };
 
-/* The gate of a core, and the commands that are on their way (core/core_internal.h). */
+/* A core's gate, together with the commands that are in flight (core/core_internal.h). */
 struct core_gate {
     struct gate gate;
     struct core *core;
-    struct list client_commands; /* from this master's clients, without an outcome yet */
-    struct list awaiting_apply;  /* with an outcome that this master has not applied yet */
-    struct map by_sequence;      /* both, by the sequence number that the leader's answer has */
+    /* The commands from this master's clients that have no outcome yet. */
+    struct list client_commands;
+    /* The client commands with an outcome that this master has not applied yet. */
+    struct list awaiting_apply;
+    /* All client commands in flight, by the sequence number that the leader's response carries. */
+    struct map by_sequence;
     uint64_t next_sequence;
-    struct map remote_commands; /* from other masters, by request: running, or refused this term */
+    /* The commands from other masters that are running or were rejected in this term, by request ID. */
+    struct map remote_commands;
     struct list remote_refused;
     unsigned remote_refused_count;
-    struct list usage_requests; /* that the leader has not answered yet */
+    struct list usage_requests; /* The usage requests that the leader has not answered yet. */
 };
 
 struct core_options {
-    const char *name;     /* "m1" */
-    const char *cluster;  /* uuid */
-    const char *data_dir; /* for messages; NULL in the simulation */
-    bool
-        manages_keys; /* the cluster was set up by `logship init`, which has its own commands for repairs */
-    uint64_t
-        id; /* of the master; in an open core the number of its member slot, used among peers */
+    const char *name;    /* The master's name, such as "m1". */
+    const char *cluster; /* The cluster's UUID. */
+    /* The data directory, for use in messages. It is NULL in the simulation. */
+    const char *data_dir;
+    /* Whether the cluster was set up by `logship init`, which has its own commands for repairs. */
+    bool manages_keys;
+    /* The master's ID. core_open replaces it with the number of the member slot, which peers use. */
+    uint64_t id;
     const struct quorum_server *servers;
     unsigned server_count;
-    bool joins;                        /* see quorum.h */
-    const char *const *node_addresses; /* for redirecting nodes, in the order of servers */
-    const char *const *api_addresses;  /* of the masters, for the Endpoints of the API */
+    bool joins; /* Whether the master joins an existing cluster (see quorum.h). */
+    /* The addresses to which nodes are redirected, in the same order as `servers`. */
+    const char *const *node_addresses;
+    /* The masters' API addresses, for the Endpoints of the API server. */
+    const char *const *api_addresses;
     unsigned api_count;
-    const char *advertised_node; /* see system.h */
+    /* The node through which pods reach masters that listen on loopback, or NULL (see system.h). */
+    const char *advertised_node;
     struct host *host;
-    const struct token_issuer *token_issuer; /* for service accounts; NULL: there are no tokens */
-    const struct certificate_issuer *certificate_issuer; /* NULL: certificates are not signed */
-    struct api_caller *api_caller;     /* calls aggregated APIs; NULL: there are none */
-    struct reviewer *reviewer;         /* asks admission webhooks; NULL: none are asked */
-    unsigned review_ms;                /* see system.h */
-    const struct ip_range *pod_ranges; /* from which nodes get theirs: see system.h */
+    /* Issues service account tokens. If NULL, there are no tokens. */
+    const struct token_issuer *token_issuer;
+    /* Signs certificates. If NULL, none are signed. */
+    const struct certificate_issuer *certificate_issuer;
+    struct api_caller *api_caller; /* Calls aggregated API servers. If NULL, there are none. */
+    struct reviewer *reviewer;     /* Calls admission webhooks. If NULL, none are called. */
+    unsigned review_ms;            /* The time limit for one admission review (see system.h). */
+    /* The ranges from which nodes get their pod CIDRs (see system.h). */
+    const struct ip_range *pod_ranges;
     unsigned pod_range_count;
-    const struct ip_range *service_ranges; /* likewise */
+    /* The ranges from which Services get their addresses (see system.h). */
+    const struct ip_range *service_ranges;
     unsigned service_range_count;
-    const char *legacy_behavior; /* see system.h */
-    bool default_class;          /* make the storage class local-path */
-    /* What the other masters learn of this one: build and fingerprints. The core fills in
-     * the rest. */
+    /* The legacy behavior setting for a cluster that has none yet, or NULL (see system.h). */
+    const char *legacy_behavior;
+    bool default_class; /* Whether to create the StorageClass local-path. */
+    /* What this master reports about itself to the others. The caller sets the build and the fingerprints, and the core
+     * fills in the rest. */
     struct peer_status peer_status;
-    /* Can this master decrypt the Secret? NULL: keys are not compared. */
+    /* Returns whether this master can decrypt the Secret. If NULL, keys are not compared. */
     bool (*opens_secret)(void *ctx, struct object *secret);
     void *opens_ctx;
-    uint64_t sealed_since; /* earlier states may have Secrets whose key was retired */
-    struct inbox *inbox;   /* of the core's thread, which drains it */
+    /* States before this revision may have Secrets whose key has been retired. */
+    uint64_t sealed_since;
+    struct inbox *inbox; /* The inbox of the core thread, which drains it. */
     struct disk *disk;
     struct quorum_net *net;
     struct bulk *bulk;
-    /* From here on 0 means the default. */
+    /* In the remaining fields, 0 selects the default. */
     unsigned heartbeat_ms, election_ms;
     uint64_t keyframe_entries, keyframe_bytes;
     struct controller_times times;
-    const char *controllers; /* which run: see controllers_new */
+    const char *controllers; /* Which controllers run (see controllers_new). */
     enum scoring_strategy scoring_strategy;
-    const char *keep_past;     /* see retention/policy.h; NULL: all of it */
-    struct world *folded;      /* from keyframe_catch_up, or NULL; core_start takes it */
-    uint32_t catch_up_pods;    /* see system.h */
-    unsigned hold_clients;     /* likewise */
-    uint32_t image_objects;    /* of a keyframe that are taken in a turn */
-    uint64_t trailing_entries; /* this and the next line: see quorum.h */
+    /* The retention policy (history/retention/policy.h), or NULL to keep all history. */
+    const char *keep_past;
+    /* The state from keyframe_catch_up, or NULL. core_start takes ownership of it. */
+    struct world *folded;
+    /* The number of pods delivered to subscribers per turn while they catch up (see system.h). */
+    uint32_t catch_up_pods;
+    /* The number of active clients at which a batch waits for more requests (see system.h). */
+    unsigned hold_clients;
+    uint32_t image_objects; /* The number of objects captured for a keyframe in one turn. */
+    /* trailing_entries and the piece, window and chunk sizes are described in quorum.h. */
+    uint64_t trailing_entries;
     size_t piece_bytes, window_bytes, chunk_bytes;
-    uint64_t scrub_bytes_s;  /* speed of scrubbing; 0: no scrubbing */
-    unsigned scrub_round_ms; /* pause between two rounds of scrubbing; 0: five minutes */
-    uint32_t guards_off;     /* simulation only */
+    uint64_t scrub_bytes_s;  /* The scrub rate in bytes per second. 0 disables scrubbing. */
+    unsigned scrub_round_ms; /* The pause between two scrub rounds. 0 means five minutes. */
+    uint32_t guards_off;     /* The guards to disable. Only the simulation sets this. */
 };
 
-/* Bits of guards_off beside those of the quorum. */
+/* The core's bits in guards_off, in addition to those that the quorum defines. */
 enum {
     GUARD_FOUNDING = 1 << 8,
     GUARD_CLOCK = 1 << 9,
@@ -122,76 +140,84 @@ enum {
     GUARD_LATE_FOLD = 1 << 21,
 };
 
-/* For metrics (core/core_metrics.c). */
+/* Counters for metrics (core/core_metrics.c). */
 struct core_counts {
-    uint64_t leader; /* as it was seen last; 0: none yet */
+    uint64_t leader; /* The most recently seen leader, or 0 if there has been none. */
     uint64_t leader_changes, failed_proposals;
 };
 
-/* Committed entries that are not folded yet (core/late_fold.c). */
+/* The committed entries that have not been folded yet (core/late_fold.c). */
 struct late_work {
     struct list entries;
     size_t bytes;
-    uint64_t due_ms; /* 0: nothing was put off */
+    uint64_t due_ms; /* When the deferred work is due, or 0 if nothing is deferred. */
 };
 
 struct core {
     struct core_options options;
     struct host *host;
     struct inbox *inbox;
-    struct store *store; /* the disk's */
+    struct store *store; /* The store that belongs to options.disk. */
     struct quorum *quorum;
     struct world *world;
     struct system *system;
     struct core_gate gate;
     struct rule_filter rule_filter;
-    struct members members;       /* what this master knows of the others */
-    struct corrected_clock clock; /* by which the state goes */
+    struct members members;       /* What this master knows about the other masters. */
+    struct corrected_clock clock; /* The clock that supplies the times in the cluster state. */
     struct health_problems health_problems;
     struct core_counts counts;
     struct disk_check disk_check;
     struct lag_check lag_check;
-    uint64_t files_seen_ms; /* when its files were in their place last */
+    uint64_t files_seen_ms; /* When the master's files were last confirmed to be in place. */
     struct key_check seal_check, account_check;
     struct state_check state_check;
     struct feed_publisher *feed_publisher;
     struct late_work late;
-    bool answered_peer; /* in this turn: its client waits until it learns of the commit */
+    /* Whether this turn answered another master's command. That master's client waits until it learns of the commit. */
+    bool answered_peer;
     struct controllers *controllers;
-    bool has_leader_actors; /* controllers and scheduler run, unless left to others */
+    /* Whether the controllers and the scheduler are running, except any that are left to external components. */
+    bool has_leader_actors;
     struct scheduler *scheduler;
     struct remotes *remotes;
     struct node_problems *node_problems;
     struct scrub_job *scrub;
     struct erasure_job *erasure;
     struct retention_job *retention;
-    bool rewrites_files; /* one of these two does, or the making of room */
-    struct list
-        idle_replays; /* master/queries/history_query.c: for clients that may ask for more */
+    /* Whether an erasure, the retention job or make_room is rewriting files. */
+    bool rewrites_files;
+    /* Replays kept open for clients that may request more (master/queries/history_query.c). */
+    struct list idle_replays;
     struct list waiting_replays;
     unsigned idle_replay_count, running_replay_count;
-    struct list member_requests; /* core/member_request.h */
-    struct recorder *recorder;   /* of changes of leader */
-    struct replayed_states
-        *replayed_states;          /* master/queries/replayed_states.c: moments that clients read */
-    struct keyframe_job *keyframe; /* or NULL */
+    struct list member_requests; /* The pending requests of core/member_request.h. */
+    struct recorder *recorder;   /* Records an Event for each leader change. */
+    /* The historical states that clients are reading (master/queries/replayed_states.c). */
+    struct replayed_states *replayed_states;
+    struct keyframe_job *keyframe; /* The current keyframe job, or NULL. */
     bool keyframe_running, stopping;
-    bool waits_to_found; /* its log was blank when it was looked at last */
-    bool waits_to_join;  /* likewise, and it belongs to a cluster that exists */
+    /* Whether the master waits to found a new cluster, because its log was empty at the last check. */
+    bool waits_to_found;
+    /* Whether the master waits to join an existing cluster, because its log was empty at the last check. */
+    bool waits_to_join;
     uint64_t waits_since_ms;
 };
 
-/* Creates all parts in place. What the options point to must outlive the core. There is no close: a
- * core ends with its process. */
+/* Initializes all parts of the core in place. Everything that the options point to must outlive the core. There is no
+ * close function, because a core lives until its process exits. */
 int core_open(struct core *core, const struct core_options *options, struct error *err);
-int core_start(struct core *core, struct error *err); /* loads the log and joins the quorum */
-bool core_turn(struct core *core);                    /* true: call it again soon */
-void core_tick(struct core *core);                    /* every heartbeat_ms */
+int core_start(struct core *core, struct error *err); /* Loads the log and joins the quorum. */
+/* Runs one bounded round of work. Returns true if it should be called again soon. */
+bool core_turn(struct core *core);
+void core_tick(struct core *core); /* Must be called every heartbeat_ms. */
 
-/* The next turn is due after so many milliseconds, also if nothing happens; 0: there is no such time. */
+/* Returns the number of milliseconds until the next turn is due even if nothing happens, or 0 if no turn is
+ * scheduled. */
 uint64_t core_wake_in_ms(struct core *core);
 
-/* "m2": the master in this member slot; "" for slot 0. Valid until the next call. */
+/* Returns the name of the master in this member slot, such as "m2", or "" for slot 0. The result is valid until the
+ * next call. */
 const char *core_member_name(struct core *core, uint64_t slot);
 
 static inline uint64_t core_now_ms(struct core *core)

@@ -1,13 +1,13 @@
-/* A master process and its threads:
+/* Runs a master process, which has these threads:
  *
- *   core        quorum, world, actors, controllers and scheduler (core.h), in a loop with the links
- *               to the other masters (process/master.c)
+ *   core        runs Raft, the cluster state, the actors, the controllers and the scheduler (core.h), in one
+ *               event loop with the connections to the other masters (process/master.c)
  *   committer   writes to LMDB (store/lifecycle/committer.h)
- *   edges       serve the HTTP API and the nodes, each with a loop of its own (process/edge.c)
- *   bulk        libuv's pool: writes keyframes, replays the past (core/keyframe_job.c, history/)
+ *   edges       serve the HTTP API and the nodes, each with its own event loop (process/edge.c)
+ *   bulk        libuv's thread pool, which writes keyframes and replays history (core/keyframe_job.c, history/)
  *
- * They share only inboxes: edges send queries and commands through the gate (core/core_gate.c), and
- * the core sends all changes to the edges (core/feed_publisher.c). */
+ * The threads share only inboxes. Edges send queries and commands through the gate (core/core_gate.c), and the core
+ * sends all changes to the edges (core/feed_publisher.c). */
 #ifndef LOGSHIP_MASTER_MASTER_H
 #define LOGSHIP_MASTER_MASTER_H
 
@@ -16,27 +16,35 @@
 #include "master/core.h"
 
 struct master_options {
-    /* What the command line says to these parts. The process adds loops, keys, the disk and the like. */
+    /* The command line's settings for each component. The process adds the event loops, keys, disk and other
+     * resources. */
     struct core_options core;
     struct api_options api;
-    struct audit_options audit_log; /* Kubernetes' */
-    const char *dir;                /* its data directory */
+    struct audit_options audit_log; /* The options for the Kubernetes audit log. */
+    const char *dir;                /* The master's data directory. */
     const char *node_address;
-    unsigned edges; /* 0: 1 */
+    unsigned edges; /* The number of edge threads. 0 means 1. */
     const char *ca_file, *cert_file, *key_file;
-    const char *ca_key_file;      /* signs approved certificates; NULL: nobody signs them here */
-    const char *join_token_file;  /* with which nodes join */
-    const char *seal_key_file;    /* encrypts Secrets: 32 bytes */
-    const char *account_key_file; /* RSA, signs tokens of service accounts; NULL: none */
-    bool manages_keys;            /* see keys/keyring.h */
-    bool learns_addresses;        /* of the API: from the other masters, not from --api-of */
-    const char *admin_kubeconfig; /* that it keeps fresh, or NULL */
-    const char *const *shared; /* options that a master which joins takes over; NULL-terminated */
+    /* The CA key that signs approved certificates. If NULL, this master signs none. */
+    const char *ca_key_file;
+    const char *join_token_file; /* The file with the token that nodes use to join. */
+    const char *seal_key_file;   /* The file with the 32-byte key that encrypts Secrets. */
+    /* The RSA key that signs service account tokens, or NULL if there is none. */
+    const char *account_key_file;
+    /* Whether the master manages its key files and certificates (see keys/keyring.h). */
+    bool manages_keys;
+    /* Whether API addresses are learned from the other masters, rather than from --api-of. */
+    bool learns_addresses;
+    /* The administrator's kubeconfig, which the master renews, or NULL. */
+    const char *admin_kubeconfig;
+    /* A NULL-terminated list of the options that a joining master inherits. */
+    const char *const *shared;
 };
 
 enum { MASTER_REMOVED = 1 };
-/* Runs until SIGTERM, which lets running requests finish, or SIGINT, which does not. Returns only if the master cannot
- * start: with an error code, or with MASTER_REMOVED if it never will, because its cluster has removed it. */
+/* Runs the master until SIGTERM, which lets running requests finish, or SIGINT, which does not. Returns only if the
+ * master cannot start. The result is an error code, or MASTER_REMOVED if the cluster has removed this master, so that
+ * it can never start again. */
 int master_run(const struct master_options *options, struct error *err);
 
 #endif

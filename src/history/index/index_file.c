@@ -27,13 +27,13 @@ bool index_file_exists(const char *path, uint64_t seed)
     return !rc;
 }
 
-/* The first page that may hold the posting: the last one that begins below it, or page 0. Hashes are spread
- * evenly, so the first guess is close. */
+/* Finds and reads the first page that may hold the wanted posting: the last page that starts below it, or page 0.
+ * Hashes are evenly distributed, so an interpolated first guess is close. */
 static int find_page(const struct index_pages *f, uint64_t wanted, uint64_t *number,
                      struct index_page *page, struct error *err)
 {
     enum { NEAR = 4 };
-    uint64_t low = 0, high = f->count; /* the page is in [low, high) */
+    uint64_t low = 0, high = f->count; /* The page is in the range [low, high). */
     uint64_t guess = (uint64_t)((unsigned __int128)wanted * f->count >> 64);
     for (unsigned step = 0; high - low > 1; step++) {
         if (step > 1) guess = low + (high - low) / 2;

@@ -1,6 +1,8 @@
-/* A file of the index: the sorted postings of one part.
+/* Reads and writes one file of the log's search index (past_index.h). The index divides the log into parts of
+ * PART_BLOCKS blocks of revisions, and each file holds the sorted postings of one part.
  *
- * A posting is a term's hash whose lowest bits are the block's number in the part. */
+ * A posting records that a block contains a search term. It is the term's hash, with the lowest bits replaced by the
+ * block's number within the part. */
 #ifndef LOGSHIP_HISTORY_INDEX_INDEX_FILE_H
 #define LOGSHIP_HISTORY_INDEX_INDEX_FILE_H
 
@@ -23,15 +25,17 @@ static inline void block_set_add(struct block_set *s, uint64_t block)
     s->words[block % PART_BLOCKS / 64] |= 1ULL << block % 64;
 }
 
-/* `seed` says which log and part it is: a file in another place is damaged. Sorts the postings. */
+/* Sorts the postings in place and writes them to the file. `seed` identifies the log and the part. It goes into the
+ * checksums, so a file from another log or part counts as damaged. */
 int index_file_write(const char *path, uint64_t seed, uint64_t *postings, size_t count,
                      struct error *err);
-/* False also for a file of an older format, or whose beginning is damaged. */
+/* Returns whether the file exists and is usable. A file in an older format, or with a damaged first page, is not. */
 bool index_file_exists(const char *path, uint64_t seed);
-/* Adds the blocks of this hash. E_NOTFOUND: there is no such file; E_CORRUPT: a page is damaged. */
+/* Adds to `out` the blocks that have a posting for this hash. Returns E_NOTFOUND if the file does not exist, and
+ * E_CORRUPT if a page is damaged. */
 int index_file_find(const char *path, uint64_t seed, uint64_t hash, struct block_set *out,
                     struct error *err);
-/* All postings, in order. */
+/* Calls `each` for every posting in the file, in ascending order. */
 int index_file_each(const char *path, uint64_t seed, void (*each)(void *ctx, uint64_t posting),
                     void *ctx, struct error *err);
 

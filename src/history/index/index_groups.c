@@ -9,15 +9,15 @@
 #include <string.h>
 #include <xxhash.h>
 
-/* Files with fewer kinds of terms count as damaged, and are made anew. */
+/* The format goes into the checksums, so older files with fewer types of terms count as damaged and are rebuilt. */
 enum { INDEX_FORMAT = 4, GROUP_LEVEL = 1 };
 
-/* A bit for each posting in three words: with a word for every four postings of 64 parts, a sixth of the bits is
- * set, and one part of 200 is found for nothing. */
+/* Each posting sets a bit in three words. With one word for every four postings of the 64 parts, a sixth of the bits
+ * are set, and one part in 200 is a false positive. */
 enum { CHOICES = 3, POSTINGS_A_WORD = 4 };
 
 enum { KNOWN = 1024 };
-struct known { /* what was looked up last */
+struct known { /* The cached result of a recent lookup. */
     uint64_t hash, group, parts;
     bool valid;
 };
@@ -73,7 +73,8 @@ static int find_in_file(const char *path, uint64_t seed, uint64_t hash, uint64_t
     struct index_page page;
     int rc = index_pages_open(&f, path, seed, err);
     if (rc) return rc;
-    f.seed += f.count; /* in a shorter file all words would be elsewhere */
+    /* Word positions depend on the length, so a truncated file must fail its checksums. */
+    f.seed += f.count;
     for (unsigned i = 0; i < CHOICES && !rc; i++) {
         uint64_t word = word_of(hash, i, (f.count - 1) * PAGE_WORDS);
         rc = index_pages_read(&f, word / PAGE_WORDS, &page, err);
@@ -101,12 +102,13 @@ uint64_t index_groups_find(struct index_groups *g, const struct index_place *p, 
     return parts;
 }
 
-/* --- making it --- */
+/* --- building a group file --- */
 
 struct making {
     uint64_t *words;
     uint64_t count, bit;
-    uint64_t last; /* the term of the posting before: the same term is in many blocks */
+    /* The term of the previous posting. A term repeats for each block that contains it. */
+    uint64_t last;
 };
 
 static void add_posting(void *ctx, uint64_t posting)

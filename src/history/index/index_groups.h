@@ -1,8 +1,9 @@
-/* The coarser level of the index: which of 64 neighbouring parts may hold a term.
+/* The upper level of the log's search index (past_index.h). It records which of 64 consecutive parts, called a group,
+ * may contain a search term.
  *
- * A group's file has a word for all its parts together, a bit for each. A term's hash chooses three of these
- * words; a part whose bit is missing in one of them does not hold the term. Few others are found for nothing. So
- * a rare term costs three reads for 8 million revisions. One thread. */
+ * A group's file works like one Bloom filter per part: each 64-bit word has one bit for each part. A term's hash
+ * selects three words, and a part whose bit is clear in any of them does not contain the term. False positives are
+ * rare, so looking up a rare term costs three reads per 8 million revisions. Only one thread may use it. */
 #ifndef LOGSHIP_HISTORY_INDEX_INDEX_GROUPS_H
 #define LOGSHIP_HISTORY_INDEX_INDEX_GROUPS_H
 
@@ -13,7 +14,7 @@
 
 enum { GROUP_PARTS = 64 };
 
-/* Where the files of the index are, and what they are made from. */
+/* The directory of the index files, and the ID of the cluster whose log they index. */
 struct index_place {
     const char *dir, *cluster;
 };
@@ -23,16 +24,18 @@ uint64_t index_part_seed(const struct index_place *p, uint64_t part);
 struct index_groups;
 struct index_groups *index_groups_new(void);
 void index_groups_free(struct index_groups *g);
-/* The parts of the group that may hold this term, a bit each: all, if the group has no file. */
+/* Returns a bit mask of the group's parts that may contain the term with this hash. All bits are set if the group has
+ * no usable file. */
 uint64_t index_groups_find(struct index_groups *g, const struct index_place *p, uint64_t hash,
                            uint64_t group);
-/* Makes the file from those of these parts: all of the group that have events. One whose file is damaged is taken
- * out of *parts, and then there is no file of the group. */
+/* Builds the group's file from the index files of its parts. *parts is a bit mask of all parts of the group that have
+ * events. If a part's file is damaged, the function clears that bit, writes no group file and returns the error. */
 int index_groups_write(struct index_groups *g, const struct index_place *p, uint64_t group,
                        uint64_t *parts, struct error *err);
 bool index_groups_has(const struct index_place *p, uint64_t group);
 void index_groups_remove(struct index_groups *g, const struct index_place *p, uint64_t group);
-/* The files of all parts before this one, whose revisions were dropped. */
+/* Removes the index files of all parts before `part`, and of their groups, once those revisions have been dropped from
+ * the log. */
 void index_remove_before(struct index_groups *g, const struct index_place *p, uint64_t part);
 
 #endif

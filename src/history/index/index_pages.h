@@ -1,4 +1,5 @@
-/* Files of the index: words in pages, each with a checksum. The last page is never full. */
+/* The storage format of the log's index files: 64-bit words in pages, each with a checksum. The last page of a file is
+ * never full. */
 #ifndef LOGSHIP_HISTORY_INDEX_INDEX_PAGES_H
 #define LOGSHIP_HISTORY_INDEX_INDEX_PAGES_H
 
@@ -9,20 +10,22 @@
 
 enum { PAGE_WORDS = 511 };
 struct index_page {
-    uint64_t words[PAGE_WORDS]; /* behind the last one of the file: all ones */
+    uint64_t words[PAGE_WORDS]; /* The unused words at the end of the file have all bits set. */
     uint64_t sum;
 };
 
 struct index_pages {
     int fd;
     uint64_t seed, count;
-    const char *path; /* borrowed */
+    const char *path; /* The path is borrowed from the caller of index_pages_open. */
 };
 
-/* `seed` says which log and part it is: a file in another place is damaged. */
+/* Writes the words to the file. `seed` identifies the log and the part. It goes into the checksums, so a file from
+ * another log or part counts as damaged. */
 int index_pages_write(const char *path, uint64_t seed, const uint64_t *words, size_t count,
                       struct error *err);
-/* E_NOTFOUND: there is no such file; E_CORRUPT: it is damaged, also when a page is read. */
+/* Opens the file, or returns E_NOTFOUND if it does not exist. This function and index_pages_read return E_CORRUPT if
+ * the file is damaged. */
 int index_pages_open(struct index_pages *f, const char *path, uint64_t seed, struct error *err);
 int index_pages_read(const struct index_pages *f, uint64_t number, struct index_page *out,
                      struct error *err);

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 
-enum { LOOKS_MANY = 16 }; /* reading the whole file takes as long */
+enum { LOOKS_MANY = 16 }; /* This many lookups take as long as reading the whole file. */
 
 void postings_find(const uint64_t *postings, size_t count, uint64_t hash, struct block_set *out)
 {

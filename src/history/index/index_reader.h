@@ -1,21 +1,23 @@
-/* Looks things up in one file of the index after the other. Who looks for much in the same file has it in memory. */
+/* Looks up terms in the log's index files, one file at a time. After many lookups in the same file, the reader loads
+ * the whole file into memory. */
 #ifndef LOGSHIP_HISTORY_INDEX_INDEX_READER_H
 #define LOGSHIP_HISTORY_INDEX_INDEX_READER_H
 
 #include "history/index/index_file.h"
 
-struct index_reader { /* zeroed at the beginning */
-    uint64_t seed;    /* of the last file */
+struct index_reader { /* A zeroed struct is ready for use. */
+    uint64_t seed;    /* The seed of the most recently used file, which identifies that file. */
     unsigned looks;
-    uint64_t *postings; /* all of that file, or NULL */
+    /* All postings of the current file, or NULL if they have not been loaded. */
+    uint64_t *postings;
     size_t count, cap;
 };
-/* The same as index_file_find. */
+/* Behaves like index_file_find, but may answer from memory. */
 int index_reader_find(struct index_reader *r, const char *path, uint64_t seed, uint64_t hash,
                       struct block_set *out, struct error *err);
 void index_reader_clear(struct index_reader *r);
 
-/* Adds the blocks of this hash among sorted postings. */
+/* Searches an array of sorted postings for the hash, and adds the matching blocks to `out`. */
 void postings_find(const uint64_t *postings, size_t count, uint64_t hash, struct block_set *out);
 
 #endif

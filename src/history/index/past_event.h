@@ -1,25 +1,28 @@
-/* Events of the log that outlive its cursor, with what is known of who caused them. */
+/* Copies of log events, together with what is known about who caused them. A copy stays valid after the log cursor has
+ * moved on. */
 #ifndef LOGSHIP_HISTORY_INDEX_PAST_EVENT_H
 #define LOGSHIP_HISTORY_INDEX_PAST_EVENT_H
 
 #include "proto/log/event.h"
 
 struct past_event {
-    struct event event; /* its texts point into `texts` */
-    struct txn txn;     /* without the caller's document: caller_finder.h finds it */
+    struct event event; /* The event's strings point into `texts`. */
+    /* The transaction, without the caller document. Use caller_finder.h to look that up. */
+    struct txn txn;
     uint64_t revision;
     int64_t time_ms;
     char *texts;
 };
-struct past_events { /* in the order of their revisions */
+struct past_events { /* A list of events, ordered by revision. */
     struct past_event *items;
     size_t count, cap;
 };
 
+/* Appends a copy of the event to the list. */
 void past_events_add(struct past_events *list, const struct entry_head *head, const struct txn *txn,
-                     uint64_t revision, const struct event *e); /* copies */
-/* Appends an event of another list, which is empty then. */
+                     uint64_t revision, const struct event *e);
+/* Moves an event from another list to the end of this one, and leaves *e zeroed. */
 void past_events_move(struct past_events *list, struct past_event *e);
-void past_events_clear(struct past_events *list); /* also frees the memory */
+void past_events_clear(struct past_events *list); /* Empties the list and frees its memory. */
 
 #endif

@@ -14,38 +14,38 @@
 struct index_part {
     uint64_t number;
     bool has_file;
-    bool unreadable; /* the log is damaged there: any block may hold anything */
+    bool unreadable; /* The log is damaged in this part, so any block may match. */
 };
 
 struct postings {
     uint64_t *items;
     size_t count, cap;
-    size_t sorted; /* before this one they are of earlier blocks, each once and sorted */
-    size_t ends[PART_BLOCKS], blocks; /* where these blocks end */
+    size_t sorted; /* The number of items in earlier blocks, which are sorted and unique. */
+    size_t ends[PART_BLOCKS], blocks; /* The sorted blocks' end positions, and their number. */
     uint64_t block;
-    uint64_t revision; /* of the last event: reading it again adds nothing */
+    uint64_t revision; /* The last indexed revision. Events up to it are not indexed again. */
     struct caller_finder callers;
-    uint64_t caller; /* the last one that was looked up, and its user */
+    uint64_t caller; /* The revision of the last caller looked up, whose user is cached. */
     past_term caller_user;
     bool caller_is_person;
 };
 
 enum { FOUND_KEPT = 256 };
-struct found { /* what was looked up last */
+struct found { /* The cached result of a recent lookup. */
     uint64_t hash, part;
-    uint64_t revision; /* of the part in memory: how far it was indexed; else 0 */
+    uint64_t revision; /* How far the in-memory part was indexed, or 0 for a part in a file. */
     struct block_set blocks;
     bool valid;
 };
 
 struct past_index {
     char *dir;
-    struct index_part *parts; /* all that have events, in order; the last one is in memory */
+    struct index_part *parts; /* All parts with events, in order. The last one is in memory. */
     size_t count, cap;
-    uint64_t first_revision; /* of the log when they were listed */
+    uint64_t first_revision; /* The log's first revision when the parts were listed. */
     struct postings head;
-    uint64_t head_revision; /* up to which the last part is indexed */
-    bool given_up;          /* the disk is full */
+    uint64_t head_revision; /* The revision up to which the last part is indexed. */
+    bool given_up;          /* No files are written, because the disk is full. */
     struct found found[FOUND_KEPT];
     struct index_groups *groups;
     struct index_reader reader;
@@ -81,7 +81,7 @@ static struct index_place place_of(const struct past_index *x, const struct past
     return (struct index_place){x->dir, log->cluster};
 }
 
-/* --- making postings --- */
+/* --- building postings --- */
 
 static int by_value(const void *a, const void *b)
 {
@@ -89,7 +89,7 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* A block's events mostly have the same users and kinds, so each posting is kept once. */
+/* Sorts the block's postings and removes duplicates, since its events mostly share their users and kinds. */
 static void postings_end_block(struct postings *p)
 {
     size_t kept = p->sorted;
@@ -110,7 +110,8 @@ static void postings_add(struct postings *p, uint64_t hash)
     p->items[p->count++] = posting_of(hash, p->block);
 }
 
-/* Thousands of changes in a row have the same caller. True: it or the user is a person. */
+/* Adds the postings for the user and the caller, and returns whether either is a person. The caller is cached, because
+ * thousands of consecutive changes have the same one. */
 static bool add_user(struct postings *p, const struct txn *txn)
 {
     past_term user = term_of_user(txn->user);
@@ -127,7 +128,7 @@ static bool add_user(struct postings *p, const struct txn *txn)
     return p->caller_is_person || past_is_person(txn->user);
 }
 
-/* Wants none of the events: their heads are enough. */
+/* Indexes one event. Always returns false, because the header is enough and the documents need no decoding. */
 static bool index_event(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
 {
     struct postings *p = ctx;
@@ -168,7 +169,7 @@ static uint64_t part_last_revision(uint64_t number)
     return block_last((number + 1) * PART_BLOCKS - 1);
 }
 
-/* A part of which the log holds only the end is not indexed if the beginning may still come. */
+/* Returns whether the part is complete. It is not if its beginning is missing but may still be backfilled. */
 static bool part_is_whole(const struct past_log *log, uint64_t number)
 {
     return (log->base_revision || log->first_revision <= block_first(number * PART_BLOCKS)) &&
@@ -195,8 +196,8 @@ static void begin_head(struct past_index *x, uint64_t number)
     x->head_revision = x->head.revision = number ? part_last_revision(number - 1) : 0;
 }
 
-/* The first block with events behind this part. A part with a file has some: at the start of a master this saves
- * looking at every part of a long log. */
+/* Returns the first block with events after this part. A part that has a file is known to have events, which saves a
+ * starting master from reading every part of a long log. */
 static uint64_t block_behind(const struct past_index *x, struct past_log *log, uint64_t part)
 {
     struct index_place place = place_of(x, log);
@@ -205,11 +206,12 @@ static uint64_t block_behind(const struct past_index *x, struct past_log *log, u
     return files_exists(path) ? next : past_log_block_after(log, next - 1);
 }
 
-/* Lists the parts behind the last one that is known. */
+/* Adds the parts that follow the last known one to the list. */
 static void list_parts(struct past_index *x, struct past_log *log)
 {
     struct index_place place = place_of(x, log);
-    if (x->first_revision != log->first_revision) { /* older history has arrived, or is gone */
+    if (x->first_revision != log->first_revision) {
+        /* Older history was backfilled or dropped. */
         x->count = 0;
         index_remove_before(x->groups, &place, part_of(block_of(log->first_revision)));
     }
@@ -239,10 +241,10 @@ static void write_part(struct past_index *x, struct past_log *log, struct index_
     if (rc) trace_warn("past", "the index of the log is not written: %s", err.text);
     x->given_up = rc != 0;
     part->has_file = !rc;
-    p->sorted = p->blocks = 0; /* the file has another order */
+    p->sorted = p->blocks = 0; /* Writing the file reordered the postings. */
 }
 
-/* Space belongs to the log. */
+/* Deletes all index files, because the log needs the disk space more. */
 static void give_up_files(struct past_index *x, const struct past_log *log)
 {
     struct index_place place = place_of(x, log);
@@ -264,7 +266,7 @@ void past_index_follow(struct past_index *x, struct past_log *log)
     x->head.callers.store = log->store;
     struct index_part *last = x->parts && x->count ? &x->parts[x->count - 1] : NULL;
     bool same = last && x->first_revision == log->first_revision;
-    /* The part in memory is complete: its postings need not be read again. */
+    /* The in-memory part is complete, so its file can be written without reading the whole part again. */
     if (same && log->last_revision > part_last_revision(last->number)) {
         last->unreadable =
             past_log_read(log, x->head_revision + 1, part_last_revision(last->number), index_event,
@@ -279,8 +281,8 @@ void past_index_follow(struct past_index *x, struct past_log *log)
         x->head_revision = log->last_revision;
 }
 
-/* The parts of the group of the i-th one, a bit each, if all of them are complete and have files; else 0. *next:
- * the first part behind them. */
+/* Returns a bit mask of the parts in the group of parts[i], or 0 unless all of them are complete and have files. Sets
+ * *next to the position of the first part after the group. */
 static uint64_t group_parts(const struct past_index *x, const struct past_log *log, size_t i,
                             size_t *next)
 {
@@ -295,7 +297,7 @@ static uint64_t group_parts(const struct past_index *x, const struct past_log *l
     return whole ? parts : 0;
 }
 
-/* Writes one group that has no file. False: there is none. */
+/* Writes one missing group file. Returns false if none was written. */
 static bool write_group(struct past_index *x, struct past_log *log)
 {
     struct index_place place = place_of(x, log);
@@ -305,7 +307,7 @@ static bool write_group(struct past_index *x, struct past_log *log)
         if (!parts || index_groups_has(&place, group)) continue;
         if (!index_groups_write(x->groups, &place, group, &parts, &err)) return true;
         trace_warn("past", "a part of the log's index is not written yet: %s", err.text);
-        for (; i < next; i++) /* a damaged one is made again */
+        for (; i < next; i++) /* A part whose file is damaged will be rebuilt. */
             x->parts[i].has_file = parts >> x->parts[i].number % GROUP_PARTS & 1;
         return false;
     }
@@ -365,7 +367,7 @@ static void find_in_head(struct past_index *x, uint64_t part, uint64_t hash, str
     add_blocks(f, out);
 }
 
-/* False: the part has no file, or a damaged one, which is made again later. */
+/* Returns false if the part's file is missing or damaged. A damaged file is removed and rebuilt later. */
 static bool find_in_file(struct past_index *x, struct past_log *log, struct index_part *part,
                          uint64_t hash, struct block_set *out)
 {
@@ -416,7 +418,7 @@ static struct block_set find_terms(struct past_index *x, struct past_log *log,
     return all;
 }
 
-/* By the coarser level alone, which the newest parts do not have yet. */
+/* Checks only the group file. The newest parts do not have one yet, so they may contain anything. */
 static bool part_may_hold(struct past_index *x, const struct past_log *log, uint64_t part,
                           const past_term *terms, unsigned count)
 {
@@ -431,7 +433,7 @@ static bool part_may_hold(struct past_index *x, const struct past_log *log, uint
     return parts >> part % GROUP_PARTS & 1;
 }
 
-/* The first part with at least this number; x->count: there is none. */
+/* Returns the position of the first part with at least this number, or x->count if there is none. */
 static size_t part_find(const struct past_index *x, uint64_t number)
 {
     size_t low = 0, high = x->count;

@@ -20,7 +20,8 @@ static void tell_left_out(void *ctx, const struct error *why)
     if (!told && log->left_out.len < LEFT_OUT_BYTES) buf_printf(&log->left_out, "%s\n", why->text);
 }
 
-/* Of the last command entry at or before `index`; 0: there is none. */
+/* Finds the last revision and the time of the last command entry at or before `index`. The revision is 0 if there is no
+ * such entry. */
 static int last_revision(struct store *s, uint64_t index, uint64_t *revision, int64_t *time_ms,
                          struct error *err)
 {
@@ -38,7 +39,7 @@ static int last_revision(struct store *s, uint64_t index, uint64_t *revision, in
             *revision = head.first_revision + head.event_count - 1;
             *time_ms = head.time_ms;
         }
-        if (rc == E_CORRUPT) rc = 0; /* the one before it will do */
+        if (rc == E_CORRUPT) rc = 0; /* Fall back to the previous entry. */
         store_cursor_close(cursor);
     }
     return rc;
@@ -71,7 +72,8 @@ int past_log_refresh(struct past_log *log, struct error *err)
     struct store_identity identity;
     uint64_t committed = store_committed_get(log->store),
              stored = store_bounds(log->store).last_index;
-    if (committed > stored) committed = stored; /* the rest is on its way to this master's disk */
+    /* The remaining entries have not reached this master's disk yet. */
+    if (committed > stored) committed = stored;
     int rc = store_identity_get(log->store, &identity, err);
     if (rc) return rc;
     memcpy(log->cluster, identity.cluster, sizeof log->cluster);

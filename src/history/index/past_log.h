@@ -1,5 +1,5 @@
-/* The log of a master as questions about the past read it: in blocks of revisions, of which an index
- * (past_index.h) says what they hold. One thread. */
+/* A master's log as history queries read it. The log is divided into blocks of revisions, and an index (past_index.h)
+ * records what each block contains. Only one thread may use a past_log. */
 #ifndef LOGSHIP_HISTORY_INDEX_PAST_LOG_H
 #define LOGSHIP_HISTORY_INDEX_PAST_LOG_H
 
@@ -27,31 +27,35 @@ static inline uint64_t block_last(uint64_t block)
 struct past_log {
     struct store *store;
     char cluster[37];
-    struct past_index *index; /* NULL: every block may hold anything */
-    uint64_t first_revision;  /* the oldest one in the log */
-    uint64_t base_revision;   /* the one before it, of the base keyframe; 0: the log is whole */
+    struct past_index *index; /* The index, or NULL if every block has to be read. */
+    uint64_t first_revision;  /* The oldest revision in the log. */
+    /* The revision of the base keyframe, just before the log starts, or 0 if the log is complete. */
+    uint64_t base_revision;
     uint64_t first_index;
-    uint64_t last_revision, last_index; /* of the last committed entry */
+    /* The last revision and the Raft index of the last committed entry. */
+    uint64_t last_revision, last_index;
     int64_t first_ms, last_ms;
-    struct buf left_out; /* why entries are left out, a line each */
-    uint64_t end_ms;     /* clock_now_ms: reading fails with E_TOOBIG after it; 0: never */
-    /* True once the client has left: reading then fails with E_CLOSED. NULL: there is no client. */
+    struct buf left_out; /* The reasons why damaged entries were skipped, one per line. */
+    /* The clock_now_ms deadline after which reads fail with E_TOOBIG, or 0 for no deadline. */
+    uint64_t end_ms;
+    /* Points to a flag that is set when the client disconnects, after which reads fail with E_CLOSED. It is NULL if
+     * there is no client. */
     const atomic_bool *left;
 };
 
-/* Waits until the entries that this master knows to be committed are also on its own disk, but no longer than
- * `limit_ms`. A quorum of the others can commit a write first, and its client may ask about it at once. */
+/* Waits at most `limit_ms` until the entries that this master knows to be committed are also on its own disk. A quorum
+ * of the other masters can commit a write first, and the client may query its history immediately. */
 void past_log_await_stored(struct past_log *log, unsigned limit_ms);
 
-/* Finds where the log begins and ends now. */
+/* Updates `log` with the current start and end of the log. */
 int past_log_refresh(struct past_log *log, struct error *err);
 
-/* Reads the wanted events of these revisions, inclusive, in order. */
+/* Calls `fn`, in order, for each event from revision `from` to `to`, inclusive, that `wants` accepts. */
 int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_fn *wants,
                   entry_event_fn *fn, void *ctx, struct error *err);
 
-/* The nearest block before or after this one that has events: a restored cluster leaves out billions of
- * revisions. */
+/* These functions return the nearest block before or after `block` that has events, or NO_BLOCK. Blocks can be empty,
+ * because a restored cluster skips billions of revisions. */
 #define NO_BLOCK UINT64_MAX
 uint64_t past_log_block_before(struct past_log *log, uint64_t block);
 uint64_t past_log_block_after(struct past_log *log, uint64_t block);

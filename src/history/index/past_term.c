@@ -17,7 +17,7 @@ enum term_type {
     TERM_PEOPLE
 };
 
-/* The seeds are part of the index's format. */
+/* The seeds, which come from enum term_type, are part of the index's file format and must not change. */
 static uint64_t hash_add(uint64_t seed, struct str text)
 {
     return XXH3_64bits_withSeed(text.n ? text.p : "", text.n, seed);
@@ -85,7 +85,7 @@ struct str past_impersonator(struct caller_finder *f, const struct txn *txn)
     return str_eq(user, txn->user) ? (struct str){0} : user;
 }
 
-/* Kubernetes keeps names with "system:" for itself, but some of them are given to people and their programs. */
+/* Kubernetes reserves the prefix "system:", but some of those names are used by people and their programs. */
 bool past_is_person(struct str user)
 {
     if (!str_starts(user, "system:")) return user.n > 0;

@@ -1,5 +1,6 @@
-/* "Who changed what, and when?" without the fields: changes counted for each step of time, user, resource and
- * namespace, the newest first. No object is folded, so it covers days where `changes` gives a page. */
+/* The activity query shows who changed what and when, without the fields. It counts changes per time step, user,
+ * resource and namespace, newest first. It rebuilds no objects, so it can cover days where the `changes` query returns
+ * a single page. */
 #include "base/arena.h"
 #include "base/clock.h"
 #include "history/query/question.h"
@@ -9,7 +10,7 @@
 enum {
     STEP_DEFAULT_MS = 60 * 1000,
     RUN_MAX = 32,
-    /* Beyond any of these the answer is continued. Other questions wait meanwhile. */
+    /* A page ends when it exceeds any of these limits, because other queries wait while it is built. */
     PAGE_MS = 500,
     PAGE_TALLIES = 5000,
     PAGE_OBJECTS = 200000,
@@ -19,7 +20,7 @@ struct tally {
     struct tally *older;
     const struct kind *kind;
     const char *who, *caller, *ns;
-    const char *name; /* this and the next two: of the newest change */
+    const char *name; /* The name, revision and time are those of the newest change. */
     uint64_t revision;
     int64_t time_ms;
     uint64_t count, objects;
@@ -31,10 +32,12 @@ struct activity {
     uint64_t step_ms;
     struct caller_finder callers;
     struct arena *memory;
-    struct map tallies, objects; /* by the key of a tally; the same with a name behind it */
+    /* `tallies` is keyed by the tally's key, and `objects` by that key plus an object name. */
+    struct map tallies, objects;
     struct buf key;
     struct tally *newest, **end;
-    uint64_t next; /* where the next page begins; 0: this is the last one */
+    /* The revision at which the next page starts, or 0 if this is the last page. */
+    uint64_t next;
 };
 
 static void key_add(struct buf *key, struct str text)
@@ -48,7 +51,7 @@ static void remember(struct activity *a, struct map *m, struct tally *t)
     map_put(m, arena_text(a->memory, buf_str(&a->key)), a->key.len, t);
 }
 
-/* Leaves its key in a->key. */
+/* Finds or creates the tally for the event, and leaves its key in a->key. */
 static struct tally *tally_of(struct activity *a, const struct past_event *e)
 {
     struct str caller = past_impersonator(&a->callers, &e->txn);

@@ -1,8 +1,9 @@
-/* "Since when is this no longer true?" between two moments, `since` and `until`.
+/* The bisect query finds when a condition stopped being true between two points in time, `since` and `until`.
  *
- * A condition about one object (history/versions/predicate.h) is tried on each of its versions, which is faster than any
- * replay of the cluster, and finds every turn. For anything else the client bisects, and is told here which revision
- * lies in the middle: a restored cluster leaves out billions of them. */
+ * A condition on one object (history/versions/predicate.h) is evaluated on each of the object's versions. That is
+ * faster than any replay of the cluster, and finds every turn, meaning every change in the result. For any other test
+ * the client does the bisection, and this query supplies the middle revision, because a restored cluster skips billions
+ * of revisions. */
 #include "history/query/cause.h"
 #include "history/query/manifests.h"
 #include "history/replay/moment_fields.h"
@@ -13,7 +14,7 @@ enum { TURNS_MAX = 100 };
 
 struct turn {
     uint64_t revision;
-    int64_t time_ms; /* 0: not in the log */
+    int64_t time_ms; /* The time of the revision, or 0 if the revision is not in the log. */
     bool holds;
     struct buf found;
 };
@@ -25,7 +26,7 @@ struct bisection {
     struct past_form form;
     const struct predicate *predicate;
     struct turn good, bad, middle;
-    struct turn turns[TURNS_MAX]; /* the last ones, in a ring */
+    struct turn turns[TURNS_MAX]; /* A ring buffer with the most recent turns. */
     size_t count;
 };
 
@@ -40,7 +41,7 @@ static int find_time(struct bisection *b, struct turn *t)
 
 /* ---- the revision in the middle */
 
-/* The first event from the middle on, or else the last one before it. */
+/* Finds the first event at or after the middle of the range, or else the last event before it. */
 static int find_middle(struct bisection *b)
 {
     struct past_log *log = b->states.log;
@@ -63,7 +64,8 @@ static int find_middle(struct bisection *b)
 
 /* ---- the versions of one object */
 
-/* What is missing would look like a turn, and an innocent change would be named. */
+/* Returns whether values that the predicate may read were erased. A missing value would look like a turn, and an
+ * unrelated change would be blamed. */
 static bool is_erased_for(const struct predicate *p, const struct object *o)
 {
     bool status_erased = o->status.form && o->status.form->stored;
@@ -128,7 +130,8 @@ static int find_turns(struct bisection *b)
     return rc;
 }
 
-/* Who may ask whether a value was equal to this or that can find it out. */
+/* A client that can test a Secret's value against guesses can discover it, so this requires permission to read old
+ * Secret values. */
 static int check_secret(struct bisection *b)
 {
     struct past_question *q = b->q;
@@ -142,7 +145,7 @@ static int check_secret(struct bisection *b)
     return 0;
 }
 
-/* ---- the answer */
+/* ---- the response */
 
 static int read_range(struct bisection *b, struct past_log *log, bool of_object)
 {

@@ -1,7 +1,7 @@
-/* "Who wrote this line?": an object's manifest with the change that set each line (history/versions/blame.h).
+/* The blame query returns an object's manifest, with the change that set each line (history/versions/blame.h).
  *
- * The log is read backwards. An event that changes a body has all of it, so nothing is folded, and of an object with
- * very many changes the newest ones are told in any case. */
+ * The log is read backward. An event that changes a body contains the whole body, so nothing has to be folded, and the
+ * newest changes are always reported, even for an object with very many changes. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "history/query/change_json.h"
@@ -17,18 +17,23 @@ struct blaming {
     struct object_states states;
     struct caller_finder callers;
     struct past_form form;
-    struct blame blame;         /* without lines until the newest version is found */
-    struct buf object, deleted; /* JSON */
+    /* The annotated manifest. It has no lines until the newest version is found. */
+    struct blame blame;
+    /* The object's identity and the change that deleted it, both as JSON. */
+    struct buf object, deleted;
     struct record_list changes;
-    struct past_events newer; /* the event that made the oldest version so far; none: not known */
-    struct past_events bound; /* a pod's binding, while the version before it is not known */
+    /* The event that produced the oldest version seen so far. It is empty if unknown. */
+    struct past_events newer;
+    /* A pod's binding event, held until the version before it is known. */
+    struct past_events bound;
     istr node;
-    uint64_t revision; /* of the oldest version so far */
+    uint64_t revision; /* The revision of the oldest version seen so far. */
     int64_t time_ms;
     bool knows_node, ended;
 };
 
-/* Who set lines of the oldest version so far is not known: it was that change, or one before. */
+/* Marks the lines that differ from `older` as having an unknown author. They were set by the change at b->revision or
+ * by an earlier one. */
 static void settle_unknown(struct blaming *b, struct mp older, const char *why)
 {
     if (!blame_step(&b->blame, older, b->changes.count)) return;
@@ -63,7 +68,8 @@ static int begin_with(struct blaming *b, const struct object *o, struct buf *man
     return 0;
 }
 
-/* Goes back to this version; NULL: to before the creation. `e` led from it to the next one; NULL: that is not kept. */
+/* Steps back to version `o`, or to before the creation if `o` is NULL. `e` is the event that led from `o` to the next
+ * version, or NULL if that event was not retained. */
 static int go_back_to(struct blaming *b, const struct object *o, const struct past_event *e,
                       struct mp caller)
 {
@@ -89,7 +95,8 @@ static int go_back_by(struct blaming *b, const struct object *o, const struct pa
 
 /* ---- the log */
 
-/* What the event made of its object, as far as a manifest has it; NULL: it did not change the body. */
+/* Returns the version that the event produced, with only the parts that appear in a manifest. Returns NULL if the event
+ * did not change the body. */
 static struct object *version_made_by(const struct blaming *b, const struct past_event *p)
 {
     const struct event *e = &p->event;
@@ -102,7 +109,7 @@ static struct object *version_made_by(const struct blaming *b, const struct past
     return o;
 }
 
-/* A pod's node is no part of its body. */
+/* A pod's node is stored outside its body, so the binding is a separate step back. */
 static int go_back_with_node(struct blaming *b, struct object *o)
 {
     o->node = b->node;
@@ -139,7 +146,7 @@ static int take_event(struct blaming *b, struct past_event *p)
 {
     enum event_type type = p->event.type;
     if (!str_eq(p->event.ns, b->filter.ns)) return 0;
-    /* Who asked for the deletion comes before who finished it. */
+    /* The user who requested the deletion takes precedence over the one who completed it. */
     if (type == EVENT_REMOVED || (type == EVENT_DELETING && b->deleted.len)) {
         buf_clear(&b->deleted);
         change_put_author_json(p, caller_find(&b->callers, &p->txn), &b->deleted);
@@ -180,11 +187,11 @@ static int read_log_backwards(struct blaming *b)
     return rc;
 }
 
-/* ---- before the log: changes that --keep-past keeps longer, each with its versions */
+/* ---- changes older than the log, which --keep-past retains with their object versions */
 
 struct kept_records {
     const struct past_filter *filter;
-    struct buf ring[KEPT_MAX]; /* the newest ones */
+    struct buf ring[KEPT_MAX]; /* A ring buffer with the newest records. */
     size_t count;
     bool wanted;
 };
@@ -274,7 +281,7 @@ static int read_before_the_log(struct blaming *b)
     return rc;
 }
 
-/* ---- the answer */
+/* ---- the response */
 
 static void put_blame(const struct blaming *b, struct buf *json)
 {

@@ -10,7 +10,8 @@ int past_event_at(struct past_log *log, uint64_t revision, struct past_events *o
     return past_filter_block(&f, block_of(revision), out, err);
 }
 
-/* Controllers outside of the masters name no cause: then it is the last change of the object's owner. */
+/* Controllers outside the masters record no cause, so a creation is attributed to the last change of the object's
+ * owner. */
 static int find_owner_change(struct past_log *log, const struct past_event *e,
                              const struct object *after, struct past_events *out, struct error *err)
 {

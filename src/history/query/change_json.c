@@ -9,7 +9,7 @@
 
 /* --- fields --- */
 
-/* Differ between any two versions or objects, or are said beside the fields. */
+/* These fields are not listed, because they differ between any two versions or objects, or are reported separately. */
 static const char *const noise[] = {
     "apiVersion",
     "kind",
@@ -24,8 +24,8 @@ static const char *const noise[] = {
 
 struct field_writer {
     struct record_list fields;
-    bool hide;          /* values below "data" */
-    bool status_erased; /* of one of the versions */
+    bool hide;          /* Whether to hide the values under "data". */
+    bool status_erased; /* Whether the status of either version was erased. */
 };
 
 static struct record_field side(const char *name, struct mp value, bool hidden)
@@ -34,7 +34,8 @@ static struct record_field side(const char *name, struct mp value, bool hidden)
                     hidden ? FIELD_TEXT(name, "(hidden)") : FIELD_VALUE(name, value));
 }
 
-/* The annotation by which an erased version says so, or all annotations if there are no others. */
+/* Returns whether the difference is just the annotation that marks an erased version. If that is the only annotation,
+ * the difference is the whole annotations map. */
 static bool is_note(const struct difference *d)
 {
     struct mp one = d->before.type != MP_END ? d->before : d->after;
@@ -71,7 +72,7 @@ void change_put_without_copy(struct mp object, struct buf *out)
              annotations.count > 1 ? buf_str(&others) : (struct str){0});
 }
 
-/* Appends the object as its users know it; false: a Secret that cannot be decrypted. */
+/* Appends the object in the form that clients see. Returns false for a Secret that cannot be decrypted. */
 static bool open_object(struct object *o, const struct seal_keys *seal_key, struct buf *out)
 {
     buf_auto struct buf doc = BUF_INIT;
@@ -104,7 +105,7 @@ struct record_list changed_fields(struct object *before, struct object *after,
         .status_erased = is_status_erased(before) || is_status_erased(after),
     };
     const struct object *erased = is_erased(after) ? after : is_erased(before) ? before : NULL;
-    if (erased) { /* of a version without any content one can only say by whom and when it was erased */
+    if (erased) { /* For a fully erased version, only who erased it and when can be reported. */
         struct mp note = mp_get(doc_path(erased->body, "metadata.annotations"), ERASED_ANNOTATION);
         record_list_add_json(&w.fields, RECORD(FIELD_TEXT("path", ERASED_VALUE),
                                                FIELD_TEXT(erased == after ? "new" : "old", note)));
@@ -132,7 +133,7 @@ struct past_reference past_reference_of(const struct object *o, const struct eve
     return r;
 }
 
-/* Removed is what the log calls it; people ask who deleted an object. */
+/* The log's event is called Removed, but users think of it as a deletion. */
 static const char *change_name(enum event_type type)
 {
     return type == EVENT_REMOVED ? "Deleted" : event_type_name(type);

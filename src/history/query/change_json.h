@@ -1,4 +1,4 @@
-/* A change as people ask for it: who did it, and each field with its old and new value. */
+/* Formats a change as JSON for history queries: who made it, and each changed field with its old and new value. */
 #ifndef LOGSHIP_HISTORY_QUERY_CHANGE_JSON_H
 #define LOGSHIP_HISTORY_QUERY_CHANGE_JSON_H
 
@@ -9,27 +9,32 @@ struct seal_keys;
 
 struct past_change {
     const struct past_event *event;
-    struct object *before, *after; /* NULL: it did not exist */
-    struct mp caller;              /* caller_finder.h, or MP_END */
+    /* The object before and after the change, or NULL where it did not exist. */
+    struct object *before, *after;
+    struct mp caller; /* The caller document (caller_finder.h), or MP_END if there is none. */
 };
 
-/* `show_secrets`: else the values of a Secret are "(hidden)". False: no field was changed. */
+/* Appends the change as JSON. Unless `show_secrets` is set, the values of a Secret appear as "(hidden)". Returns false
+ * if no field changed. */
 bool change_put_json(const struct past_change *c, const struct seal_keys *seal_key,
                      bool show_secrets, struct buf *json);
-/* Only when, what kind of change, and by whom. */
+/* Appends only the time, the type and the author of the change, as JSON. */
 void change_put_author_json(const struct past_event *e, struct mp caller, struct buf *json);
-/* Appends the document without the copy of it that kubectl apply keeps, which shows a Secret's values. */
+/* Appends the document without kubectl's last-applied-configuration annotation, which would reveal a Secret's
+ * values. */
 void change_put_without_copy(struct mp object, struct buf *out);
-/* The fields alone, as JSON. The caller frees the list. */
+/* Returns the fields that differ between the two versions, as JSON. The caller frees the list. */
 struct record_list changed_fields(struct object *before, struct object *after,
                                   const struct seal_keys *seal_key, bool show_secrets);
 
-struct past_reference { /* points into the object or the event */
+/* Identifies an object. The strings point into the object or the event. */
+struct past_reference {
     const char *resource;
     struct str api_version, kind, ns, name;
     char uid[UID_TEXT];
 };
-/* `o` NULL: the log does not go back to its creation, so only the event `e` names it. */
+/* Returns a reference to the object. `o` is NULL if the log does not reach back to the object's creation, and the
+ * reference is then taken from the event `e`. */
 struct past_reference past_reference_of(const struct object *o, const struct event *e);
 #define REFERENCE_FIELDS(r)                                                                        \
     FIELD_GROUP(FIELD_TEXT("resource", (r).resource),                                              \

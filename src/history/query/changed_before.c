@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-/* About 65,000 revisions are searched at most, in longer and longer runs. */
+/* The search reads increasingly long runs of blocks, and covers at most about 65,000 revisions. */
 enum { RUN_MAX = 32, RUNS = 12, CHAIN_MAX = 64, OWNERS_MAX = 4 };
 
 struct pod_owner {
@@ -20,7 +20,8 @@ struct pod_owner {
 struct cause_search {
     struct describer *t;
     const struct changed_before *b;
-    struct pod_owner owners[OWNERS_MAX]; /* of the pod: its ReplicaSet, whose Deployment, ... */
+    /* The pod's chain of owners, such as its ReplicaSet and Deployment. */
+    struct pod_owner owners[OWNERS_MAX];
     unsigned owner_count;
     struct past_events found;
 };
@@ -31,7 +32,8 @@ static bool is_by_person(struct describer *t, const struct past_event *e)
            (past_is_person(e->txn.user) || past_is_person(past_impersonator(&t->callers, &e->txn)));
 }
 
-/* Somebody's last change of an object is enough: programs write the same one again and again. */
+/* Returns whether the change, or a later one to the same object by the same user, is already listed. The last change is
+ * enough, because programs write the same object repeatedly. */
 static bool is_told(const struct cause_search *s, const struct past_event *e)
 {
     for (size_t i = 0; i < s->found.count; i++) {
@@ -56,7 +58,7 @@ static bool is_too_old(const struct cause_search *s, const struct past_event *e)
     return e->time_ms < s->b->time_ms - SHORTLY_BEFORE_MS;
 }
 
-/* --- along the causes --- */
+/* --- following the chain of causes --- */
 
 static int find_cause(struct cause_search *s, const struct past_event *e, struct past_events *out)
 {
@@ -84,7 +86,7 @@ static int follow_causes(struct cause_search *s)
     return rc;
 }
 
-/* --- what the pod is connected with --- */
+/* --- objects related to the pod --- */
 
 static int find_owners(struct cause_search *s)
 {
@@ -160,7 +162,8 @@ static int take_connected(struct cause_search *s, struct past_event *e)
 {
     struct object *before = NULL, *after = NULL;
     int rc = 0;
-    if (e->event.kind == kind_networkpolicy) /* its deletion does not say whom it selected */
+    /* A deletion event does not say which pods the policy selected. */
+    if (e->event.kind == kind_networkpolicy)
         rc = object_states_around(&s->t->states, e, &before, &after, &s->t->q->err);
     if (!rc && is_connected(s, &e->event, before, after)) take(s, e);
     object_unref(before);
@@ -179,7 +182,7 @@ static int search_namespace(struct cause_search *s)
     f.terms[f.term_count++] = term_of_people();
     f.terms[f.term_count++] = term_of_namespace(f.ns);
     uint64_t block = past_filter_before(&f, block_of(f.until));
-    unsigned run = 1; /* most are found at once */
+    unsigned run = 1; /* Start with a short run, because most matches are near. */
     bool more = true;
     for (int n = 0; block != NO_BLOCK && more && n < RUNS; n++) {
         struct past_events found = {0};
@@ -196,7 +199,7 @@ static int search_namespace(struct cause_search *s)
     return 0;
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 static int newest_first(const void *a, const void *b)
 {

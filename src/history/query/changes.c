@@ -1,4 +1,4 @@
-/* "What was changed?": events with their fields, newest or oldest first, page by page. */
+/* The changes query lists events with their changed fields, newest or oldest first, one page at a time. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "history/query/kept_page.h"
@@ -7,16 +7,18 @@
 #include "history/replay/caller_finder.h"
 
 enum { LIMIT_DEFAULT = 100, PAGE_BYTES = 4 * 1024 * 1024, RUN_MAX = 32 };
-enum { FIRST_PART = 100 }; /* an answer that takes too long ends behind it */
+enum { FIRST_PART = 100 }; /* A response that takes too long ends after this many changes. */
 
 struct page {
     struct past_question *q;
     struct past_filter filter;
     bool oldest_first;
     uint64_t limit;
-    size_t kept;               /* changes before the log with which the answer begins */
-    struct past_events events; /* in the order of the answer */
-    uint64_t next;             /* where the next page begins; 0: this is the last one */
+    /* The number of changes at the start of the response that are older than the log. */
+    size_t kept;
+    struct past_events events; /* The events of this page, in response order. */
+    /* The revision at which the next page starts, or 0 if this is the last page. */
+    uint64_t next;
 };
 
 static int read_page(struct page *p, struct past_log *log)
@@ -44,7 +46,7 @@ static bool may_see(struct page *p, const struct past_event *e)
     return r->may(r, PAST_RIGHT_LIST, e->event.kind, e->event.ns, e->event.name);
 }
 
-/* Takes over the events of a block that the client may see. True: the page is full. */
+/* Moves the events that the client may see from `found` to the page. Returns true if the page is full. */
 static bool take_block(struct page *p, struct past_events *found)
 {
     for (size_t n = 0; n < found->count; n++) {
@@ -62,7 +64,8 @@ static bool take_block(struct page *p, struct past_events *found)
 static int find_events(struct page *p)
 {
     const struct past_filter *f = &p->filter;
-    unsigned run = 1; /* most answers are found at once */
+    /* Start with a short run, because most queries find their results immediately. */
+    unsigned run = 1;
     uint64_t block = p->oldest_first ? past_filter_after(f, block_of(f->since))
                                      : past_filter_before(f, block_of(f->until));
     while (block != NO_BLOCK) {
@@ -81,23 +84,25 @@ static int find_events(struct page *p)
     return 0;
 }
 
-/* Changes that are written together, in the order of the answer. */
+/* A batch of changes that are formatted together, in response order. */
 struct part {
     const struct past_event *events;
     struct buf *texts;
     bool *has_fields;
-    size_t count, first; /* where those begin that can be on the page */
+    /* The number of changes, and the oldest one that can still fit on the page. */
+    size_t count, first;
     size_t bytes, room;
 };
 
-/* Objects are folded forwards, whatever the order of the answer is. */
+/* Maps the nth oldest change to its position in the response. Objects are always folded oldest first, whatever order
+ * the response has. */
 static size_t place_in(const struct page *p, const struct part *t, size_t nth)
 {
     return p->oldest_first ? nth : t->count - 1 - nth;
 }
 
-/* Takes a written change. Those that no longer fit are freed: 1,000 changes of large objects would fill the memory.
- * False: all that follow do not fit. */
+/* Accounts for a formatted change, and frees those that no longer fit, because 1,000 changes to large objects would
+ * exhaust memory. Returns false if none of the following changes can fit. */
 static bool part_add(struct part *t, const struct page *p, size_t nth)
 {
     t->bytes += t->texts[place_in(p, t, nth)].len;
@@ -136,7 +141,7 @@ static int write_part(struct page *p, struct past_log *log, struct part *t)
     return rc;
 }
 
-/* Adds changes from the next one on, as far as they fit. */
+/* Formats the next batch of changes, and adds as many as fit on the page. */
 static int put_part(struct page *p, struct past_log *log, struct record_list *items)
 {
     size_t shown = items->count - p->kept, left = p->events.count - shown;
@@ -169,10 +174,11 @@ static int put_logged(struct page *p, struct past_log *log, struct record_list *
         shown = items->count - p->kept;
     }
     if (shown < p->events.count) p->next = p->events.items[shown].revision;
-    return rc == E_TOOBIG && shown ? 0 : rc; /* the next page goes on there */
+    /* After a timeout, the next page continues from here. */
+    return rc == E_TOOBIG && shown ? 0 : rc;
 }
 
-/* Those that are older than the log. */
+/* Adds the retained changes that are older than the log. */
 static int put_kept(struct page *p, struct record_list *items)
 {
     size_t bytes = items->items.len;

@@ -1,4 +1,4 @@
-/* Describes changes in sentences, with when, of what and by whom. It lives as long as one question. */
+/* Describes changes as sentences, together with their time, object and user. A describer lives for one query. */
 #ifndef LOGSHIP_HISTORY_QUERY_DESCRIBER_H
 #define LOGSHIP_HISTORY_QUERY_DESCRIBER_H
 
@@ -16,13 +16,14 @@ struct describer {
 struct describer describer_new(struct past_question *q, struct past_log *log);
 void describer_free(struct describer *t);
 
-/* May the client know of it? */
+/* Returns whether the client is allowed to see this event. */
 bool describer_may_show(const struct describer *t, const struct event *e);
-/* The sentence for a change between these states of its object. */
+/* Appends the sentence that describes a change, given the object before and after it. */
 void describer_put_sentence(struct describer *t, const struct past_event *e,
                             const struct object *before, const struct object *after,
                             struct buf *text);
-/* Adds the sentence with its moment, its object and its user, and with a "caller" if somebody else used that name. */
+/* Adds a record to `list` with the sentence and the change's revision, time, object and user. The record also has a
+ * "caller" if someone impersonated that user. */
 void describer_add(struct describer *t, const struct past_event *e, const struct buf *text,
                    struct record_list *list);
 

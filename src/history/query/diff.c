@@ -1,4 +1,5 @@
-/* "What is different between then and then?": each object that was changed in between, with its fields. */
+/* The diff query compares two points in time. It lists each object that changed between them, with its changed
+ * fields. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "history/query/change_json.h"
@@ -12,16 +13,19 @@
 enum { OBJECTS_MAX = 5000, ANSWER_BYTES = 64 * 1024 * 1024, ACTORS_MAX = 16, RUN = 32 };
 
 struct diff_user {
-    char *user, *impersonator; /* who used the user's name; "": nobody */
+    /* `impersonator` is who impersonated the user, or "" if nobody did. */
+    char *user, *impersonator;
 };
 
 struct changed_object {
     char *key;
     const struct kind *kind;
-    bool may_old;            /* of a Secret: the client may see what it held */
-    struct past_events ends; /* its first event, and its last one if there are more */
+    bool may_old; /* For a Secret, whether the client may see its old values. */
+    /* The object's first event and, if there are several, its last one. */
+    struct past_events ends;
     unsigned changes;
-    struct diff_user actors[ACTORS_MAX]; /* each once, as far as there is room */
+    /* The distinct authors of the changes, as many as fit. */
+    struct diff_user actors[ACTORS_MAX];
     unsigned actor_count;
 };
 
@@ -61,7 +65,7 @@ static struct changed_object *object_of(struct diff *d, const struct event *e)
 static void add_event(struct diff *d, struct past_event *e)
 {
     struct past_reader *r = d->q->reader;
-    /* Events are a journal, and no state. */
+    /* Kubernetes Events are a journal rather than state, so they are skipped unless they were requested. */
     if (e->event.kind == kind_event && !d->filter.kind) return;
     if (!event_changes_object(e->event.type)) return;
     if (!r->may(r, PAST_RIGHT_LIST, e->event.kind, e->event.ns, e->event.name)) return;
@@ -77,7 +81,7 @@ static void add_event(struct diff *d, struct past_event *e)
     }
     struct past_event earlier = o->ends.items[1];
     o->ends.items[1] = *e;
-    *e = earlier; /* freed with the block */
+    *e = earlier; /* The replaced event is freed with the caller's list. */
 }
 
 static int refuse_size(struct diff *d)
@@ -103,7 +107,7 @@ static int collect(struct diff *d)
     return rc;
 }
 
-/* "who" has each user once; "actors" also tells who used their names. */
+/* "who" lists each user once, and "actors" also shows who impersonated them. */
 static void list_actors(const struct changed_object *o, struct record_list *who,
                         struct record_list *actors)
 {

@@ -3,7 +3,7 @@
 enum { EXCEPTIONS_MAX = 50 };
 
 struct exception {
-    struct str resource, ns, user; /* only the last may have slashes */
+    struct str resource, ns, user; /* Only `user` may contain slashes. */
 };
 
 static bool exception_read(struct str text, struct exception *out)

@@ -1,4 +1,4 @@
-/* Which events a question is about. */
+/* Builds the filter that selects the events of a history query, and finds the matching events in the log. */
 #include "base/mem.h"
 #include "history/query/exceptions.h"
 #include "history/query/question.h"
@@ -11,8 +11,8 @@
 #include <inttypes.h>
 #include <strings.h>
 
-/* A beginning in the future is refused, too: nothing could be found. Without a quorum the log may end with
- * entries that are not committed, so a time never stands for a revision behind the last committed one. */
+/* Converts a point in time to a revision. A start in the future is rejected too, because nothing could match. Without a
+ * quorum the log may end in uncommitted entries, so a time never resolves past the last committed revision. */
 static int read_moment(struct past_question *q, struct past_log *log, const char *text,
                        enum moment_side side, uint64_t *out)
 {
@@ -21,7 +21,7 @@ static int read_moment(struct past_question *q, struct past_log *log, const char
     if (!text || !*text) return 0;
     int rc = replay_find_moment(log->store, text, MOMENT_END, q->now_ms, &end, &time_ms, &q->err);
     if (rc && rc != E_NOTFOUND) return rc;
-    *out = end; /* 0: before the log began */
+    *out = end; /* This is 0 if the time is before the start of the log. */
     rc = side == MOMENT_END
              ? 0
              : replay_find_moment(log->store, text, side, q->now_ms, out, &time_ms, &q->err);
@@ -29,7 +29,7 @@ static int read_moment(struct past_question *q, struct past_log *log, const char
     return rc;
 }
 
-/* The rarest first. */
+/* Lists the filter's index terms, with the most selective one first. */
 static void filter_terms(struct past_filter *f)
 {
     if (f->by_request) f->terms[f->term_count++] = term_of_request(&f->request);
@@ -45,8 +45,8 @@ static void filter_terms(struct past_filter *f)
     if (f->user.n) f->terms[f->term_count++] = term_of_user(f->user);
 }
 
-/* A range that cannot hold anything is a mistake, not an answer. The revision after the last one is fine:
- * what comes next? */
+/* Rejects a range that cannot contain anything, since that is a client mistake rather than an empty result. A range may
+ * start just after the last revision, to ask for what comes next. */
 static int check_range(struct past_question *q, const struct past_log *log,
                        const struct past_filter *f)
 {
@@ -60,7 +60,8 @@ static int check_range(struct past_question *q, const struct past_log *log,
     return 0;
 }
 
-/* "Nothing was changed" would be wrong for an object that the client may not see. */
+/* Rejects a query for an object that the client may not see, because an empty result would wrongly say that nothing
+ * changed. */
 static int check_right(struct past_question *q, const struct past_filter *f)
 {
     if (!f->kind || !f->name.n || (f->kind->namespaced && !f->ns.n)) return 0;
@@ -168,7 +169,7 @@ static bool has_part(struct str text, struct str part)
     return false;
 }
 
-/* What somebody does in the name of the user is never left out. */
+/* Returns whether `except` hides the change. Changes made by impersonating the user are never hidden. */
 static bool is_excepted(struct event_search *finding, const struct txn *txn, const struct event *e)
 {
     struct str list = finding->filter->except;

@@ -12,10 +12,11 @@ bool past_change_put(struct past_question *q, const struct past_change *c, struc
     return change_put_json(c, reader->seal_key, show, out);
 }
 
-/* The records that are on the page so far, oldest first. */
+/* The records chosen for the page so far, oldest first. */
 struct chosen {
     struct buf *records;
-    size_t first, count, cap; /* those before `first` have made room for newer ones */
+    /* The records before `first` were evicted to make space for newer ones. */
+    size_t first, count, cap;
     size_t bytes;
 };
 
@@ -25,7 +26,7 @@ static bool is_full(const struct kept_page *p, const struct chosen *c)
     return count > p->limit || (count > 1 && c->bytes > p->room);
 }
 
-/* False: nothing that follows can be on the page. */
+/* Adds the record, and evicts whatever no longer fits. Returns false if no later record can be on the page. */
 static bool choose(struct kept_page *p, struct chosen *c, struct str record)
 {
     struct kept_change left_out;

@@ -7,7 +7,7 @@
 #include "proto/log/erased_entry.h"
 #include "proto/record/record.h"
 
-/* Without a webhook, versions differ only in their names. */
+/* Chooses the CRD version to output. Without a conversion webhook, the versions differ only in name. */
 static const struct definition_version *version_for(const struct definition *d,
                                                     const struct object *o)
 {

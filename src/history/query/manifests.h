@@ -1,5 +1,5 @@
-/* Versions of one kind's objects as documents, in the form that clients write. The past thread has no API, so the
- * definition of a custom kind comes from the log, too. One thread. */
+/* Converts historical versions of objects to documents in the form that clients write. The history thread has no API
+ * server, so the CRD of a custom resource is also read from the log. Only one thread may use a past_form. */
 #ifndef LOGSHIP_HISTORY_QUERY_MANIFESTS_H
 #define LOGSHIP_HISTORY_QUERY_MANIFESTS_H
 
@@ -7,12 +7,14 @@
 #include "history/query/states/object_states.h"
 
 struct past_form {
-    const struct kind_version *version; /* NULL: a custom kind whose definition is not known */
-    struct definition *definition;      /* a reference; NULL for a built-in kind */
+    /* The API version to output, or NULL for a custom resource whose CRD is unknown. */
+    const struct kind_version *version;
+    struct definition *definition; /* A reference to the CRD, or NULL for a built-in kind. */
     const struct seal_keys *seal_key;
 };
 
-/* The form of this version of an object: by the present definition, or if that is gone, by the one of its time. */
+/* Chooses the output form for this version of an object. For a custom resource it uses the current CRD or, if that was
+ * deleted, the CRD at the time of the version. */
 int past_form_open(struct past_form *f, struct past_question *q, struct object_states *states,
                    const struct object *o);
 void past_form_close(struct past_form *f);
@@ -20,23 +22,27 @@ static inline const struct type *past_form_type(const struct past_form *f)
 {
     return f->version ? f->version->type : NULL;
 }
-/* False: only a conversion webhook could give the object this form. */
+/* Returns whether the object can be output in this form. It cannot if that requires a conversion webhook, or if the CRD
+ * is unknown. */
 bool past_form_fits(const struct past_form *f, const struct object *o);
 
-/* These append a document; on failure, for a Secret that cannot be decrypted, nothing. The whole object: */
+/* Appends the whole object as a document. Fails and appends nothing if the object is a Secret that cannot be
+ * decrypted. */
 int past_form_put(const struct past_form *f, struct object *o, struct buf *out, struct error *err);
-/* Without what the cluster keeps for itself: status, uid, versions, times, managedFields. */
+/* Works like past_form_put, but omits the fields that the cluster maintains: status, uid, resourceVersion, generation,
+ * creationTimestamp and managedFields. */
 int past_form_put_manifest(const struct past_form *f, const struct object *o, struct buf *out,
                            struct error *err);
 
-/* "(erased)" stands in it, or values are missing. */
+/* Returns whether the version has lost values, because they were replaced with "(erased)", removed, or have expired. */
 bool past_version_is_erased(const struct object *o);
 
-/* For a question about one object, at a moment (NULL: now), which becomes the filter's `until`. E_DENIED: the client
- * may not list it. E_GONE: that past is not kept. */
+/* Builds the filter for a query about one object at a point in time, which becomes the filter's `until`. A NULL
+ * `moment` means now. Returns E_DENIED if the client may not list the object, and E_GONE if that history is no longer
+ * retained. */
 int past_object_filter(struct past_question *q, struct past_log *log, const char *moment,
                        struct past_filter *out);
-/* The same without an object: only the moment counts. */
+/* Works like past_object_filter for a query that names only a point in time and no object. */
 int past_moment_filter(struct past_question *q, struct past_log *log, const char *moment,
                        struct past_filter *out);
 

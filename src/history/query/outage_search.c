@@ -11,11 +11,12 @@ static bool has_addresses(const struct doc *endpoints)
     return false;
 }
 
-/* Each version of Endpoints is whole in its event. */
+/* An event contains the whole version of the Endpoints, so no folding is needed. */
 static enum endpoints_state state_after(const struct past_event *e)
 {
     const struct doc *body = e->event.body;
-    if (e->event.type == EVENT_REMOVED) return ENDPOINTS_OUT; /* a deleted Service has none */
+    /* A deleted Service has no endpoints. */
+    if (e->event.type == EVENT_REMOVED) return ENDPOINTS_OUT;
     if (!body || erased_wholly(body)) return ENDPOINTS_UNKNOWN;
     return has_addresses(body) ? ENDPOINTS_SERVE : ENDPOINTS_OUT;
 }
@@ -36,7 +37,7 @@ struct outage_search outage_search_new(const struct past_filter *f)
     return s;
 }
 
-/* The event before the last one; NULL: there is none. */
+/* Sets *out to the next older event, or to NULL if there is none. */
 static int event_before(struct outage_search *s, struct past_event **out, struct error *err)
 {
     const struct past_filter *f = &s->filter;
@@ -61,8 +62,8 @@ static void keep(struct past_events *slot, struct past_event *e)
     past_events_move(slot, e);
 }
 
-/* It may have begun long before `since`, though the Endpoints have changed meanwhile: they also list pods that are
- * not ready. */
+/* An outage may have started long before `since`, even if the Endpoints changed in the meantime, because they also list
+ * pods that are not ready. */
 int outage_search_next(struct outage_search *s, struct outage *out, struct error *err)
 {
     struct outage *next = &s->next;

@@ -1,4 +1,4 @@
-/* "When did this Service have no endpoints?" */
+/* The outages query reports when a Service had no endpoints, and why. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "history/query/cause.h"
@@ -7,17 +7,18 @@
 #include "history/query/outage_search.h"
 #include "history/query/pod_end.h"
 
-/* One outage is told after the other, the oldest first, since objects are folded forwards; but the answer ends with the
- * newest ones, and says where those before them are. */
+/* Outages are described in batches, oldest first within a batch, because objects are folded forward. The response
+ * always ends with the newest outages, and says where to continue for older ones. */
 enum { FIRST_PART = 8, PART_MAX = 128 };
 
 struct outages {
     struct describer describer;
     struct outage_search search;
-    struct record_list items; /* of the answer */
+    struct record_list items; /* The outages in the response. */
     uint64_t limit;
-    uint64_t next;            /* the revision up to which there may be more; 0: there are none */
-    const struct outage *now; /* that is being told */
+    /* The revision up to which there may be more outages, or 0 if there are none. */
+    uint64_t next;
+    const struct outage *now; /* The outage that is currently being described. */
 };
 
 /* --- what happened --- */
@@ -33,8 +34,8 @@ static void keep_newest(struct past_events *best, struct past_events *found)
     past_events_clear(found);
 }
 
-/* The change by which the last of the pods that had served stopped doing so. The Endpoints are written a little later
- * than the pods change, and their own cause is only the last of these changes. */
+/* Finds the change by which the last serving pod stopped serving. The recorded cause of the Endpoints update is not
+ * enough: the Endpoints are written shortly after the pods change, and name only the latest pod change. */
 static int find_pod_end(struct outages *o, struct past_events *out)
 {
     const struct past_event *served = o->now->served.count ? &o->now->served.items[0] : NULL;
@@ -57,8 +58,8 @@ static int find_pod_end(struct outages *o, struct past_events *out)
     return rc;
 }
 
-/* The change that the Endpoints followed, such as that of the Service's selector. An older one is no cause: a new
- * leader looks at all Services. */
+/* Finds the change that the Endpoints update reacted to, such as a new Service selector. A much older change is not a
+ * real cause, because a new leader reconciles all Services. */
 static int find_trigger(struct outages *o, struct past_events *out)
 {
     const struct past_event *begin = &o->now->begin.items[0];
@@ -69,7 +70,7 @@ static int find_trigger(struct outages *o, struct past_events *out)
     return rc;
 }
 
-/* What a pod reports while it starts, or goes on, ends nothing. */
+/* Returns whether the trigger can explain an outage. A status that a pod reports while starting or running cannot. */
 static bool tells_enough(const struct past_event *trigger)
 {
     enum event_type type = trigger->event.type;
@@ -78,9 +79,9 @@ static bool tells_enough(const struct past_event *trigger)
 }
 
 struct outage_reasons {
-    struct buf cause; /* for programs: the change that the endpoints followed, in full, as JSON */
-    struct buf text;  /* "Pod web-0 became unready: ..." */
-    struct record_list before; /* what people had changed shortly before */
+    struct buf cause; /* The full change that the Endpoints reacted to, as JSON for programs. */
+    struct buf text;  /* A sentence such as "Pod web-0 became unready: ...". */
+    struct record_list before; /* The changes that people made shortly before the outage. */
 };
 
 static int put_end(struct outages *o, const struct past_event *end, bool of_pod,
@@ -161,7 +162,7 @@ static int add_outage(struct outages *o, const struct outage *outage, struct rec
     return rc;
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 static int find_part(struct outages *o, unsigned max, struct outage *items, unsigned *count)
 {
@@ -172,7 +173,7 @@ static int find_part(struct outages *o, unsigned max, struct outage *items, unsi
     return 0;
 }
 
-/* Puts up to `max` outages before those that the answer has. */
+/* Inserts up to `max` older outages at the start of the response. */
 static int put_part(struct outages *o, unsigned max)
 {
     struct outage *items = mem_zalloc(max * sizeof *items);
@@ -194,7 +195,7 @@ static int put_part(struct outages *o, unsigned max)
     return rc;
 }
 
-/* Forgets where to go on if there are no more outages. */
+/* Clears the continuation point if there are no more outages. */
 static int check_next(struct outages *o)
 {
     struct outage more = {0};
@@ -215,7 +216,8 @@ static int put_parts(struct outages *o)
     } while (!rc && o->next && o->items.count < o->limit &&
              clock_now_ms() < o->describer.q->end_ms);
     if (!rc) rc = check_next(o);
-    return rc == E_TOOBIG && o->items.count ? 0 : rc; /* the next answer goes on there */
+    /* After a timeout, the next page continues from here. */
+    return rc == E_TOOBIG && o->items.count ? 0 : rc;
 }
 
 static int read_page(struct past_question *q, struct past_log *log, struct outages *o)
@@ -241,7 +243,7 @@ int past_outages(struct past_question *q, struct past_log *log)
     struct outages o = {.describer = describer_new(q, log), .limit = PAST_LIMIT_MAX};
     int rc = read_page(q, log, &o);
     if (!rc) rc = put_parts(&o);
-    /* The Endpoints may have last changed, or been without addresses, before the log. */
+    /* The last change to the Endpoints, and thus an outage, may be older than the log. */
     if (!rc && log->base_revision && !o.search.known) q->not_kept = true;
     record_write_json(
         &q->json, RECORD(FIELD_TEXT("kind", "OutageList"),

@@ -20,7 +20,7 @@ struct past_thread {
     struct past_log log;
 };
 
-/* NULL: there was none within this time. */
+/* Returns the next task, or NULL if none arrives within wait_ms. */
 static struct past_task *take(struct past_thread *p, unsigned wait_ms)
 {
     struct timespec until = clock_deadline(wait_ms);
@@ -42,9 +42,10 @@ static void *thread_main(void *arg)
 {
     struct past_thread *p = arg;
     unsigned wait_ms = 0;
-    bool more = true; /* parts of the index are missing: without them, answers take long */
+    bool more = true; /* Whether index files are still missing, which makes queries slow. */
     pthread_setname_np(pthread_self(), "logship-past");
-    setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS); /* on Linux that is this thread */
+    /* On Linux this affects only this thread. */
+    setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS);
     for (;;) {
         struct past_task *t = take(p, wait_ms);
         if (t) t->run(t, &p->log);

@@ -1,5 +1,5 @@
-/* The thread that answers questions about the past, one after the other. It runs at a low priority: the
- * cluster comes first. */
+/* The thread that runs history queries, one at a time. It has a low priority, so that it does not slow down the
+ * cluster. */
 #ifndef LOGSHIP_HISTORY_QUERY_PAST_THREAD_H
 #define LOGSHIP_HISTORY_QUERY_PAST_THREAD_H
 
@@ -9,14 +9,16 @@ struct past_log;
 struct past_thread;
 struct store;
 
-/* Runs until the process ends. In between it keeps the index of the log in `index_dir`. */
+/* Starts the thread, which runs until the process exits. Between queries it maintains the log's index in `index_dir`.
+ * Returns NULL if the thread cannot be created. */
 struct past_thread *past_thread_start(struct store *store, const char *index_dir);
 
 struct past_task {
     struct past_task *next;
-    void (*run)(struct past_task *t, struct past_log *log); /* on the thread; may free the task */
+    /* Runs on the history thread, and may free the task. */
+    void (*run)(struct past_task *t, struct past_log *log);
 };
-/* Any thread. E_BUSY: too many questions wait. */
+/* Queues a task. Any thread may call it. Returns E_BUSY if too many queries are waiting. */
 int past_thread_post(struct past_thread *p, struct past_task *t);
 
 #endif

@@ -65,8 +65,10 @@ int period_find(struct period *p, struct store *s, const char *since, const char
 {
     *p = (struct period){.log = {.store = s, .left = left}};
     int rc = past_log_refresh(&p->log, err);
-    buf_free(&p->log.left_out); /* period_read meets the damage again, if it matters */
-    if (rc == E_NOTFOUND && p->log.base_revision) { /* there is a state, and no event behind it */
+    /* period_read finds the damage again if it is within the period. */
+    buf_free(&p->log.left_out);
+    if (rc == E_NOTFOUND && p->log.base_revision) {
+        /* There is a base keyframe, but no event after it. */
         p->log.last_revision = p->log.base_revision;
         p->log.last_ms = now_ms;
         rc = 0;
@@ -102,7 +104,7 @@ static bool period_has_left(const struct period_reader *r)
     return r->left && atomic_load_explicit(r->left, memory_order_relaxed);
 }
 
-/* Only period_event can end the reading. */
+/* Accepts any event once the client has disconnected, because only period_event can abort the read. */
 static bool period_wants(void *ctx, const struct txn *txn, uint64_t revision,
                          const struct event *head)
 {

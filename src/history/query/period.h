@@ -1,4 +1,5 @@
-/* A stretch of the log from one moment to another: the state at its beginning, and its events. Any thread. */
+/* Reads the log between two points in time: the state at the start of the period, and the events within it. Any thread
+ * may use it. */
 #ifndef LOGSHIP_HISTORY_QUERY_PERIOD_H
 #define LOGSHIP_HISTORY_QUERY_PERIOD_H
 
@@ -7,19 +8,22 @@
 
 struct period {
     struct past_log log;
-    uint64_t before,
-        last; /* revisions: that of the state at the beginning, and the last one in it */
+    /* The revision of the starting state, and the last revision in the period. */
+    uint64_t before, last;
     int64_t from_ms, until_ms;
-    bool cut; /* it begins later than was asked for: the older past is not kept */
+    /* Whether the period starts later than requested, because older history was dropped. */
+    bool cut;
 };
 
-/* Moments are as in proto/scalar/moment.h. until NULL: now. since NULL: as until, so that there are no events.
- * `left`: as in struct past_log. */
+/* Resolves `since` and `until`, whose syntax is described in proto/scalar/moment.h. A NULL `until` means now. A NULL
+ * `since` means the same as `until`, which gives a period without events. `left` is the client's disconnect flag, as in
+ * struct past_log. */
 int period_find(struct period *p, struct store *s, const char *since, const char *until,
                 int64_t now_ms, const atomic_bool *left, struct error *err);
-/* The caller owns the world. */
+/* Rebuilds the state at the start of the period. The caller owns the returned world. */
 int period_state(const struct period *p, struct world **out, struct error *err);
-/* As entry_find, and every transaction has the document of its caller. E_CORRUPT: an entry is damaged. */
+/* Reads the period's events with the callbacks of entry_find. Every transaction passed to `fn` includes its caller
+ * document. Returns E_CORRUPT if an entry is damaged. */
 int period_read(const struct period *p, entry_wants_fn *wants, entry_event_fn *fn, void *ctx,
                 struct error *err);
 

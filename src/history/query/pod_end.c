@@ -33,9 +33,9 @@ int pod_end_find(struct describer *t, struct str ns, struct str name, uint64_t f
     return rc;
 }
 
-/* --- why it is not ready --- */
+/* --- why the pod is not ready --- */
 
-/* The node controller says so of all pods of a node that is silent or unwell. */
+/* Explains the reason NodeNotReady, which the node controller sets on all pods of an unreachable or unhealthy node. */
 static int put_node(struct describer *t, const struct past_event *end, const struct object *pod,
                     struct buf *text)
 {
@@ -57,7 +57,8 @@ static struct mp container_status(const struct object *pod, struct str name)
     return (struct mp){0};
 }
 
-/* How the container ended, if it ended with this change; a restarted one runs again already. */
+/* Returns the container's terminated state, if it exited with this change. A restarted container is already running
+ * again, so that state is in lastState. */
 static struct mp new_end(struct mp before, struct mp after)
 {
     struct mp ended = mp_path(after, "state.terminated");
@@ -66,7 +67,7 @@ static struct mp new_end(struct mp before, struct mp after)
     return ended.type == MP_MAP || !restarted ? ended : mp_path(after, "lastState.terminated");
 }
 
-/* ": container web ended with code 137 (OOMKilled)" */
+/* Appends why a container is not ready, such as ": container web ended with code 137 (OOMKilled)". */
 static bool put_container(const struct object *before, const struct object *after, struct buf *text)
 {
     struct mp all = status_path(after->status, "containerStatuses");
@@ -91,7 +92,7 @@ static bool put_container(const struct object *before, const struct object *afte
     return false;
 }
 
-/* The node tells of a failed probe in an Event beside the new status. */
+/* Appends the message of a failed probe, which the node reports in an Event at about the time of the new status. */
 static int put_probe(struct describer *t, const struct past_event *end, struct buf *text)
 {
     enum { NEAR = 1000, BEFORE_MS = 30 * 1000, AFTER_MS = 5 * 1000 };

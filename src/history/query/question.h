@@ -1,5 +1,5 @@
-/* Questions about the past: what a client asked for, and what it may see. The answer to each is a function
- * of the log, run on the thread of past_thread.h. */
+/* History queries: what a client requested, and what it may see. Each response is computed from the log, on the history
+ * thread (past_thread.h). */
 #ifndef LOGSHIP_HISTORY_QUERY_QUESTION_H
 #define LOGSHIP_HISTORY_QUERY_QUESTION_H
 
@@ -8,7 +8,8 @@
 
 struct seal_keys;
 
-/* The parameters of a question; NULL: not given. Moments are as in proto/scalar/moment.h. */
+/* The parameters of a query. A parameter that was not given is NULL. Points in time use the syntax of
+ * proto/scalar/moment.h. */
 #define PAST_PARAMS(X)                                                                             \
     X(resource, "resource")                                                                        \
     X(ns, "namespace")                                                                             \
@@ -34,37 +35,42 @@ struct past_params {
 #undef X
 };
 
-/* What the client may see. Called on the thread of the questions. */
+/* The permissions that a query checks through past_reader.may, which is called on the history thread. */
 enum past_right {
-    PAST_RIGHT_LIST,        /* the object, now */
-    PAST_RIGHT_OLD_SECRETS, /* the values that a Secret had */
+    PAST_RIGHT_LIST,        /* The client may currently list the object. */
+    PAST_RIGHT_OLD_SECRETS, /* The client may see the old values of a Secret. */
 };
 struct past_reader {
     bool (*may)(struct past_reader *r, enum past_right right, const struct kind *kind,
                 struct str ns, struct str name);
-    const struct seal_keys *seal_key; /* for Secrets */
-    /* References to up to `max` objects as they are now, whatever the client may see; ns.n == 0: of all namespaces.
-     * Returns their number. May be NULL. */
+    const struct seal_keys *seal_key; /* The keys that decrypt Secrets. */
+    /* Stores references to up to `max` current objects in `out`, regardless of the client's permissions, and returns
+     * their number. An empty `ns` means all namespaces. This callback may be NULL. */
     size_t (*present)(struct past_reader *r, const struct kind *kind, struct str ns,
                       struct object **out, size_t max);
 };
 
 struct past_question {
     struct past_params params;
-    char *sought; /* of a search, as its header has it (search/search.h); or NULL */
+    /* The search text as it appears in the request header (search/search.h), or NULL. */
+    char *sought;
     struct past_reader *reader;
     int64_t now_ms;
-    uint64_t
-        end_ms; /* clock_now_ms: then an answer ends if it can be continued, else it is refused */
-    struct buf json;    /* the answer */
-    bool not_kept;      /* it lacks what is older than the log */
-    int64_t expired_ms; /* it lacks the content of Events or Leases up to this time; 0: of none */
-    /* Is told of each Secret whose fields the answer has. Revision 0: of a difference. May be NULL. */
+    /* The clock_now_ms deadline. A paginated query then ends its page, and any other query fails. */
+    uint64_t end_ms;
+    struct buf json; /* The response body. */
+    /* Whether the response is incomplete because history older than the log was dropped. */
+    bool not_kept;
+    /* The time up to which the response lacks the expired content of Events or Leases, or 0 if it lacks none. */
+    int64_t expired_ms;
+    /* Called for each Secret whose fields appear in the response. The revision is 0 if they come from a comparison
+     * rather than from one change. This callback may be NULL. */
     void (*shows_secret)(struct past_question *q, const struct event *e, uint64_t revision);
     struct error err;
 };
 
-/* The answers: 0, or the error in q->err. E_INVALID: a parameter is wrong. */
+/* Each of these functions runs one query and writes the response to q->json. It returns 0, or an error code with
+ * details in q->err. E_INVALID means that a parameter is invalid. */
 int past_activity(struct past_question *q, struct past_log *log);
 int past_bisect(struct past_question *q, struct past_log *log);
 int past_blame(struct past_question *q, struct past_log *log);
@@ -74,58 +80,69 @@ int past_outages(struct past_question *q, struct past_log *log);
 int past_undo(struct past_question *q, struct past_log *log);
 int past_why(struct past_question *q, struct past_log *log);
 
-/* --- for the answers --- */
+/* --- helpers for the query implementations --- */
 
-/* For an answer that depends on this body, which --keep-past may have let expire. */
+/* Records that the response depends on this body. If --keep-past has let its content expire, this updates
+ * q->expired_ms. */
 void past_note_content(struct past_question *q, const struct doc *body, int64_t time_ms);
 
-/* What to look for. */
+/* A past_filter selects the events that a query looks for. It has at most PAST_TERMS index terms. */
 enum { PAST_TERMS = 5 };
 struct past_filter {
     struct past_log *log;
-    const struct kind *kind; /* NULL: all */
+    const struct kind *kind; /* The kind to match, or NULL for all kinds. */
     struct str ns, name, user;
-    bool origins;      /* only changes that no other change has caused, and no Events or Leases */
-    bool people;       /* only origins by people */
-    struct str search; /* words, each a part of the name, the namespace or the user */
-    struct str except; /* "RESOURCE/NAMESPACE/USER,...": changes that are left out */
+    /* Matches only changes that no other change caused, excluding Events and Leases. */
+    bool origins;
+    bool people; /* Matches only changes that people made and that no other change caused. */
+    /* Space-separated words, each of which must occur in the name, the namespace or the user. */
+    struct str search;
+    struct str except; /* The changes to exclude, as "RESOURCE/NAMESPACE/USER,...". */
     bool by_request;
     struct request_id request;
-    uint64_t since, until;       /* revisions, inclusive; since > until: nothing */
-    uint64_t asked_since;        /* may be before the log */
-    past_term terms[PAST_TERMS]; /* all of them, for the index */
+    /* The range of revisions, inclusive. It is empty if since > until. */
+    uint64_t since, until;
+    /* The first revision that the client requested, which may be older than the log. */
+    uint64_t asked_since;
+    past_term terms[PAST_TERMS]; /* The index terms, all of which a block must contain. */
     unsigned term_count;
-    bool hides_bookkeeping; /* leaves out the IPAddresses that the masters keep for Services */
+    /* Excludes the IPAddresses that the masters maintain for Services. */
+    bool hides_bookkeeping;
 };
-/* Reads the filter and the range of the question. */
+/* Builds the filter, including its range of revisions, from the query's parameters. */
 int past_filter_read(struct past_question *q, struct past_log *log, struct past_filter *out);
-/* E_GONE: the whole range is older than the log. */
+/* Returns E_GONE if the whole range is older than the log. */
 int past_filter_check_kept(struct past_question *q, const struct past_filter *f);
-/* Whatever its revision is. */
+/* Returns whether the event matches the filter, ignoring the range of revisions. */
 bool past_filter_wants(const struct past_filter *f, const struct txn *txn, const struct event *e);
-/* Reads `limit` and `continue`, a revision; what is not given stays as it is. */
+/* past_page_read parses the parameters `limit` and `continue` (a revision). It leaves an output unchanged if its
+ * parameter was not given. */
 enum { PAST_LIMIT_MAX = 1000 };
 int past_page_read(struct past_question *q, uint64_t *limit, uint64_t *next);
-/* Adds the matching events of a block to the list. */
+/* Appends the block's matching events to `out`. */
 int past_filter_block(const struct past_filter *f, uint64_t block, struct past_events *out,
                       struct error *err);
-/* The same for a run of blocks that begins here, in either direction; *block is then its last one. A long run
- * is read much faster than its blocks one by one. */
+/* Appends the matching events of a run of up to `max` consecutive blocks. The run starts at *block and extends in
+ * either direction, and *block is set to its last block. Reading a long run is much faster than reading its blocks one
+ * by one. */
 int past_filter_run(const struct past_filter *f, uint64_t *block, unsigned max, bool forwards,
                     struct past_events *out, struct error *err);
-/* Adds the last event in the filter's range; if `decisive`, the last one that is no mere status. */
+/* Appends the last matching change in the filter's range. If `decisive` is set, changes to the status alone are
+ * skipped. */
 int past_filter_last(const struct past_filter *f, bool decisive, struct past_events *out,
                      struct error *err);
-/* Adds the last Event of type Warning about an object in a range of revisions. */
+/* The criteria for past_last_warning, which appends the last Event of type Warning about an object within a range of
+ * revisions. */
 struct past_warning {
     const struct event *about;
     uint64_t since, until;
-    const char *reason;     /* "Unhealthy"; NULL: any */
-    int64_t from_ms, to_ms; /* 0: at any time */
+    const char *reason;     /* The Event's reason, such as "Unhealthy", or NULL for any reason. */
+    int64_t from_ms, to_ms; /* The Event's time range. A bound of 0 means no limit. */
 };
 int past_last_warning(struct past_log *log, const struct past_warning *w, struct past_events *out,
                       struct error *err);
-/* The next block to look at in either direction, beginning with this one; NO_BLOCK: there is none. */
+/* These return the nearest block that may have matching events, searching backward or forward from `block`, inclusive.
+ * They return NO_BLOCK if there is none. */
 uint64_t past_filter_before(const struct past_filter *f, uint64_t block);
 uint64_t past_filter_after(const struct past_filter *f, uint64_t block);
 

@@ -6,7 +6,8 @@
 
 /* --- who --- */
 
-/* "system:serviceaccount:kube-system:replicaset-controller" is the replicaset controller. */
+/* Appends a readable name for the user. For example, "system:serviceaccount:kube-system:replicaset-controller" becomes
+ * "the replicaset controller". */
 static void put_user(struct str user, struct buf *out)
 {
     static const char account[] = "system:serviceaccount:kube-system:", node[] = "system:node:";
@@ -16,7 +17,8 @@ static void put_user(struct str user, struct buf *out)
             buf_printf(out, "the %.*s controller", (int)(rest.n - strlen("-controller")), rest.p);
             return;
         }
-        buf_printf(out, "the %.*s", STR_ARGS(rest)); /* "the horizontal-pod-autoscaler" */
+        /* For example, "the horizontal-pod-autoscaler". */
+        buf_printf(out, "the %.*s", STR_ARGS(rest));
         return;
     }
     if (str_is(user, "system:kube-scheduler"))
@@ -27,7 +29,7 @@ static void put_user(struct str user, struct buf *out)
         buf_append(out, user.p, user.n);
 }
 
-/* "admin as carol": the admin used her name. */
+/* The form "admin as carol" means that admin impersonated carol. */
 void sentence_put_actor(const struct past_event *e, struct str impersonator, struct buf *out)
 {
     if (impersonator.n) {
@@ -83,7 +85,8 @@ static void summarize(void *ctx, const struct difference *d)
         return;
     if (++s->count > SUMMARY_FIELDS) return;
     buf_puts(s->out, s->count == 1 ? ": " : ", ");
-    if (!s->values && str_is(d->path, "sealed")) /* what a Secret holds */
+    /* This field holds a Secret's encrypted data. */
+    if (!s->values && str_is(d->path, "sealed"))
         buf_puts(s->out, "its values");
     else
         buf_append(s->out, d->path.p, d->path.n);
@@ -103,7 +106,8 @@ static void put_summary(const struct doc *before, const struct doc *after, const
     if (s.count > SUMMARY_FIELDS) buf_printf(out, " and %u more", s.count - SUMMARY_FIELDS);
 }
 
-/* Why a container of the pod waits: "ImagePullBackOff", "configmap \"x\" not found". */
+/* Appends why one of the pod's containers is waiting, such as "ImagePullBackOff" or a missing ConfigMap. Returns false
+ * if no container is stuck. */
 static bool put_waiting(const struct object *pod, struct buf *out)
 {
     static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
@@ -137,7 +141,8 @@ bool sentence_is_lost_node(const struct past_event *e, const struct object *afte
            str_is(condition_status(after, "Ready"), "Unknown");
 }
 
-/* What a controller could not do: "exceeded quota". */
+/* Appends a failure that a controller reported in a condition, such as "exceeded quota". Returns false if there is
+ * none. */
 static bool put_failure(const struct object *o, struct buf *out)
 {
     static const struct {

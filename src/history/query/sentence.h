@@ -1,21 +1,25 @@
-/* A change as one sentence: "Deployment web was changed by carol: spec.replicas 2 -> 4". Pure. */
+/* Describes a change in one sentence, such as "Deployment web was changed by carol: spec.replicas 2 -> 4". These
+ * functions do no I/O. */
 #ifndef LOGSHIP_HISTORY_QUERY_SENTENCE_H
 #define LOGSHIP_HISTORY_QUERY_SENTENCE_H
 
 #include "history/index/past_event.h"
 
-void sentence_put_object(const struct event *e, struct buf *out); /* "Deployment web" */
-/* "admin as carol", "the replicaset controller" */
+/* Appends the kind and name, such as "Deployment web". */
+void sentence_put_object(const struct event *e, struct buf *out);
+/* Appends who made the change, such as "admin as carol" or "the replicaset controller". */
 void sentence_put_actor(const struct past_event *e, struct str impersonator, struct buf *out);
 struct described_change {
     const struct past_event *event;
-    const struct object *before, *after; /* NULL: it did not exist */
-    struct str impersonator;             /* past_impersonator */
+    /* The object before and after the change, or NULL where it did not exist. */
+    const struct object *before, *after;
+    /* Who impersonated the change's user (see past_impersonator), or empty. */
+    struct str impersonator;
 };
 void sentence_put(const struct described_change *c, struct buf *out);
-/* The owner that manages the object, or MP_END. */
+/* Returns the object's controller owner reference, or MP_END if it has none. */
 struct mp sentence_owner(const struct object *o);
-/* Does this change say that a node no longer reports? */
+/* Returns whether this change marks a node as no longer reporting. */
 bool sentence_is_lost_node(const struct past_event *e, const struct object *after);
 
 #endif

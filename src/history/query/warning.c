@@ -1,8 +1,8 @@
-/* What a component has complained of: a missing class, a failing probe. */
+/* Finds the Warning Events that components reported about an object, such as a missing class or a failing probe. */
 #include "history/query/question.h"
 #include "proto/log/admission_traces.h"
 
-/* About 65,000 revisions: older complaints have ended, or come again. */
+/* The search covers about 65,000 revisions. An older problem has either ended or been reported again. */
 enum { RUN_MAX = 32, RUNS = 12 };
 
 static bool is_wanted(const struct past_warning *w, const struct past_event *e)
@@ -26,7 +26,7 @@ int past_last_warning(struct past_log *log, const struct past_warning *w, struct
     f.terms[f.term_count++] = term_of_kind(f.kind);
     f.terms[f.term_count++] = term_of_namespace(f.ns);
     uint64_t block = past_filter_before(&f, block_of(f.until));
-    unsigned run = 1; /* most are found at once */
+    unsigned run = 1; /* Start with a short run, because most matches are near. */
     for (int n = 0; block != NO_BLOCK && n < RUNS; n++) {
         struct past_events found = {0};
         int rc = past_filter_run(&f, &block, run, false, &found, err);

@@ -1,4 +1,4 @@
-/* "Why is it so?": from the last change of an object back along the causes. */
+/* The why query explains an object's state by following the chain of causes back from its last change. */
 #include "history/query/cause.h"
 #include "history/query/describer.h"
 #include "history/query/sentence.h"
@@ -13,8 +13,9 @@ struct chain {
     struct record_list links;
 };
 
-/* A node's lease gets its last heartbeat when the node is lost. It says nothing if its next change is of a later time:
- * then the node had not been heard since the lease was last written. */
+/* Finds the version of the Lease that has a lost node's last heartbeat, which is written to the Lease when the node is
+ * lost. If the Lease's next version has a later time instead, the node had not been heard from since the previous
+ * version, so that one is used. */
 static int last_heartbeat(struct chain *c, const struct past_event *lost, struct object **lease)
 {
     enum { NEAR = 1000 };
@@ -55,7 +56,7 @@ static int put_lost_node(struct chain *c, const struct past_event *e, struct buf
     return rc;
 }
 
-/* Tells of the event, and replaces it by its cause; an empty list ends the chain. */
+/* Adds the event in `at` to the chain, and replaces it with its cause. An empty list ends the chain. */
 static int follow(struct chain *c, struct past_events *at)
 {
     struct past_event *e = &at->items[0];
@@ -78,7 +79,7 @@ static int follow(struct chain *c, struct past_events *at)
     return rc;
 }
 
-/* What holds the object up now, such as a class that is missing. */
+/* Adds the warning about what currently blocks the object, such as a missing class. */
 static int tell_warning(struct chain *c, const struct past_event *last, uint64_t until)
 {
     struct past_events found = {0};
@@ -103,7 +104,7 @@ static int tell_warning(struct chain *c, const struct past_event *last, uint64_t
     return rc;
 }
 
-/* The last write that admission has refused since this revision, of an object that need not exist. */
+/* Adds the last write to the object that admission rejected since this revision. The object need not exist. */
 static int tell_refusal(struct chain *c, const struct event *object, uint64_t since, uint64_t until)
 {
     struct past_events found = {0};

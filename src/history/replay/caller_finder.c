@@ -7,7 +7,7 @@ enum { FOUND_MAX = 1024 };
 
 struct found_caller {
     uint64_t revision;
-    struct doc *doc; /* NULL: it cannot be found */
+    struct doc *doc; /* The caller document, or NULL if it cannot be found. */
 };
 
 void caller_finder_clear(struct caller_finder *f)
@@ -21,7 +21,7 @@ void caller_finder_clear(struct caller_finder *f)
     f->found = (struct map){0};
 }
 
-/* The entry that held it was dropped. */
+/* Reads a caller from the base keyframe, because the entry that held it was dropped. */
 static struct doc *read_kept_caller(struct store *s, uint64_t revision)
 {
     struct kept_past kept;

@@ -1,5 +1,5 @@
-/* Finds the callers of changes while a log is read: most entries only say which earlier one holds
- * theirs (proto/log/callers.h). One thread. */
+/* Looks up the caller document, which describes the client behind a change, while a log is being read. Most entries
+ * only refer to an earlier entry that holds the document (proto/log/callers.h). Only one thread may use a finder. */
 #ifndef LOGSHIP_HISTORY_REPLAY_CALLER_FINDER_H
 #define LOGSHIP_HISTORY_REPLAY_CALLER_FINDER_H
 
@@ -9,11 +9,11 @@ struct store;
 
 struct caller_finder {
     struct store *store;
-    struct map found; /* revision -> struct found_caller */
+    struct map found; /* A cache that maps revisions to struct found_caller. */
 };
 
-/* The caller's document, which lives until the next call; MP_END: there is none, or the log does not go
- * back far enough. */
+/* Returns the transaction's caller document, which is valid until the next call. Returns MP_END if there is none, or if
+ * the log does not reach back far enough. */
 struct mp caller_find(struct caller_finder *f, const struct txn *txn);
 void caller_finder_clear(struct caller_finder *f);
 

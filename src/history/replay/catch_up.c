@@ -5,14 +5,14 @@
 
 #include <inttypes.h>
 
-/* An event that need not be folded one by one saves about the time in which so many records of a keyframe are
- * written. */
+/* Each event that need not be folded individually saves about the time that it takes to write this many keyframe
+ * records. */
 enum { RECORDS_AN_EVENT = 2 };
 
-/* The first revision of the last entry with events, up to this one; 0: it is not known. */
+/* Returns the first revision of the last entry with events at or before `index`, or 0 if it is unknown. */
 static uint64_t revision_near(struct store *s, uint64_t index)
 {
-    enum { LOOKS = 100 }; /* entries without events: one at each change of leader */
+    enum { LOOKS = 100 }; /* Each leader change adds one entry without events. */
     struct record r = {0};
     for (int i = 0; i < LOOKS && index && !r.first_revision; i++, index--) {
         struct store_cursor *c;
@@ -47,7 +47,7 @@ static int fold_and_save(struct store *s, struct keyframe_masters *masters, uint
         return rc;
     }
     *out = replay_finish(r);
-    (*out)->index = committed; /* the last entries may have no events */
+    (*out)->index = committed; /* The last entries may have no events. */
     trace_info("keyframe",
                "revision %" PRIu64 " written at the start, from the log after revision %" PRIu64,
                (*out)->revision, masters->revision);

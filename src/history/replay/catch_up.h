@@ -1,6 +1,6 @@
-/* Before a master starts whose log goes far beyond its newest usable keyframe: writes one at the last
- * committed entry. The quorum would load all these entries into memory and fold them one by one; a replay
- * streams them, on two threads. */
+/* Speeds up the start of a master whose log extends far beyond its newest usable keyframe, by first writing a keyframe
+ * at the last committed entry. Otherwise the Raft layer would load all those entries into memory and fold them one by
+ * one, whereas a replay streams them on two threads. */
 #ifndef LOGSHIP_HISTORY_REPLAY_CATCH_UP_H
 #define LOGSHIP_HISTORY_REPLAY_CATCH_UP_H
 
@@ -10,8 +10,9 @@ struct world;
 
 enum { CATCH_UP_EVENTS = 50000 };
 
-/* Does nothing for fewer than `events`, or if writing the state would take longer than it saves. *out: the state of
- * the new keyframe, so that it need not be loaded, or NULL. After a failure the master can start all the same. */
+/* Writes the keyframe, unless fewer than `events` events follow the newest one, or writing the state would take longer
+ * than it saves. Sets *out to the state of the new keyframe, so that it need not be loaded again, or to NULL. The
+ * master can still start after a failure. */
 int keyframe_catch_up(struct store *s, uint64_t events, struct world **out, struct error *err);
 
 #endif

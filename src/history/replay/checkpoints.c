@@ -3,7 +3,8 @@
 #include "base/mem.h"
 #include "store/store.h"
 
-/* A replay leaves checkpoints so many revisions before its end, if it has come at least as far before each. */
+/* A replay saves a checkpoint at each of these distances, in revisions, before its target, provided that it has to
+ * replay at least as many revisions to get there. */
 static const uint64_t distances[] = {16384, 2048};
 
 void checkpoints_clear(struct checkpoints *c)
@@ -33,7 +34,7 @@ static uint64_t keyframe_before(struct store *s, uint64_t revision)
     return count ? all[count - 1] : 0;
 }
 
-/* The newest one up to this revision; NULL: there is none, or a keyframe is nearer. */
+/* Returns the newest checkpoint at or before this revision, or NULL if there is none or a keyframe is closer. */
 static const struct world_image *find(struct checkpoints *c, struct store *s, uint64_t revision)
 {
     unsigned best = c->count;
@@ -72,7 +73,8 @@ int checkpoints_replay(struct checkpoints *c, const struct checkpoint_replay *wa
     for (size_t i = 0; !rc && i < COUNT_OF(distances); i++) {
         if (w->revision + 2 * distances[i] > wanted->revision) continue;
         rc = replay_towards(r, wanted->revision - distances[i], wanted->revision, err);
-        if (rc || w->revision == wanted->revision) break; /* which may be within an entry */
+        /* The target may be in the middle of an entry. */
+        if (rc || w->revision == wanted->revision) break;
         world_share_statuses(w);
         add(c, w);
     }

@@ -1,8 +1,8 @@
-/* States that replays have passed, from which the next ones begin.
+/* Caches states that earlier replays passed through, so that later replays can start from them.
  *
- * Who looks at one moment of the past mostly wants others near it, and earlier ones. A replay from a checkpoint shares
- * its objects, so it neither loads a keyframe nor folds much. All checkpoints stem from one keyframe, and so take the
- * memory of one state and of what changed in between. One thread at a time. */
+ * A user who looks at one point in time usually wants nearby and earlier ones next. A replay from a checkpoint shares
+ * the checkpoint's objects, so it loads no keyframe and folds few events. All checkpoints derive from one keyframe, so
+ * together they use the memory of one state plus the changes between them. Only one thread at a time may use them. */
 #ifndef LOGSHIP_HISTORY_REPLAY_CHECKPOINTS_H
 #define LOGSHIP_HISTORY_REPLAY_CHECKPOINTS_H
 
@@ -11,17 +11,19 @@
 enum { CHECKPOINTS_MAX = 8 };
 
 struct checkpoints {
-    struct world_image *images[CHECKPOINTS_MAX]; /* the one that was used last comes last */
+    /* The checkpoints, with the most recently used one last. */
+    struct world_image *images[CHECKPOINTS_MAX];
     unsigned count;
 };
 
 struct checkpoint_replay {
     struct store *store;
     uint64_t revision;
-    uint64_t trusted;        /* as replay_trust takes it */
-    const atomic_bool *left; /* as replay_open_for takes it */
+    uint64_t trusted;        /* An index that is known to be committed (see replay_trust). */
+    const atomic_bool *left; /* The cancellation flag, or NULL (see replay_open_for). */
 };
-/* The world at a revision, which may only be read. Errors are those of replay_open and replay_to. */
+/* Sets *out to the world at the wanted revision. The caller must not modify that world. The errors are those of
+ * replay_open and replay_to. */
 int checkpoints_replay(struct checkpoints *c, const struct checkpoint_replay *wanted,
                        struct world **out, struct error *err);
 void checkpoints_clear(struct checkpoints *c);

@@ -41,7 +41,7 @@ static void put_fields(struct mp map, const char *const shown[], size_t count, s
     }
 }
 
-/* What matters most to a reader: of a new or changed object what was asked for, else its status. */
+/* Appends what matters most to a reader: the requested replicas of a new or updated object, or else its status. */
 static void put_document_summary(const struct event *e, struct buf *out)
 {
     static const char *const of_status[] = {"phase", "podIP", "replicas", "readyReplicas",
@@ -54,7 +54,7 @@ static void put_document_summary(const struct event *e, struct buf *out)
         put_fields(doc_root(e->status), of_status, COUNT_OF(of_status), out);
 }
 
-/* An Event object says what happened to another one. */
+/* Appends what a Kubernetes Event reports about another object. */
 static void put_report(struct mp event, struct buf *out)
 {
     static const char *const texts[] = {"reason", "message"};
@@ -73,7 +73,7 @@ static void put_report(struct mp event, struct buf *out)
     }
 }
 
-/* An erasure, without the list of all entries. */
+/* Appends a summary of an erasure, without its list of affected entries. */
 static void put_erasure(const struct event *e, struct buf *out)
 {
     struct erasure erasure;
@@ -116,7 +116,7 @@ static void put_details(const struct event *e, struct buf *out)
         put_document_summary(e, out);
 }
 
-/* Users choose most of these texts: what could be taken for something else is quoted. */
+/* Users choose most of these strings, so any that could be misread is quoted. */
 static void put_value(struct mp value, struct buf *out)
 {
     bool plain = value.type == MP_STR && value.s.n;
@@ -149,7 +149,8 @@ void event_line_text(const struct logged_event *l, struct buf *out)
     put_details(l->event, out);
     put_caller(l, out);
     if (l->txn->cause) buf_printf(out, " <- %" PRIu64, l->txn->cause);
-    printable_escape(out, begin, PRINTABLE_LINE); /* the values that are written as JSON */
+    /* This escapes the values that were written as JSON. */
+    printable_escape(out, begin, PRINTABLE_LINE);
 }
 
 void request_audit_id(const struct request_id *id, char out[UID_TEXT])
@@ -199,13 +200,14 @@ void event_line_json(const struct logged_event *l, struct buf *out, struct buf *
                                                   FIELD_VALUE("fields", erasure.fields))));
     size_t begin = out->len;
     record_write_json(out, RECORD(info, FIELD_IF(!content_apart, content)));
-    if (content_apart) /* an export is hashed, so its bytes must stay the same in every release */
+    /* An export is hashed, so its bytes must stay the same in every release. */
+    if (content_apart)
         record_write_json(content_apart, RECORD(content));
     else
         printable_escape(out, begin, PRINTABLE_JSON);
 }
 
-/* `by`: the id of a successor, or NULL. */
+/* `by` points to the ID of the member's successor, or is NULL. */
 static void put_member_change(int64_t time_ms, const char *step, uint64_t member,
                               const uint64_t *by, bool json, struct buf *out)
 {
@@ -278,7 +280,7 @@ const struct kind *kind_called(const char *word, struct error *err)
 {
     for (unsigned i = 0; i < kind_count(); i++)
         if (kind_is_called(kind_at(i), word)) return kind_at(i);
-    /* A custom kind may be unknown to this process: accept its full name. */
+    /* This process may not know the custom resource, so its full name is accepted. */
     if (kind_key_is_custom(str_of(word))) return kind_by_key(str_of(word));
     error_set(err, E_INVALID,
               "there is no kind called '%.80s'; custom kinds have names like "
@@ -298,7 +300,7 @@ bool event_filter_wants_all(const struct event_filter *f)
            !(f->user && *f->user) && !f->by_request;
 }
 
-/* With or without dashes, since the log itself shows ids without. */
+/* The dashes are optional, because the log itself shows IDs without them. */
 int event_filter_set_request(struct event_filter *f, const char *id, struct error *err)
 {
     struct uid uid;
@@ -336,7 +338,7 @@ bool event_filter_wants(const struct event_filter *f, uint64_t revision, const s
            str_is(e->name, slash + 1);
 }
 
-/* The head of an entry that is so short decides; longer ones always hold events. */
+/* Only an entry up to this size can be empty, so only its header is checked. Longer entries always hold events. */
 enum { EMPTY_ENTRY_MAX = 64 };
 
 static bool is_restore(const struct record *r)

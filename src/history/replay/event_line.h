@@ -1,4 +1,4 @@
-/* An event as one line of text or JSON, for `logship log` and GET /logship/log. */
+/* Formats a log event as one line of text or JSON, for `logship log` and GET /logship/log. */
 #ifndef LOGSHIP_HISTORY_REPLAY_EVENT_LINE_H
 #define LOGSHIP_HISTORY_REPLAY_EVENT_LINE_H
 
@@ -9,52 +9,59 @@ struct logged_event {
     uint64_t revision;
     const struct txn *txn;
     const struct event *event;
-    struct mp caller; /* the client behind it (caller_finder.h), or MP_END */
+    struct mp caller; /* The document that describes the client (caller_finder.h), or MP_END. */
 };
 
-/* "1042 2026-11-23T16:31:02.123Z system:scheduler Bound pods default/web-x2x4v node=n1 <- 1039". What
- * is known of a client follows as key=value. */
+/* Appends a line such as "1042 2026-11-23T16:31:02.123Z system:scheduler Bound pods default/web-x2x4v node=n1 <- 1039".
+ * Any details about the client are included as key=value pairs. */
 void event_line_text(const struct logged_event *e, struct buf *out);
-/* A JSON object with all fields of the event, except the content of Secrets ("sealed": true). With
- * `content_apart`, two objects: who did what to which object, and there the object's new content. */
+/* Appends a JSON object with all fields of the event, except that the content of a Secret is replaced with "sealed":
+ * true. If `content_apart` is not NULL, `out` gets only who did what to which object, and `content_apart` gets a second
+ * JSON object with the new content. */
 void event_line_json(const struct logged_event *e, struct buf *out, struct buf *content_apart);
 
-/* The kind of this name: "pods", "pod", "Pod", "po", "replicasets.apps", "replicaset.v1.apps". NULL: there
- * is none. Of custom kinds only the key is known here. */
+/* Returns the kind with this name, such as "pods", "pod", "Pod", "po", "replicasets.apps" or "replicaset.v1.apps", or
+ * NULL if there is none. A custom resource is recognized only by its full key. */
 const struct kind *kind_called(const char *word, struct error *err);
-/* What follows a kind's name: "apps" or "v1.apps"; in the core group "v1". */
+/* Returns whether `word`, the suffix after a kind's name, names this API group. Examples are "apps" and "v1.apps", or
+ * "v1" for the core group. */
 bool api_group_is_called(const char *word, const char *group, const char *version);
-void request_audit_id(const struct request_id *id, char out[UID_TEXT]); /* as its client got it */
-/* Do both changes belong to one request of a client? */
+/* Formats the ID as the client received it in the Audit-Id header. */
+void request_audit_id(const struct request_id *id, char out[UID_TEXT]);
+/* Returns whether both IDs belong to the same client request. */
 bool request_id_same(const struct request_id *a, const struct request_id *b);
 
-/* Which events to show. Empty strings and NULL match all. */
+/* Selects which events to show. An empty or NULL string matches everything. */
 struct event_filter {
-    uint64_t since, until; /* revisions, inclusive; until 0: no end */
-    const char *kind;      /* "pods", "pod", "Pod", "po", "replicasets.apps" */
-    const char *name;      /* an object's name, or namespace/name */
+    /* The range of revisions, inclusive. An `until` of 0 means no end. */
+    uint64_t since, until;
+    /* A kind's name, such as "pods", "pod", "Pod", "po" or "replicasets.apps". */
+    const char *kind;
+    const char *name; /* An object's name, or namespace/name. */
     const char *ns;
-    const char *user; /* in whose name it was done */
-    bool by_request;  /* only what this request changed */
+    const char *user; /* The user in whose name the change was made. */
+    bool by_request;  /* Whether to match only the changes of `request`. */
     struct request_id request;
 };
-/* Reads the id of a request, as clients get it in Audit-Id. Empty and NULL match all. */
+/* Parses a request ID, as clients receive it in the Audit-Id header, into the filter. An empty or NULL ID matches
+ * everything. */
 int event_filter_set_request(struct event_filter *f, const char *id, struct error *err);
-/* E_INVALID: no event could match, because there is no such kind. */
+/* Returns E_INVALID if the filter names an unknown kind, so that no event could match. */
 int event_filter_check(const struct event_filter *f, struct error *err);
-bool event_filter_wants_all(const struct event_filter *f); /* nothing but revisions is given */
+/* Returns whether the filter restricts nothing but the range of revisions. */
+bool event_filter_wants_all(const struct event_filter *f);
 bool event_filter_wants(const struct event_filter *f, uint64_t revision, const struct txn *txn,
                         const struct event *e);
 
-/* Entries about the masters hold no event: one that replaced a member (raft/members/membership.h),
- * which has no revision, and one with which a restored cluster goes on (proto/log/event.h).
- * False: this is neither, or it is not wanted. */
+/* Appends a line for an entry that is about the masters and holds no event. That is either a membership change
+ * (raft/members/membership.h), which has no revision, or the entry with which a restored cluster resumes
+ * (proto/log/event.h). Returns false for any other entry, or if the filter excludes it. */
 bool event_line_masters(const struct event_filter *f, const struct record *r, bool json,
                         struct buf *out);
 
-/* Of a damaged entry whose events are missing. */
+/* Appends a line that stands for a damaged entry whose events are missing. */
 void event_line_left_out(struct str why, bool json, struct buf *out);
-/* Of the events before a log that lacks its beginning. */
+/* Appends a line that stands for the dropped events before the start of a truncated log. */
 void event_line_not_kept(const struct kept_past *p, bool json, struct buf *out);
 
 #endif

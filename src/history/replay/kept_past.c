@@ -51,7 +51,7 @@ int kept_past_open_at(struct kept_past *p, struct store *s, uint64_t revision, s
 
 int kept_past_open(struct kept_past *p, struct store *s, struct error *err)
 {
-    enum { TRIES = 3 }; /* the next drop may replace the base between the two steps */
+    enum { TRIES = 3 }; /* The next drop may replace the base between finding and opening it. */
     struct keyframe_place base;
     *p = (struct kept_past){0};
     for (int i = 0; i < TRIES; i++) {
@@ -106,7 +106,7 @@ int kept_past_next(struct kept_past *p, struct kept_change *out, struct error *e
     return rc;
 }
 
-/* --- saying so --- */
+/* --- messages about dropped history --- */
 
 static void put_rule(const struct kept_rule *r, struct buf *out)
 {

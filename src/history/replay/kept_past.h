@@ -1,5 +1,6 @@
-/* What a log that lacks its beginning knows of the time before: its base keyframe says which past is not kept, and
- * may hold changes that are kept longer (proto/log/kept_change.h). Any thread, one user per handle. */
+/* Reads what a truncated log still knows about the time before its start. The base keyframe records which history was
+ * dropped, and may hold changes that are retained longer (proto/log/kept_change.h). Any thread may use a handle, but
+ * only one at a time. */
 #ifndef LOGSHIP_HISTORY_REPLAY_KEPT_PAST_H
 #define LOGSHIP_HISTORY_REPLAY_KEPT_PAST_H
 
@@ -8,36 +9,43 @@
 #include "store/keyframe/keyframe.h"
 
 struct kept_past {
-    struct keyframe *keyframe; /* NULL: closed */
-    uint64_t revision, index;  /* the last ones before the log */
+    struct keyframe *keyframe; /* The base keyframe, or NULL if the handle is closed. */
+    /* The last revision and Raft index before the start of the log. */
+    uint64_t revision, index;
     int64_t time_ms;
-    /* drop.decided 0: --keep-past has not made this base. The log is of a backup without older history, say. */
+    /* The drop that created this base keyframe. drop.decided is 0 if --keep-past did not create it, for example in a
+     * backup without older history. */
     struct past_drop drop;
-    struct str record; /* the next one; empty: only the state is left */
+    struct str record; /* The next record, or empty if only the state remains. */
     bool taken;
 };
 
-/* Reads the whole file once, for its checksum. E_NOTFOUND: the log is whole. */
+/* Opens the base keyframe, which reads the whole file once to verify its checksum. Returns E_NOTFOUND if the log is
+ * complete. */
 int kept_past_open(struct kept_past *p, struct store *s, struct error *err);
-/* The same for the keyframe of this revision, which may not be the base yet. */
+/* Works like kept_past_open for the keyframe at this revision, which need not be the base yet. */
 int kept_past_open_at(struct kept_past *p, struct store *s, uint64_t revision, struct error *err);
-/* Only if revisions from `since` on reach into it; else it stays closed. Raises *index, the entry at which reading goes
- * on, to the first one behind it. */
+/* Opens the base keyframe only if `since` is before the start of the log, and otherwise leaves the handle closed. When
+ * it opens the keyframe, it advances *index, the next entry to read, to the first entry after it. */
 int kept_past_open_since(struct kept_past *p, struct store *s, uint64_t since, uint64_t *index,
                          struct error *err);
 void kept_past_close(struct kept_past *p);
-/* Both are valid until the next call, and end with E_NOTFOUND. The callers come first. */
+/* These return the next retained caller and the next retained change. A result is valid until the next call, and
+ * E_NOTFOUND marks the end. The callers must be read first. */
 int kept_past_next_caller(struct kept_past *p, uint64_t *revision, struct mp *caller,
                           struct error *err);
 int kept_past_next(struct kept_past *p, struct kept_change *out, struct error *err);
 
-/* "the past up to revision 812 of TIME is not kept (--keep-past 30d,people=5y), but for ..." */
+/* Appends a sentence such as "the past up to revision 812 of TIME is not kept (--keep-past 30d,people=5y), but for
+ * ...". */
 void kept_past_put_sentence(const struct kept_past *p, struct buf *out);
-/* Sets E_GONE with that sentence, unless the log is whole: then it returns 0. */
+/* Sets and returns E_GONE, with the sentence from kept_past_put_sentence. Returns 0 if the log is complete. */
 int kept_past_refuse(struct store *s, struct error *err);
-/* Does this error, also one that a master has sent, say that --keep-past has dropped something? */
+/* Returns whether the error says that --keep-past dropped something. This also works for an error received from a
+ * master. */
 bool kept_past_is_cause(const struct error *err);
-/* The last revision before the log that is known to be written by this time. E_NOTFOUND: there is none. */
+/* Finds the last revision before the start of the log that is known to have been written by this time. Returns
+ * E_NOTFOUND if there is none. */
 int kept_past_revision_at(struct store *s, int64_t time_ms, uint64_t *out, struct error *err);
 
 #endif

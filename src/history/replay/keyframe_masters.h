@@ -1,24 +1,28 @@
-/* Which masters a keyframe names, for one that is made from the log and not by the quorum. */
+/* Determines the Raft configuration (the list of masters) to record in a keyframe that is built by replaying the log,
+ * rather than by the running Raft layer. */
 #ifndef LOGSHIP_HISTORY_REPLAY_KEYFRAME_MASTERS_H
 #define LOGSHIP_HISTORY_REPLAY_KEYFRAME_MASTERS_H
 
 #include "store/keyframe/keyframe.h"
 
 struct keyframe_masters {
-    struct buf configuration; /* as a keyframe has it */
+    struct buf configuration; /* The Raft configuration, encoded as in a keyframe. */
     uint64_t configuration_index;
-    uint64_t revision, index, records; /* of the keyframe that it began with; 0: none */
+    /* The revision, index and record count of the starting keyframe, or 0 if there is none. */
+    uint64_t revision, index, records;
 };
 
-/* Begins with the newest keyframe at or before this revision, or with the log. */
+/* Starts from the newest keyframe at or before this revision, or else from the beginning of the log. */
 int keyframe_masters_begin(struct keyframe_masters *m, struct store *s, uint64_t revision,
                            struct error *err);
-/* Takes the entries behind it, in order; those with events may be left out. */
+/* Processes the next entry after the starting keyframe. Entries must be passed in order, but those with events may be
+ * skipped. */
 int keyframe_masters_note(struct keyframe_masters *m, const struct record *r, struct error *err);
-/* Fills in all that follows from meta->index. It points into `m`. */
+/* Fills in the term, the hash chain value and the configuration for meta->index. The configuration points into `m`. */
 int keyframe_masters_describe(const struct keyframe_masters *m, struct store *s,
                               struct keyframe_meta *meta, struct error *err);
-/* All three for a keyframe of this revision and index. Free `m` also after an error. */
+/* Runs the begin, note and describe steps for a keyframe with the revision and index in `meta`. The caller frees `m`,
+ * even after an error. */
 int keyframe_masters_find(struct keyframe_masters *m, struct store *s, struct keyframe_meta *meta,
                           struct error *err);
 void keyframe_masters_free(struct keyframe_masters *m);

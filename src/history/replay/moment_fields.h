@@ -1,13 +1,13 @@
-/* How answers about the past name a moment, and texts that may be missing. */
+/* Record fields that history responses share: a point in time, and a string that may be absent. */
 #ifndef LOGSHIP_HISTORY_REPLAY_MOMENT_FIELDS_H
 #define LOGSHIP_HISTORY_REPLAY_MOMENT_FIELDS_H
 
 #include "proto/record/record.h"
 
-/* "revision":1042,"time":"..." */
+/* Writes a point in time as "revision":1042,"time":"...". */
 #define MOMENT_FIELDS(revision, time_ms)                                                           \
     FIELD_GROUP(FIELD_UINT("revision", revision), FIELD_TIME_MS("time", time_ms))
-/* A struct str; an empty text is written, a missing one is not. */
+/* Writes a struct str unless its pointer is NULL. An empty string is written. */
 #define FIELD_GIVEN_TEXT(name, text) FIELD_IF((text).p, FIELD_TEXT(name, text))
 
 #endif

@@ -10,22 +10,22 @@ enum {
     STRETCHES = 8,
     STRETCH_BYTES = 256 << 10,
     STRETCH_ENTRIES = 256,
-    ENTRY_BYTES = 1 << 20, /* of the longest common entries */
+    ENTRY_BYTES = 1 << 20, /* The size of the largest common entries. */
 };
 
 struct ahead_entry {
     uint64_t index;
-    size_t at, n; /* in the bytes of its stretch */
+    size_t at, n; /* The entry's offset and length within the bytes of its stretch. */
     void *entry;
 };
 
-/* Several entries, so that the threads seldom wait for each other. */
+/* A batch of entries. Batching keeps the threads from waiting for each other often. */
 struct stretch {
     struct buf bytes;
     struct ahead_entry entries[STRETCH_ENTRIES];
     size_t count, taken;
     bool opened;
-    int rc; /* why there is nothing behind them */
+    int rc; /* If not 0, the reason why no entries follow this batch. */
     struct error err;
 };
 
@@ -34,13 +34,14 @@ struct read_ahead {
     void *ctx;
     const struct read_ahead_opener *opener;
     pthread_t thread;
-    bool threaded; /* else read_ahead_next reads */
+    bool threaded; /* If false, read_ahead_next does the reading itself. */
     pthread_mutex_t lock;
     pthread_cond_t changed;
     struct stretch ring[STRETCHES];
-    size_t filled, emptied; /* stretches so far */
+    size_t filled, emptied; /* The total number of stretches filled and consumed so far. */
     bool stopped;
-    uintptr_t memory_next, memory_taken; /* see base/mem_ahead.h */
+    /* The progress of faulting in heap pages (base/mem_ahead.h). */
+    uintptr_t memory_next, memory_taken;
 };
 
 static void stretch_read(struct read_ahead *a, struct stretch *s)
@@ -71,7 +72,7 @@ static void stretch_open(const struct read_ahead *a, struct stretch *s)
     }
 }
 
-/* Nothing can be read now. Under the lock. */
+/* Faults in memory or waits, because the ring is full. The caller holds the lock. */
 static void ahead_idle(struct read_ahead *a)
 {
     uintptr_t next = a->memory_next;
@@ -102,7 +103,7 @@ static void *ahead_main(void *ctx)
         pthread_cond_signal(&a->changed);
     }
     pthread_mutex_unlock(&a->lock);
-    wipe_stack(); /* the C library keeps it for the next thread */
+    wipe_stack(); /* The C library reuses this stack for the next thread. */
     return NULL;
 }
 
@@ -115,14 +116,14 @@ struct read_ahead *read_ahead_start(read_ahead_source *next, void *ctx,
     a->opener = opener;
     pthread_mutex_init(&a->lock, NULL);
     pthread_cond_init(&a->changed, NULL);
-    /* Here and not on the new thread, whose memory comes in small pages. */
+    /* The buffers are allocated here, because the new thread's memory comes in small pages. */
     for (size_t i = 0; i < STRETCHES; i++)
         buf_reserve(&a->ring[i].bytes, STRETCH_BYTES + ENTRY_BYTES);
     a->threaded = !pthread_create(&a->thread, NULL, ahead_main, a);
     return a;
 }
 
-/* The stretch with the next entry, or with the end. */
+/* Waits for the stretch that holds the next entry or marks the end, and returns it. */
 static struct stretch *ahead_stretch(struct read_ahead *a)
 {
     uintptr_t next = mem_next();

@@ -16,9 +16,9 @@ static int replay_from_keyframe(struct replay *r, uint64_t revision, struct erro
 {
     struct keyframe *k = NULL;
     int rc = keyframe_open(r->store, revision, &k, err);
-    bool whole =
-        rc == E_CORRUPT && store_bounds(r->store).first_index == 1; /* it needs no keyframe */
-    if (rc == E_NOTFOUND || whole) return 0;                        /* from the first entry on */
+    /* A complete log can be replayed without a keyframe. */
+    bool whole = rc == E_CORRUPT && store_bounds(r->store).first_index == 1;
+    if (rc == E_NOTFOUND || whole) return 0; /* The replay starts at the first entry. */
     if (rc) return rc;
     rc = replay_load_keyframe_for(r->world, k, r->left, err);
     keyframe_close(k);
@@ -37,7 +37,7 @@ static struct replay *replay_new(struct store *s, struct world *w, const atomic_
     return r;
 }
 
-/* Opens the log behind the world, unless `rc` is an error already. */
+/* Opens the log at the entry after the world's index, unless `rc` is already an error. Closes the replay on failure. */
 static int replay_begin(struct replay **out, struct replay *r, int rc, struct error *err)
 {
     struct store *s = r->store;
@@ -177,7 +177,7 @@ int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct
     }
     world_end_bulk(r->world);
     read_ahead_stop(ahead);
-    store_cursor_close(r->cursor); /* it was ahead of the world */
+    store_cursor_close(r->cursor); /* The cursor has read ahead of the world. */
     r->cursor = NULL;
     return rc;
 }

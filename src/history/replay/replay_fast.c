@@ -1,4 +1,5 @@
-/* The quick replay of a long log: the two readings that a survey needs (actors/objects/world/fast_replay.h). */
+/* Replays a long log quickly, by running the two passes over the log that a fast replay needs
+ * (actors/objects/world/fast_replay.h). */
 #include "history/replay/replay_internal.h"
 
 #include "actors/objects/world/fast_replay.h"
@@ -8,12 +9,12 @@ struct second_reading {
     struct store *store;
     const struct fast_replay *fast_replay;
     struct store_cursor *cursor;
-    uint64_t next; /* of the cursor */
+    uint64_t next; /* The index of the entry that the cursor reads next. */
 };
 
 static int next_needed(void *ctx, struct record *out, struct error *err)
 {
-    enum { NEAR = 8 }; /* entries: to read them costs less than a new cursor */
+    enum { NEAR = 8 }; /* Reading this many entries costs less than opening a new cursor. */
     struct second_reading *r = ctx;
     uint64_t index = fast_replay_next_needed(r->fast_replay, r->next);
     if (!index) return E_NOTFOUND;

@@ -10,9 +10,9 @@
 struct replay_gate {
     struct gate gate;
     struct world *world;
-    struct system *system; /* never leads */
+    struct system *system; /* This actor system is never the leader. */
     struct host host;
-    char why[96]; /* why commands are refused */
+    char why[96]; /* The message with which commands are rejected. */
 };
 
 static void replay_gate_propose(void *ctx, struct str entry, uint64_t first_revision,
@@ -124,8 +124,8 @@ static void replay_gate_status(struct gate *gate, struct gate_status *out)
                                 .self = "replay"};
 }
 
-/* Each query runs on the thread that asks. The first walk over a kind puts its objects in order, and the
- * first search for a uid makes the table of them: after these, all others only read. */
+/* Builds the world's lazy indexes in advance, because queries run on several threads and must only read. The first walk
+ * over a kind sorts its objects, and the first lookup by uid builds the uid table. */
 static void walk_all(struct world *w)
 {
     world_by_uid(w, &(struct uid){{0}});

@@ -1,12 +1,13 @@
-/* A gate to a replayed world that no longer changes, so that the API can serve it (`logship replay
- * --serve`, /logship/at/). It refuses all commands. What is asked runs on the thread that asks; several
- * may use the gate, since the world is only read. */
+/* A gate to a replayed world that no longer changes, so that the API can serve it (`logship replay --serve` and
+ * /logship/at/). It rejects all commands. Each query runs on the thread that submits it. Several threads may use the
+ * gate, because the world is only read. */
 #ifndef LOGSHIP_HISTORY_REPLAY_REPLAY_GATE_H
 #define LOGSHIP_HISTORY_REPLAY_REPLAY_GATE_H
 
 #include "actors/system/gate.h"
 
-/* `present`: see struct gate. The gate does not own the worlds. */
+/* Creates a gate for `w`. `present` is the current state, which authentication and authorization use (`live` in struct
+ * gate). The gate does not own either world. */
 struct gate *replay_gate_new(struct world *w, struct world *present);
 void replay_gate_free(struct gate *gate);
 

@@ -1,4 +1,4 @@
-/* What the files of a replay share. */
+/* Internal declarations that the source files of the replay share. */
 #ifndef LOGSHIP_HISTORY_REPLAY_REPLAY_INTERNAL_H
 #define LOGSHIP_HISTORY_REPLAY_REPLAY_INTERNAL_H
 
@@ -9,16 +9,17 @@ struct replay {
     struct world *world;
     struct store_cursor *cursor;
     uint64_t committed;
-    const atomic_bool *left;          /* or NULL */
-    struct keyframe_masters *masters; /* or NULL */
+    const atomic_bool *left;          /* The cancellation flag, or NULL. */
+    struct keyframe_masters *masters; /* The tracker of the Raft configuration, or NULL. */
 };
 
-int replay_check_left(const atomic_bool *left, struct error *err); /* E_CLOSED once it is set */
+/* Returns E_CLOSED once the cancellation flag is set. */
+int replay_check_left(const atomic_bool *left, struct error *err);
 int replay_load_keyframe_for(struct world *w, struct keyframe *k, const atomic_bool *left,
                              struct error *err);
-int replay_go_on(struct replay *r,
-                 struct error *err); /* opens the cursor behind the world, if it is closed */
-/* The next command entry that is known to be committed. ctx: the replay. */
+/* Reopens the cursor, if it is closed, at the entry after the world's index. */
+int replay_go_on(struct replay *r, struct error *err);
+/* Reads the next command entry that is known to be committed. `ctx` is the replay. */
 int replay_next(void *ctx, struct record *out, struct error *err);
 
 #endif

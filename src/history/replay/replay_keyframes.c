@@ -4,7 +4,8 @@
 #include "actors/objects/world/image_read.h"
 #include "history/replay/read_ahead.h"
 
-enum { FEW_RECORDS = 4096 }; /* not worth a thread and its buffers */
+/* A keyframe this small is not worth a second thread and its buffers. */
+enum { FEW_RECORDS = 4096 };
 
 struct keyframe_reader {
     struct keyframe *keyframe;

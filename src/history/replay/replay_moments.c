@@ -1,4 +1,4 @@
-/* Finds the revision of a time, or of a moment that a user enters. */
+/* Resolves a timestamp, or a point in time that a user entered, to a revision. */
 #include "history/replay/replay.h"
 
 #include "base/real_host.h"
@@ -23,7 +23,7 @@ int replay_revision_at(struct store *s, int64_t time_ms, uint64_t *out_revision,
     return rc;
 }
 
-/* Clocks of clients and masters differ a little. */
+/* A time may be this far in the future, because the clocks of clients and masters differ slightly. */
 enum { AHEAD_MS = 5000 };
 
 static int parse_moment(const char *text, enum moment_side side, int64_t now_ms, struct moment *out,
@@ -43,7 +43,7 @@ static int parse_moment(const char *text, enum moment_side side, int64_t now_ms,
     return rc;
 }
 
-/* For a time before the first entry that is kept, asks what is known of the dropped history. */
+/* For a time before the first retained entry, this falls back to what is known about the dropped history. */
 static int revision_at(struct store *s, int64_t time_ms, uint64_t *out_revision, struct error *err)
 {
     int rc = replay_revision_at(s, time_ms, out_revision, err);

@@ -30,8 +30,8 @@ static int put_state(struct kept_writer *k, struct world *w)
     return replay_save_state(w, k->out, k->err);
 }
 
-/* Changes that are kept need all entries that go; the state alone is made from the nearest keyframe. *out is to be
- * closed, also after an error. */
+/* Retaining changes requires folding all dropped entries, whereas the state alone can be built from the nearest
+ * keyframe. The caller closes *out, even after an error. */
 static int put_changes(struct kept_writer *k, uint64_t last, struct replay **out)
 {
     struct keyframe_place old = {0};
@@ -45,7 +45,7 @@ static int put_changes(struct kept_writer *k, uint64_t last, struct replay **out
                  : replay_to(*out, k->drop.revision, k->err);
 }
 
-/* Leaves out the oldest changes until the rest has room. Returns the bytes of the rest. */
+/* Shortens the rules to exclude the oldest changes until the rest fits. Returns the size of the rest in bytes. */
 static uint64_t limit_changes(const struct buf *sizes, struct past_drop *d)
 {
     const struct kept_size *all = (const struct kept_size *)sizes->data;
@@ -63,8 +63,8 @@ int base_keyframe_measure(struct store *s, struct past_drop *drop, uint64_t last
 {
     struct kept_writer k = {.store = s, .drop = *drop, .err = err};
     struct replay *r = NULL;
-    if (!drop->kept_bytes)
-        k.drop.rule_count = 0; /* without a size nothing is cut, so do not measure */
+    /* Without a size limit nothing is cut, so there is no need to measure. */
+    if (!drop->kept_bytes) k.drop.rule_count = 0;
     int rc = put_changes(&k, last, &r);
     if (!rc) {
         drop->state = replay_world(r)->digest;
@@ -76,8 +76,8 @@ int base_keyframe_measure(struct store *s, struct past_drop *drop, uint64_t last
     return rc;
 }
 
-/* A base keyframe cannot be taken back. If it took the room that cutting the log needs, the drop could never finish,
- * and no later one would fit either. */
+/* A base keyframe cannot be undone. If it used up the space that cutting the log needs, the drop could never finish,
+ * and no later drop would fit either. */
 static int check_room_is_left(struct kept_writer *k, uint64_t last)
 {
     int rc = keyframe_flush(k->out, k->err);

@@ -7,8 +7,8 @@
 
 #include <inttypes.h>
 
-/* The first entry with later events. Those without events before it go too, so that no keyframe of this revision is of
- * a later entry than the base. */
+/* Finds the first entry with events after `revision`. The entries without events before it are dropped too, so that no
+ * keyframe at this revision can have a later index than the base. */
 static int find_first_kept(struct store *s, uint64_t revision, uint64_t *out, struct error *err)
 {
     struct store_cursor *c;
@@ -33,7 +33,8 @@ static int make_base(struct store *s, const struct past_drop *drop, uint64_t las
     return base_keyframe_write(s, drop, last, err);
 }
 
-/* Only a drop that is not complete leaves a log that begins before its oldest keyframe. */
+/* Returns the error `lost` if the log starts before its oldest keyframe, unless a drop wrote that keyframe. Only an
+ * unfinished drop legitimately leaves such a log. */
 static int check_base(struct store *s, uint64_t revision, uint64_t index, int lost,
                       struct error *err)
 {
@@ -63,7 +64,8 @@ int drop_carry_out(struct store *s, const struct past_drop *drop, const uint64_t
     }
     rc = find_first_kept(s, drop->revision, &first, err);
     if (!rc) rc = make_base(s, drop, first - 1, err);
-    /* This master may not have carried them all out yet, or they were planned where these entries were gone. */
+    /* The erasures are applied to the new base, because this master may not have applied them all yet, or they were
+     * planned on a master that had already dropped these entries. */
     if (!rc) rc = erasures_carry_out_in_keyframes(s, erasures, count, err);
     if (!rc) rc = keyframe_drop_before(s, drop->revision, err);
     if (!rc) rc = store_drop_before(s, first, err);
@@ -99,7 +101,8 @@ static int compare_decision(void *ctx, const struct entry_head *head, const stru
     return 0;
 }
 
-/* A master that has just got its base from the leader has a log that ends before the decision. */
+/* Checks the base keyframe against the decision in the log. The decision may be absent on a master that has just
+ * received its base from the leader, because its log ends earlier. */
 static int check_decision(struct store *s, const struct kept_past *base, struct error *err)
 {
     struct decision_search search = {base, false};

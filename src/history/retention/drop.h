@@ -1,11 +1,12 @@
-/* Carries out a drop (proto/log/past_drop.h) on the files of one master, and checks the result. Each step leaves a
- * directory from which the master starts, so it can end at any moment and begin again:
+/* Drops the oldest history from the files of one master, as the leader decided (proto/log/past_drop.h), and verifies
+ * the result. The master can start from its directory after each step, so a drop can be interrupted at any time and
+ * restarted:
  *
  *   1. The new base keyframe is written.
- *   2. Older keyframes go; the base before is the last of them.
- *   3. The log begins behind the new base.
+ *   2. The older keyframes are deleted, with the previous base last.
+ *   3. The log is cut so that it starts after the new base.
  *
- * Blocks for long; any thread, and not beside an erasure. */
+ * These functions block for a long time. Any thread may call them, but not while an erasure is running. */
 #ifndef LOGSHIP_HISTORY_RETENTION_DROP_H
 #define LOGSHIP_HISTORY_RETENTION_DROP_H
 
@@ -14,13 +15,17 @@
 
 enum { DROP_BASE_LOST = E_EXISTS };
 
-/* The log has the event, whose revision is drop->decided. erasures: the revisions of all, ascending. E_BUSY: entries
- * that go are in the newest segment (store_roll). E_FULL: there is no space for the keyframe, or for the rest of a
- * segment. E_CORRUPT: a file is damaged. DROP_BASE_LOST: its base keyframe is gone, so more is dropped already. */
+/* Applies the drop. The log must contain its PastDropped event, at revision drop->decided. `erasures` lists the
+ * revisions of all erasures in ascending order.
+ *
+ * Returns E_BUSY if entries to drop are still in the newest segment (see store_roll), E_FULL if there is no space for
+ * the keyframe or for the remainder of a segment, and E_CORRUPT if a file is damaged. Returns DROP_BASE_LOST if the
+ * drop's base keyframe is missing, so that more history is already gone than was decided. */
 int drop_carry_out(struct store *s, const struct past_drop *drop, const uint64_t *erasures,
                    size_t count, struct error *err);
 
-/* For `logship verify`: reports which past is not kept. E_CORRUPT: the log has not decided on that base keyframe. */
+/* Reports which history was dropped, for `logship verify`. Returns E_CORRUPT if the base keyframe does not match a
+ * decision in the log. */
 int drop_check(struct store *s, store_report_fn *report, void *ctx, struct error *err);
 
 #endif

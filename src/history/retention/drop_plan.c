@@ -14,7 +14,8 @@ static bool note_change(void *ctx, const struct txn *txn, uint64_t revision, con
     return false;
 }
 
-/* Records of drops are no reason for another one: an idle cluster writes nothing. E_NOTFOUND: there is nothing else. */
+/* Finds the oldest entry with an event other than a drop, or returns E_NOTFOUND. Drop records must not trigger another
+ * drop, so that an idle cluster writes nothing. */
 static int find_oldest_change(const struct retention_input *l, struct record *out,
                               struct error *err)
 {
@@ -39,7 +40,7 @@ static int find_base_bytes(struct store *s, uint64_t *out, struct error *err)
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-/* The base keyframe counts with up to half of the size. */
+/* The base keyframe counts toward the size limit, but for at most half of it. */
 static int find_by_size(struct store *s, uint64_t size, uint64_t *out, struct error *err)
 {
     uint64_t base;
@@ -54,7 +55,7 @@ static bool has_same_policy(const struct retention_input *l)
     return strcmp(l->last->policy, l->policy->text) == 0;
 }
 
-/* What the size has cut stays cut, so that each decision tells of it. */
+/* A rule that the size limit has shortened stays shortened, so that every later decision records the cut. */
 static void add_rules(const struct retention_input *l, struct past_drop *d)
 {
     const struct keep_policy *p = l->policy;
@@ -69,7 +70,8 @@ static void add_rules(const struct retention_input *l, struct past_drop *d)
     }
 }
 
-/* Of the entries up to `last`. With `most`, only if the base there takes no more bytes. */
+/* Plans a drop of the entries up to `last`. If `most` is not 0, it does so only if the new base takes at most that many
+ * bytes. */
 static int plan_up_to(const struct retention_input *l, uint64_t last, uint64_t most,
                       struct doc **out, struct error *err)
 {
@@ -117,7 +119,7 @@ static int plan_all(const struct retention_input *l, struct doc **out, struct er
                       err);
 }
 
-/* The same drop by the present policy, which may keep less. */
+/* Plans the stuck drop again under the current policy, which may retain less. */
 static int plan_again(const struct retention_input *l, struct doc **out, struct error *err)
 {
     uint64_t last;

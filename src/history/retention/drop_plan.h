@@ -1,4 +1,5 @@
-/* The leader's look at its log: is it longer than the policy allows, and up to where does it go then? Any thread. */
+/* Decides on the leader whether the log is longer than the retention policy allows, and if so, how much of it to drop.
+ * Any thread may call it. */
 #ifndef LOGSHIP_HISTORY_RETENTION_DROP_PLAN_H
 #define LOGSHIP_HISTORY_RETENTION_DROP_PLAN_H
 
@@ -9,20 +10,23 @@ struct retention_input {
     struct store *store;
     const struct keep_policy *policy;
     int64_t now_ms;
-    uint64_t committed; /* an entry that is */
-    /* A drop up to this revision was decided, but its state has no room on the disk; or 0. A later state may be
-     * smaller, so a plan may overtake it. */
+    uint64_t committed; /* The index of an entry that is known to be committed. */
+    /* The revision of a drop that was decided but whose state does not fit on the disk, or 0. A later state may be
+     * smaller, so a new plan may supersede that drop. */
     uint64_t stuck;
-    /* Of a disk that is nearly full, else 0. Then all of the log goes if nothing else helps, it is over its size
-     * together with the base, and that frees half of both. So the room of deleted objects comes back, which else would
-     * take as many new changes as the log holds. To find that out folds the whole state. */
+    /* The free space if the disk is nearly full, and otherwise 0. If it is set and nothing else helps, the whole log is
+     * dropped, provided that the log and the base together exceed the size limit and that the drop frees half of their
+     * size. This reclaims the space of deleted objects, which would otherwise take as many new changes as the log
+     * holds. Checking this requires folding the whole state. */
     uint64_t low_disk_free_bytes;
-    const struct past_drop *last; /* the last decision; all zero: none */
-    bool
-        pauses; /* a stuck drop was overtaken lately, in vain: only a plan that surely helps is made */
+    /* The previous drop decision, or all zeros if there was none. */
+    const struct past_drop *last;
+    /* Set if superseding a stuck drop recently failed to help. Only a plan that is certain to help is then made. */
+    bool pauses;
 };
 
-/* *out: the body of a PastDropped, or NULL: nothing is due, which is found quickly. */
+/* Sets *out to the body of a PastDropped event, or to NULL if no drop is due. The check is quick when no drop is
+ * due. */
 int drop_plan(const struct retention_input *input, struct doc **out, struct error *err);
 
 #endif

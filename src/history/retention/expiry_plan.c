@@ -4,9 +4,10 @@
 #include "proto/record/record.h"
 
 enum {
-    LIST_BYTES_MAX = 1 << 20, /* of one erasure: some 20,000 entries */
+    LIST_BYTES_MAX = 1 << 20, /* The limit for one erasure, which is about 20,000 entries. */
     READ_BYTES_MAX = 256 << 20,
-    /* An Event is removed an hour after its last change. What still existed at one look is found at a later one. */
+    /* Each scan overlaps the previous one by this much, to find Events that still existed then. An Event is removed an
+     * hour after its last change. */
     LOOK_BACK_MS = 2 * 3600 * 1000,
 };
 
@@ -40,8 +41,8 @@ void expiry_plan_free(struct expiry_plan *p)
 
 struct expiring {
     const struct expiry_plan *plan;
-    int64_t time_ms;              /* of the entry */
-    struct record_list revisions; /* in it */
+    int64_t time_ms;              /* The time of the current entry. */
+    struct record_list revisions; /* The expired revisions in the current entry. */
     struct record_list entries;
     uint64_t documents;
 };
@@ -115,7 +116,7 @@ static int look_at_log(struct expiry_plan *p, struct expiring *x, struct store *
     return rc;
 }
 
-/* Where the next look begins: all that expires was too old long ago there. */
+/* Finds where the next scan starts. Before that point, everything that can expire has long been too old. */
 static int find_next(struct expiry_plan *p, struct store *s, struct error *err)
 {
     int64_t most = 0;

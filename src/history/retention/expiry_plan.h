@@ -1,5 +1,6 @@
-/* Events and Leases that are older than the policy allows lose their content. That is an erasure
- * (proto/log/erasure.h), so the entries stay in the log, and chain and states are proved as before. Any thread. */
+/* Plans the removal of the content of Events and Leases that are older than the retention policy allows. The removal is
+ * an erasure (proto/log/erasure.h), so the entries stay in the log, and the hash chain and the states remain
+ * verifiable. Any thread may run the plan. */
 #ifndef LOGSHIP_HISTORY_RETENTION_EXPIRY_PLAN_H
 #define LOGSHIP_HISTORY_RETENTION_EXPIRY_PLAN_H
 
@@ -12,19 +13,21 @@
 struct expiry_plan {
     const struct keep_policy *policy;
     int64_t now_ms;
-    uint64_t from;            /* the first entry to look at */
-    uint64_t committed;       /* the world's entry, */
-    uint64_t head, after;     /* its revision, and its last erasure, which these files have had */
-    struct doc_index present; /* bodies that objects still have: they stay */
-    /* The result. */
-    struct doc *body; /* an erasure; NULL: nothing has expired */
-    uint64_t next;    /* `from` of the next plan */
-    bool more;        /* is left than one plan takes */
+    uint64_t from;      /* The first entry to examine. */
+    uint64_t committed; /* The index of the last entry that the world has folded. */
+    /* The world's revision, and its last erasure, which must already be applied to these files. */
+    uint64_t head, after;
+    /* The bodies that current objects still have, which must not expire. */
+    struct doc_index present;
+    /* The remaining fields are the result. */
+    struct doc *body; /* The body of the erasure event, or NULL if nothing has expired. */
+    uint64_t next;    /* The value of `from` for the next plan. */
+    bool more;        /* Whether more remains than one plan can cover. */
 };
 
-/* The shortest age of what expires; KEEP_FOREVER: nothing does. */
+/* Returns the shortest age at which anything expires, or KEEP_FOREVER if nothing does. */
 int64_t expiry_age_ms(const struct keep_policy *p);
-/* On the world's thread. */
+/* Captures what the plan needs from the world. It must be called on the world's thread. */
 void expiry_plan_begin(struct expiry_plan *p, struct world *w);
 int expiry_plan(struct expiry_plan *p, struct store *s, struct error *err);
 void expiry_plan_free(struct expiry_plan *p);

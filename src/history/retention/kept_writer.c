@@ -27,8 +27,8 @@ static bool is_kept(void *ctx, const struct txn *txn, uint64_t revision, const s
 {
     struct kept_writer *k = ctx;
     (void)revision;
-    if (!event_changes_object(e->type) && !past_is_person(txn->user))
-        return false; /* the work of --keep-past itself */
+    /* The events of --keep-past itself are not retained. */
+    if (!event_changes_object(e->type) && !past_is_person(txn->user)) return false;
     for (unsigned i = 0; i < k->drop.rule_count; i++)
         if (k->time_ms >= k->drop.rules[i].since_ms &&
             (k->kinds[i] ? e->kind == k->kinds[i] : is_by_people(k, txn, e)))
@@ -36,9 +36,10 @@ static bool is_kept(void *ctx, const struct txn *txn, uint64_t revision, const s
     return false;
 }
 
-/* --- what the base before had --- */
+/* --- changes from the previous base --- */
 
-/* Changes that no rule of the base before has kept are lost, whatever is wanted now. */
+/* Limits the rule to the changes that are still available. Those that the previous base did not retain are lost,
+ * whatever the current policy wants. */
 static void limit_rule(struct kept_rule *r, const struct kept_past *old)
 {
     int64_t has_ms = old->time_ms + 1;
@@ -55,7 +56,7 @@ static bool note_kept(void *ctx, const struct txn *txn, uint64_t revision, const
     return false;
 }
 
-/* The next change of the base before that the rules still keep. */
+/* Advances to the next change in the previous base that the rules still retain. */
 static int next_old(struct kept_writer *k, struct kept_past *old)
 {
     struct kept_change c;
@@ -88,7 +89,8 @@ static int put_caller(struct kept_writer *k, uint64_t revision, struct mp caller
 
 struct caller_search {
     struct kept_writer *writer;
-    uint64_t last; /* an entry has its callers in the order of their first use */
+    /* The revision of the last caller written. An entry lists its callers in order of first use. */
+    uint64_t last;
 };
 
 static bool note_caller(void *ctx, const struct txn *txn, uint64_t revision, const struct event *e)
@@ -160,7 +162,7 @@ int kept_writer_begin(struct kept_writer *k)
     return rc;
 }
 
-/* --- the entries that go --- */
+/* --- the entries being dropped --- */
 
 static int add_event(void *ctx, const struct entry_head *head, const struct txn *txn,
                      uint64_t revision, const struct event *e)
@@ -178,7 +180,8 @@ static int add_event(void *ctx, const struct entry_head *head, const struct txn 
     return 0;
 }
 
-/* Writes the events up to this change; those before it have changed no object. NULL: all that are left. */
+/* Writes the pending events up to this change, or all of them if `change` is NULL. Those before the change did not
+ * modify any object, so they have no versions. */
 static void put_events(struct kept_writer *k, const struct change *change)
 {
     struct kept_change c;

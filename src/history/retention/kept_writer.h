@@ -1,5 +1,6 @@
-/* Writes the records about the past into a new base keyframe (proto/log/kept_change.h): of the base before, and of the
- * entries that go. Used by base_keyframe.c, in the order of the functions. */
+/* Writes the retained history records (proto/log/kept_change.h) into a new base keyframe. They come from the previous
+ * base and from the entries being dropped. base_keyframe.c calls the functions in the order in which they are
+ * declared. */
 #ifndef LOGSHIP_HISTORY_RETENTION_KEPT_WRITER_H
 #define LOGSHIP_HISTORY_RETENTION_KEPT_WRITER_H
 
@@ -14,24 +15,27 @@ struct kept_size {
 
 struct kept_writer {
     struct store *store;
-    struct keyframe_writer *out; /* NULL: it only measures */
-    struct buf sizes;            /* then a struct kept_size for each change, from the oldest on */
-    struct past_drop drop;       /* its rules say since when this master really has such changes */
+    struct keyframe_writer *out; /* The new keyframe, or NULL to only measure sizes. */
+    struct buf sizes; /* When measuring, a struct kept_size for each change, oldest first. */
+    /* The drop, with its rules limited to the changes that this master actually has. */
+    struct past_drop drop;
     struct error *err;
-    const struct kind *kinds[KEPT_RULES_MAX]; /* by rule; NULL: people */
+    /* The kind of each rule, or NULL for the rule about people. */
+    const struct kind *kinds[KEPT_RULES_MAX];
     struct caller_finder callers;
     struct buf record;
-    /* While an entry is folded: */
+    /* The remaining fields are used while an entry is being folded. */
     struct subscriber subscriber;
     int64_t time_ms;
-    struct buf entries; /* its events that are kept, each a record without versions */
+    /* The entry's retained events, each as a record without object versions. */
+    struct buf entries;
     struct mp_cursor next;
     int status;
 };
 
-/* Writes all but the changes of the entries that go. */
+/* Writes all records except the changes in the entries being dropped. */
 int kept_writer_begin(struct kept_writer *k);
-/* Folds a command entry, and writes its changes that are kept. */
+/* Folds a command entry, and writes those of its changes that are retained. */
 int kept_writer_fold(struct kept_writer *k, struct world *w, const struct record *r);
 void kept_writer_free(struct kept_writer *k);
 

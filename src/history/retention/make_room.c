@@ -8,7 +8,8 @@
 
 enum { GAIN_MIN = 256 << 10 };
 
-/* The newest one that is whole. Later ones are damaged, or were just received from the leader. */
+/* Finds the newest intact keyframe up to `revision`. Any later ones are damaged, or were just received from the
+ * leader. */
 static int find_newest(struct store *s, uint64_t revision, struct keyframe_place *out,
                        struct error *err)
 {
@@ -21,7 +22,7 @@ static int find_newest(struct store *s, uint64_t revision, struct keyframe_place
     return rc;
 }
 
-/* The base stays, too. */
+/* Deletes the keyframes before `revision`, except for the base. */
 static int keep_from(struct store *s, uint64_t revision, struct error *err)
 {
     uint64_t *revisions = NULL;
@@ -33,7 +34,7 @@ static int keep_from(struct store *s, uint64_t revision, struct error *err)
     return rc ? rc : keyframe_prune(s, keep, 0, err);
 }
 
-/* Half of what is free stays for the log meanwhile. */
+/* The new keyframe may use only half of the free space, so that the log can keep growing meanwhile. */
 static int replace_if_smaller(struct store *s, struct world *w, uint64_t index, uint64_t old_bytes,
                               struct error *err)
 {

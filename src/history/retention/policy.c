@@ -25,7 +25,7 @@ static int read_age(struct str text, int64_t *out_ms, struct error *err)
     return 0;
 }
 
-/* "500m" is half a byte to Kubernetes, and is refused with all that is too small. */
+/* Kubernetes reads "500m" as half a byte, so it is rejected like any other size that is too small. */
 static int read_size(struct str text, uint64_t *out, struct error *err)
 {
     int64_t bytes = 0;
@@ -72,7 +72,8 @@ static int read_item(struct keep_policy *p, struct str item, struct error *err)
     return read_rule(p, name, value, err);
 }
 
-/* With a size alone, the log may be shorter than any age. */
+/* Decides whether the rule expires content early or retains changes longer. With only a size limit, the log may be
+ * shorter than any age, so every age is allowed. */
 static int place_rule(const struct keep_policy *p, struct keep_rule *r, struct error *err)
 {
     bool shorter = r->age_ms < p->age_ms;
@@ -103,7 +104,7 @@ int keep_policy_parse(const char *text, struct keep_policy *out, struct error *e
 const struct kept_rule *keep_policy_find_cut(const struct keep_policy *p, const struct past_drop *d,
                                              int64_t now_ms)
 {
-    enum { CLOCKS_MS = 10 * 1000 }; /* the leader's may be ahead of this one */
+    enum { CLOCKS_MS = 10 * 1000 }; /* The leader's clock may be ahead of ours. */
     if (!d->kept_bytes || strcmp(d->policy, p->text) != 0) return NULL;
     for (unsigned i = 0, k = 0; i < p->rule_count && k < d->rule_count; i++) {
         if (p->rules[i].expires) continue;

@@ -1,9 +1,10 @@
-/* --keep-past: how much of the past a cluster keeps. Pure.
+/* Parses --keep-past, the policy for how much history a cluster retains. These functions do no I/O. An example is:
  *
  *   30d,size=20Gi,people=5y,secrets=1y,events=1d
  *
- * An age or a size says where the log begins. Changes by people, and those of a kind, can be kept longer than the log.
- * Events and Leases, which nothing else builds on, can lose their content earlier. */
+ * An age or a size determines where the log starts. Changes made by people, and changes to a given kind, can be
+ * retained longer than the log. Events and Leases can lose their content earlier, because nothing else depends on
+ * them. */
 #ifndef LOGSHIP_HISTORY_RETENTION_POLICY_H
 #define LOGSHIP_HISTORY_RETENTION_POLICY_H
 
@@ -13,24 +14,29 @@
 #define KEEP_FOREVER INT64_MAX
 
 struct keep_rule {
-    const struct kind *kind; /* NULL: changes by people */
+    /* The kind that the rule applies to, or NULL for changes made by people. */
+    const struct kind *kind;
     int64_t age_ms;
-    bool expires; /* earlier than the log; else it is kept longer */
+    /* True if the content expires before the log is dropped, and false if the changes outlive the log. */
+    bool expires;
 };
 
 struct keep_policy {
-    char text[KEEP_PAST_TEXT]; /* empty: everything is kept */
-    int64_t age_ms;            /* of the log */
-    uint64_t bytes;            /* 0: any */
+    /* The policy as it was given. It is empty if everything is retained. */
+    char text[KEEP_PAST_TEXT];
+    int64_t age_ms; /* The maximum age of the log. */
+    uint64_t bytes; /* The size limit, or 0 for no limit. */
     struct keep_rule rules[KEPT_RULES_MAX];
     unsigned rule_count;
 };
 
-/* NULL and "" keep everything. E_INVALID: err says what is wrong. */
+/* Parses a policy. NULL and "" retain everything. Returns E_INVALID, with the reason in `err`, if the text is
+ * invalid. */
 int keep_policy_parse(const char *text, struct keep_policy *out, struct error *err);
-/* What is older than its age goes within this time: each drop writes the whole state, so they are not frequent. */
+/* Returns how long history may stay after it has reached this age. Each drop writes the whole state, so drops are
+ * infrequent. */
 int64_t keep_slack_ms(int64_t age_ms);
-/* A rule of this drop that the size has made shorter than the policy's age, or NULL. */
+/* Returns a rule of this drop that the size limit has made shorter than the policy's age, or NULL if there is none. */
 const struct kept_rule *keep_policy_find_cut(const struct keep_policy *p, const struct past_drop *d,
                                              int64_t now_ms);
 

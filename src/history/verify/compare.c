@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <strings.h>
 
-/* The chain at the first entry from *entry to `end` that neither log has damaged. E_NOTFOUND: none. */
+/* Compares the chains at the first entry from *entry to `end` that is undamaged in both logs. Returns E_NOTFOUND if
+ * there is none. */
 static int chains_at(struct store *a, struct store *b, uint64_t *entry, uint64_t end, bool *same,
                      struct error *err)
 {
@@ -21,7 +22,7 @@ static int chains_at(struct store *a, struct store *b, uint64_t *entry, uint64_t
     return E_NOTFOUND;
 }
 
-/* The first entry in [low, high] after which the chains differ; 0: there is none. */
+/* Finds the first entry in [low, high] at which the chains differ, or 0 if there is none. */
 static int first_difference(struct store *a, struct store *b, uint64_t low, uint64_t high,
                             uint64_t *out, struct error *err)
 {
@@ -42,7 +43,7 @@ static int first_difference(struct store *a, struct store *b, uint64_t low, uint
     return 0;
 }
 
-/* Reads on from one log; after a damaged entry at the next one. */
+/* A sequential reader of one log. After a damaged entry, it resumes at the next one. */
 struct side {
     struct store *s;
     struct store_cursor *cursor;
@@ -75,7 +76,7 @@ static int last_difference(struct side sides[2], uint64_t end, struct log_differ
     return 0;
 }
 
-/* Within a term there is one leader, so equal terms mean equal entries, unless somebody changed one. */
+/* Each term has one leader, so entries with the same index and term are equal unless someone modified one of them. */
 static int difference_explain(struct side sides[2], uint64_t end, struct log_difference *d,
                               struct error *err)
 {
@@ -123,7 +124,8 @@ static bool head_same(const struct chain_head *a, const struct chain_head *b)
     return a->term == b->term && a->revision == b->revision && digest_equal(&a->chain, &b->chain);
 }
 
-/* How many are of a past that was dropped: the first ones. By halves, since each such answer reads a keyframe. */
+/* Counts the leading anchors that are in dropped history. It uses binary search, because each lookup of a dropped entry
+ * reads a keyframe. */
 static size_t count_dropped(const struct chain_head *anchors, size_t n, head_source *source,
                             void *ctx)
 {

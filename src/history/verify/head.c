@@ -4,7 +4,7 @@
 
 #include <raft.h>
 
-/* *found: this entry holds events, and out has their last revision. */
+/* Sets *found if this is a command entry, and then stores its last revision and its time in `out`. */
 static int head_look(struct store *s, uint64_t entry, struct chain_head *out, bool *found,
                      struct error *err)
 {
@@ -24,7 +24,7 @@ static int head_look(struct store *s, uint64_t entry, struct chain_head *out, bo
     return rc;
 }
 
-/* A log that begins late continues the state of a keyframe. */
+/* A truncated log continues from a keyframe, which then supplies the revision and the time. */
 static void head_from_keyframe(struct store *s, struct chain_head *out)
 {
     struct keyframe *k;
@@ -41,7 +41,7 @@ static void head_from_keyframe(struct store *s, struct chain_head *out)
     }
 }
 
-/* Entries without events are rare: about one at each change of leader. */
+/* The backward search is short, because entries without events are rare: about one per leader change. */
 int head_at(struct store *s, uint64_t entry, struct chain_head *out, struct error *err)
 {
     struct store_identity identity = {0};

@@ -1,4 +1,4 @@
-/* Heads and anchors as text. */
+/* Formats and parses hash chain heads and anchors (signed heads) as text. */
 #include "history/verify/head.h"
 
 #include "net/tls/signature.h"
@@ -12,7 +12,7 @@ enum { FORMAT = 1, HEAD_MAX = 4096 };
 
 static const char signature_member[] = ",\"signature\":\"";
 
-/* As it is written: the head's own members, and texts for the others. */
+/* A head in its serialized form, with the cluster ID and the chain value as strings. */
 struct head_text {
     struct chain_head head;
     int64_t format;

@@ -7,13 +7,13 @@
 #include "proto/codec/yaml_write.h"
 #include "proto/record/record.h"
 
-/* A field or an element of the manifest that is shown. */
+/* A field or list element of the manifest that is shown. */
 struct blame_field {
-    struct str key; /* as in members.h */
+    struct str key; /* The member's key, as described in members.h. */
     struct typed_view view;
     bool element, hidden;
-    enum members_shape shape; /* MEMBERS_NONE: it is written in one piece */
-    size_t first, end;        /* its lines, with those of its members */
+    enum members_shape shape; /* MEMBERS_NONE means that the value is written as one piece. */
+    size_t first, end;        /* The range of the field's lines, including those of its members. */
     struct blame_field *members;
     uint32_t count;
 };
@@ -30,14 +30,15 @@ static void put_yaml(const struct blame_field *f, struct record_field value, str
     if (str_ends(buf_str(out), "\n...\n")) out->len -= strlen("...\n");
 }
 
-/* "spec:" */
+/* Appends only the field's key, such as "spec:". */
 static void put_key(const struct blame_field *f, struct buf *out)
 {
     put_yaml(f, FIELD_NULL(NULL), out);
     if (str_ends(buf_str(out), " null\n")) out->len -= strlen(" null\n");
 }
 
-/* libyaml puts a file on one line if it has a tab, or a blank at the end of a line. */
+/* Returns whether the text can be written as a YAML literal block. We write those ourselves, because libyaml puts a
+ * whole file on one line if it contains a tab or trailing whitespace. */
 static bool fits_a_block(struct str text)
 {
     static const char *const special[] = {"\xe2\x80\xa8", "\xe2\x80\xa9", "\xef\xbb\xbf",
@@ -84,7 +85,7 @@ struct layout {
     struct blame *blame;
     struct buf path;
     int indent;
-    bool dash; /* the next line begins an element of a list */
+    bool dash; /* Whether the next line starts a list element. */
 };
 
 static void add_lines(struct layout *l, struct str yaml)
@@ -155,7 +156,7 @@ void blame_begin(struct blame *b, const struct type *type, struct mp manifest, b
     buf_free(&l.path);
 }
 
-/* ---- going back */
+/* ---- stepping back through versions */
 
 static void settle(struct blame *b, struct blame_line *line, uint32_t change)
 {

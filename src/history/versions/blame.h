@@ -1,9 +1,9 @@
-/* A manifest as lines of YAML, and for each line the change that set it last. Pure.
+/* Renders a manifest as lines of YAML, and finds the change that last set each line. These functions do no I/O.
  *
- * It begins with the version that is shown, and is then told of older and older ones. A line belongs to the first
- * change, going back, before which it was different or missing. Fields and the elements of lists with keys are followed
- * by their names (members.h), so a container that moves keeps its authors. Long texts and plain lists are compared line
- * by line. */
+ * The caller starts with the version to show, and then supplies successively older versions. A line is attributed to
+ * the newest change before which it was different or missing. Fields, and the elements of keyed lists, are tracked by
+ * name (members.h), so a container that moves keeps its authors. Long strings and plain lists are compared line by
+ * line. */
 #ifndef LOGSHIP_HISTORY_VERSIONS_BLAME_H
 #define LOGSHIP_HISTORY_VERSIONS_BLAME_H
 
@@ -13,25 +13,28 @@ struct type;
 
 #define BLAME_OPEN UINT32_MAX
 struct blame_line {
-    struct str text, path; /* the path of its field, as in difference.h */
-    uint32_t change;       /* BLAME_OPEN: the oldest version so far has it, too */
-    uint32_t at;           /* which line of its field it is in that version */
+    /* `path` is the path of the line's field, formatted as in difference.h. */
+    struct str text, path;
+    /* The change that set the line, or BLAME_OPEN if the oldest version so far also has it. */
+    uint32_t change;
+    uint32_t at; /* The line's position within its field in the oldest version so far. */
 };
 
 struct blame {
     struct blame_line *lines;
     size_t count, cap;
-    size_t open; /* lines without a change */
+    size_t open; /* The number of lines that are not attributed to a change yet. */
     bool hides_data;
     struct blame_field *root;
     struct buf oldest;
     struct arena *memory;
 };
 
-/* `type` NULL: unknown. `hides_data`: the values below "data" are shown as ***. */
+/* Starts with the manifest to show. `type` is its schema, or NULL if unknown. If `hides_data` is set, the values under
+ * "data" are shown as ***. */
 void blame_begin(struct blame *b, const struct type *type, struct mp manifest, bool hides_data);
-/* The change with this number made the oldest version so far out of `older`; MP_END: out of nothing. False: it set no
- * line that is still there. */
+/* Steps back one version. `change` is the number of the change that turned `older` into the oldest version so far, and
+ * `older` is MP_END for a creation. Returns false if that change set no line that is still present. */
 bool blame_step(struct blame *b, struct mp older, uint32_t change);
 void blame_free(struct blame *b);
 

@@ -15,8 +15,10 @@ enum { LESS = 1, EQUAL = 2, GREATER = 4 };
 
 struct counter {
     const char *name;
-    const char *paths[4];               /* the first one that the object has counts */
-    int64_t (*count)(struct mp object); /* if it has none; NULL: 0 */
+    /* The count is read from the first of these paths that the object has. */
+    const char *paths[4];
+    /* Computes the count if the object has none of the paths. If NULL, the count is 0. */
+    int64_t (*count)(struct mp object);
 };
 
 struct predicate {
@@ -24,7 +26,7 @@ struct predicate {
     const struct counter *counter;
     const struct jsonpath *path;
     struct str condition;
-    unsigned accepts; /* LESS, EQUAL, GREATER; 0: nothing is compared */
+    unsigned accepts; /* A mask of LESS, EQUAL and GREATER, or 0 if there is no comparison. */
     struct str value;
     bool is_number;
     int64_t milli;
@@ -34,7 +36,7 @@ struct predicate {
 
 static int64_t add_capped(int64_t sum, int64_t n)
 {
-    const int64_t most = INT64_MAX / 4000; /* it is compared in thousandths */
+    const int64_t most = INT64_MAX / 4000; /* Counts are compared in thousandths. */
     n = n < 0 ? 0 : n > most ? most : n;
     return sum + n > most ? most : sum + n;
 }
@@ -92,7 +94,7 @@ static int64_t count_in(const struct counter *c, struct mp object)
     return c->count ? c->count(object) : 0;
 }
 
-/* ---- reading it */
+/* ---- parsing */
 
 static struct str trimmed(struct str s)
 {
@@ -120,7 +122,7 @@ static struct str unquoted(struct str s)
     return without(without(s, '\'', '\''), '"', '"');
 }
 
-/* Cuts off what stands before the comparison. */
+/* Removes and returns the part of the text before the comparison operator. */
 static struct str take_subject(struct str *text)
 {
     size_t n = 0;
@@ -167,7 +169,7 @@ static int read_comparison(struct predicate *p, struct str text, struct error *e
     return 0;
 }
 
-/* Changes show an element as [name=web]; JSONPath wants a filter. */
+/* Converts a path to JSONPath. Changes show a list element as [name=web], whereas JSONPath needs a filter. */
 static void put_jsonpath(struct str path, struct buf *out)
 {
     buf_puts(out, "");
@@ -178,7 +180,8 @@ static void put_jsonpath(struct str path, struct buf *out)
         if (!sign || strchr("?'\"", at[1])) continue;
         struct str values = {sign + 1, (size_t)(close - sign - 1)}, value;
         int64_t number;
-        str_split(&values, ',', &value); /* of [port=80,protocol=TCP] the first key counts */
+        /* Only the first key of [port=80,protocol=TCP] is used. */
+        str_split(&values, ',', &value);
         const char *quote = str_to_i64(value, &number) ? "" : "\"";
         buf_printf(out, "?(@.%.*s==%s%.*s%s)]", (int)(sign - at - 1), at + 1, quote,
                    STR_ARGS(value), quote);
@@ -259,7 +262,7 @@ bool predicate_is_of_existence(const struct predicate *p)
     return p->subject == OF_EXISTENCE || p->subject == OF_ABSENCE;
 }
 
-/* ---- its truth */
+/* ---- evaluation */
 
 static bool accepts_number(const struct predicate *p, int64_t milli)
 {
@@ -284,7 +287,7 @@ static bool condition_holds(const struct predicate *p, struct mp object, struct 
     return false;
 }
 
-/* Texts are equal only as texts: the version 1.10 is not 1.1. */
+/* Strings are tested for equality as strings, so that version 1.10 does not equal 1.1. */
 static bool field_holds(const struct predicate *p, struct mp object, struct buf *found)
 {
     struct mp v = jsonpath_first(p->path, object);
@@ -315,7 +318,8 @@ void predicate_add(const struct predicate *p, struct mp object, struct verdict *
     if (p->subject != OF_FIELD && p->subject != OF_CONDITION) return;
     bool holds = (p->subject == OF_FIELD ? field_holds : condition_holds)(p, object, &found);
     size_t n = found.len < VERDICT_VALUE ? found.len : VERDICT_VALUE - 1;
-    while (n && n < found.len && (found.data[n] & 0xc0) == 0x80) n--; /* whole characters */
+    /* Do not split a UTF-8 character. */
+    while (n && n < found.len && (found.data[n] & 0xc0) == 0x80) n--;
     if (!v->failing) snprintf(v->value, sizeof v->value, "%.*s", (int)n, n ? found.data : "");
     v->failing += !holds;
 }

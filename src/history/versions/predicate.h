@@ -1,14 +1,16 @@
-/* A condition on objects, as `kubectl past bisect` takes it. Pure.
+/* Parses and evaluates a condition on objects, as `kubectl past bisect` accepts it. These functions do no I/O.
  *
  *   ready >= 4                 a count: ready, available, updated, replicas, restarts, endpoints, count
- *   ready                      as many as are wanted
+ *   ready                      all desired replicas are ready
  *   .spec.replicas != 0        a field, as a JSONPath or as `past changes` shows it; phase is .status.phase
- *   .spec.paused               the field is there, and is not false
- *   exists
+ *   .spec.paused               the field is present and is not false
+ *   exists                     the object exists
  *
- * and what `kubectl wait --for` takes: condition=Available[=False], jsonpath={.status.phase}[=Running], create, delete.
+ * The forms of `kubectl wait --for` are also accepted: condition=Available[=False], jsonpath={.status.phase}[=Running],
+ * create and delete.
  *
- * Of several objects, counts are added up. Any other statement must be true for each of them, and for one at least. */
+ * With several objects, counts are summed. Any other condition must hold for every object, and there must be at least
+ * one. */
 #ifndef LOGSHIP_HISTORY_VERSIONS_PREDICATE_H
 #define LOGSHIP_HISTORY_VERSIONS_PREDICATE_H
 
@@ -18,22 +20,26 @@
 
 struct predicate;
 
-/* It lives in the arena. E_INVALID: the error says what is possible. */
+/* Parses a condition, and allocates the result in the arena. Returns E_INVALID with a message that lists the valid
+ * forms. */
 int predicate_parse(struct arena *memory, struct str text, const struct predicate **out,
                     struct error *err);
-/* Does it look at values that the user chooses, such as those of a Secret? */
+/* Returns whether the condition reads fields that the user chose, which could be the values of a Secret. */
 bool predicate_reads_fields(const struct predicate *p);
 bool predicate_is_of_existence(const struct predicate *p);
 
-/* Zeroed at the beginning: there is no object. */
+/* A verdict accumulates the results of predicate_add over several objects. A zeroed verdict means that there is no
+ * object. */
 enum { VERDICT_VALUE = 80 };
 struct verdict {
     int64_t objects, failing;
     int64_t sum, wanted;
-    char value[VERDICT_VALUE]; /* of the first object that fails, or else of the last one */
+    /* The value in the first object that fails, or otherwise in the last object. */
+    char value[VERDICT_VALUE];
 };
 void predicate_add(const struct predicate *p, struct mp object, struct verdict *v);
-/* Appends what was found: "3", "False", "no such object". */
+/* Returns whether the condition holds, and appends the observed value to `found`, such as "3", "False" or "no such
+ * object". */
 bool predicate_holds(const struct predicate *p, const struct verdict *v, struct buf *found);
 
 #endif

@@ -6,14 +6,15 @@
 #include "proto/record/record.h"
 
 struct revert_run {
-    struct buf before, after; /* empty: there was no object */
-    uint64_t revision;        /* of its last change */
+    /* The versions before and after the run. An empty one means that the object did not exist. */
+    struct buf before, after;
+    uint64_t revision; /* The revision of the run's last change. */
 };
 
-/* The last revisions in which others have set a field as a whole, and anything in it. */
+/* The last revisions at which other changes set a field as a whole, and set anything within it. */
 struct later {
     uint64_t whole, within;
-    bool told; /* that it stays */
+    bool told; /* Whether the field has already been reported as staying. */
 };
 
 static struct later *later_of(struct revert *r, struct str path)
@@ -27,13 +28,13 @@ static struct later *later_of(struct revert *r, struct str path)
     return l;
 }
 
-/* A place in the object. */
+/* A position in the object's schema. */
 struct place {
     struct typed_view view;
     bool element;
 };
 
-/* Does a part of this value mean the same without the rest? Labels do; half of a container does not. */
+/* Returns whether each part of the value is meaningful without the rest. Labels are, but half of a container is not. */
 static bool is_collection(struct place at, struct mp value)
 {
     if (at.element) return false;
@@ -42,7 +43,7 @@ static bool is_collection(struct place at, struct mp value)
     return true;
 }
 
-/* How these versions of a value are taken apart; MEMBERS_NONE: they are not. */
+/* Returns how these versions of a value are split into members, or MEMBERS_NONE if they are not split. */
 static enum members_shape common_shape(struct place at, const struct mp *versions, int count)
 {
     enum members_shape shape = MEMBERS_NONE;
@@ -63,13 +64,15 @@ static struct place enter(struct place at, enum members_shape shape, struct str 
     return (struct place){members_enter(at.view, shape, key, path), shape == MEMBERS_OF_LIST};
 }
 
-/* ---- what others did */
+/* ---- recording the other changes */
 
 struct noting {
     struct revert *revert;
     struct buf path;
     uint64_t revision;
-    bool matters; /* to who wants to delete the object: operators put these on all that they see */
+    /* Whether the change is a reason not to delete the object. Finalizers and status are not, because operators set
+     * them on everything that they watch. */
+    bool matters;
 };
 
 static void note_value(struct noting *n, struct place at, struct mp before, struct mp after)
@@ -132,12 +135,12 @@ void revert_add(struct revert *r, struct mp before, struct mp after, uint64_t re
     buf_free(&n.path);
 }
 
-/* ---- taking one run back */
+/* ---- reverting one run */
 
 struct merging {
     struct revert *revert;
     struct buf path;
-    uint64_t revision; /* of the run */
+    uint64_t revision; /* The revision of the run being reverted. */
     revert_stays_fn *stays;
     void *ctx;
 };
@@ -164,7 +167,7 @@ static void merge_member(struct merging *m, struct place at, enum members_shape 
         record_list_add(out, FIELD_VALUE(NULL, merged));
 }
 
-/* What is missing now comes back behind the member that it followed. */
+/* Restores the members that are missing now, each after the member that it used to follow. */
 static void merge_missing(struct merging *m, struct place at, enum members_shape shape,
                           const struct members all[VERSIONS], uint32_t from,
                           struct record_list *out)
@@ -196,7 +199,7 @@ static struct mp merge_members(struct merging *m, struct place at, enum members_
     return mp_read_buf(room);
 }
 
-/* The result is one of the versions, or lies in `room`. */
+/* The result is either one of the versions in `v`, or is stored in `room`. */
 static struct mp merge_value(struct merging *m, struct place at, const struct mp v[VERSIONS],
                              struct buf *room)
 {
@@ -211,7 +214,7 @@ static struct mp merge_value(struct merging *m, struct place at, const struct mp
     return v[NOW];
 }
 
-/* The revision of another's change that keeps the whole object as it is; 0: none does. */
+/* Returns the revision of another change that prevents reverting any of the object, or 0 if there is none. */
 static uint64_t holds_object(const struct revert *r, const struct revert_run *run)
 {
     if (r->replaced > run->revision) return r->replaced;

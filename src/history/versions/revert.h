@@ -1,11 +1,12 @@
-/* Takes some changes of an object back, field by field, and leaves what the others did. Pure.
+/* Reverts selected changes to an object, field by field, and preserves the effects of all other changes. These
+ * functions do no I/O.
  *
- * It is told of all changes in their order. A field gets the value back that it had before the changes that are taken
- * back, unless another change has set it later, to whatever value. Then it stays, and that is said.
+ * The caller supplies all changes in order. A field gets back the value that it had before the reverted changes, unless
+ * another change has set it since, to any value. In that case the field stays as it is, and this is reported.
  *
- * What counts as one field is the schema's choice (members.h). Something that was added or removed as a whole, such as
- * a container or a probe, is taken back as a whole or not at all; only maps and lists, such as labels, are taken apart
- * then. An object that was created goes, unless people have changed it since. */
+ * The schema determines what counts as one field (members.h). Something that was added or removed as a whole, such as a
+ * container or a probe, is reverted as a whole or not at all. Only collections, such as labels, are split up in that
+ * case. An object that a reverted change created is deleted, unless people have changed it since. */
 #ifndef LOGSHIP_HISTORY_VERSIONS_REVERT_H
 #define LOGSHIP_HISTORY_VERSIONS_REVERT_H
 
@@ -14,32 +15,34 @@
 
 struct type;
 
-/* Zeroed but for `type` at the beginning. */
+/* To initialize this struct, zero it and set `type`. */
 struct revert {
-    const struct type *type; /* NULL: unknown */
-    struct revert_run *runs; /* changes that are taken back, with no others between them */
+    const struct type *type; /* The object's schema, or NULL if unknown. */
+    /* The runs of consecutive changes to revert, with no other change inside a run. */
+    struct revert_run *runs;
     size_t count, cap, bytes;
     bool in_run;
-    struct map later;   /* by path: when others have set it */
-    uint64_t replaced;  /* when others have last created or deleted the object */
-    uint64_t by_people; /* when other people have last changed it */
+    struct map later; /* Maps each path to the revisions at which other changes last set it. */
+    /* The revision at which another change last created or deleted the object. */
+    uint64_t replaced;
+    uint64_t by_people; /* The revision at which other people last changed the object. */
     struct arena *memory;
 };
 
 enum revert_author {
     REVERT_TAKEN_BACK,
     REVERT_OTHER_PERSON,
-    REVERT_CLUSTER, /* a controller or a node */
+    REVERT_CLUSTER, /* The change was made by a controller or a node. */
 };
-/* MP_END: the object did not exist. Revisions grow. */
+/* Adds the next change. `before` or `after` is MP_END if the object did not exist. Revisions must increase. */
 void revert_add(struct revert *r, struct mp before, struct mp after, uint64_t revision,
                 enum revert_author author);
 
-/* Is told once of each field that is not taken back, with the revision of the change that is the reason; 0: it is not
- * known. The path is empty for the whole object. */
+/* Called once for each field that is not reverted. `revision` is the change that prevents it, or 0 if unknown. An empty
+ * path means the whole object. */
 typedef void revert_stays_fn(void *ctx, struct str path, uint64_t revision);
-/* Puts what is to become of the object into the empty `out`; nothing if it is to go. `now` is what the last change
- * left, or any later version: what differs in that one stays. */
+/* Writes the desired object to `out`, which must be empty, and writes nothing if the object should be deleted. `now` is
+ * the result of the last change, or any later version, whose further differences are preserved. */
 void revert_finish(struct revert *r, struct mp now, struct buf *out, revert_stays_fn *stays,
                    void *ctx);
 void revert_free(struct revert *r);

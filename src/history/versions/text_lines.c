@@ -3,7 +3,8 @@
 #include "base/map.h"
 #include "base/mem.h"
 
-enum { CELLS_MAX = 4 * 1024 * 1024 }; /* of the table; so a length in it fits 16 bits */
+/* The size limit of the table, which also ensures that each length in it fits in 16 bits. */
+enum { CELLS_MAX = 4 * 1024 * 1024 };
 
 struct text_lines text_lines_of(struct str text)
 {
@@ -32,7 +33,7 @@ struct middle {
 static void match_in_order(const struct middle *m)
 {
     size_t width = m->news + 1;
-    /* Of the common subsequence of what follows the old line i and the new line k. */
+    /* Cell (i, k) is the length of the longest common subsequence from old line i and new line k onward. */
     mem_auto uint16_t *length = mem_zalloc((m->olds + 1) * width * sizeof *length);
     for (size_t i = m->olds; i--;)
         for (size_t k = m->news; k--;) {

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "history/replay/moment_fields.h"
 
-/* Of one object: a text such as "name" stands in thousands of fields. */
+/* The limit of open occurrences per object. A text such as "name" can occur in thousands of fields. */
 enum { OPEN_MAX = 100 };
 
 enum version_part { PART_NAME, PART_BODY, PART_STATUS, PART_CONDITION };
@@ -16,7 +16,8 @@ struct occurrence {
     enum value_form form;
     enum occurrence_end end;
     char *path, *keys, *who;
-    uint64_t from, seen, until; /* revisions; seen: the last one that had it */
+    /* The revisions at which the text appeared, was last seen, and at which the occurrence was closed. */
+    uint64_t from, seen, until;
     int64_t from_ms, until_ms;
     unsigned versions;
 };
@@ -153,9 +154,9 @@ void occurrences_lose(struct occurrences *all, const struct event *of)
     for (; h && h->open; h->open = h->open->next_open) h->open->end = END_GONE;
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
-/* What an erasure has to name, by the rules of endpoints/erase_endpoint.c. */
+/* Returns what an erasure must specify to remove this occurrence, following the rules in endpoints/erase_endpoint.c. */
 static const char *erasure_needed(const struct occurrence *o)
 {
     const struct kind *kind = o->holder->kind;

@@ -1,4 +1,5 @@
-/* Where a text stands in objects, and from when until when: made of their versions, each object's in their order. */
+/* Tracks in which fields of which objects a text occurs, and from when until when. The caller supplies the versions of
+ * each object in order. */
 #ifndef LOGSHIP_HISTORY_QUERY_SEARCH_OCCURRENCES_H
 #define LOGSHIP_HISTORY_QUERY_SEARCH_OCCURRENCES_H
 
@@ -6,38 +7,40 @@
 #include "history/query/search/value_match.h"
 #include "proto/record/record.h"
 
-/* What a change has made of an object. Parts that it leaves as they were are NULL. */
+/* An object version, as one change produced it. The parts that the change did not touch are NULL. */
 struct searched_version {
-    const struct event *event; /* its object, its type, its condition */
+    /* The event, which supplies the object's identity, the event type and any condition. */
+    const struct event *event;
     const struct doc *body, *status;
     uint64_t revision;
-    int64_t time_ms; /* 0: not known */
+    int64_t time_ms; /* The time of the change, or 0 if it is unknown. */
     struct str who;
 };
 
-struct holder { /* an object that has held the text */
+struct holder { /* An object that has contained the text. */
     char *key;
     const struct kind *kind;
-    struct str ns, name;     /* slices of the key */
-    struct occurrence *open; /* those that have not ended */
+    struct str ns, name;     /* These strings point into `key`. */
+    struct occurrence *open; /* The list of this object's occurrences that have not ended. */
 };
 
-struct occurrences { /* zeroed but for `matcher` at the beginning */
+struct occurrences { /* To initialize this struct, zero it and set up `matcher`. */
     struct value_matcher matcher;
     struct map by_key;
     struct holder **holders;
     size_t holder_count, holder_cap;
-    struct occurrence **items; /* in the order of their beginnings */
+    struct occurrence **items; /* All occurrences, in the order in which they started. */
     size_t count, cap;
     struct buf key;
 };
 
 void occurrences_add(struct occurrences *all, const struct searched_version *v);
-/* For a version behind those that are searched: it only says of open occurrences whether they end or go on. */
+/* Processes a version that is newer than the searched range. It only determines whether the object's open occurrences
+ * end or continue, and starts no new ones. */
 void occurrences_settle(struct occurrences *all, const struct searched_version *v);
-/* The object's next version is not known: its occurrences have ended, at some time. */
+/* Ends the object's open occurrences at an unknown time. It is used when the object's next version is not known. */
 void occurrences_lose(struct occurrences *all, const struct event *of);
-/* Those that are still open count as present. */
+/* Adds all occurrences to `out` as JSON. Those that are still open are reported as present. */
 void occurrences_put_json(const struct occurrences *all, struct record_list *out);
 void occurrences_free(struct occurrences *all);
 

@@ -20,9 +20,11 @@ struct search {
     struct occurrences found;
     uint64_t limit, end_ms;
     uint64_t versions, hidden, hidden_secrets;
-    /* The versions that are older than the log have no order of revisions, and are counted instead. */
+    /* Versions older than the log are not ordered by revision, so pages address them by count. These are the number to
+     * skip and the number seen so far. */
     uint64_t older_skipped, older_seen;
-    struct buf next; /* where the next page begins: a revision, or "older-" and such a number */
+    /* Where the next page starts: a revision, or "older-" followed by the number of older versions to skip. */
+    struct buf next;
     uint64_t next_revision;
 };
 
@@ -51,7 +53,7 @@ static int read_page(struct search *s, uint64_t *from)
     return rc;
 }
 
-/* A page has at least one version, so that every search ends. */
+/* A page covers at least one version, so that every search makes progress. */
 static bool page_is_full(const struct search *s)
 {
     return s->found.count >= s->limit || (s->versions + s->hidden && clock_now_ms() >= s->end_ms);
@@ -66,7 +68,8 @@ static bool may_search(struct search *s, const struct event *e)
     return may;
 }
 
-/* A new reference; NULL: its values are not for this client, or cannot be decrypted. */
+/* Returns a new reference to the Secret's decrypted body, or NULL if the client may not see its values or they cannot
+ * be decrypted. */
 static struct doc *secret_in_clear(struct search *s, const struct searched_version *v)
 {
     const struct event *e = v->event;
@@ -78,7 +81,7 @@ static struct doc *secret_in_clear(struct search *s, const struct searched_versi
     struct doc *clear = open ? doc_ref(open->body) : NULL;
     object_unref(open);
     object_unref(sealed);
-    /* That a Secret does not hold the text is something of its value, too. */
+    /* This counts as a read even without a match, because a miss also reveals something about the Secret's value. */
     if (clear && s->q->shows_secret) s->q->shows_secret(s->q, e, v->revision);
     return clear;
 }
@@ -95,7 +98,7 @@ static void search_version(struct search *s, struct searched_version v, bool set
     doc_unref(clear);
 }
 
-/* The status of ReplicasObserved has only the numbers that it changes. */
+/* The status of a ReplicasObserved event is ignored, because it holds only the counters that changed. */
 static struct searched_version version_of(const struct event *e, const struct txn *txn,
                                           uint64_t revision, int64_t time_ms)
 {
@@ -103,9 +106,10 @@ static struct searched_version version_of(const struct event *e, const struct tx
     return (struct searched_version){e, e->body, status, revision, time_ms, txn->user};
 }
 
-/* --- what is older than the log --- */
+/* --- versions older than the log --- */
 
-/* `last`: the state with which the log begins. */
+/* Searches one version that is older than the log. `last` means that it belongs to the base state, at which the log
+ * starts. */
 static void search_older(struct search *s, const struct object *o, int64_t time_ms, bool last)
 {
     const struct past_filter *f = &s->filter;
@@ -152,7 +156,8 @@ static int search_base_state(struct search *s, struct past_log *log)
     int rc = replay_open_for(&r, log->store, log->base_revision, log->left, &s->q->err);
     if (rc) return rc;
     struct world *w = replay_finish(r);
-    s->end_ms = clock_now_ms() + PAGE_MS; /* loading it must not use up every page */
+    /* The time to load the state must not use up every page. */
+    s->end_ms = clock_now_ms() + PAGE_MS;
     for (unsigned i = 0; i < w->kind_count && !s->next.len; i++) {
         const struct kind *kind = kind_at(i);
         struct actor *a = kind ? world_first(w, kind, NULL) : NULL;
@@ -198,7 +203,8 @@ static int search_log(struct search *s, struct past_log *log)
     return rc;
 }
 
-/* Whether what an object holds at the end of the page is present: its next versions tell. */
+/* Reads the object's later versions to find out whether the occurrences that are open at the end of the page are still
+ * present. */
 static int settle_holder(struct search *s, struct past_log *log, const struct holder *h,
                          uint64_t from)
 {
@@ -217,7 +223,7 @@ static int settle_holder(struct search *s, struct past_log *log, const struct ho
     return rc;
 }
 
-/* *behind: the first revision of the log that was not searched. */
+/* Searches one page, and sets *behind to the first revision of the log that was not searched. */
 static int search_page(struct search *s, struct past_log *log, uint64_t *behind)
 {
     uint64_t from = 0;

@@ -1,14 +1,15 @@
-/* "Where does this value stand, and where did it?": reads all versions of all objects, oldest first, page by page.
+/* The search query finds where a value occurs now and where it occurred earlier. It reads all versions of all objects,
+ * oldest first, one page at a time.
  *
- * No index knows values, since it would be one more copy of them. A page takes a second at most, so that other
- * questions get their turn. What the client may not read is not searched at all: even the number of finds would tell a
- * password. */
+ * Values are not indexed, because an index would be one more copy of them. A page takes at most one second, so that
+ * other queries can run. Objects that the client may not read are not searched at all, because even the number of
+ * matches could reveal a password. */
 #ifndef LOGSHIP_HISTORY_QUERY_SEARCH_SEARCH_H
 #define LOGSHIP_HISTORY_QUERY_SEARCH_SEARCH_H
 
 #include "history/query/question.h"
 
-/* The text comes in this header, in base64, since logs keep the query of a request. */
+/* The header that carries the search text, in base64. It is not a query parameter, because those end up in logs. */
 #define SEARCH_HEADER "Search-Text"
 
 int past_search(struct past_question *q, struct past_log *log);

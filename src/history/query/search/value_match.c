@@ -5,7 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Any bytes hold a shorter text now and then, so it is only looked for where base64 begins with a word. */
+/* A shorter text would match arbitrary bytes by chance, so it is searched only in base64 that starts at the beginning
+ * of a word. */
 enum { ANYWHERE_MIN = 6 };
 
 static void put_lowered(struct str text, struct buf *out)
@@ -33,7 +34,7 @@ void value_matcher_free(struct value_matcher *m)
 
 /* --- in a text --- */
 
-/* Of both alphabets, that for URLs too; -1: it is none. */
+/* Returns the value of a digit in the standard or the URL-safe base64 alphabet, or -1 for any other character. */
 static int base64_digit(char c)
 {
     if (c >= 'A' && c <= 'Z') return c - 'A';
@@ -42,7 +43,7 @@ static int base64_digit(char c)
     return c == '+' || c == '-' ? 62 : c == '/' || c == '_' ? 63 : -1;
 }
 
-/* The digits from `at` on. They go on in the next line, after its indentation. */
+/* Returns the run of base64 digits that starts at `at`. A run continues across line breaks and indentation. */
 static struct str run_at(struct str text, size_t at, size_t *digits)
 {
     size_t end = at;
@@ -57,7 +58,7 @@ static struct str run_at(struct str text, size_t at, size_t *digits)
     return (struct str){text.p + at, end - at};
 }
 
-/* Unlike base64_decode it takes any piece: without padding, and from any digit on. */
+/* Unlike base64_decode, this accepts any fragment: it needs no padding, and can start at any digit. */
 static void run_decode(struct str run, unsigned skipped, struct buf *out)
 {
     unsigned bits = 0, count = 0;
@@ -80,7 +81,8 @@ static void run_decode(struct str run, unsigned skipped, struct buf *out)
 
 static enum value_form find_below(struct value_matcher *m, struct str text, unsigned layer);
 
-/* A run may begin with a word or a path that is no part of the base64, and then its groups of four begin elsewhere. */
+/* A run may start with a word or a path that is not part of the base64, which shifts the groups of four digits. So all
+ * four alignments are tried. */
 static bool in_base64(struct value_matcher *m, struct str text, unsigned layer)
 {
     unsigned beginnings = m->sought.len < ANYWHERE_MIN ? 1 : 4;
@@ -119,7 +121,7 @@ static enum value_form in_scalar(struct value_matcher *m, struct mp v)
     return memmem(digits, (size_t)n, m->sought.data, m->sought.len) ? VALUE_PLAIN : VALUE_ABSENT;
 }
 
-/* Few documents have it, so paths are made in a second pass. */
+/* Checks quickly for any match. Few documents have one, so paths are built only in a second pass. */
 static bool in_document(struct value_matcher *m, struct mp document)
 {
     struct mp_cursor c = {document.raw.p, document.raw.p + document.raw.n};

@@ -1,15 +1,17 @@
-/* The objects as a log that lacks its beginning finds them: their creation is not in it. One thread. */
+/* Looks up objects in the state at which a truncated log starts. The log does not contain the creation of these
+ * objects. Only one thread may use a base_state. */
 #ifndef LOGSHIP_HISTORY_QUERY_STATES_BASE_STATE_H
 #define LOGSHIP_HISTORY_QUERY_STATES_BASE_STATE_H
 
 #include "history/index/past_log.h"
 
-/* Zeroed at the beginning. The state is loaded when the first object is asked for. */
+/* A zeroed struct is ready for use. The state is loaded when the first object is requested. */
 struct base_state {
     struct world *world;
 };
 
-/* *out: a reference, or NULL. E_GONE: the base keyframe was dropped meanwhile. */
+/* Sets *out to a new reference to the object, or to NULL if the base state does not have it. Returns E_GONE if the base
+ * keyframe has been dropped in the meantime. */
 int base_state_get(struct base_state *b, struct past_log *log, const struct kind *kind,
                    struct str ns, struct str name, struct object **out, struct error *err);
 void base_state_free(struct base_state *b);

@@ -9,8 +9,8 @@ struct object_state {
     char *key;
     size_t key_len;
     const struct kind *kind;
-    struct str ns, name;   /* slices of the key */
-    struct object *object; /* as it was at `revision`; NULL: it did not exist */
+    struct str ns, name;   /* These strings point into `key`. */
+    struct object *object; /* The object at `revision`, or NULL if it did not exist. */
     uint64_t revision;
 };
 
@@ -39,7 +39,7 @@ static int gather_event(void *ctx, const struct entry_head *head, const struct t
     return 0;
 }
 
-/* --- folding them --- */
+/* --- folding events --- */
 
 struct object *past_fold(struct object *before, const char *cluster, const struct past_event *p)
 {
@@ -103,7 +103,7 @@ static int state_advance(struct past_log *log, struct object_state *s, uint64_t 
     return rc;
 }
 
-/* The log has no creation of it. */
+/* Starts from the base state, for an object whose creation is not in the log. */
 static int state_from_base(struct object_states *all, struct object_state *s, uint64_t revision,
                            struct error *err)
 {
@@ -113,7 +113,7 @@ static int state_from_base(struct object_states *all, struct object_state *s, ui
     return state_advance(all->log, s, revision, err);
 }
 
-/* Goes back to the event that created the object, and folds it up to the revision. */
+/* Searches backward for the event that created the object, and folds from there up to the revision. */
 static int state_find(struct object_states *all, struct object_state *s, uint64_t revision,
                       struct error *err)
 {

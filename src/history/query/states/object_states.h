@@ -1,28 +1,31 @@
-/* States of single objects at any revision, folded from their own events only. One thread. */
+/* Rebuilds single objects at any revision by folding only their own events. Only one thread may use an
+ * object_states. */
 #ifndef LOGSHIP_HISTORY_QUERY_STATES_OBJECT_STATES_H
 #define LOGSHIP_HISTORY_QUERY_STATES_OBJECT_STATES_H
 
 #include "history/query/states/base_state.h"
 
-/* The states that one question has asked for. Zeroed but for `log` at the beginning. */
+/* Caches the object states that one query has requested. To initialize it, zero it and set `log`. */
 struct object_states {
     struct past_log *log;
-    struct map states; /* by object: struct object_state */
+    /* Maps each object's kind, namespace and name to its struct object_state. */
+    struct map states;
     struct base_state base;
 };
 
-/* What an event makes of its object, like the fold of the world: a new reference, or NULL. */
+/* Applies an event to one object, in the same way as the world's fold. Returns a new reference to the result, or NULL
+ * if the object does not exist afterward. */
 struct object *past_fold(struct object *before, const char *cluster, const struct past_event *p);
-/* Reads the next events of one object between these revisions, inclusive, and moves *from behind them; behind
- * `to`, there are no more. */
+/* Reads the next batch of one object's events between *from and `to`, inclusive, and advances *from past them. There
+ * are no more events once *from exceeds `to`. */
 int past_events_of(struct past_log *log, const struct kind *kind, struct str ns, struct str name,
                    uint64_t *from, uint64_t to, struct past_events *out, struct error *err);
 
-/* The object as the event `e` found it, and as it left it: references, or NULL where it does not exist.
- * Cheapest when an object's events are asked for in their order. */
+/* Sets *before and *after to new references to the object before and after the event `e`, or to NULL where it does not
+ * exist. It is cheapest to request an object's events in order. */
 int object_states_around(struct object_states *s, const struct past_event *e,
                          struct object **before, struct object **after, struct error *err);
-/* The object at this revision: a reference, or NULL. */
+/* Sets *out to a new reference to the object at this revision, or to NULL if it did not exist. */
 int object_states_at(struct object_states *s, const struct kind *kind, struct str ns,
                      struct str name, uint64_t revision, struct object **out, struct error *err);
 void object_states_free(struct object_states *s);

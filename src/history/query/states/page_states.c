@@ -4,33 +4,38 @@
 #include "history/index/past_index.h"
 #include "history/query/states/object_states.h"
 
-enum { RUN_BLOCKS = 16 }; /* reading a few blocks too many costs less than beginning anew */
+enum { RUN_BLOCKS = 16 }; /* Reading a few extra blocks costs less than starting a new read. */
 
-/* A change on the page, and what is read for it. */
+/* One change on the page, with the earlier events that are read for it. */
 struct step {
     const struct past_event *event;
     struct page_object *of;
-    struct step *previous;      /* the object's change before it on the page, or NULL */
-    struct past_events earlier; /* between these two, newest first, as far as they count */
-    uint64_t below;             /* only events before this revision are still to be read */
-    uint64_t block;             /* where to look for them next; NO_BLOCK: nothing is missing */
-    bool sure;                  /* the index has been asked for this block */
-    bool has_body, has_status;  /* of the state that the change found */
-    bool whole_life;            /* the change also shows what an object has from its other events */
+    struct step *previous; /* The object's previous change on the page, or NULL. */
+    /* The relevant events between `previous` and this change, newest first. */
+    struct past_events earlier;
+    uint64_t below; /* Only events before this revision remain to be read. */
+    uint64_t block; /* The next block to search, or NO_BLOCK if no events are missing. */
+    bool sure;      /* Whether `block` has been checked against the index. */
+    /* Whether the body and the status from before the change have been found. */
+    bool has_body, has_status;
+    /* Whether the change shows the whole object, including its node and deletion time. */
+    bool whole_life;
 };
 
 struct page_object {
     char *key;
-    struct step *last;        /* its newest change on the page */
-    struct past_events found; /* in the blocks that were read last */
-    struct object *now;       /* as the changes before `next` left it */
-    unsigned open,
-        incomplete; /* steps that miss events, and those that miss more than a creation */
+    struct step *last;        /* The object's newest change on the page. */
+    struct past_events found; /* The object's events in the blocks that were read last. */
+    /* The object after the changes that page_states_next has returned so far. */
+    struct object *now;
+    /* The number of steps that still need events, and of those that need more than the creation. */
+    unsigned open, incomplete;
 };
 
 struct page_states {
     struct past_log *log;
-    struct map objects; /* by kind, namespace and name: struct page_object */
+    /* Maps each object's kind, namespace and name to its struct page_object. */
+    struct map objects;
     struct step *steps;
     size_t count, next;
     struct buf key;
@@ -64,8 +69,8 @@ static bool is_complete(const struct step *s)
     return has_documents(s) && !s->whole_life;
 }
 
-/* Goes on at this block or before it. With body and status only the creation is missing, which gave the object its
- * uid. */
+/* Continues the step's search at or before this block. Once the body and the status are known, only the creation is
+ * needed, which determines the uid. */
 static void look_from(struct page_states *p, struct step *s, uint64_t block)
 {
     const struct event *e = &s->event->event;
@@ -75,13 +80,14 @@ static void look_from(struct page_states *p, struct step *s, uint64_t block)
     if (s->block != NO_BLOCK && s->block < first) s->block = NO_BLOCK;
 }
 
-/* Nothing that came before it can still be seen. */
+/* Returns whether the event makes all earlier events of the object irrelevant. */
 static bool is_begin(const struct event *e)
 {
     return e->type == EVENT_CREATED || e->type == EVENT_REMOVED;
 }
 
-/* True: the event counts. Behind body and status, only a pod's node and the time of a deletion can still be missing. */
+/* Returns whether the step needs this event. Once the body and the status are known, only a pod's node and the deletion
+ * time can still be missing. */
 static bool take_into_account(struct step *s, const struct event *e)
 {
     bool counts = is_begin(e) || !has_documents(s) ||
@@ -93,7 +99,8 @@ static bool take_into_account(struct step *s, const struct event *e)
     return counts;
 }
 
-/* Takes the events that the step misses, and finds out where there are more; `first`: of the blocks that were read. */
+/* Takes the events that the step needs, and finds the next block to search. `first` is the first of the blocks that
+ * were just read. */
 static void step_take(struct page_states *p, struct step *s, uint64_t first)
 {
     struct past_events *found = &s->of->found;
@@ -131,8 +138,8 @@ static int add_found(void *ctx, const struct entry_head *head, const struct txn 
     return 0;
 }
 
-/* The newest block that steps wait for; NO_BLOCK: none waits. The index is asked for all of them in one part of the log
- * before the next. */
+/* Returns the newest block that any step is waiting for, or NO_BLOCK if none is waiting. The index is queried for all
+ * steps in one part of the log before moving on to the next part. */
 static uint64_t newest_block(struct page_states *p)
 {
     for (;;) {
@@ -203,7 +210,7 @@ static void add_step(struct page_states *p, const struct past_event *e, uint64_t
     s->of->last = s;
 }
 
-/* The first blocks to look at, from the newest change to the oldest. */
+/* Chooses the first block to search for a step. It must be called from the newest change to the oldest. */
 static void begin_step(struct page_states *p, struct step *s, bool all)
 {
     enum event_type type = s->event->event.type;
@@ -213,7 +220,7 @@ static void begin_step(struct page_states *p, struct step *s, bool all)
     look_from(p, s, block_of(s->below - 1));
 }
 
-/* Objects whose creation is older than the log. */
+/* Loads the objects whose creation is older than the log from the base state. */
 static int read_base(struct page_states *p, struct error *err)
 {
     struct base_state base = {0};

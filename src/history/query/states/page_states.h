@@ -1,5 +1,6 @@
-/* The states around the changes of a page. Of each object only the events are read that its next change on the page
- * builds on, and each part of the log once for all objects. One thread. */
+/* Rebuilds the object before and after each change on a page of results. For each change it reads only the earlier
+ * events that the change builds on, and it reads each part of the log once for all objects. Only one thread may use a
+ * page_states. */
 #ifndef LOGSHIP_HISTORY_QUERY_STATES_PAGE_STATES_H
 #define LOGSHIP_HISTORY_QUERY_STATES_PAGE_STATES_H
 
@@ -7,14 +8,14 @@
 
 struct page_states;
 
-/* `events`: the changes in the order of their revisions, which must stay as long as the states. `all`: between the
- * first and the last of them, their objects have no other changes. */
+/* Reads the events that are needed for `events`, which lists the changes in revision order and must outlive the result.
+ * Set `all` if their objects have no other changes between the first and the last of them. */
 int page_states_read(struct page_states **out, struct past_log *log,
                      const struct past_event *const *events, size_t count, bool all,
                      struct error *err);
-/* The object as the next change of the list found it, and as it left it: references, or NULL where it does not exist.
- * Generations, and of objects that stay also nodes and the time of a deletion, are those that the page needs to tell
- * what was changed, and may else be missing. */
+/* Sets *before and *after to new references to the object before and after the next change in the list, or to NULL
+ * where it does not exist. The generation, and for an object that is not being deleted also the node and the deletion
+ * time, are only accurate enough to show what changed, and may be missing. */
 void page_states_next(struct page_states *p, struct object **before, struct object **after);
 void page_states_free(struct page_states *p);
 

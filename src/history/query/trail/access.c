@@ -1,4 +1,4 @@
-/* "Who opened a shell in the database? Who read this key?" */
+/* The access query lists recorded accesses, such as who opened a shell in a pod or read a Secret. */
 #include "base/clock.h"
 #include "history/query/kept_page.h"
 #include "history/query/trail/block_walk.h"
@@ -24,7 +24,7 @@ static bool is_of_workload(const struct past_filter *f, const struct access_reco
            (!f->name.n || str_eq(name, f->name));
 }
 
-/* A list of many Secrets has also the one that is asked for. */
+/* An access without a name, such as a list of Secrets, also covers the requested object. */
 static bool is_asked_for(const struct past_filter *f, const struct access_record *a,
                          struct mp caller)
 {
@@ -97,7 +97,7 @@ static void add_kept(void *ctx, const struct past_event *e)
     add_accesses(ctx, e, e->txn.caller.doc);
 }
 
-/* Those that --keep-past keeps longer than the log. */
+/* Adds the accesses that --keep-past retains from before the start of the log. */
 static int find_kept_accesses(struct past_question *q, struct access_page *p)
 {
     struct kept_page kept = {.q = q,

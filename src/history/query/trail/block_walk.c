@@ -4,7 +4,7 @@
 
 struct walked_term {
     past_term term;
-    uint64_t block; /* the next one that may hold it */
+    uint64_t block; /* The next block that may contain the term. */
     bool known;
 };
 

@@ -5,7 +5,8 @@ static struct str behind(struct str text, size_t n)
     return (struct str){text.p + n, text.n - n};
 }
 
-/* "carol read the past: secrets shop/a, shop/b: revision 7", "... secrets in shop: since revision 7" */
+/* Parses a message such as "carol read the past: secrets shop/a, shop/b: revision 7" or "... secrets in shop: since
+ * revision 7". */
 static void begin_past_read(struct recorded_accesses *it)
 {
     static const char words[] = " read the past: secrets ";

@@ -1,4 +1,5 @@
-/* "What did this person really do?": first the steps, then what was done with their credentials. */
+/* The trail query shows everything that one person did. It first finds the steps by which they obtained credentials,
+ * and then what was done with those credentials. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "history/query/describer.h"
@@ -18,12 +19,12 @@ struct trail {
     struct describer describer;
     struct permission_cache permissions;
     struct trail_steps steps;
-    uint64_t
-        skipped_from; /* steps between this revision and `since` were not looked for; 0: all were */
-    bool *visible;    /* of each step */
-    struct past_events events; /* of the page, newest first */
+    /* The search for steps skipped from this revision to `since`. It is 0 if nothing was skipped. */
+    uint64_t skipped_from;
+    bool *visible;             /* For each step, whether the client may see it. */
+    struct past_events events; /* The events of this page, newest first. */
     uint64_t limit, next, hidden;
-    int status; /* of looking for a Secret */
+    int status; /* The first error from looking up a Secret, or 0. */
 };
 
 static struct mp caller_of(struct trail *t, const struct txn *txn)
@@ -69,7 +70,8 @@ static int find_first_change(struct trail *t, struct past_log *log)
     return rc;
 }
 
-/* A credential may be much older than its use, and its record a little younger, so the whole log is read. */
+/* Reads the whole log, because a credential may be much older than its use, and may be recorded slightly after its
+ * use. */
 static int find_steps(struct trail *t, struct past_log *log)
 {
     struct block_walk walk = {log, log->first_revision, log->last_revision, .forwards = true};
@@ -98,7 +100,8 @@ static int find_steps(struct trail *t, struct past_log *log)
     return rc ? rc : t->status;
 }
 
-/* What follows from a hidden step would tell of it. The user's own certificate only loses its evidence. */
+/* Hides the steps that derive from a hidden step, because they would reveal it. The user's own first certificate stays
+ * visible, but without its evidence. */
 static void decide_visible(struct trail *t)
 {
     t->visible = mem_zalloc(t->steps.count * sizeof *t->visible);
@@ -202,7 +205,7 @@ static int find_user_actions(struct trail *t, struct past_log *log, uint64_t fro
     return rc;
 }
 
-/* The sentences of the changes, at the places of their events. */
+/* Writes the sentence for each change to `texts`, at the same position as its event. */
 static int describe_changes(struct trail *t, struct buf *texts)
 {
     mem_auto const struct past_event **forwards =

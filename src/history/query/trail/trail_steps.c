@@ -8,15 +8,15 @@
 
 #define ACCOUNT_PREFIX "system:serviceaccount:"
 
-/* Who did something that may become a step. */
+/* The author and time of an action that may become a step. */
 struct user_action {
     struct tie tie;
-    char *by; /* "admin as carol" */
+    char *by; /* The author, for example "admin as carol". */
     uint64_t revision;
     int64_t time_ms;
 };
 
-/* A request for a certificate, or a service account. */
+/* A CertificateSigningRequest or a service account that may lead to a step later. */
 struct noted_object {
     char *name;
     struct user_action made, approved;
@@ -33,7 +33,7 @@ static struct trail_step *step_at(const struct trail_steps *t, struct str creden
                                   uint64_t revision)
 {
     struct trail_step *s = map_get(&t->by_credential, credential.p, credential.n);
-    if (!str_starts(credential, "Secret=")) return s; /* the others are unique */
+    if (!str_starts(credential, "Secret=")) return s; /* Only Secret names can be reused. */
     while (s && s->revision > revision) s = s->earlier;
     return s && (!s->until || revision < s->until) ? s : NULL;
 }
@@ -68,7 +68,7 @@ struct tie trail_tie(const struct trail_steps *t, const struct txn *txn, struct 
     return (struct tie){s, s->certain && (!s->shared || revision < s->shared)};
 }
 
-/* `acting`: the user whose rights counted. Free its `by`. */
+/* `acting` is the user whose permissions applied. The caller frees `by` in the result. */
 static struct user_action user_action_of(const struct trail_steps *t, const struct past_event *e,
                                          struct mp caller, struct str acting)
 {
@@ -91,7 +91,8 @@ static void step_free(struct trail_step *s)
     mem_free(s);
 }
 
-/* Takes over the texts of `step`, whose `certain` says whether this step alone leaves no doubt. */
+/* Adds a step and takes ownership of its strings. step.certain says whether this step is certain on its own, regardless
+ * of the steps before it. */
 static void step_add(struct trail_steps *t, struct trail_step step, const struct user_action *d,
                      struct str ns, struct str name)
 {
@@ -133,7 +134,7 @@ static void noted_free(struct noted_object *n)
     mem_free(n);
 }
 
-/* Takes over the deed. */
+/* Takes ownership of `made`. */
 static void noted_add(struct map *all, struct str name, struct user_action made)
 {
     struct noted_object *n = mem_new(struct noted_object);
@@ -158,7 +159,7 @@ static char *account_user(struct str ns, struct str name)
     return mem_printf(ACCOUNT_PREFIX "%.*s:%.*s", STR_ARGS(ns), STR_ARGS(name));
 }
 
-/* True: nobody has had the user's name before this revision. */
+/* Returns whether nobody had the user's name before this revision, and if so records the revision. */
 static bool name_is_new(struct trail_steps *t, uint64_t revision)
 {
     bool new = !t->named_since || t->named_since > revision;
@@ -166,9 +167,9 @@ static bool name_is_new(struct trail_steps *t, uint64_t revision)
     return new;
 }
 
-/* --- tokens that were asked for --- */
+/* --- requested tokens --- */
 
-/* `known`: the record says who asked for this very token. */
+/* `known` means that the audit record says who requested this particular token. */
 static void take_token(struct trail_steps *t, const struct user_action *d, struct str ns,
                        struct str name, struct str id, bool known)
 {
@@ -187,8 +188,8 @@ static void take_token(struct trail_steps *t, const struct user_action *d, struc
     step_add(t, s, d, ns, name);
 }
 
-/* Earlier builds wrote one Event for several tokens, with the caller of the last one only:
- * "carol got tokens of the service account shop/ci: JTI=a, b". */
+/* Older versions wrote one Event for several tokens, with the caller of only the last one: "carol got tokens of the
+ * service account shop/ci: JTI=a, b". */
 static void take_shared_record(struct trail_steps *t, const struct user_action *d,
                                const struct past_event *e)
 {
@@ -210,7 +211,7 @@ static void take_shared_record(struct trail_steps *t, const struct user_action *
 
 /* --- token Secrets --- */
 
-/* Empty: it is no token Secret. */
+/* Returns the name of the Secret's service account, or an empty string if it is not a token Secret. */
 static struct str account_of_secret(const struct doc *body)
 {
     if (!mp_is(doc_path(body, "type"), "kubernetes.io/service-account-token"))
@@ -264,7 +265,8 @@ static void take_account(struct trail_steps *t, const struct past_event *e, stru
         mem_free(d.by);
 }
 
-/* Who makes an account and is the only one to read its token has minted it, in two steps. */
+/* A user who creates a service account and is the only one to read its token has in effect minted that token, so the
+ * step is certain. */
 static void take_secret_read(struct trail_steps *t, const struct user_action *d,
                              const struct access_record *a)
 {
@@ -302,8 +304,8 @@ static void take_record(struct trail_steps *t, const struct past_event *e, struc
 
 /* --- certificates --- */
 
-/* `signer`: the client that wrote the certificate into the request; empty: the masters. A client could have
- * copied any. */
+/* `signer` is the client that wrote the certificate into the request, or empty if the masters did. A client could have
+ * copied any certificate there, so its word is not proof. */
 static void take_certificate(struct trail_steps *t, const struct noted_object *r,
                              const struct tls_peer *holder, struct str signer)
 {
@@ -360,7 +362,7 @@ static void take_request(struct trail_steps *t, const struct past_event *e, stru
     noted_free(map_del(&t->requests, name.p, name.n));
 }
 
-/* --- all --- */
+/* --- entry points --- */
 
 bool trail_steps_want(const struct txn *txn, const struct event *e)
 {

@@ -12,8 +12,9 @@
 
 enum {
     OBJECTS_MAX = 200000,
-    RUN = 32,               /* blocks that are read at once */
-    FOLLOW_WITHIN = 131072, /* revisions from a deletion to the next one that follows from it */
+    RUN = 32, /* The number of blocks that are read in one go. */
+    /* The maximum number of revisions between a deletion and the next one that cascades from it. */
+    FOLLOW_WITHIN = 131072,
     ELSEWHERE_MS = 500,
 };
 
@@ -44,7 +45,8 @@ static bool is_deletion(const struct event *e)
     return e->type == EVENT_DELETING || e->type == EVENT_REMOVED;
 }
 
-/* Events are a journal, Leases are renewed by their holders, and IPAddresses follow their Services. */
+/* Returns whether the event is a write that an undo can revert. Events are only a journal, Leases are renewed by their
+ * holders, and IPAddresses follow their Services, so these are excluded. */
 static bool is_write(const struct txn *txn, const struct event *e)
 {
     return (e->type == EVENT_CREATED || e->type == EVENT_UPDATED || is_deletion(e)) &&
@@ -64,7 +66,7 @@ static bool is_wanted_anywhere(struct undo_selection *s, const struct txn *txn,
     return s->users.n ? is_by_one_of(s, s->users, txn) : undo_is_by_person(s, txn, e);
 }
 
-/* A namespace belongs to itself. */
+/* A Namespace object counts as being inside its own namespace. */
 static bool is_in_place(const struct past_filter *f, const struct event *e)
 {
     return !f->ns.n || str_eq(e->kind == kind_namespace ? e->name : e->ns, f->ns);
@@ -89,9 +91,10 @@ struct scan {
     struct undo_selection *selection;
     void (*see)(struct scan *scan, const struct txn *txn, uint64_t revision, const struct event *e);
     uint64_t first_deletion;
-    struct map deletions; /* by revision: those that can have followers */
-    struct map emptied;   /* by namespace, or by key of a kind */
-    uint64_t horizon;     /* followers are expected up to here */
+    struct map deletions; /* The revisions of the deletions that can cascade. */
+    /* The names of the namespaces and CRDs whose contents are being deleted. */
+    struct map emptied;
+    uint64_t horizon; /* Cascading deletions are expected up to this revision. */
     const struct undo_object *container;
     bool found;
 };
@@ -110,7 +113,7 @@ int undo_refuse_size(struct past_question *q)
                      "a shorter time");
 }
 
-/* Only range and terms of the filter count. */
+/* Scans the filter's range using its index terms. The filter's other conditions are not applied. */
 static int scan_log(struct scan *scan, const struct past_filter *f, uint64_t end_ms)
 {
     struct undo_selection *s = scan->selection;
@@ -128,13 +131,14 @@ static int scan_log(struct scan *scan, const struct past_filter *f, uint64_t end
     return rc;
 }
 
-/* The same, where the index has changes of the users. */
+/* Works like scan_log, but reads only the blocks that the index lists for the selected users. */
 static int scan_users(struct scan *scan, struct past_filter f, uint64_t end_ms)
 {
     struct str users = scan->selection->users;
     past_term *term = &f.terms[f.term_count++];
     *term = users.n ? term_of_user(users) : term_of_people();
-    if (users.n && memchr(users.p, ',', users.n)) f.term_count--; /* several names are no term */
+    /* A list of several users has no index term. */
+    if (users.n && memchr(users.p, ',', users.n)) f.term_count--;
     return scan_log(scan, &f, end_ms);
 }
 
@@ -186,7 +190,7 @@ static void see_follower(struct scan *scan, const struct txn *txn, uint64_t revi
     bool contained = by_cluster && ((e->ns.n && map_get(&scan->emptied, e->ns.p, e->ns.n)) ||
                                     map_get(&scan->emptied, e->kind->key, strlen(e->kind->key)));
     bool caused = e->kind != kind_pod && map_get(&scan->deletions, &txn->cause, sizeof txn->cause);
-    /* A namespace's name has no dot, and that of a definition has one. */
+    /* Namespaces and CRDs can share one map, because only the name of a CRD contains a dot. */
     bool container = e->kind == kind_namespace || e->kind == kind_crd;
     if (container && e->type == EVENT_REMOVED) map_del(&scan->emptied, e->name.p, e->name.n);
     if (!direct && !contained && !caused) return;
@@ -242,8 +246,9 @@ static bool may_be_remade(const struct undo_object *o)
     return !o->written && (!o->direct || o->kind == kind_pod);
 }
 
-/* A namespace takes thousands of pods with it, which their controllers make anew. One pass over the log finds that out
- * for all of them, where their stories would take a pass each. */
+/* Removes the deleted objects that their controllers will recreate, such as the thousands of pods of a deleted
+ * namespace. One pass over the log decides this for all of them, whereas reading each object's history would take one
+ * pass each. */
 static int drop_remade(struct undo_selection *s)
 {
     mem_auto struct past_event *events = mem_zalloc((s->count + 1) * sizeof *events);
@@ -254,7 +259,7 @@ static int drop_remade(struct undo_selection *s)
     qsort(s->objects, s->count, sizeof(struct undo_object *), by_first);
     for (size_t i = 0; i < s->count; i++) {
         const struct undo_object *o = s->objects[i];
-        /* Before an update only the body is looked for. */
+        /* Posing as an update keeps the search short, because only the previous body is needed. */
         events[i].event = (struct event){EVENT_UPDATED, o->kind, o->ns, .name = o->name};
         events[i].revision = o->first;
         if (may_be_remade(o)) asked[count++] = &events[i];

@@ -1,8 +1,8 @@
-/* Which changes an undo takes back, and of which objects.
+/* Selects the changes that an undo reverts, and the objects that they affect.
  *
- * They are the changes of the named users, or else of people and their programs, in the question's range. To them
- * belong the deletions that followed from theirs: of what was in a namespace, of the objects of a definition, and of
- * what had a deleted owner. One thread. */
+ * These are the changes in the query's range that the named users made or, if no users are named, that people and their
+ * programs made. The selection includes the deletions that cascaded from them: the contents of a namespace, the custom
+ * resources of a CRD, and the dependents of a deleted owner. Only one thread may use a selection. */
 #ifndef LOGSHIP_HISTORY_QUERY_UNDO_SELECTION_H
 #define LOGSHIP_HISTORY_QUERY_UNDO_SELECTION_H
 
@@ -12,24 +12,27 @@
 struct undo_object {
     const struct kind *kind;
     struct str ns, name;
-    uint64_t first; /* the revision of its first change that is taken back */
-    bool direct;    /* else it only went with another object */
-    bool written;   /* it was created or changed, not only deleted */
-    bool contained; /* it went with its namespace or definition */
-    bool hidden;    /* the client may not list it */
+    uint64_t first; /* The revision of the object's first reverted change. */
+    bool direct;    /* False if the object was only deleted along with another object. */
+    bool written;   /* Whether the object was created or updated, and not only deleted. */
+    bool contained; /* Whether the object was deleted along with its namespace or CRD. */
+    bool hidden;    /* Whether the client lacks permission to list the object. */
 };
 
 struct undo_selection {
     struct past_question *q;
-    struct past_filter filter; /* without users */
-    struct str users;          /* separated by commas; empty: people */
-    struct str spared;         /* the same: users whose changes stay */
+    struct past_filter filter; /* The query's filter, without the condition on users. */
+    /* The users whose changes are reverted, separated by commas. Empty means all people. */
+    struct str users;
+    struct str spared; /* The users whose changes are not reverted, separated by commas. */
     struct caller_finder callers;
-    struct undo_object **objects; /* by kind, namespace and name */
+    /* The selected objects, sorted by kind, namespace and name. */
+    struct undo_object **objects;
     size_t count;
-    size_t remade; /* deleted pods that are not among them, since their controllers make new ones */
-    size_t
-        elsewhere; /* changes that only the filter's namespace leaves out, as far as they are found quickly */
+    /* The number of deleted pods that are not selected, because their controllers replace them. */
+    size_t remade;
+    /* The number of changes that only the namespace filter excludes, as far as a quick search finds them. */
+    size_t elsewhere;
     struct map by_name, followers;
     struct arena *memory;
 };
@@ -38,11 +41,12 @@ int undo_select(struct undo_selection *s, struct past_question *q, struct past_l
 bool undo_takes_back(struct undo_selection *s, const struct txn *txn, uint64_t revision,
                      const struct event *e);
 bool undo_is_by_person(struct undo_selection *s, const struct txn *txn, const struct event *e);
-/* Of a namespace or a definition that was created at this revision: would its deletion take anything with it but
- * what is taken back? */
+/* For a namespace or CRD that was created at revision `created`, sets *out to whether deleting it would also delete
+ * anything that the undo does not revert. */
 int undo_holds_more(struct undo_selection *s, const struct undo_object *o, uint64_t created,
                     bool *out);
 void undo_selection_free(struct undo_selection *s);
-int undo_refuse_size(struct past_question *q); /* E_TOOBIG */
+/* Sets and returns the E_TOOBIG error for an undo that covers too many changes. */
+int undo_refuse_size(struct past_question *q);
 
 #endif

@@ -1,6 +1,6 @@
-/* "What would take these changes back?": for each object what it is now, what it is to become, and what stays because
- * others have changed it since (history/versions/revert.h). Nothing is changed here: clients carry the plan out by ordinary
- * requests, with their own rights. */
+/* The undo query plans how to revert a set of changes. For each object it returns the current version, the desired
+ * version, and the fields that stay because others have changed them since (history/versions/revert.h). The query
+ * changes nothing. Clients apply the plan with ordinary requests, under their own permissions. */
 #include "base/mem.h"
 #include "history/query/cause.h"
 #include "history/query/change_json.h"
@@ -20,20 +20,23 @@ struct planning {
     size_t hidden;
 };
 
-/* One object, from its first change that is taken back until now. */
+/* The history of one object, from its first reverted change until now. */
 struct story {
     struct planning *planning;
     const struct undo_object *object;
     struct past_form form;
     struct revert revert;
-    struct object *state;        /* also while it is being deleted */
-    struct object *first, *last; /* the oldest and the newest version that lived */
-    struct buf now, wanted;      /* manifests; empty: there is no object, or it is being deleted */
+    struct object *state; /* The current version of the object, even if it is being deleted. */
+    /* The oldest and the newest version that was not being deleted. */
+    struct object *first, *last;
+    /* The current and the desired manifest. Each is empty if the object is absent or being deleted. */
+    struct buf now, wanted;
     bool existed, erased;
-    const char *reason; /* why it is left out */
-    bool on_purpose;    /* else it cannot be taken back */
+    const char *reason; /* Why the object is skipped, or NULL if it is not. */
+    /* Whether the object is skipped as a precaution, and not because it cannot be reverted. */
+    bool on_purpose;
     struct record_list authors, stays;
-    struct buf names; /* of the authors, each between newlines */
+    struct buf names; /* The names of the authors, each enclosed in newlines. */
     int rc;
 };
 
@@ -42,13 +45,13 @@ static bool lives(const struct object *o)
     return o && !o->deleted_s;
 }
 
-/* ---- its changes */
+/* ---- an object's changes */
 
 static int put_version(struct story *s, struct object *o, struct buf *out)
 {
     if (!lives(o)) return 0;
     int rc = s->first ? 0 : past_form_open(&s->form, s->planning->q, &s->planning->states, o);
-    /* The client writes in this version, so the cluster must serve it. */
+    /* The client writes the object in this API version, so the cluster must serve it. */
     if (!o->id->kind->custom) s->form.version = legacy_behavior_safe_version(o->id->kind);
     if (!s->first) s->first = object_ref(o);
     object_unref(s->last);
@@ -57,7 +60,8 @@ static int put_version(struct story *s, struct object *o, struct buf *out)
     s->erased |= past_version_is_erased(o);
     if (!past_form_fits(&s->form, o))
         s->reason = "it was stored in several versions of its kind, or in one that is gone";
-    struct object unbound = {.id = o->id, .body = o->body}; /* no pod can leave its node */
+    /* The node is omitted, because a pod cannot be unbound. */
+    struct object unbound = {.id = o->id, .body = o->body};
     if (!rc && past_form_put_manifest(&s->form, &unbound, out, NULL))
         s->reason = "it was encrypted with a key that the masters no longer have";
     return rc;
@@ -121,7 +125,7 @@ static int read_story(struct story *s)
     return rc;
 }
 
-/* ---- what becomes of it */
+/* ---- deciding an object's desired state */
 
 static void note_stay(void *ctx, struct str path, uint64_t revision)
 {
@@ -138,7 +142,8 @@ static void note_stay(void *ctx, struct str path, uint64_t revision)
     past_events_clear(&by);
 }
 
-/* kubectl's copy of a manifest follows the fields, but is no reason for a change. */
+/* Ignores kubectl's last-applied-configuration annotation. It is reverted along with the other fields, but is not on
+ * its own a reason for a write. */
 static bool is_as_wanted(const struct story *s)
 {
     buf_auto struct buf now = BUF_INIT, wanted = BUF_INIT;
@@ -156,7 +161,7 @@ static void drop_values(struct buf *secret)
     record_write(secret, FIELD_EDIT(NULL, mp_read_buf(&whole), FIELD_REMOVED("data")));
 }
 
-/* Values are in the answer only if they are to be written. */
+/* The response includes a Secret's values only if they have to be written. */
 static void guard_secret(struct story *s)
 {
     const struct undo_object *o = s->object;
@@ -194,7 +199,8 @@ static int decide(struct story *s)
     return !s->wanted.len && (kind == kind_namespace || kind == kind_crd) ? guard_container(s) : 0;
 }
 
-/* What went because of another object and had no owner, such as a volume that was reclaimed, was no part of it. */
+/* An object without an owner that was deleted because of another object, such as a reclaimed volume, was not part of
+ * that object and is not restored. */
 static bool is_of_interest(const struct story *s)
 {
     const struct undo_object *o = s->object;
@@ -202,7 +208,8 @@ static bool is_of_interest(const struct story *s)
     return o->direct || o->contained || doc_path(s->first->body, "metadata.ownerReferences").count;
 }
 
-/* A client needs the old uid for references of other objects, and the status to tell whether it had ended. */
+/* Appends the desired manifest. The client needs the old uid to fix references from other objects, and the status to
+ * see whether the object had already finished. */
 static void put_wanted(const struct story *s, struct buf *out)
 {
     struct mp wanted = mp_read_buf(&s->wanted);
@@ -247,7 +254,8 @@ static int plan_object(struct planning *p, const struct undo_object *o)
 {
     struct story s = {.planning = p, .object = o};
     int rc = read_story(&s);
-    if (!rc && o->hidden && !s.reason) /* it is only counted, so no right is asked for */
+    /* A hidden object is only counted, so it needs no permission checks. */
+    if (!rc && o->hidden && !s.reason)
         revert_finish(&s.revert, mp_read_buf(&s.now), &s.wanted, note_stay, &s);
     else if (!rc)
         rc = decide(&s);

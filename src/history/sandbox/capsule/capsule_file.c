@@ -1,11 +1,12 @@
-/* A capsule as bytes. They come from other people, so all is checked that a master takes for granted in its log. */
+/* Encodes and decodes capsule files. These files come from other people, so reading validates everything that a master
+ * takes for granted in its own log. */
 #include "history/sandbox/capsule/capsule.h"
 
 #include "proto/record/layout.h"
 
 #define MAGIC "logship capsule\n"
 enum { CAPSULE_FORMAT = 1 };
-static const int64_t TIME_MS_MAX = INT64_C(253402300799999); /* the end of the year 9999 */
+static const int64_t TIME_MS_MAX = INT64_C(253402300799999); /* The end of the year 9999. */
 
 struct capsule_form {
     uint64_t format, revision;
@@ -146,7 +147,8 @@ static int read_form(struct str packed, struct capsule **out, struct error *err)
         !*form.head.ns || !is_time_ms(form.head.from_ms) || !is_time_ms(form.head.until_ms) ||
         form.state.type != MP_ARRAY || form.log.type != MP_ARRAY)
         return error_set(err, E_CORRUPT, "its description is wrong");
-    for (const char *p = form.head.ns; *p; p++) /* it is printed */
+    /* The namespace is printed, so it must be printable. */
+    for (const char *p = form.head.ns; *p; p++)
         if (*p <= ' ' || *p > '~') return error_set(err, E_CORRUPT, "its namespace is wrong");
     uid_text(&id, cluster);
     struct capsule *c = capsule_new(&form.head, cluster, form.revision);

@@ -14,7 +14,8 @@ struct new_uid {
     char before[UID_TEXT], after[UID_TEXT];
 };
 
-/* Only definitions of kinds that the namespace has are in the capsule, in its state, as they were last. */
+/* A CRD is included only if the namespace has custom resources of its kind. Its last version is put into the capsule's
+ * starting state. */
 struct definition_use {
     struct object *last;
     bool used;
@@ -23,18 +24,19 @@ struct definition_use {
 struct extract {
     struct extract_options options;
     struct capsule *c;
-    char original[UID_TEXT]; /* the cluster's id */
-    bool *needed;            /* by the index of a built-in kind without namespace */
-    bool exists;             /* the namespace, at some time */
+    char original[UID_TEXT]; /* The ID of the source cluster. */
+    /* For each built-in kind index, whether this cluster-scoped kind is included. */
+    bool *needed;
+    bool exists; /* Whether the namespace existed at any time in the period. */
     struct arena *arena;
-    struct map uids;        /* struct new_uid, by `before` */
-    struct map volumes;     /* names of the PersistentVolumes that the namespace claims */
-    struct map definitions; /* struct definition_use, by name */
-    struct buf revisions;   /* uint64_t: the original one of each event */
-    uint64_t made_up;       /* objects */
+    struct map uids;        /* Maps each original uid to its struct new_uid. */
+    struct map volumes;     /* The names of the PersistentVolumes that the namespace claims. */
+    struct map definitions; /* Maps each CRD's name to its struct definition_use. */
+    struct buf revisions;   /* An array of uint64_t with the original revision of each event. */
+    uint64_t made_up;       /* The number of placeholder objects created so far. */
 };
 
-/* What decides whether the objects of a namespace are admitted, and where its pods run. */
+/* The cluster-scoped kinds that determine whether a namespace's objects are admitted, and where its pods run. */
 static const char *const needed_kinds[] = {
     "namespaces",
     "nodes",
@@ -52,7 +54,7 @@ static const char *const needed_kinds[] = {
     "validatingadmissionpolicybindings.admissionregistration.k8s.io",
 };
 
-/* --- what is in it --- */
+/* --- what the capsule includes --- */
 
 static bool extract_may(const struct extract *x, const struct kind *kind)
 {
@@ -103,7 +105,7 @@ static void extract_follow_definition(struct extract *x, const struct entry_head
 
 /* --- documents --- */
 
-/* In place: all uids are equally long. */
+/* Replaces the uids in place, which works because all uids have the same length. */
 static void extract_renew_uids(const struct extract *x, char *bytes, size_t n)
 {
     enum { LENGTH = UID_TEXT - 1 };
@@ -140,7 +142,7 @@ static struct doc *extract_body(const struct extract *x, const struct kind *kind
                                     FIELD_COPY("ownerReferences", metadata),
                                     FIELD_COPY("finalizers", metadata)),
                           FIELD_COPY("type", all));
-    /* Discovery and OpenAPI tell everybody this much. */
+    /* Discovery and OpenAPI already reveal this much of a CRD to everyone. */
     if (body && kind == kind_crd && !extract_may(x, kind))
         less = RECORD_DOC(FIELD_MAP("metadata", FIELD_NONE),
                           FIELD_EDIT("spec", mp_get(all, "spec"),
@@ -150,7 +152,7 @@ static struct doc *extract_body(const struct extract *x, const struct kind *kind
     return less;
 }
 
-/* --- in place of what is hidden, and cannot be missing --- */
+/* --- placeholders for required objects that are hidden --- */
 
 static void extract_make_up(struct extract *x, const struct kind *kind, struct str name,
                             struct doc *body, struct doc *status)
@@ -164,7 +166,7 @@ static void extract_make_up(struct extract *x, const struct kind *kind, struct s
     ident_unref(id);
 }
 
-/* The pod names its node. */
+/* Creates a placeholder for a hidden Node. Its name is no secret, because the pod shows it. */
 static void extract_need_node(struct extract *x, struct str name)
 {
     if (!name.n || extract_may(x, kind_node) || world_get(x->c->state, kind_node, NULL, name))
@@ -253,7 +255,8 @@ static int revision_order(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* A cause that is not in the capsule stands before its log: the event is still no request of a client. */
+/* Renumbers a cause. One that is not in the capsule maps to the revision before the capsule's log, so that the event
+ * does not look like a client request. */
 static uint64_t extract_cause(const struct extract *x, uint64_t cause)
 {
     const uint64_t *all = (const uint64_t *)x->revisions.data, before = x->c->state->revision;
@@ -302,7 +305,7 @@ int extract_event(void *ctx, const struct entry_head *head, const struct txn *tx
     }
     if (e.kind == kind_pv && !map_get(&x->volumes, e.name.p, e.name.n)) {
         if (!extract_takes_volume(x, e.name, e.body)) return 0;
-        e.type = EVENT_CREATED; /* here, a volume begins when it is claimed */
+        e.type = EVENT_CREATED; /* In a capsule, a volume starts to exist when it is claimed. */
     }
     if (e.kind == kind_pv && e.type == EVENT_REMOVED) map_del(&x->volumes, e.name.p, e.name.n);
     if (!extract_may(x, e.kind)) {

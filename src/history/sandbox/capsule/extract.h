@@ -1,8 +1,8 @@
-/* Makes a capsule of a cluster's log: the objects of one namespace, and those of the cluster that they depend on, as
- * far as the asker may list them. What is hidden is counted.
+/* Builds a capsule from a cluster's log. It contains the objects of one namespace and the cluster-scoped objects that
+ * they depend on, as far as the requester may list them. Hidden objects and changes are counted.
  *
- * Revisions are numbered anew, without gaps. The uid of an object follows from the revision that created it, so those
- * that were created in that time get other uids, also where they are referred to. */
+ * Revisions are renumbered without gaps. An object's uid is derived from the revision that created it, so objects
+ * created during the period get new uids, and references to them are updated. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_EXTRACT_H
 #define LOGSHIP_HISTORY_SANDBOX_CAPSULE_EXTRACT_H
 
@@ -10,23 +10,26 @@
 
 struct extract_options {
     const char *ns;
-    bool secret_names; /* Secrets are in it, without data and annotations. Else they are not */
-    /* By the index of a kind: the asker may list it, in this namespace if it has one. NULL: everything. */
+    bool secret_names; /* Whether to include Secrets, without their data and annotations. */
+    /* For each kind index, whether the requester may list that kind (in this namespace, if the kind is namespaced).
+     * NULL allows everything. */
     const bool *may_list;
-    unsigned kinds; /* of may_list; later ones are hidden */
+    unsigned kinds; /* The length of may_list. Kinds beyond it are hidden. */
 };
 
-/* Pure. `then`: the cluster at the beginning; it is not kept. `cluster`: a new id. */
+/* extract_begin starts an extraction, and does no I/O. `then` is the cluster's state at the start of the period, and is
+ * not retained. `cluster` is a new cluster ID for the capsule. */
 struct extract;
 struct extract *extract_begin(const struct extract_options *options, struct world *then,
                               const struct capsule_head *head, const char *cluster);
-/* For entry_find, with the extract as ctx. E_TOOBIG: it has outgrown CAPSULE_BYTES_MAX. */
+/* These are the callbacks for entry_find, with the extract as `ctx`. extract_event returns E_TOOBIG once the capsule
+ * exceeds CAPSULE_BYTES_MAX. */
 entry_wants_fn extract_wants;
 entry_event_fn extract_event;
-/* Frees the extract. NULL: there was no such namespace in that time. */
+/* Frees the extract and returns the capsule, or NULL if the namespace did not exist during the period. */
 struct capsule *extract_finish(struct extract *x);
 
-/* All of these steps for a period of a log. */
+/* extract_period runs all steps of an extraction for one period of a log. */
 struct period;
 int extract_period(const struct extract_options *options, const struct period *period,
                    struct capsule **out, struct error *err);

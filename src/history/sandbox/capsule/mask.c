@@ -8,7 +8,8 @@
 
 struct masking {
     struct stand_ins *stand_ins;
-    struct capsule *to; /* NULL: it only learns */
+    /* The masked capsule, or NULL during the first pass, which only learns names. */
+    struct capsule *to;
 };
 
 static struct str masked_text(const struct masking *m, struct str text, struct buf *own)
@@ -18,7 +19,7 @@ static struct str masked_text(const struct masking *m, struct str text, struct b
     return buf_str(own);
 }
 
-/* The name of a definition, and what it says, make a kind: they stay. */
+/* The name and the spec of a CRD define a kind, so they are not masked. */
 static struct str masked_name(const struct masking *m, const struct kind *kind, struct str name,
                               struct buf *own)
 {

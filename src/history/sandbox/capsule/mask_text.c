@@ -21,7 +21,7 @@ static struct str after(struct str text, size_t n)
     return (struct str){text.p + n, text.n - n};
 }
 
-/* How many letters, digits and bytes of `more` the text begins with. */
+/* Returns the length of the leading run of letters, digits and characters in `more`. */
 static size_t run_of(struct str text, const char *more, size_t most)
 {
     size_t n = 0;
@@ -45,7 +45,7 @@ static size_t span_until(struct str text, const char *ends)
 
 /* --- names --- */
 
-/* The words of a name in lower case, each after a "_": "_db_password" of dbPassword2. */
+/* Returns the words of a name in lowercase, each preceded by "_". For example, dbPassword2 becomes "_db_password". */
 static struct str name_words(struct str name, char space[2 * NAME_MAX_BYTES + 1])
 {
     size_t n = 0;
@@ -81,7 +81,7 @@ bool mask_names_credential(struct str name)
     struct str words = name_words(name, space);
     if (ends_with_any(words, credentials)) return true;
     if (strstr(space, "password")) return !ends_with_any(words, places);
-    /* SIGNING_KEY and tls.key, but neither key nor topologyKey */
+    /* This matches SIGNING_KEY and tls.key, but neither key nor topologyKey. */
     return name.n > 4 && is_one_of(name.p[name.n - 4], "_-.") && str_ends(words, "_key");
 }
 
@@ -111,7 +111,7 @@ void mask_credential(struct stand_ins *s, struct str value, struct buf *out)
     stand_in_put(s, STAND_IN_CREDENTIAL, value, out);
 }
 
-/* --- at the beginning of a word. Each appends a stand-in and returns how many bytes it is for, or 0 --- */
+/* --- matchers at the start of a word: each appends a placeholder and returns the bytes consumed, or 0 --- */
 
 static size_t take_private_key(struct stand_ins *s, struct str text, struct buf *out)
 {
@@ -127,7 +127,7 @@ static size_t take_private_key(struct stand_ins *s, struct str text, struct buf 
     return n;
 }
 
-/* JSON web tokens, and the keys of AWS, GitHub, GitLab, Slack, Stripe, Google, Vault, npm and others. */
+/* Matches JSON Web Tokens, and the keys of AWS, GitHub, GitLab, Slack, Stripe, Google, Vault, npm and others. */
 static size_t take_token(struct stand_ins *s, struct str text, struct buf *out)
 {
     static const char *const prefixes[] = {
@@ -167,7 +167,7 @@ static size_t take_email(struct stand_ins *s, struct str text, struct buf *out)
     return n;
 }
 
-/* It is the address of no single machine. */
+/* Returns whether the address starts a CIDR range that is too large to identify a single machine. */
 static bool is_network(struct str text, size_t n, struct ip ip)
 {
     struct ip_range range;
@@ -197,9 +197,9 @@ static size_t take_address(struct stand_ins *s, struct str text, struct buf *out
     return n;
 }
 
-/* --- behind a word --- */
+/* --- matchers after a word --- */
 
-/* "://user:password@" */
+/* Matches the "://user:password@" part of a URL. */
 static size_t take_userinfo(struct stand_ins *s, struct str text, struct buf *out)
 {
     size_t at = 0;
@@ -220,7 +220,7 @@ static size_t take_userinfo(struct stand_ins *s, struct str text, struct buf *ou
     return at + 1;
 }
 
-/* The lines after a "|" or ">" of YAML that are indented further than its key. */
+/* Returns the length of a YAML block scalar: the lines after "|" or ">" that are indented more than its key. */
 static size_t block_length(struct str text, size_t indent)
 {
     size_t n = span_until(text, "\n");
@@ -229,7 +229,8 @@ static size_t block_length(struct str text, size_t indent)
     return n;
 }
 
-/* Where a value ends that has no quotes. `indent`: of a key that begins its line, else SIZE_MAX. */
+/* Returns the length of an unquoted value. `indent` is the key's indentation if the key starts its line, and otherwise
+ * SIZE_MAX. */
 static size_t value_length(struct str value, char separator, size_t indent)
 {
     if (separator == '>') return span_until(value, "<");
@@ -248,7 +249,7 @@ static size_t quoted_length(struct str value, char quote)
     return n;
 }
 
-/* password=x, "password": "x", --password x, <password>x. `at`: where the separator stands in the whole text. */
+/* Matches password=x, "password": "x", --password x and <password>x. `at` is the position of the separator in `all`. */
 static size_t take_assigned(struct stand_ins *s, struct str all, size_t at, struct buf *out)
 {
     char separator = all.p[at];

@@ -1,16 +1,20 @@
-/* Finds people, addresses and credentials in free text. docs/reference/capsule-masking.md lists the rules. Pure; linear in the text. */
+/* Finds and masks people, addresses and credentials in free text. docs/reference/capsule-masking.md lists the rules.
+ * These functions do no I/O, and take time linear in the length of the text. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_TEXT_H
 #define LOGSHIP_HISTORY_SANDBOX_CAPSULE_MASK_TEXT_H
 
 #include "history/sandbox/capsule/stand_ins.h"
 
-/* Appends the text with stand-ins. */
+/* Appends the text, with each sensitive part replaced by its placeholder. */
 void mask_text(struct stand_ins *s, struct str text, struct buf *out);
-/* Appends the stand-in of a value that is known to be a credential. What cannot be one stays: "true", "$(NAME)". */
+/* Appends the placeholder for a value that is known to be a credential. Values that cannot be one, such as "true" or
+ * "$(NAME)", are appended unchanged. */
 void mask_credential(struct stand_ins *s, struct str value, struct buf *out);
 
-/* What the name of a key, variable or option says of its value. */
-bool mask_names_credential(struct str name); /* DB_PASSWORD, apiKey, --token */
-bool mask_names_person(struct str name);     /* owner, created-by, userName */
+/* These return whether the name of a key, variable or option suggests that its value is sensitive. */
+/* Matches names such as DB_PASSWORD, apiKey and --token. */
+bool mask_names_credential(struct str name);
+/* Matches names such as owner, created-by and userName. */
+bool mask_names_person(struct str name);
 
 #endif

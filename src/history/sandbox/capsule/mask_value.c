@@ -7,26 +7,28 @@
 
 enum meaning {
     MEANS_TEXT,
-    MEANS_TYPE,   /* the name of a kind or an API group, which is in the log's events as well */
-    MEANS_USER,   /* somebody who acts in the cluster */
-    MEANS_PERSON, /* by the name of its key. It may also be the account of a database, say */
+    /* The name of a kind or an API group. It stays, because the log's events have it too. */
+    MEANS_TYPE,
+    MEANS_USER, /* A user who acts in the cluster. */
+    /* A person, judging by the key's name. It could also be a database account, for example. */
+    MEANS_PERSON,
     MEANS_GROUP,
     MEANS_PROGRAM,
     MEANS_CREDENTIAL,
     MEANS_BINARY,
-    MEANS_CLIENT,      /* its address */
-    MEANS_OWN_ADDRESS, /* of a pod or Service: the sandbox needs it */
+    MEANS_CLIENT,      /* A client's IP address. */
+    MEANS_OWN_ADDRESS, /* The address of a pod or Service, which the sandbox needs. */
 };
 
 struct place {
     enum meaning meaning;
-    struct str key; /* under which the value stands, or the list that it is in */
+    struct str key; /* The key of the value, or of the list that contains it. */
     bool in_caller;
-    unsigned levels; /* of JSON within texts */
+    unsigned levels; /* The nesting depth of JSON inside strings. */
 };
 enum { JSON_LEVELS_MAX = 3 };
 
-/* list: words with a space between them. */
+/* `list` is a space-separated list of words. */
 static bool is_listed(struct str word, const char *list)
 {
     for (const char *at = list; word.n && *word.p && (at = strchr(at, *word.p)); at++)
@@ -37,7 +39,7 @@ static bool is_listed(struct str word, const char *list)
 }
 
 #define LABEL_MAPS "labels matchLabels selector nodeSelector"
-/* Their keys are chosen by people. All other keys are names of fields. */
+/* The maps whose keys are chosen by people. All other keys are field names. */
 #define FREE_MAPS LABEL_MAPS " annotations data binaryData stringData parameters volumeAttributes"
 
 /* --- texts --- */
@@ -52,7 +54,7 @@ void mask_user(struct stand_ins *s, struct str user, struct buf *out)
     stand_in_put(s, STAND_IN_PERSON, user, out);
 }
 
-/* People choose the names of field managers and agents, and some take their own. */
+/* People choose the names of field managers and user agents, and some use their own name. */
 static void mask_program(struct stand_ins *s, struct str name, struct buf *out)
 {
     static const char known[] = "kubectl kube- kubelet logship helm Helm curl Go-http-client "
@@ -100,7 +102,8 @@ static void mask_address(struct stand_ins *s, enum meaning meaning, struct str t
 
 static void mask_value(struct stand_ins *s, struct place at, struct mp v, struct buf *out);
 
-/* Such as the manifest that kubectl apply keeps in an annotation. False: it is no JSON. */
+/* Masks JSON inside a string, such as the manifest that kubectl apply stores in an annotation. Returns false if the
+ * text is not JSON, or if masking changed nothing. */
 static bool mask_json(struct stand_ins *s, struct place at, struct str text, struct buf *out)
 {
     buf_auto struct buf packed = BUF_INIT, masked = BUF_INIT;
@@ -169,9 +172,10 @@ static enum meaning meaning_of_field(struct place at, struct mp map, struct str 
         return MEANS_CREDENTIAL;
     if (str_is(key, "name") && mp_is(mp_get(map, "kind"), "User")) return MEANS_USER;
     if (str_is(key, "name") && mp_is(mp_get(map, "kind"), "Group")) return MEANS_GROUP;
-    if (str_is(key, "values") && mask_names_person(mp_str(mp_get(map, "key"))))
-        return MEANS_PERSON;    /* of a selector, as in the labels that it is for */
-    if (str_is(key, "value")) { /* of a variable or header; or password: {value: x} */
+    /* A selector's values must be masked like the labels that it matches. */
+    if (str_is(key, "values") && mask_names_person(mp_str(mp_get(map, "key")))) return MEANS_PERSON;
+    if (str_is(key, "value")) {
+        /* This is the value of a variable or header, or has the form password: {value: x}. */
         struct str name = mp_str(mp_get(map, "name"));
         return meaning_by_name(name.n ? name : at.key);
     }
@@ -184,13 +188,13 @@ static enum meaning meaning_of(struct place at, struct mp map, struct str key)
     if (!is_listed(at.key, FREE_MAPS)) return meaning_of_field(at, map, key);
     if (at.meaning == MEANS_BINARY || at.meaning == MEANS_CREDENTIAL) return at.meaning;
     enum meaning meaning = meaning_by_name(key);
-    /* Labels select objects; nobody keeps a password there. */
+    /* Labels select objects, and nobody stores a password in them. */
     return meaning == MEANS_CREDENTIAL && is_listed(at.key, LABEL_MAPS) ? MEANS_TEXT : meaning;
 }
 
-/* --- containers --- */
+/* --- maps and arrays --- */
 
-/* managedFields name fields as "f:name", and items of lists as "k:JSON" or "v:JSON". */
+/* In managedFields, fields are named "f:name", and list items are named "k:JSON" or "v:JSON". */
 static size_t key_prefix(struct str key)
 {
     return key.n > 2 && key.p[1] == ':' && strchr("fkv", *key.p) ? 2 : 0;
@@ -201,7 +205,8 @@ static void mask_key(struct stand_ins *s, struct place at, struct str key, struc
     buf_auto struct buf text = BUF_INIT;
     size_t prefix = key_prefix(key);
     bool chosen = is_listed(at.key, FREE_MAPS) || (prefix && *key.p != 'f');
-    for (size_t i = prefix; i < key.n && !chosen; i++) /* no name of a field has these */
+    /* No field name contains these characters. */
+    for (size_t i = prefix; i < key.n && !chosen; i++)
         chosen = key.p[i] == '@' || key.p[i] == '.' || key.p[i] == ':' || key.p[i] == ' ';
     if (chosen) mask_text(s, key, &text);
     mp_put_str(out, chosen ? buf_str(&text) : key);

@@ -7,7 +7,8 @@
 
 struct stand_in {
     enum stand_in_class class;
-    unsigned number, round; /* round: in which it was written last */
+    /* `round` is the pass in which this placeholder was last written. */
+    unsigned number, round;
 };
 
 struct stand_ins *stand_ins_new(void)
@@ -31,7 +32,8 @@ void stand_ins_begin(struct stand_ins *s)
 {
     s->round++;
     memset(s->used, 0, sizeof s->used);
-    map_free(&s->by_text[STAND_IN_ADDRESS]); /* some of them have turned out to be kept */
+    /* Addresses are renumbered, because some have turned out not to need masking. */
+    map_free(&s->by_text[STAND_IN_ADDRESS]);
     s->by_text[STAND_IN_ADDRESS] = (struct map){0};
 }
 
@@ -40,7 +42,7 @@ static void table_put(struct stand_ins *s, struct map *m, struct str key, void *
     map_put(m, arena_text(s->arena, key), key.n, value);
 }
 
-/* A longer text stays as it is. */
+/* A text longer than STAND_IN_WORD_MAX is returned unchanged. */
 static struct str lower_case(struct str text, char space[STAND_IN_WORD_MAX])
 {
     if (text.n > STAND_IN_WORD_MAX) return text;
@@ -85,7 +87,8 @@ void stand_in_put(struct stand_ins *s, enum stand_in_class class, struct str tex
     stand_in_write(s, one ? one : stand_in_of(s, class, text), text, out);
 }
 
-/* From the ranges for benchmarks (RFC 2544) and documentation (RFC 3849), then from the reserved one. */
+/* Addresses come from the ranges for benchmarks (RFC 2544) and documentation (RFC 3849), and then from the reserved
+ * IPv4 range. */
 void stand_in_put_address(struct stand_ins *s, struct ip ip, struct buf *out)
 {
     static const struct ip_range first = {{4, {198, 18}}, 15}, more = {{4, {240}}, 4},
@@ -105,7 +108,7 @@ static unsigned word_begin(const char *word)
            (unsigned)tolower((unsigned char)word[1]);
 }
 
-/* They are no people's names, and objects need them for other things. */
+/* These words are not people's names, and objects need them for other purposes. */
 static bool is_common_name(struct str word)
 {
     static const char names[] =

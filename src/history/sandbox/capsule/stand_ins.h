@@ -1,5 +1,6 @@
-/* What takes the place of people, addresses and credentials in a masked capsule. The same text always gets the same
- * stand-in. They are numbered in the order in which they are met, so nothing leads back from one. Pure. */
+/* Generates the placeholders (stand-ins) that replace people, addresses and credentials in a masked capsule. The same
+ * text always gets the same placeholder. Placeholders are numbered in order of first appearance, so they reveal nothing
+ * about the original. These functions do no I/O. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_STAND_INS_H
 #define LOGSHIP_HISTORY_SANDBOX_CAPSULE_STAND_INS_H
 
@@ -8,12 +9,12 @@
 #include "proto/scalar/address.h"
 
 enum stand_in_class {
-    STAND_IN_PERSON,     /* person-1, person-1@masked.invalid */
-    STAND_IN_GROUP,      /* group-1 */
-    STAND_IN_PROGRAM,    /* program-1 */
-    STAND_IN_CREDENTIAL, /* masked-1 */
-    STAND_IN_WORD,       /* word-1: what the maker has named */
-    STAND_IN_ADDRESS,    /* 198.18.0.1, 2001:db8::1 */
+    STAND_IN_PERSON,     /* For example, person-1 or person-1@masked.invalid. */
+    STAND_IN_GROUP,      /* For example, group-1. */
+    STAND_IN_PROGRAM,    /* For example, program-1. */
+    STAND_IN_CREDENTIAL, /* For example, masked-1. */
+    STAND_IN_WORD,       /* A word that the capsule's creator asked to mask, such as word-1. */
+    STAND_IN_ADDRESS,    /* For example, 198.18.0.1 or 2001:db8::1. */
     STAND_IN_CLASSES
 };
 enum { STAND_IN_WORD_MIN = 3, STAND_IN_WORD_MAX = 256 };
@@ -21,25 +22,28 @@ enum { STAND_IN_WORD_MIN = 3, STAND_IN_WORD_MAX = 256 };
 struct stand_ins {
     struct arena *arena;
     struct map by_text[STAND_IN_CLASSES];
-    unsigned used[STAND_IN_CLASSES]; /* how many were written since stand_ins_begin */
+    /* The number of distinct placeholders of each class written since stand_ins_begin. */
+    unsigned used[STAND_IN_CLASSES];
     unsigned round;
-    struct map words; /* that are looked for in texts, in lower case */
+    struct map words; /* The words to search for in free text, in lowercase. */
     size_t longest_word;
-    uint8_t word_begins[65536 / 8]; /* a bit for their first two bytes */
+    uint8_t word_begins[65536 / 8]; /* A bitmap of the first two bytes of all words. */
     struct map kept_addresses;
 };
 struct stand_ins *stand_ins_new(void);
 void stand_ins_free(struct stand_ins *s);
-/* All that is to be looked for is known: counts anew. */
+/* Starts the final pass, once all words to search for are known, and resets the counts. */
 void stand_ins_begin(struct stand_ins *s);
 
-/* Appends the stand-in of this text. */
+/* Appends the placeholder for this text. */
 void stand_in_put(struct stand_ins *s, enum stand_in_class class, struct str text, struct buf *out);
 void stand_in_put_address(struct stand_ins *s, struct ip ip, struct buf *out);
-/* From now on the text is replaced wherever it stands as a word. Of a person also the short name: alice of
- * oidc:alice@example.com. Names such as "admin", and credentials that might be ordinary words, are not. */
+/* Registers a text to be replaced wherever it appears as a word. For a person, the short name is registered too, such
+ * as alice for oidc:alice@example.com. Common names such as "admin", and credentials that could be ordinary words, are
+ * not registered. */
 void stand_ins_look_for(struct stand_ins *s, enum stand_in_class class, struct str text);
-/* If the text begins with such a word, appends its stand-in and returns its length; else 0. */
+/* If the text starts with a registered word, appends the word's placeholder and returns the word's length. Otherwise
+ * returns 0. */
 size_t stand_in_put_word(struct stand_ins *s, struct str text, struct buf *out);
 
 void stand_ins_keep_address(struct stand_ins *s, struct ip ip);

@@ -1,4 +1,4 @@
-/* A capsule as the directory of a master, which all that reads a log can open. */
+/* Unpacks a capsule into a master's data directory, which any tool that reads a log can open. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_CAPSULE_UNPACK_H
 #define LOGSHIP_HISTORY_SANDBOX_CAPSULE_UNPACK_H
 
@@ -6,8 +6,8 @@
 #include "history/sandbox/fork/fork.h"
 
 int capsule_unpack(const struct capsule *c, const struct fork_options *options, struct error *err);
-/* The same for a sandbox, whose log ends at the revision of `at`, a state of this capsule. What fork_detach does is
- * done to `at`, and is the last entry. */
+/* Works like capsule_unpack, for a sandbox whose log ends at the revision of `at`, a state of this capsule. The changes
+ * that fork_detach makes are applied to `at`, and appended as the last entry. */
 int capsule_fork(struct capsule *c, struct world *at, struct fork_times times,
                  const struct fork_options *options, struct error *err);
 

@@ -14,7 +14,8 @@
 
 enum { FIRST_TERM = 1, ONLY_MASTER = 1 };
 
-/* Without its data, and without the copy of it that kubectl apply keeps. */
+/* Returns the Secret's body without its data, and without the copy of the data that kubectl apply stores in an
+ * annotation. */
 static struct doc *secret_without_data(const struct object *secret)
 {
     static const struct edit applied = {.key = "kubectl.kubernetes.io/last-applied-configuration"};
@@ -35,8 +36,8 @@ static struct doc *node_without_machine(const struct object *node)
     return doc_from_buf(&status);
 }
 
-/* Runs until lastScheduleTime are over. So those that were due between the earlier moment and now are left out:
- * which ones these are depends on when somebody makes the fork, not on what is tried there. */
+/* Sets lastScheduleTime to now, which skips the runs that were due between the fork point and now. Which runs those are
+ * depends on when the fork is created, and not on what is being tested in it. */
 static struct doc *cronjob_without_missed_runs(const struct object *cronjob, int64_t now_s)
 {
     char now[TIME_TEXT];
@@ -70,7 +71,7 @@ static void put_moved_times(struct entry_writer *entry, struct world *w, const s
     }
 }
 
-/* Through these the masters call other servers. */
+/* Returns whether the object makes the masters call another server. */
 static bool calls_out(const struct object *o)
 {
     if (o->id->kind == kind_crd)
@@ -78,7 +79,8 @@ static bool calls_out(const struct object *o)
     return o->id->kind != kind_apiservice || doc_path(o->body, "spec.service").type == MP_MAP;
 }
 
-/* entry NULL: only counts them. */
+/* Adds the events that remove all calls to other servers, and returns their number. If `entry` is NULL, it only counts
+ * them. */
 static unsigned put_no_calls(struct entry_writer *entry, struct world *w)
 {
     const struct kind *const kinds[] = {
@@ -148,7 +150,7 @@ static int fork_configure(struct backup_writer *w, const char *address, struct e
     return 0;
 }
 
-/* A store whose log continues behind this state. The hash chain begins anew, with the cluster's id. */
+/* Creates a store whose log continues after this state. The hash chain starts over, seeded with the cluster's ID. */
 static int fork_make_store(struct backup_writer *w, const struct world *world, struct error *err)
 {
     struct store_options options = {.dir = w->partial, .create = true, .no_sync = true};
@@ -165,7 +167,7 @@ static int fork_make_store(struct backup_writer *w, const struct world *world, s
 
 static int fork_append(struct store *s, struct mp_iter entries, struct error *err)
 {
-    enum { AT_ONCE = 16 }; /* entries have 8 MiB at most, and an append 256 */
+    enum { AT_ONCE = 16 }; /* An entry has at most 8 MiB, and one append at most 256 MiB. */
     struct record records[AT_ONCE];
     uint64_t index = store_bounds(s).last_index;
     size_t n = 0;

@@ -1,33 +1,34 @@
-/* Makes a sandbox out of a moment of a cluster's past: a cluster of its own, with one master, which begins
- * with that state.
+/* Creates a sandbox from a point in a cluster's history. The sandbox is a separate cluster with one master, which
+ * starts from that state.
  *
- * Its log begins there as well, so it holds no older versions of objects. Its id is new, so that new objects
- * get other uids than those of the original. */
+ * Its log also starts there, so it holds no older versions of objects. It has a new cluster ID, so that its new objects
+ * get different uids than those of the original cluster. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_FORK_FORK_H
 #define LOGSHIP_HISTORY_SANDBOX_FORK_FORK_H
 
 #include "history/replay/replay.h"
 
-/* Takes out of the state what is good for the original only. Secrets lose their data; a Node becomes what a
- * simulated one reports (proto/node/simulated_node.h); CronJobs have no missed runs. Jobs and Deployments have
- * as much time left until their deadlines as they had at the moment `then`. Webhook configurations and
- * aggregated APIs go, and definitions lose their conversion webhooks: a sandbox calls no server of the original.
- * `cluster`: the id of the new one. */
+/* fork_detach removes from the state whatever is valid only in the original cluster, and sets the cluster ID to
+ * `cluster`. Secrets lose their data, Nodes get the status of simulated nodes (proto/node/simulated_node.h), and
+ * CronJobs have no missed runs. Jobs and Deployments have as much time left until their deadlines as they had at
+ * `then_ms`. Webhook configurations, aggregated APIs and the conversion webhooks of CRDs are removed, so that a sandbox
+ * never calls a server of the original cluster. */
 struct fork_times {
     int64_t then_ms, now_ms;
 };
 int fork_detach(struct world *w, const char *cluster, struct fork_times times, struct error *err);
-/* Appends the entry that does this, and leaves the state as it is. */
+/* Appends the log entry that makes the changes of fork_detach, without modifying the state. */
 void fork_put_detachment(struct world *w, struct fork_times times, struct buf *out);
-/* How many webhook configurations, aggregated APIs and conversion webhooks it would take out. */
+/* Returns how many webhook configurations, aggregated APIs and conversion webhooks fork_detach would remove. */
 unsigned fork_count_extensions(struct world *w);
 
 struct fork_options {
-    const char *path;    /* the directory of the new master, m1; it does not exist */
-    const char *address; /* at which it would meet other masters */
+    const char *path;    /* The data directory of the new master, m1. It must not exist yet. */
+    const char *address; /* The address at which other masters would reach the new master. */
 };
 int fork_write(struct world *state, const struct fork_options *options, struct error *err);
-/* The same with a log behind the state: `entries` are binary values. */
+/* Works like fork_write, and also writes a log after the state. `entries` iterates over the encoded entries as msgpack
+ * binary values. */
 int fork_write_log(struct world *state, struct mp_iter entries, const struct fork_options *options,
                    struct error *err);
 

@@ -1,10 +1,12 @@
-/* The times in a status, later by a span: what waits since a time waits as long as it did in the original. */
+/* Shifts the timestamps in a status forward, so that in a fork, anything that is waiting has waited as long as it had
+ * in the original cluster. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_FORK_MOVED_TIMES_H
 #define LOGSHIP_HISTORY_SANDBOX_FORK_MOVED_TIMES_H
 
 #include "proto/object/doc.h"
 
-/* All fields whose names end with Time; a new reference. */
+/* Returns a new reference to a copy of the status in which every field whose name ends in "Time" is later_s seconds
+ * later. */
 struct doc *moved_times(const struct doc *status, int64_t later_s);
 
 #endif

@@ -5,7 +5,8 @@
 
 #define LIMIT_RANGER "kubernetes.io/limit-ranger"
 
-/* note: "LimitRanger plugin set: cpu, memory request for container a; cpu limit for init container b" */
+/* Returns whether the LimitRanger set this resource. `note` is its annotation, such as "LimitRanger plugin set: cpu,
+ * memory request for container a; cpu limit for init container b". */
 static bool was_set(struct str note, struct str resource, const char *ending)
 {
     struct str part, word;

@@ -1,14 +1,15 @@
-/* The log has objects as they were admitted. To admit one again under other rules, what the old rules gave it has to
- * go first. Pure. These return new references. */
+/* Approximates an object as its client sent it. The log stores objects as they were admitted, so whatever the old
+ * admission rules added must be removed before an object is admitted again under other rules. These functions do no
+ * I/O, and return new references. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_TRIAL_AS_SENT_H
 #define LOGSHIP_HISTORY_SANDBOX_TRIAL_AS_SENT_H
 
 #include "proto/object/object.h"
 
-/* A new pod loses its priority, overhead, and the defaults of limit ranges; a Service its cluster addresses, whose
- * range the log does not tell. */
+/* Returns the body without what admission added. A new pod loses its priority, its overhead and the defaults from
+ * LimitRanges. A Service loses its cluster IPs, because the log does not record their range. */
 struct doc *body_as_sent(const struct kind *kind, struct doc *stored);
-/* A Service that was admitted again gets back the addresses that it had. */
+/* Returns the admitted body. For a Service, it restores the cluster IPs from the stored body. */
 struct doc *body_with_addresses(const struct kind *kind, struct doc *admitted,
                                 const struct doc *stored);
 

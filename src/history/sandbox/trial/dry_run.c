@@ -11,9 +11,9 @@ struct dry_run {
     struct world *world;
     struct system *system;
     struct reviewer reviewer;
-    struct review *asked; /* and not answered yet */
+    struct review *asked; /* The admission review that was requested and has not run yet. */
     struct gate gate;
-    uv_loop_t loop; /* never runs: only its clock is read */
+    uv_loop_t loop; /* The loop never runs. Only its clock is read. */
     struct webhooks *policies;
 };
 
@@ -50,7 +50,7 @@ static void dry_review(struct reviewer *v, struct review *r)
             object_unref(o);
     }
     r->configuration_count = kept;
-    r->dry_run = false; /* as policies saw it then */
+    r->dry_run = false; /* Policies must see the request as they did originally. */
     container_of(v, struct dry_run, reviewer)->asked = r;
 }
 
@@ -67,8 +67,8 @@ struct dry_run *dry_run_new(struct world *w)
     d->host = (struct host){dry_monotonic_ms, dry_wall_ms, dry_random};
     d->reviewer.review = dry_review;
     d->gate.query = dry_query;
-    atomic_store(&d->gate.missing_features,
-                 feature_bit(FEATURE_EXTENSIONS)); /* so no conversion webhook is called */
+    /* This prevents calls to conversion webhooks. */
+    atomic_store(&d->gate.missing_features, feature_bit(FEATURE_EXTENSIONS));
     d->system = system_new(
         &(struct system_options){.world = w, .host = &d->host, .reviewer = &d->reviewer});
     d->policies = webhooks_new(&(struct webhooks_options){.loop = &d->loop, .gate = &d->gate});

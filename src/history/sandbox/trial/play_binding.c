@@ -1,9 +1,9 @@
-/* Where would the scheduler have put the pod? */
+/* Replays one pod binding in a trial, to find out where the scheduler would have placed the pod. */
 #include "history/sandbox/trial/trial_internal.h"
 
 #include "actors/scheduler/would_place.h"
 
-/* A binding may have the revision of the request that created the pod. */
+/* The top bit keeps the key unique, because a binding may share its revision with the pod's creation. */
 static uint64_t key_of(const struct played *binding)
 {
     return binding->revision | UINT64_C(1) << 63;

@@ -1,4 +1,4 @@
-/* Would the request behind an event have been admitted, and as what? */
+/* Replays one request in a trial, to find out whether it would have been admitted, and with what content. */
 #include "history/sandbox/trial/trial_internal.h"
 
 #include "actors/controllers/common/object_body.h"
@@ -9,7 +9,7 @@
 
 struct missing {
     char *key;
-    struct uid uid; /* that it had */
+    struct uid uid; /* The uid that the object would have had. */
 };
 
 static char *missing_key(const struct played *e)
@@ -61,7 +61,7 @@ static bool has_lost_its_reason(const struct pass *p, const struct played *e)
 
 /* --- the command --- */
 
-/* 0: it is no request, or one that no rule is for. */
+/* Returns the operation that caused the event, or 0 if it was not a request or no rule applies to it. */
 static enum command_op op_of(struct pass *p, const struct played *e)
 {
     enum event_type type = e->event.type;
@@ -81,7 +81,8 @@ static void decide(struct pass *p, const struct played *played, enum command_op 
     struct mp caller = played->txn->caller.doc;
     struct command *c = command_new(op, e->kind, played->ns, e->name, istr_get(played->txn->user));
     c->grace_s = -1;
-    if (is_of_client(played->txn)) c->api_version = ""; /* the log has the stored version only */
+    /* The log has only the stored API version. */
+    if (is_of_client(played->txn)) c->api_version = "";
     if (caller.type == MP_MAP) c->client = doc_new(caller.raw.p, caller.raw.n);
     if (op == COMMAND_CREATE) c->body = body_as_sent(e->kind, e->body);
     if (op == COMMAND_UPDATE) c->body = doc_ref(e->body);
@@ -94,7 +95,7 @@ static void decide(struct pass *p, const struct played *played, enum command_op 
     doc_unref(admitted);
 }
 
-/* --- the answer --- */
+/* --- the result --- */
 
 static struct oddity oddity_from(const struct played *e, const struct dry_answer *a)
 {
@@ -141,7 +142,8 @@ static void find(struct pass *p, const struct played *e, enum command_op op,
               (struct trial_finding){.outcome = outcome, .verb = verb, .why = buf_detach(why)});
 }
 
-/* False: it is refused because of the changed rules. */
+/* Compares the result with the baseline and records any differences. Returns false if the changed rules reject the
+ * request. */
 static bool compare(struct pass *p, struct played *e, enum command_op op, struct dry_answer *a)
 {
     static const struct oddity plain;
@@ -169,7 +171,7 @@ static bool is_admitted(struct pass *p, struct played *e, enum command_op op)
 {
     struct dry_answer answer;
     bool admitted = true;
-    if (e->event.body && e->event.body->stored) { /* erased */
+    if (e->event.body && e->event.body->stored) { /* The body was erased. */
         if (p->result) p->result->unclear_requests++;
         return true;
     }
@@ -183,7 +185,7 @@ static bool is_admitted(struct pass *p, struct played *e, enum command_op op)
     return admitted;
 }
 
-/* Who changes an object whose creation was refused would have tried to create it again. Not so with a pod. */
+/* A client that updates an object whose creation was rejected would have tried to create it again, except for a pod. */
 static bool play_missing(struct pass *p, struct played *e, enum command_op op, struct missing *m)
 {
     bool again = op == COMMAND_UPDATE && e->event.kind != kind_pod && !has_lost_its_reason(p, e) &&
@@ -200,8 +202,8 @@ bool play_request(struct pass *p, struct played *e)
     struct missing *m = op == COMMAND_CREATE ? NULL : missing_find(p, e);
     if (m) return play_missing(p, e, op, m);
     if (op != COMMAND_CREATE) return !op || is_admitted(p, e, op) || op == COMMAND_DELETE;
-    if (world_get(p->world, e->event.kind, e->ns, e->event.name))
-        return false; /* a rule needed it earlier */
+    /* The object was already created, because a rule needed it. */
+    if (world_get(p->world, e->event.kind, e->ns, e->event.name)) return false;
     bool orphan = has_lost_its_reason(p, e);
     if (!orphan && is_admitted(p, e, op)) return true;
     p->result->left_out += orphan;

@@ -14,7 +14,8 @@
 static const struct rule_kind {
     const char *key;
     bool merges, places;
-    const char *bindings; /* it acts only if one of these names it */
+    /* For a policy, the kind of binding that must name it before it takes effect. */
+    const char *bindings;
 } rule_kinds[] = {
     {.key = "resourcequotas"},
     {.key = "limitranges", .places = true},
@@ -29,7 +30,8 @@ static const struct rule_kind {
      .places = true,
      .bindings = "mutatingadmissionpolicybindings" ADMISSION},
     {.key = "mutatingadmissionpolicybindings" ADMISSION, .places = true},
-    {.key = "configmaps"}, /* parameters of policies, as objects of custom kinds may be */
+    /* ConfigMaps, like custom resources, can be parameters of policies. */
+    {.key = "configmaps"},
 };
 
 static const struct rule_kind *rule_kind_of(const struct kind *kind)
@@ -56,7 +58,7 @@ static const struct kind *rule_custom_kind(struct world *w, struct mp manifest, 
     return NULL;
 }
 
-/* Appends the stored form; what is merged gets no defaults. */
+/* Validates the manifest and appends its stored form. A manifest that will be merged gets no defaults. */
 static int rule_check(const struct kind_version *v, struct mp given, bool merges, struct buf *out,
                       struct error *err)
 {
@@ -173,7 +175,7 @@ struct doc *trial_rule_merge(struct doc *d, const struct doc *patch)
     return doc_from_buf(&merged);
 }
 
-/* Under a revision that no event has, as a new object's uid follows from it. */
+/* Applies the rule at a revision that no real event has, because a new object's uid is derived from its revision. */
 static void rule_impose(struct trial_rule *one, struct world *w, uint64_t revision)
 {
     const struct object *old = world_get(w, one->kind, one->ns, str_of(one->name));
@@ -194,7 +196,8 @@ static void rule_impose(struct trial_rule *one, struct world *w, uint64_t revisi
     doc_unref(e.status);
 }
 
-/* The event that really creates it then finds it there, and changes nothing. Its documents are another world's. */
+/* Creates the CRD in advance, so that the real creation event finds it and changes nothing. The documents are copied,
+ * because they belong to another world. */
 static void rule_define(const struct object *definition, struct world *w, uint64_t revision)
 {
     const struct doc *body = definition->body, *status = status_doc(definition->status);

@@ -1,5 +1,6 @@
-/* What is changed for a trial: objects from manifests, which hold for its whole time. A Namespace or Node is merged
- * into each version of the real one; any other object takes the real one's place. Pure. */
+/* The rules that a trial changes. They are objects read from manifests, and apply for the whole trial. A Namespace or
+ * Node is merged into each version of the real object, and any other object replaces the real one. These functions do
+ * no I/O. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_TRIAL_RULES_H
 #define LOGSHIP_HISTORY_SANDBOX_TRIAL_RULES_H
 
@@ -7,13 +8,15 @@
 
 struct trial_rule {
     const struct kind *kind;
-    istr ns; /* or NULL */
+    istr ns; /* The namespace, or NULL for a cluster-scoped object. */
     char *name;
-    struct doc *body, *status; /* status: of a Node, or NULL */
-    struct object *definition; /* of a custom kind: it may be younger than the trial's beginning */
+    struct doc *body, *status; /* `status` is set only for a Node, and is otherwise NULL. */
+    /* For a custom resource, its CRD, which may be newer than the start of the trial. */
+    struct object *definition;
     bool merges;
-    bool guessed; /* its manifest names no namespace */
-    bool met;     /* its namespace, or what it is merged into, existed at some time of the trial */
+    bool guessed; /* Whether the manifest names no namespace, so that the default was used. */
+    /* Whether the rule's namespace, or the object it merges into, existed at some point in the trial. */
+    bool met;
 };
 struct trial_rules {
     struct trial_rule *items;
@@ -21,22 +24,23 @@ struct trial_rules {
 };
 enum { TRIAL_RULES_MAX = 1000 };
 
-/* Checks a manifest as the API does. `ns`: for one that names none. `w` has the definitions of custom kinds.
- * E_INVALID: it is not valid, or its kind cannot change the result of `fork --replay`. */
+/* Validates a manifest as the API does, and adds it as a rule. `ns` is the default namespace, and `w` supplies the
+ * CRDs. Returns E_INVALID if the manifest is invalid, or if its kind cannot affect the result of `fork --replay`. */
 int trial_rules_add(struct trial_rules *r, struct mp manifest, const char *ns, struct world *w,
                     struct error *err);
 void trial_rules_free(struct trial_rules *r);
-/* Can they change where pods go, other than by refusing some? */
+/* Returns whether the rules can change where pods are placed, other than by rejecting some of them. */
 bool trial_rules_place(const struct trial_rules *r);
 
-/* Puts them into the state at the beginning. */
+/* Applies the rules to the state at the start of the trial. */
 void trial_rules_impose(struct trial_rules *r, struct world *w);
-/* The rule about the event's object, or NULL. */
+/* Returns the rule for the event's object, or NULL. It also sets `met` on the rules that the event concerns. */
 const struct trial_rule *trial_rules_meet(struct trial_rules *r, const struct event *e);
-/* A new reference to `d` with `patch` merged into it. Either may be NULL. */
+/* Returns a new reference to `d` with `patch` merged into it. Either argument may be NULL. */
 struct doc *trial_rule_merge(struct doc *d, const struct doc *patch);
 
-/* Appends a line for each rule that is likely a mistake: most cannot have had an effect. `w`: at the trial's end. */
+/* Appends a line for each rule that is probably a mistake, mostly because it cannot have had any effect. `w` is the
+ * state at the end of the trial. */
 void trial_rules_put_idle(const struct trial_rules *r, struct world *w, struct buf *out);
 
 #endif

@@ -61,7 +61,7 @@ void trial_result_free(struct trial_result *r)
 
 /* --- one pass --- */
 
-/* The Events of the masters themselves are many, and no rule is for them. */
+/* Skips the masters' own Events, because they are numerous and no rule applies to them. */
 static bool pass_wants(void *ctx, const struct txn *txn, uint64_t revision,
                        const struct event *head)
 {
@@ -80,7 +80,7 @@ static void pass_play(struct pass *p, const struct entry_head *head, const struc
     if (rule && !rule->merges) return;
     e.event.body = trial_rule_merge(original->body, rule ? rule->body : NULL);
     e.event.status = trial_rule_merge(original->status, rule ? rule->status : NULL);
-    p->world->revision = revision - 1; /* for the uid of a new object */
+    p->world->revision = revision - 1; /* A new object's uid is derived from the revision. */
     p->world->time_ms = head->time_ms;
     if (original->type == EVENT_BOUND ? play_binding(p, &e) : play_request(p, &e))
         world_fold_event(p->world, head, txn, revision, &e.event);
@@ -88,7 +88,7 @@ static void pass_play(struct pass *p, const struct entry_head *head, const struc
     doc_unref(e.event.status);
 }
 
-/* A pod that was placed at once is admitted first, and then placed. */
+/* A pod that was created and placed in one event is replayed in two steps: admission, and then binding. */
 static int pass_event(void *ctx, const struct entry_head *head, const struct txn *txn,
                       uint64_t revision, const struct event *original)
 {
@@ -106,7 +106,7 @@ static int pass_event(void *ctx, const struct entry_head *head, const struct txn
     return 0;
 }
 
-/* strategy NULL: bindings are played as they were. */
+/* Runs one pass. If `strategy` is NULL, bindings are replayed as recorded. */
 static int pass_run(struct pass p, const struct trial_past *past,
                     const enum scoring_strategy *strategy, struct error *err)
 {
@@ -127,7 +127,7 @@ static int pass_run(struct pass p, const struct trial_past *past,
     return rc;
 }
 
-/* The log does not say how the scheduler was set. */
+/* The log does not record the scheduler's scoring strategy, so both are tried and the better match is used. */
 static int trial_find_baseline(const struct trial_past *past, bool places, struct baseline *out,
                                enum scoring_strategy *strategy, struct error *err)
 {

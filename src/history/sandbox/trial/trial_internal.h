@@ -1,16 +1,18 @@
-/* Shared by trial.c (the passes), play_request.c and play_binding.c (one event of a pass). */
+/* Internal declarations shared by trial.c, which runs the passes, and by play_request.c and play_binding.c, which
+ * replay one event. */
 #ifndef LOGSHIP_HISTORY_SANDBOX_TRIAL_TRIAL_INTERNAL_H
 #define LOGSHIP_HISTORY_SANDBOX_TRIAL_TRIAL_INTERNAL_H
 
 #include "history/sandbox/trial/dry_run.h"
 #include "history/sandbox/trial/trial.h"
 
-/* What came of an event when nothing was changed, if that is not what the log says. */
+/* An event's result with unchanged rules, recorded when it differs from the log. */
 struct oddity {
     uint64_t revision;
     bool refused;
-    struct digest warnings, body; /* all zero: none, and as in the log */
-    istr node;                    /* of a binding; NULL: none fitted */
+    /* The digests of the warnings and the body. All zeros means no warnings, or the same body as in the log. */
+    struct digest warnings, body;
+    istr node; /* For a binding, the chosen node, or NULL if no node fit. */
 };
 struct baseline {
     struct map by_revision;
@@ -26,16 +28,21 @@ struct origin {
 struct pass {
     struct world *world;
     struct dry_run *dry_run;
-    struct scheduler *scheduler; /* or NULL */
+    /* The scheduler, or NULL if bindings are replayed as recorded. */
+    struct scheduler *scheduler;
     struct baseline *baseline;
-    struct trial_rules *rules;        /* NULL: this pass writes the baseline */
-    struct trial_result *result;      /* likewise */
-    struct request_id decided;        /* the last request: it may have several events */
-    struct map missing, missing_uids; /* objects that were left out */
-    struct origin *origins;           /* of the last events, by their revisions */
+    /* The changed rules, or NULL in the pass that records the baseline. */
+    struct trial_rules *rules;
+    /* The result, or NULL in the pass that records the baseline. */
+    struct trial_result *result;
+    /* The last request that was decided. One request may have several events. */
+    struct request_id decided;
+    struct map missing, missing_uids; /* The objects that were left out, by name and by uid. */
+    /* A ring, indexed by revision, of the users who originally caused the most recent events. */
+    struct origin *origins;
 };
 
-/* The event that is being played. Its documents are references, and may be replaced. */
+/* The event that is being replayed. It holds references to its documents, which may be replaced. */
 struct played {
     const struct entry_head *head;
     const struct txn *txn;
@@ -44,14 +51,15 @@ struct played {
     istr ns;
 };
 
-/* False: the event does not take place. */
+/* play_request and play_binding return false if the event does not happen in this pass. */
 bool play_request(struct pass *p, struct played *e);
 bool play_binding(struct pass *p, struct played *e);
 void pass_forget_missing(struct pass *p);
 
 struct oddity *oddity_add(struct pass *p, uint64_t revision);
-const struct oddity *oddity_of(const struct pass *p, uint64_t revision); /* or NULL */
-/* Fills in what the event tells; takes over f.why. */
+/* Returns the baseline's record for this revision, or NULL. */
+const struct oddity *oddity_of(const struct pass *p, uint64_t revision);
+/* Records a finding, and completes it from the event. Takes ownership of f.why. */
 void pass_find(struct pass *p, const struct played *e, struct trial_finding f);
 
 static inline bool is_of_client(const struct txn *txn)
