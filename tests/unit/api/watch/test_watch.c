@@ -46,6 +46,22 @@ static void a_websocket_gets_each_event_as_a_message(void **state)
     close(fd);
 }
 
+/* The index of watches uses "*" as its wildcard, but that is also a valid name for a role. */
+static void an_object_named_like_the_wildcard_is_reported_once(void **state)
+{
+    static const char roles[] = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles";
+    struct local_cluster *c = *state;
+    mem_auto char *path = mem_printf("%s?watch=true", roles);
+    request(c, "POST", roles, "{\"metadata\":{\"name\":\"first\"}}");
+    struct response *w = watch_open(c, path);
+    watch_wait(c, w, 1);
+    request(c, "POST", roles, "{\"metadata\":{\"name\":\"*\"}}");
+    request(c, "POST", roles, "{\"metadata\":{\"name\":\"last\"}}");
+    watch_wait(c, w, 3);
+    assert_event(w, 1, "ADDED", "*");
+    assert_event(w, 2, "ADDED", "last");
+}
+
 static void a_watch_begins_with_existing_objects(void **state)
 {
     struct local_cluster *c = *state;
@@ -288,6 +304,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_watch_begins_with_existing_objects),
+        TEST(an_object_named_like_the_wildcard_is_reported_once),
         TEST(a_websocket_gets_each_event_as_a_message),
         TEST(a_watch_may_begin_with_what_comes_next),
         TEST(a_watch_resumes_after_its_revision),
