@@ -10,7 +10,7 @@
 
 #include <inttypes.h>
 
-/* The node whose pods have this range. */
+/* Returns the name of the node that has this pod CIDR, or NULL. */
 static istr node_with(struct view *v, struct ip_range range)
 {
     struct view_node *n;
@@ -20,8 +20,8 @@ static istr node_with(struct view *v, struct ip_range range)
     return NULL;
 }
 
-/* NULL: nothing is known. The first look finds the node's name, which a view needs from its beginning
- * on. */
+/* Loads the node's view of the network, or returns NULL if the view has no node with this pod CIDR. The view is loaded
+ * twice, because view_new needs the node's name and the first pass has to find it. */
 static struct view *fetch(const char *dir, struct ip_range range, bool *live)
 {
     mem_auto char *socket = mem_printf("%s/socket", dir), *file = mem_printf("%s/view", dir);
@@ -46,7 +46,7 @@ static void compare(void *arg, const struct nft_element *e)
     l->found |= e->key.n == l->key->n && memcmp(e->key.at, l->key->at, e->key.n) == 0;
 }
 
-/* Is the frontend in the kernel's map of this table? */
+/* Returns whether the kernel's frontend map in this nftables table contains the key. */
 static bool table_has(struct nft *nft, const char *table, const struct frontend_key *key)
 {
     struct nft_bytes bytes = {0};
@@ -87,7 +87,8 @@ static void put_kernel(const struct network_self *self, const struct frontend_ke
     nft_close(nft);
 }
 
-/* Only the agent can tell whether these really drop it (packet_check/packet_check.h). */
+/* Names other programs whose firewall chains drop packets by default. Only the agent can determine whether they really
+ * drop pod traffic (packet_check/packet_check.h). */
 static void put_others(struct buf *out)
 {
     struct buf buf_auto chains = BUF_INIT, names = BUF_INIT;

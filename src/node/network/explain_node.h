@@ -1,11 +1,11 @@
-/* Explains a connection from what a node's agent knows, and asks the kernel whether it knows the same.
- * For the command line. */
+/* Implements `logship node explain`. It explains what happens to a connection, based on what the node agent knows about
+ * the cluster network, and checks whether the kernel's rules agree. */
 #ifndef LOGSHIP_NODE_NETWORK_EXPLAIN_NODE_H
 #define LOGSHIP_NODE_NETWORK_EXPLAIN_NODE_H
 
 #include "node/network/explain/explain.h"
 
-/* dir: the node's. Blocking; needs root. */
+/* Explains the connection that `q` describes. `dir` is the node's directory. The call blocks and needs root. */
 int explain_node(const char *dir, const struct explain_question *q, struct explain_answer *out,
                  struct error *err);
 

@@ -3,7 +3,8 @@
 #include "node/network/netfilter/nft.h"
 #include "proto/object/pod.h"
 
-/* In front of the rules of other programs, at -100. A pod that asks itself needs another sender. */
+/* Appends the definition of the table. Its DNAT chains run before those of other programs, which use priority -100. A
+ * pod that connects to its own host port needs a different source address, so such connections are masqueraded. */
 static void table_write(const char *device, struct buf *out)
 {
     buf_printf(out, "table inet %s-ports\nflush table inet %s-ports\ntable inet %s-ports {\n",
@@ -90,7 +91,8 @@ void node_host_ports_close(const struct host_ports_pod *pod)
     struct str rest, line;
     node_host_ports_write(pod, false, &text);
     rest = buf_str(&text);
-    while (rest.n && str_split(&rest, '\n', &line)) { /* one each, as some may be missing */
+    while (rest.n && str_split(&rest, '\n', &line)) {
+        /* Run each deletion separately, because some elements may not exist. */
         struct buf buf_auto one = BUF_INIT;
         buf_append(&one, line.p, line.n);
         if (one.len) (void)nft_run(&one, NULL);
@@ -103,7 +105,8 @@ int node_host_ports_open(const struct host_ports_pod *pod, struct error *err)
     char ip[IP_TEXT];
     node_host_ports_write(pod, true, &ports);
     if (!ports.len) return 0;
-    node_host_ports_close(pod); /* what an earlier pod left, if the agent was away */
+    /* Remove any rules that an earlier pod left behind while the agent was down. */
+    node_host_ports_close(pod);
     table_write(pod->device, &text);
     for (unsigned k = 0; k < 2 && pod->ips[k].size; k++) {
         ip_text(pod->ips[k], ip);

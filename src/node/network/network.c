@@ -24,7 +24,8 @@ struct network {
     struct network_self self;
     uv_loop_t loop;
     uv_async_t wake;
-    atomic_bool stops, forgets; /* what it was woken for */
+    /* The requests that other threads set before they signal `wake`. */
+    atomic_bool stops, forgets;
     pthread_t thread;
     struct view *view;
     struct feed *feed;
@@ -38,11 +39,11 @@ struct network {
     struct packet_check *packet_check;
     struct ingress *ingress;
     struct announcer *announcer;
-    char *file; /* of the view */
+    char *file; /* The path of the view file. */
     uv_timer_t save;
     uv_work_t saving;
-    struct buf bytes;        /* being written by a worker thread */
-    uint64_t saved_revision; /* of the file */
+    struct buf bytes;        /* The serialized view while a worker thread is writing it. */
+    uint64_t saved_revision; /* The revision that the view file holds. */
 };
 
 /* --- the file --- */
@@ -61,7 +62,8 @@ static void save_done(uv_work_t *work, int status)
     buf_free(&container_of(work, struct network, saving)->bytes);
 }
 
-/* True: the file is older than the view, whose bytes are ready to be written. */
+/* Serializes the view into n->bytes if the file is out of date and no write is in progress. Returns true if there is
+ * something to write. */
 static bool save_begin(struct network *n)
 {
     uint64_t revision = view_revision(n->view, VIEW_CLUSTER);
@@ -71,7 +73,8 @@ static bool save_begin(struct network *n)
     return n->bytes.len > 0;
 }
 
-/* A disk may take long, and names have to be resolved meanwhile. */
+/* The file is written on a worker thread, because the disk may be slow and this thread must keep answering DNS
+ * queries. */
 static void save_on_timer(uv_timer_t *timer)
 {
     struct network *n = container_of(timer, struct network, save);
@@ -102,7 +105,8 @@ static void network_on_wake(uv_async_t *wake)
     struct network *n = container_of(wake, struct network, wake);
     if (atomic_exchange(&n->forgets, false)) {
         feed_forget(n->feed);
-        n->saved_revision = view_revision(n->view, VIEW_CLUSTER); /* this is not written again */
+        /* Keep the discarded view from being saved again. */
+        n->saved_revision = view_revision(n->view, VIEW_CLUSTER);
     }
     if (n->stops) network_close(n);
 }
@@ -124,7 +128,7 @@ static void network_free(struct network *n)
     mem_free(n);
 }
 
-/* The parts hear of the view from its first records on. */
+/* The components are opened before the view is loaded, so that they are notified of its very first records. */
 static int network_open_parts(struct network *n, struct node_api *api, struct error *err)
 {
     const struct ip_range *ranges = n->self.ranges;
@@ -174,7 +178,7 @@ int network_start(struct network **out, const struct network_options *options, s
     return rc;
 }
 
-/* Masters of earlier releases tell nothing, so there is nothing to wait for. */
+/* Masters of older versions do not serve the network feed, so with them there is no revision to wait for. */
 int network_pod_up(struct network *n, const struct policies_pod *pod, unsigned timeout_ms,
                    struct error *err)
 {

@@ -1,9 +1,9 @@
-/* The cluster's network on this node: routes to other nodes' pods, services, names and policies.
+/* Implements the cluster network on this node: routes to the pods of other nodes, Services, DNS and NetworkPolicies.
  *
- * A thread of its own follows the masters' records, keeps them in a view (view/view.h), and passes
- * what changes to the parts: routes, services, dns, policies. What the parts have put into the
- * kernel stays in force while the agent or the masters are away. In its directory, `view` keeps the
- * view over a restart, and `socket` gives it to others. */
+ * A dedicated thread streams records from the masters, stores them in a local cache called the view (view/view.h), and
+ * passes the changes to the components for routes, Services, DNS and policies. The rules that these components install
+ * in the kernel stay in effect while the agent or the masters are down. In the network directory, the file `view`
+ * preserves the view across restarts, and `socket` serves it to other programs. */
 #ifndef LOGSHIP_NODE_NETWORK_NETWORK_H
 #define LOGSHIP_NODE_NETWORK_NETWORK_H
 
@@ -21,24 +21,27 @@ struct network_options {
 };
 
 int network_start(struct network **out, const struct network_options *options, struct error *err);
-void network_stop(struct network *n); /* its rules stay in force */
+/* Stops the thread and frees `n`. The kernel rules stay in effect. */
+void network_stop(struct network *n);
 
 /* --- for other threads --- */
 
-/* Appends why pods' packets do not pass this machine, and the cure; nothing if they do. */
+/* Appends why this machine drops pod traffic and how to fix it. Appends nothing if the traffic passes. */
 void network_put_problem(struct network *n, struct buf *out);
-/* Appends which objects this node leaves out, and why; nothing if it serves all. */
+/* Appends which objects this node cannot serve, and why. Appends nothing if it serves all of them. */
 void network_put_unserved(struct network *n, struct buf *out);
-/* The node obeys masters that know less than it has seen, or others (node/link/masters_seen.h): they
- * tell everything anew. `n` may be NULL: then it is only forgotten what the directory keeps. */
+/* Discards the saved view and requests a full sync. Call it when the node has accepted masters that are at an older
+ * revision than it has seen, or that belong to another cluster (node/link/masters_seen.h). If `n` is NULL, only the
+ * view file in `dir` is removed. */
 void network_forget(struct network *n, const char *dir);
 
-/* To be called when a pod has its addresses, before its first container starts. Returns when the
- * policies that select the pod are in force, as of pod->revision of the cluster at least, or after
- * timeout_ms: E_TIMEOUT, the pod must wait. Blocking. */
+/* Waits until the NetworkPolicies that select the pod are enforced, as of cluster revision pod->revision or later. Call
+ * it once the pod has its IP addresses, before its first container starts. Returns E_TIMEOUT after timeout_ms, in which
+ * case the pod must not start yet. */
 int network_pod_up(struct network *n, const struct policies_pod *pod, unsigned timeout_ms,
                    struct error *err);
-void network_pod_down(struct network *n, struct ip ip); /* the first address of the pod */
+/* Reports that a pod has left the network. `ip` is the pod's first address. */
+void network_pod_down(struct network *n, struct ip ip);
 
 /* Removes the rules, routes and devices that a stopped node left on this machine. */
 void network_remove(const char *dir);

@@ -20,7 +20,8 @@ void network_remove(const char *node_dir)
     if (!own.range_count) return;
     pod_device_name(own.ranges[0], device);
     struct pod_device_owner owner;
-    if (pod_device_owner_read(node_dir, device, &owner) && owner.other) return; /* all is theirs */
+    /* The device and its rules belong to another node. */
+    if (pod_device_owner_read(node_dir, device, &owner) && owner.other) return;
     struct network_self self = {.device = device};
     memcpy(self.ranges, own.ranges, sizeof self.ranges);
     self.ips[0] = own.address;

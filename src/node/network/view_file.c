@@ -3,7 +3,7 @@
 #include "base/files.h"
 #include "base/trace.h"
 
-/* The records of each part, which ends with its revision. */
+/* The file holds the records of each part of the view in turn. Each part ends with a record that gives its revision. */
 void view_file_put(const struct view *v, struct buf *out)
 {
     for (enum view_part part = 0; part < VIEW_PARTS; part++)

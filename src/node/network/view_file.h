@@ -1,13 +1,16 @@
-/* The view as a file, so that a node that starts while the masters are away knows what it knew. */
+/* Saves the node's view of the cluster network to a file and loads it again, so that a node that starts while the
+ * masters are down still has its last known state. */
 #ifndef LOGSHIP_NODE_NETWORK_VIEW_FILE_H
 #define LOGSHIP_NODE_NETWORK_VIEW_FILE_H
 
 #include "node/network/view/view.h"
 
-/* Fills a new view. A file that is damaged is as good as none: the masters tell everything again. */
+/* Fills a new view from the file. A damaged file is treated like a missing one, and the masters then send a full
+ * sync. */
 void view_file_read(const char *path, struct view *v);
-void view_file_take(struct str bytes, const char *path, struct view *v); /* the bytes of one */
-/* What the file of this view holds; nothing if the masters never told it. */
+/* Fills a new view from the contents of a view file. `path` is used only in the log message about damaged contents. */
+void view_file_take(struct str bytes, const char *path, struct view *v);
+/* Appends the view in its file format. Appends nothing if the view has never been synced from the masters. */
 void view_file_put(const struct view *v, struct buf *out);
 
 #endif

@@ -66,7 +66,7 @@ struct view_socket *view_socket_open(uv_loop_t *loop, const char *path, const st
     s->view = view;
     list_init(&s->readers);
     uv_pipe_init(loop, &s->listener, 0);
-    unlink(path); /* of an earlier agent */
+    unlink(path); /* Remove the socket that an earlier agent left behind. */
     int rc = uv_pipe_bind(&s->listener, path);
     if (!rc && chmod(path, 0600)) rc = -1;
     if (!rc) rc = uv_listen((uv_stream_t *)&s->listener, 8, socket_on_connection);
@@ -84,7 +84,7 @@ void view_socket_close(struct view_socket *s)
     uv_close((uv_handle_t *)&s->listener, socket_on_closed);
 }
 
-/* --- the other side --- */
+/* --- the client --- */
 
 enum { FETCH_MS = 10 * 1000, PIECE = 64 * 1024 };
 

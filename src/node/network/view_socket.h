@@ -1,5 +1,5 @@
-/* Gives the view, as it is at the moment, to programs of this machine's root: `logship node explain`.
- * Each connection is sent the view in the format of view_file.h, and then closed. */
+/* Serves the node's current view of the cluster network on a Unix socket that only root can use, for `logship node
+ * explain`. Each connection receives the view in the format of view_file.h and is then closed. */
 #ifndef LOGSHIP_NODE_NETWORK_VIEW_SOCKET_H
 #define LOGSHIP_NODE_NETWORK_VIEW_SOCKET_H
 
@@ -9,13 +9,15 @@
 
 struct view_socket;
 
-/* On the loop's thread. NULL: the socket cannot be made, and there is a line in the log. */
+/* Starts listening at `path`. Call it on the loop's thread. If the socket cannot be created, it logs a warning and
+ * returns NULL. */
 struct view_socket *view_socket_open(uv_loop_t *loop, const char *path, const struct view *view);
-/* Also ends the answers to readers that are slow. Freed when the loop has closed the handles. */
+/* Closes the socket and aborts any responses that slow clients are still reading. The memory is freed once the loop has
+ * closed the handles. */
 void view_socket_close(struct view_socket *s);
 
-/* Fills a new view, from the agent's socket or, if it does not run, from the file. False: the file,
- * which may be some minutes old. Blocking. */
+/* Fills a new view from the agent's socket, or from the file if the agent is not running. Returns false if it used the
+ * file, which may be a few minutes old. The call blocks. */
 bool view_fetch(const char *socket, const char *file, struct view *v);
 
 #endif

@@ -6,14 +6,18 @@
 
 enum {
     LOOK_MS = 2000,
-    SILENCE_MS = 15 * 1000, /* less than a node may be silent before the masters count it as lost */
-    TELLS = 3,              /* an announcement may be lost */
+    /* Announcing stops after this long without contact with the masters, which is before they consider the node
+     * lost. */
+    SILENCE_MS = 15 * 1000,
+    TELLS = 3, /* Each announcement is sent this many times, because packets may be lost. */
 };
 
 struct announcement {
     struct ip ip;
-    char interface[INTERFACE_NAME]; /* "": it is in none of our networks */
-    unsigned tells;                 /* left */
+    /* The interface on which the address is announced. It is empty if announcing failed, for example because the
+     * address is in none of this node's networks. */
+    char interface[INTERFACE_NAME];
+    unsigned tells; /* The number of announcements still to send. */
     bool wanted;
 };
 
@@ -21,10 +25,14 @@ struct announcer {
     struct view *view;
     const struct network_self *self;
     struct view_listener listener;
-    struct map own;    /* struct ip -> announcement */
-    bool begun;        /* the view is not only what was kept from an earlier run */
-    bool changed;      /* something that the choice depends on */
-    uint64_t heard_ms; /* from the masters */
+    struct map own; /* Maps each struct ip that this node owns to its struct announcement. */
+    /* The first view_settle has happened. That one only delivers the view saved by an earlier run, so it does not count
+     * as contact with the masters. */
+    bool begun;
+    /* The view has changed in a way that may affect which addresses this node owns. */
+    bool changed;
+    /* When the masters were last heard from, or 0 if they have not been yet. */
+    uint64_t heard_ms;
     uv_timer_t look;
 };
 
@@ -107,7 +115,7 @@ static void on_service(struct view_listener *l, struct view_service *s)
     if (s->announced || a->own.count) a->changed = true;
 }
 
-/* The masters say something at least every few seconds. */
+/* The masters send at least a heartbeat every few seconds, so this callback also shows that they are reachable. */
 static void on_settled(struct view_listener *l)
 {
     struct announcer *a = container_of(l, struct announcer, listener);

@@ -1,9 +1,10 @@
-/* External addresses of Services (type LoadBalancer), announced in the local network: one node
- * answers for each address, and takes its connections. If it is no longer ready, another one does.
+/* Announces the external addresses of LoadBalancer Services on the local network. For each address, one node answers
+ * ARP or neighbor discovery requests and receives the connections. If that node is no longer ready, another one takes
+ * over.
  *
- * All nodes see the same view, so each computes for itself which addresses are its own (choice.c).
- * The kernel answers for them (proxy ARP, neighbour discovery), since they belong to no interface. A
- * node that does not hear from the masters stops before these count it as lost. */
+ * All nodes have the same view of the cluster, so each one computes independently which addresses it owns (choice.c).
+ * The addresses are not assigned to any interface, so the kernel answers for them by proxy ARP or proxy NDP. A node
+ * that loses contact with the masters stops announcing before they consider it lost. */
 #ifndef LOGSHIP_NODE_NETWORK_ANNOUNCE_ANNOUNCE_H
 #define LOGSHIP_NODE_NETWORK_ANNOUNCE_ANNOUNCE_H
 
@@ -14,18 +15,19 @@
 
 struct announcer;
 
-/* Before the first view_settle. All on the loop's thread. `self` must outlive it. */
+/* Starts the announcer. Call it before the first view_settle. The announcer is used only on the loop's thread, and
+ * `self` must outlive it. */
 struct announcer *announcer_open(uv_loop_t *loop, struct view *view,
                                  const struct network_self *self);
-/* Withdraws the addresses: without an agent nobody knows whether this node still serves them. The
- * memory is freed when the loop has closed the handles. */
+/* Withdraws all addresses, because without an agent nobody knows whether this node still serves them. The memory is
+ * freed once the loop has closed the handles. */
 void announcer_close(struct announcer *a);
 
-/* --- choice.c, pure --- */
+/* --- choice.c, which does no I/O --- */
 
-/* The node that announces this address of the service, or NULL. With the external traffic policy
- * Local, it has a ready endpoint. The choice for one address does not depend on others, and changes
- * only if its node goes, or a new one takes it. */
+/* Returns the node that announces this address of the Service, or NULL if no node qualifies. With externalTrafficPolicy
+ * Local, the node must have a ready endpoint. The choice is independent of other addresses, and changes only when the
+ * chosen node drops out or a new node wins the address. */
 istr announce_node(const struct view *v, const struct view_service *s, struct ip ip);
 
 #endif

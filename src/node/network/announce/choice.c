@@ -14,7 +14,8 @@ static bool has_endpoint(const struct view_service *s, istr node)
     return false;
 }
 
-/* The highest hash of address and node wins, so that addresses spread over the nodes. */
+/* This is rendezvous hashing: the node with the highest hash of address and node name wins, which spreads the addresses
+ * over the nodes. */
 istr announce_node(const struct view *v, const struct view_service *s, struct ip ip)
 {
     const struct view_node *n;

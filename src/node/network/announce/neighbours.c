@@ -45,19 +45,20 @@ int neighbours_interface(struct ip ip, char name[INTERFACE_NAME], struct error *
                              ip_text(ip, text));
 }
 
-/* --- the kernel's answers --- */
+/* --- proxy ARP and proxy NDP --- */
 
 static void setting(const char *family, const char *area, const char *interface, const char *name,
                     const char *value)
 {
     mem_auto char *path = mem_printf("/proc/sys/net/%s/%s/%s/%s", family, area, interface, name);
-    (void)setting_write(path, value, NULL); /* without it, answers may come late */
+    (void)setting_write(path, value, NULL); /* If this fails, replies may be delayed. */
 }
 
 int neighbours_answer(struct ip ip, const char *interface, const char *device, struct error *err)
 {
     const char *family = ip.size == 4 ? "ipv4" : "ipv6";
-    setting(family, "neigh", interface, "proxy_delay", "0"); /* else the first answer takes 0.8 s */
+    /* By default, the kernel delays the first reply by up to 0.8 s. */
+    setting(family, "neigh", interface, "proxy_delay", "0");
     if (ip.size == 16) setting(family, "conf", interface, "proxy_ndp", "1");
     return proxy_change(ip, interface, device, true, err);
 }
@@ -68,7 +69,7 @@ void neighbours_stop(struct ip ip, const char *interface, const char *device)
     proxy_change(ip, interface, device, false, &err);
 }
 
-/* Without its route an address is not answered for. */
+/* Flushing the routes is enough, because the kernel does not answer for an address without its route. */
 void neighbours_stop_all(const char *device)
 {
     static const char *const families[] = {"-4", "-6"};
@@ -78,7 +79,7 @@ void neighbours_stop_all(const char *device)
                        NULL, NULL, NULL);
 }
 
-/* --- sync --- */
+/* --- announcements --- */
 
 static int interface_mac(const char *interface, uint8_t mac[ETH_ALEN], struct error *err)
 {
@@ -93,7 +94,7 @@ static int interface_mac(const char *interface, uint8_t mac[ETH_ALEN], struct er
     return 0;
 }
 
-/* As a request and as a reply: some neighbours learn only from one of them. */
+/* Sends a gratuitous ARP both as a request and as a reply, because some neighbors learn from only one of the two. */
 static int tell_four(struct ip ip, const char *interface, const uint8_t mac[ETH_ALEN],
                      struct error *err)
 {
@@ -118,7 +119,7 @@ static int tell_four(struct ip ip, const char *interface, const uint8_t mac[ETH_
     return rc;
 }
 
-/* An unsolicited advertisement to all nodes (RFC 4861, 7.2.6). */
+/* Sends an unsolicited neighbor advertisement to the all-nodes multicast address (RFC 4861, 7.2.6). */
 static int tell_six(struct ip ip, const char *interface, const uint8_t mac[ETH_ALEN],
                     struct error *err)
 {

@@ -1,6 +1,6 @@
-/* Lets the kernel answer neighbours that ask who has an address: an entry for the interface on which they
- * ask, and a route to the address over another device, without which it stays silent. By netlink, in
- * microseconds. */
+/* Configures proxy ARP or proxy NDP for one address. The kernel needs a proxy neighbor entry on the interface where the
+ * requests arrive, and a route to the address through another device, without which it does not reply. Both are set
+ * through netlink, which takes microseconds. */
 #ifndef LOGSHIP_NODE_NETWORK_ANNOUNCE_PROXY_H
 #define LOGSHIP_NODE_NETWORK_ANNOUNCE_PROXY_H
 
@@ -9,11 +9,11 @@
 
 #include <stdbool.h>
 
-enum {
-    PROXY_ROUTE_PROTOCOL = 77
-}; /* so that leftovers are found; routes to pods have another one */
+/* The protocol number that marks these routes, so that leftover ones can be found. Routes to pods use a different
+ * number. */
+enum { PROXY_ROUTE_PROTOCOL = 77 };
 
-/* Adds both, or deletes them. */
+/* Adds or deletes both the proxy neighbor entry on `interface` and the route through `device`. */
 int proxy_change(struct ip ip, const char *interface, const char *device, bool add,
                  struct error *err);
 

@@ -5,24 +5,28 @@
 #include "node/network/dns/dns_forward.h"
 #include "node/network/dns/dns_zone.h"
 
-enum { PORT = 53, ALIASES_MAX = 8, TRUNCATED = 2 /* in byte 2 */ };
+enum {
+    PORT = 53,
+    ALIASES_MAX = 8,
+    TRUNCATED = 2 /* The TC (truncated) bit in byte 2 of the header. */
+};
 
 struct dns {
     struct dns_zone *zone;
     struct dns_forward *forward;
     struct dns_clients *clients;
     struct dns_counts counts;
-    struct buf out; /* reused for each answer that is sent at once */
+    struct buf out; /* The buffer that is reused for every response that is sent immediately. */
 };
 
-/* A question that waits for other servers. */
+/* A client query that is waiting for an upstream server. */
 struct waiting {
     struct dns *dns;
     struct dns_client client;
     struct dns_question question;
     struct buf message, out;
-    struct dns_answer answer; /* of an alias: what is found so far */
-    unsigned aliases;         /* that were followed */
+    struct dns_answer answer; /* The response built so far, while a CNAME chain is followed. */
+    unsigned aliases;         /* The number of CNAMEs followed so far. */
 };
 
 static struct waiting *waiting_new(struct dns *d, struct dns_client *client,
@@ -53,7 +57,8 @@ static struct str waiting_message(const struct waiting *w)
 
 /* --- names outside of the cluster --- */
 
-/* The answer with the client's id and its question, letter by letter. */
+/* Builds the response from the upstream one. It gets the client's ID and the client's exact question, including the
+ * case of its letters. */
 static void waiting_take_answer(struct waiting *w, struct str answer)
 {
     const struct dns_question *q = &w->question;
@@ -64,7 +69,7 @@ static void waiting_take_answer(struct waiting *w, struct str answer)
         return;
     }
     dns_answer_begin(&w->answer, q, waiting_message(w), false, &w->out);
-    w->answer.truncated = true; /* the client asks again over TCP */
+    w->answer.truncated = true; /* The client will retry over TCP. */
     dns_answer_end(&w->answer, (enum dns_code)(answer.p[3] & 15), false);
 }
 
@@ -83,7 +88,8 @@ static void dns_on_forwarded(void *arg, struct str answer)
 
 static void waiting_follow(struct waiting *w, const struct dns_name *name);
 
-/* Adds the records of the answer to ours, and the SOA record that says how long there are none. */
+/* Copies the answer records into our response, along with the SOA record that says how long a negative answer may be
+ * cached. */
 static void alias_take_records(struct waiting *w, struct str answer)
 {
     struct dns_name name;
@@ -106,13 +112,14 @@ static void alias_on_answer(void *arg, struct str answer)
     struct waiting *w = arg;
     enum dns_code code = answer.n < DNS_HEADER ? DNS_FAILED : (enum dns_code)(answer.p[3] & 15);
     if (answer.n >= DNS_HEADER) alias_take_records(w, answer);
-    /* The server has more: the client, and then we, ask again over TCP. */
+    /* If the upstream response was truncated, so is ours. The client then retries over TCP, and that query is forwarded
+     * over TCP too. */
     if (answer.n >= DNS_HEADER && (answer.p[2] & TRUNCATED)) w->answer.truncated = true;
     dns_answer_end(&w->answer, code, false);
     waiting_end(w);
 }
 
-/* An alias may lead to a name of the cluster, also to another alias. */
+/* Resolves the target of a CNAME. The target may itself be a cluster name, or even another CNAME. */
 static void waiting_follow(struct waiting *w, const struct dns_name *name)
 {
     struct dns_question q = {.type = w->question.type,
@@ -209,7 +216,8 @@ int dns_open(struct dns **out, const struct dns_options *o, struct error *err)
 void dns_close(struct dns *d)
 {
     if (!d) return;
-    dns_forward_close(d->forward); /* sends the last answers */
+    /* This fails the pending queries, so it must run while the clients can still be answered. */
+    dns_forward_close(d->forward);
     dns_clients_close(d->clients);
     dns_zone_free(d->zone);
     buf_free(&d->out);

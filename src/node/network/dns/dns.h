@@ -1,9 +1,9 @@
-/* The DNS server of a node, for its own pods: names of the cluster from the view, all others from
- * the node's name servers. Each node answers itself, so no packet leaves it for a name of the
- * cluster, and names resolve while the masters are away.
+/* The DNS server that each node runs for its own pods. It resolves cluster names from the node's view of the cluster,
+ * and forwards all other names to the machine's name servers. Queries for cluster names therefore never leave the node,
+ * and still resolve while the masters are down.
  *
- * Files, low to high: message (the format), hosts and zone (names of the cluster), cache, servers,
- * attempt and forward (other names), clients (UDP and TCP). */
+ * From the lowest layer to the highest, the dns_* files are: message (the wire format); hosts and zone (cluster names);
+ * cache, servers, attempt and forward (other names); and clients (the UDP and TCP listeners). */
 #ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_H
 #define LOGSHIP_NODE_NETWORK_DNS_DNS_H
 
@@ -16,14 +16,17 @@ struct uv_loop_s;
 struct dns_options {
     struct uv_loop_s *loop;
     struct view *view;
-    struct ip addresses[2]; /* to listen on; they may appear later than the server */
-    unsigned port;          /* 0: 53 */
-    struct ip servers[3];   /* to ask about other names; none: those of the machine */
-    unsigned forward_port;  /* of these; 0: 53 */
+    /* The addresses to listen on. They need not exist yet when the server starts. */
+    struct ip addresses[2];
+    unsigned port; /* The port to listen on, or 0 for 53. */
+    /* The upstream servers for names outside the cluster. If none are given, the machine's name servers are used. */
+    struct ip servers[3];
+    unsigned forward_port; /* The port of the upstream servers, or 0 for 53. */
 };
-/* Before the first view_settle. */
+/* Starts the server. Call it before the first view_settle. */
 int dns_open(struct dns **out, const struct dns_options *options, struct error *err);
-void dns_close(struct dns *d); /* freed once the loop has run */
+/* Stops the server. Its sockets are freed once the loop has run again. */
+void dns_close(struct dns *d);
 
 struct dns_counts {
     uint64_t questions, forwarded, failed;

@@ -17,9 +17,9 @@ struct dns_attempt {
     uv_connect_t connect;
     uv_write_t write;
     uv_udp_send_t send;
-    unsigned handles; /* that are not closed yet */
+    unsigned handles; /* The number of libuv handles that are not closed yet. */
     bool over_tcp, over;
-    struct buf out, in; /* over TCP with their lengths in front */
+    struct buf out, in; /* The query and the response. Over TCP, each starts with its length. */
     struct dns_question question;
     dns_attempt_done *done;
     void *arg;
@@ -47,7 +47,8 @@ static void attempt_end(struct dns_attempt *a, struct str answer)
     if (a->over) return;
     dns_attempt_done *done = a->done;
     void *arg = a->arg;
-    dns_attempt_drop(a); /* its memory lives until the handles are closed */
+    /* `answer` stays valid, because the attempt is freed only after its handles are closed. */
+    dns_attempt_drop(a);
     done(arg, answer);
 }
 
@@ -61,8 +62,8 @@ static void attempt_on_timer(uv_timer_t *timer)
     attempt_fail(timer->data);
 }
 
-/* Anybody may send a packet to our port. Servers that do not understand a question may refuse it
- * without repeating it. */
+/* Returns whether the message is the response to our query, since anyone can send a packet to our port. An error
+ * without a question section is accepted, because a server that does not understand a query may not echo it. */
 static bool attempt_is_answered_by(const struct dns_attempt *a, struct str m)
 {
     struct dns_name name;
@@ -89,7 +90,7 @@ static void attempt_on_packet(uv_udp_t *udp, ssize_t n, const uv_buf_t *buf,
     struct str m = {buf->base, n > 0 ? (size_t)n : 0};
     (void)flags;
     if (n < 0) {
-        attempt_fail(a); /* such as: nobody listens there */
+        attempt_fail(a); /* For example, nothing is listening on that port. */
     } else if (from && attempt_is_answered_by(a, m)) {
         attempt_end(a, m);
     }

@@ -1,4 +1,4 @@
-/* One question to one server, over UDP or TCP. */
+/* Sends one DNS query to one upstream server, over UDP or TCP, and waits for the response. */
 #ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_ATTEMPT_H
 #define LOGSHIP_NODE_NETWORK_DNS_DNS_ATTEMPT_H
 
@@ -7,11 +7,11 @@
 struct dns_attempt;
 struct uv_loop_s;
 
-/* n == 0: the server cannot be reached, or did not answer in time. Called once, later, unless the
- * attempt is dropped before. */
+/* Receives the response. `answer` is empty if the server was unreachable or did not respond in time. The callback runs
+ * once, never from within dns_attempt_start, and not at all if the attempt is dropped first. */
 typedef void dns_attempt_done(void *arg, struct str answer);
-/* Sends the message, whose first two bytes are replaced by `id`. Only an answer with this id to the
- * same question counts. */
+/* Sends the message with its first two bytes replaced by `id`. Only a response with this ID and the same question is
+ * accepted. */
 struct dns_attempt *dns_attempt_start(struct uv_loop_s *loop, struct ip server, unsigned port,
                                       bool over_tcp, struct str message, uint16_t id,
                                       dns_attempt_done *done, void *arg);

@@ -54,8 +54,8 @@ void dns_cache_key(const struct dns_question *q, struct str message, bool over_t
     buf_append(key, message.p + rest, message.n - rest);
 }
 
-/* How long the answer may be kept: as long as its shortest-lived record. That a name or record does not
- * exist counts as long as the zone's SOA record says, and is not kept without one. */
+/* Returns how long the response may be cached, which is the lowest TTL of its records. A negative response (no such
+ * name or record) is cached for as long as the zone's SOA record says, and not at all without one. */
 static uint64_t answer_life_s(struct str answer)
 {
     struct dns_record r;

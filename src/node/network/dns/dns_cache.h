@@ -1,5 +1,5 @@
-/* Answers of other servers, for at most half a minute. The time to live in them counts down. A
- * bounded number is kept: when there is no room, the oldest goes. Pure. */
+/* Caches the responses of upstream DNS servers for at most 30 seconds. The TTLs in a cached response count down. When
+ * the cache is full, the oldest entry is evicted. It does no I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_CACHE_H
 #define LOGSHIP_NODE_NETWORK_DNS_DNS_CACHE_H
 
@@ -9,11 +9,12 @@ struct dns_cache;
 struct dns_cache *dns_cache_new(unsigned most);
 void dns_cache_free(struct dns_cache *c);
 
-/* What makes two questions equal: everything but the id, and upper and lower case. */
+/* Builds the cache key of a query. The key covers the transport and the whole message, except for the ID and the case
+ * of the name. */
 void dns_cache_key(const struct dns_question *q, struct str message, bool over_tcp,
                    struct buf *key);
 void dns_cache_put(struct dns_cache *c, struct str key, struct str answer, uint64_t now_ms);
-/* Appends the answer; false: there is none any more. */
+/* Appends the cached response to `out`. Returns false if there is none or it has expired. */
 bool dns_cache_get(struct dns_cache *c, struct str key, uint64_t now_ms, struct buf *out);
 
 #endif

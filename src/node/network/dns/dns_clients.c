@@ -13,7 +13,7 @@ struct dns_socket {
     struct dns_clients *clients;
     uv_udp_t udp;
     uv_tcp_t tcp;
-    unsigned open; /* handles */
+    unsigned open; /* The number of libuv handles that are not closed yet. */
 };
 
 struct dns_clients {
@@ -29,10 +29,10 @@ struct dns_clients {
 
 struct dns_stream {
     struct list link;
-    struct dns_clients *clients; /* NULL: they are closed */
+    struct dns_clients *clients; /* This is NULL once the stream has been closed. */
     uv_tcp_t tcp;
     uv_timer_t idle;
-    unsigned refs; /* handles, and answers on their way */
+    unsigned refs; /* One reference for each open handle and each pending response. */
     bool closed;
     struct buf in;
 };
@@ -211,7 +211,8 @@ static void socket_share(uv_handle_t *handle)
     if (uv_fileno(handle, &fd)) return;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
-    setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on); /* also for IPv6 */
+    /* This option also applies to IPv6. */
+    setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
 }
 
 static int socket_open(struct dns_clients *c, struct dns_socket *s, struct ip ip, unsigned port,

@@ -1,4 +1,4 @@
-/* The sockets of the DNS server, and its answers on their way. */
+/* The UDP and TCP sockets on which the DNS server receives queries and sends responses. */
 #ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_CLIENTS_H
 #define LOGSHIP_NODE_NETWORK_DNS_DNS_CLIENTS_H
 
@@ -13,25 +13,26 @@ struct dns_socket;
 struct dns_stream;
 struct uv_loop_s;
 
-/* Who gets an answer. Over TCP it keeps the connection alive until dns_client_done. */
+/* The destination of a response. For TCP, dns_client_keep holds a reference to the connection until dns_client_done. */
 struct dns_client {
-    struct dns_socket *socket;    /* UDP */
-    struct sockaddr_storage from; /* UDP */
-    struct dns_stream *stream;    /* TCP, or NULL */
+    struct dns_socket *socket;    /* For UDP, the socket on which the query arrived. */
+    struct sockaddr_storage from; /* For UDP, the client's address. */
+    struct dns_stream *stream;    /* The TCP connection, or NULL for UDP. */
 };
 
-/* For each message; the client is valid during the call, dns_client_keep makes it last. */
+/* Called for each message received. `client` is valid only during the call. To respond later, copy it and call
+ * dns_client_keep. */
 typedef void dns_clients_ask(void *arg, struct dns_client *client, struct str message);
 
-/* Listens for UDP and TCP. The addresses need not exist yet. Others may listen there too: an agent
- * that takes over from another one begins before that has ended. */
+/* Listens for UDP and TCP on the addresses, which need not exist yet. Other processes may listen on the same port,
+ * because a new agent starts before the one that it replaces has exited. */
 int dns_clients_open(struct dns_clients **out, struct uv_loop_s *loop, const struct ip addresses[2],
                      unsigned port, dns_clients_ask *ask, void *arg, struct error *err);
 void dns_clients_close(struct dns_clients *c);
 
 void dns_client_keep(struct dns_client *client);
 void dns_client_done(struct dns_client *client);
-/* A packet that cannot be sent now is lost, and the client asks again. */
+/* Sends a response. A UDP packet that cannot be sent immediately is dropped, and the client retries. */
 void dns_client_send(struct dns_client *client, struct str message);
 
 #endif

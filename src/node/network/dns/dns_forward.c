@@ -14,13 +14,14 @@
 
 enum {
     UNDER_WAY_MAX = 1000,
-    WAITERS_MAX = 10000, /* for all questions under way */
+    WAITERS_MAX = 10000, /* The limit on waiting clients, summed over all pending queries. */
     CACHED_MAX = 10000,
     PORT = 53,
-    ROUNDS = 2,              /* through all servers */
-    SERVERS_FRESH_MS = 5000, /* how long the list is used before it is read again */
+    ROUNDS = 2, /* How many times a query cycles through all servers. */
+    /* How long the server list is used before resolv.conf is read again. */
+    SERVERS_FRESH_MS = 5000,
     LOOPS_SEEN = 3,
-    PROBE_EVERY = 10, /* so many questions, one is asked while they come back */
+    PROBE_EVERY = 10, /* While queries loop back to us, only one in this many is forwarded. */
 };
 
 struct dns_forward {
@@ -28,12 +29,14 @@ struct dns_forward {
     struct ip servers[DNS_SERVERS_MAX];
     unsigned server_count;
     uint64_t read_ms;
-    unsigned loops;       /* how often our own questions came back since a server answered */
-    unsigned held_back;   /* questions that came while they did */
-    struct map under_way; /* key -> forward_question */
+    /* How many of our own queries have looped back since a server last answered. */
+    unsigned loops;
+    unsigned held_back; /* The number of queries that arrived while ours were looping back. */
+    /* The pending queries. Maps a cache key to its struct forward_question. */
+    struct map under_way;
     unsigned waiters;
     struct dns_cache *cache;
-    struct buf key, answer; /* reused */
+    struct buf key, answer; /* Scratch buffers that are reused for each query. */
 };
 
 struct forward_waiter {
@@ -44,7 +47,7 @@ struct forward_waiter {
 struct forward_question {
     struct dns_forward *forward;
     struct buf key, message;
-    size_t end; /* of the question in the message; an OPT record may follow */
+    size_t end; /* The offset in `message` where the question ends. An OPT record may follow. */
     bool over_tcp;
     uint16_t id;
     unsigned tries;
@@ -105,21 +108,23 @@ static void question_end(struct forward_question *q, struct str answer)
 
 static void question_try(struct forward_question *q);
 
-/* A server that fails or refuses may be one for other names only: the next one may know. */
+/* Returns whether the response is definitive. A server that fails or refuses may serve only other domains, so the next
+ * server is worth trying. */
 static bool is_useful(struct str answer)
 {
     unsigned code = answer.n < DNS_HEADER ? DNS_FAILED : (unsigned char)answer.p[3] & 15u;
     return code == DNS_OK || code == DNS_NO_SUCH_NAME;
 }
 
-/* A server without EDNS (RFC 6891) refuses the OPT record: it gets the question alone. */
+/* A server without EDNS (RFC 6891) rejects the OPT record. In that case, this strips the query down to its question and
+ * returns true, so that the same server is tried again. */
 static bool question_simplify(struct forward_question *q, struct str answer)
 {
     unsigned code = answer.n < DNS_HEADER ? DNS_OK : (unsigned char)answer.p[3] & 15u;
     if ((code != DNS_BAD_FORMAT && code != DNS_NOT_IMPLEMENTED) || q->message.len <= q->end)
         return false;
     q->message.len = q->end;
-    memset(q->message.data + 6, 0, 6); /* the counts of records */
+    memset(q->message.data + 6, 0, 6); /* Clear the three record counts. */
     q->tries--;
     return true;
 }
@@ -154,8 +159,9 @@ static void question_try(struct forward_question *q)
                                    buf_str(&q->message), q->id, question_on_answer, q);
 }
 
-/* Has a server sent us the question that we asked it? Then it will not answer. A client's own id may
- * look like it by chance, or by guessing, so this must not end the service for good. */
+/* Detects a forwarding loop, in which a server sends our own query back to us. That server will never answer, so the
+ * query fails. A client's ID may match ours by chance or by guessing, so a detected loop must not disable forwarding
+ * permanently. */
 static bool question_came_back(struct dns_forward *f, struct forward_question *q, uint16_t id)
 {
     if (!q->attempt || q->id != id) return false;

@@ -1,6 +1,6 @@
-/* Asks the node's own name servers about names outside of the cluster, and remembers their answers
- * for a short time. Equal questions that come together are asked once. While the servers send our own
- * questions back to us, only a few are asked, to see whether that is over. */
+/* Forwards queries for names outside the cluster to the machine's name servers, and caches the responses briefly.
+ * Identical concurrent queries are forwarded only once. While the servers loop our own queries back to us, only a few
+ * are forwarded, to detect when the loop has ended. */
 #ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_FORWARD_H
 #define LOGSHIP_NODE_NETWORK_DNS_DNS_FORWARD_H
 
@@ -12,26 +12,30 @@ struct uv_loop_s;
 enum { DNS_SERVERS_MAX = 3 };
 struct dns_forward_options {
     struct uv_loop_s *loop;
-    /* None: those of /etc/resolv.conf, or of systemd-resolved's file if that one names only a
-     * server on loopback. */
+    /* The upstream servers. If none are given, they are read from /etc/resolv.conf, or from systemd-resolved's
+     * resolv.conf if the former lists only loopback servers. */
     struct ip servers[DNS_SERVERS_MAX];
-    struct ip own[2]; /* our own addresses are no servers */
-    unsigned port;    /* of the servers; 0: 53 */
+    /* The DNS server's own addresses, which are ignored if resolv.conf lists them. */
+    struct ip own[2];
+    unsigned port; /* The port of the upstream servers, or 0 for 53. */
 };
 
 struct dns_forward *dns_forward_open(const struct dns_forward_options *options);
-void dns_forward_close(struct dns_forward *f); /* questions under way get no answer */
+/* Frees the forwarder. The callbacks of pending queries are called with an empty answer. */
+void dns_forward_close(struct dns_forward *f);
 
-/* `answer`: a whole message that answers the question, but with an id of its own; n == 0: no server
- * has answered. Valid during the call. */
+/* Receives the complete response message, whose ID differs from the client's. `answer` is empty if no server responded,
+ * and is valid only during the call. */
 typedef void dns_forward_done(void *arg, struct str answer);
-/* `message` is the client's whole question. `done` may be called from inside. */
+/* Resolves a query from the cache or an upstream server. `message` is the client's complete query. `done` may be called
+ * before this function returns. */
 void dns_forward_ask(struct dns_forward *f, const struct dns_question *q, struct str message,
                      bool over_tcp, dns_forward_done *done, void *arg);
 
-/* --- pure parts --- */
+/* --- helpers that do no I/O --- */
 
-/* The servers of a resolv.conf that are neither on loopback nor our own. */
+/* Parses the name servers from the text of a resolv.conf, skipping loopback addresses and those in `own`. Returns their
+ * number. */
 unsigned dns_servers_read(struct str resolv_conf, const struct ip own[2],
                           struct ip servers[DNS_SERVERS_MAX]);
 

@@ -18,7 +18,8 @@ void dns_host_label(const struct view_endpoint *e, char out[DNS_HOST_LABEL])
 static struct dns_hosts *hosts_make(const struct view_service *s)
 {
     struct dns_hosts *h = mem_new(struct dns_hosts);
-    struct map seen = {0}; /* an endpoint is in a slice for each set of ports */
+    /* An endpoint can appear in several slices, one for each set of ports. */
+    struct map seen = {0};
     unsigned most = 0;
     list_each(it, &s->slices) most += container_of(it, struct view_slice, link)->endpoint_count;
     h->items = mem_zalloc((most + 1) * sizeof *h->items);
@@ -72,7 +73,8 @@ void dns_hosts_update(struct view_service *s, struct map *reverse)
     struct dns_hosts *h = dns_hosts_of(s);
     for (unsigned i = 0; i < h->count; i++) {
         struct dns_host *host = &h->items[i];
-        map_del(reverse, &host->ip, sizeof host->ip); /* its key belongs to another service */
+        /* Delete any existing entry first, because its key points into another Service's memory. */
+        map_del(reverse, &host->ip, sizeof host->ip);
         map_put(reverse, &host->ip, sizeof host->ip, host);
     }
 }

@@ -14,7 +14,8 @@ enum {
     LABEL_MAX = 63,
     POINTER = 0xc0,
     OPT_SIZE = 11,
-    POINTERS_MAX = 32, /* in one name; each must lead back, so this only bounds the work */
+    /* The limit on compression pointers in one name, which bounds the work. Each pointer must also point backward. */
+    POINTERS_MAX = 32,
 };
 
 static uint32_t u32_at(struct str m, size_t at)
@@ -39,7 +40,7 @@ static void set_u16(struct buf *out, size_t at, unsigned v)
 static bool name_add_label(struct dns_name *name, struct str label)
 {
     if (!label.n || label.n > LABEL_MAX || name->size + label.n + 1 > DNS_NAME_MAX) return false;
-    uint8_t *p = name->bytes + name->size - 1; /* over the zero */
+    uint8_t *p = name->bytes + name->size - 1; /* Overwrite the terminating zero. */
     *p++ = (uint8_t)label.n;
     for (size_t i = 0; i < label.n; i++) *p++ = (uint8_t)tolower((unsigned char)label.p[i]);
     *p = 0;
@@ -97,7 +98,7 @@ bool dns_name_read(struct str m, size_t *at, struct dns_name *out)
 
 /* --- reading --- */
 
-/* Skips the records that a question may have besides, and finds its OPT record. */
+/* Scans the records that follow the question, and reads the OPT record if there is one. */
 static bool read_extras(struct str m, struct dns_question *q)
 {
     size_t at = q->end;
@@ -108,7 +109,8 @@ static bool read_extras(struct str m, struct dns_question *q)
         if (r.type != DNS_OPT) continue;
         if (q->extended || r.name.size != 1) return false;
         q->version = (uint8_t)m.p[r.ttl_at + 1];
-        unsigned size = dns_u16(m, r.ttl_at - 2); /* in place of the class */
+        /* An OPT record stores the UDP size in its class field. */
+        unsigned size = dns_u16(m, r.ttl_at - 2);
         q->extended = true;
         q->udp_size = (uint16_t)(size < DNS_UDP_PLAIN ? DNS_UDP_PLAIN
                                  : size > DNS_UDP_MAX ? DNS_UDP_MAX
@@ -129,7 +131,8 @@ int dns_question_read(struct str m, struct dns_question *out)
     size_t at = DNS_HEADER;
     if (dns_u16(m, 4) != 1 || !dns_name_read(m, &at, &out->name) || at + 4 > m.n)
         return DNS_BAD_FORMAT;
-    if (at - DNS_HEADER != out->name.size) return DNS_BAD_FORMAT; /* nothing to point to yet */
+    /* The first name in a message cannot be compressed, because there is nothing to point to. */
+    if (at - DNS_HEADER != out->name.size) return DNS_BAD_FORMAT;
     out->type = (uint16_t)dns_u16(m, at);
     unsigned class = dns_u16(m, at + 2);
     out->end = at + 4;
@@ -140,7 +143,7 @@ int dns_question_read(struct str m, struct dns_question *out)
 
 bool dns_record_next(struct str m, size_t *at, struct dns_record *out)
 {
-    enum { FIXED = 10 }; /* type, class, time to live, length */
+    enum { FIXED = 10 }; /* The size of the type, class, TTL and length fields. */
     size_t p = *at;
     if (p >= m.n || !dns_name_read(m, &p, &out->name) || p + FIXED > m.n) return false;
     out->type = (uint16_t)dns_u16(m, p);
@@ -162,7 +165,8 @@ void dns_answer_begin(struct dns_answer *a, const struct dns_question *q, struct
     buf_clear(out);
     put_u16(out, q->id);
     buf_append(out, rest, sizeof rest);
-    /* As the client wrote it: some check that upper and lower case come back. */
+    /* Echo the question exactly as it was sent, because some clients check that the case of its letters is
+     * preserved. */
     if (q->end > DNS_HEADER) buf_append(out, message.p + DNS_HEADER, q->end - DNS_HEADER);
     size_t limit = over_tcp ? DNS_MESSAGE_MAX : q->udp_size;
     *a = (struct dns_answer){
@@ -204,7 +208,7 @@ static void put_opt(struct buf *out, unsigned code)
     buf_append(out, "\0\0\x29", 3);
     put_u16(out, DNS_UDP_MAX);
     buf_putc(out, (char)(code >> 4));
-    buf_append(out, "\0\0\0\0\0", 5); /* version 0, no options */
+    buf_append(out, "\0\0\0\0\0", 5); /* EDNS version 0, with no flags or options. */
 }
 
 void dns_question_extend(struct buf *message)

@@ -1,12 +1,12 @@
-/* What records hold. */
+/* Reads the type-specific data of DNS resource records. */
 #include "node/network/dns/dns_message.h"
 
 #include "base/mem.h"
 
 enum { STRINGS = 3, SOA_NUMBERS = 20 };
 
-/* The types whose names may be compressed (RFC 3597, section 4): bytes in front of them, texts with
- * their lengths in front of them, and how many names there are. What follows is copied. */
+/* The record types whose data may contain compressed names (RFC 3597, section 4). The data starts with `fixed` bytes,
+ * followed by `strings` length-prefixed strings and then `names` names. Anything after that is copied unchanged. */
 static const struct layout {
     uint16_t type;
     uint8_t fixed, strings, names;
@@ -52,7 +52,7 @@ bool dns_record_data(struct str m, const struct dns_record *r, struct buf *out)
     return true;
 }
 
-/* The last number of an SOA record, or its time to live if that is less. */
+/* The result is the SOA record's last field (MINIMUM), or the record's own TTL if that is lower. */
 uint32_t dns_soa_negative_ttl(struct str m, const struct dns_record *soa)
 {
     if (soa->data_size < SOA_NUMBERS) return 0;

@@ -9,11 +9,12 @@
 struct dns_zone {
     struct view_listener listener;
     struct view *view;
-    struct map reverse; /* struct ip -> dns_host: of headless services */
+    /* Maps a struct ip to its struct dns_host, for the endpoints of headless Services. */
+    struct map reverse;
     struct dns_name domain;
 };
 
-/* What the functions below answer. */
+/* The query that is being answered, and the response that is being built for it. */
 struct zone_question {
     struct dns_zone *zone;
     const struct dns_question *q;
@@ -21,7 +22,7 @@ struct zone_question {
     struct dns_name *alias;
 };
 
-/* How an answer ends; ALIASED: the caller goes on. */
+/* The result of a lookup. ALIASED means that the caller must go on to resolve a CNAME. */
 enum outcome { FOUND, NO_NAME, ALIASED };
 
 static void zone_on_service(struct view_listener *l, struct view_service *s)
@@ -88,7 +89,7 @@ static enum outcome answer_alias(struct zone_question *k, const struct view_serv
     return wants(k, DNS_CNAME) ? FOUND : ALIASED;
 }
 
-/* Each answer begins with another endpoint, as many clients take the first. */
+/* The endpoints are rotated from one response to the next, because many clients use only the first. */
 static enum outcome answer_headless(struct zone_question *k, struct view_service *s)
 {
     struct dns_hosts *h = dns_hosts_of(s);
@@ -101,7 +102,7 @@ static enum outcome answer_headless(struct zone_question *k, struct view_service
     return h->count ? FOUND : NO_NAME;
 }
 
-/* Weight 100 each, as CoreDNS has it for one endpoint. */
+/* Appends an SRV record. Every record has weight 100, which is what CoreDNS uses for a single endpoint. */
 static bool put_target(struct zone_question *k, uint16_t port, const struct dns_name *target)
 {
     enum { FIXED = 6, WEIGHT = 100 };
@@ -136,8 +137,8 @@ static bool answer_ports(struct zone_question *k, const struct view_service *s, 
     return found;
 }
 
-/* The endpoints of a slice with the ports that they have there. With `additional`, their addresses
- * in place of their names. */
+/* Appends an SRV record with this port for each ready endpoint of the slice. With `additional`, it appends the
+ * endpoints' address records instead. Returns false once the response is full. */
 static bool slice_ports(struct zone_question *k, struct view_service *s,
                         const struct view_slice *slice, const struct view_port *port,
                         bool additional)
@@ -202,7 +203,7 @@ static enum outcome answer_host(struct zone_question *k, struct view_service *s,
     return FOUND;
 }
 
-/* Labels in front of "svc". */
+/* Answers a name under "svc". `labels` are the labels that precede "svc". */
 static enum outcome answer_svc(struct zone_question *k, const struct str *labels, unsigned n)
 {
     if (n == 0) return FOUND;
@@ -222,7 +223,7 @@ static enum outcome answer_svc(struct zone_question *k, const struct str *labels
 
 /* --- pods --- */
 
-/* "10-1-2-3" or "fd00--5". */
+/* Parses an address from a label such as "10-1-2-3" or "fd00--5". */
 static bool ip_from_label(struct str label, struct ip *out)
 {
     char text[IP_TEXT];
@@ -284,9 +285,10 @@ static enum outcome answer_name(struct zone_question *k, const struct str *label
     return n == 1 && str_is(labels[0], "dns-version") ? answer_version(k) : NO_NAME;
 }
 
-/* --- names of addresses --- */
+/* --- reverse lookups --- */
 
-/* "4.3.2.1.in-addr.arpa", or 32 hexadecimal digits and "ip6.arpa". */
+/* Parses the address from a name such as "4.3.2.1.in-addr.arpa", or from 32 hexadecimal digits followed by
+ * "ip6.arpa". */
 static bool ip_from_reverse(const struct str *labels, unsigned n, struct ip *out)
 {
     *out = (struct ip){0};

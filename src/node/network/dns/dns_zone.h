@@ -1,13 +1,14 @@
-/* The names of the cluster, by Kubernetes' specification of DNS-based service discovery 1.1.0:
+/* Answers DNS queries for cluster names, following version 1.1.0 of the Kubernetes specification for DNS-based service
+ * discovery:
  *
- *   SERVICE.NS.svc.DOMAIN             A, AAAA: its cluster IP; headless: the ready endpoints
- *   HOST.SERVICE.NS.svc.DOMAIN        one endpoint, by its hostname, else its address (10-1-2-3)
+ *   SERVICE.NS.svc.DOMAIN                   A, AAAA: the cluster IP, or the ready endpoints if headless
+ *   HOST.SERVICE.NS.svc.DOMAIN              one endpoint, by its hostname or else its address (10-1-2-3)
  *   _PORT._PROTOCOL.SERVICE.NS.svc.DOMAIN   SRV
- *   10-1-2-3.NS.pod.DOMAIN            that address
- *   dns-version.DOMAIN                TXT
+ *   10-1-2-3.NS.pod.DOMAIN                  the address in the name
+ *   dns-version.DOMAIN                      TXT
  *
- * and the names of cluster IPs and headless endpoints for their addresses (PTR). Answers come from
- * the view, without I/O. */
+ * It also answers reverse (PTR) queries for cluster IPs and for the endpoints of headless Services. All answers come
+ * from the node's view of the cluster, without I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_ZONE_H
 #define LOGSHIP_NODE_NETWORK_DNS_DNS_ZONE_H
 
@@ -17,18 +18,20 @@
 #define DNS_DOMAIN "cluster.local"
 
 struct dns_zone;
-struct dns_zone *dns_zone_new(struct view *view); /* listens to the view */
+/* Creates the zone and registers it as a listener of the view. */
+struct dns_zone *dns_zone_new(struct view *view);
 void dns_zone_free(struct dns_zone *z);
 
 enum dns_zone_result {
-    ZONE_ANSWERED, /* the answer is complete */
-    ZONE_ALIAS,    /* it has a CNAME to a name outside of the cluster, *alias, and is not ended */
-    ZONE_FOREIGN,  /* the name is not one of the cluster; nothing was written */
+    ZONE_ANSWERED, /* The response is complete. */
+    /* The response has a CNAME whose target is in *alias. The caller must resolve the target and end the response. */
+    ZONE_ALIAS,
+    ZONE_FOREIGN, /* The name does not belong to the cluster, and nothing was written. */
 };
 enum dns_zone_result dns_zone_ask(struct dns_zone *z, const struct dns_question *q,
                                   struct str message, bool over_tcp, struct buf *out,
                                   struct dns_answer *a, struct dns_name *alias);
 
-enum { DNS_TTL_S = 5 }; /* of all answers about the cluster */
+enum { DNS_TTL_S = 5 }; /* The TTL of all records for cluster names. */
 
 #endif

@@ -7,7 +7,7 @@
 
 /* --- the question --- */
 
-/* "[fd00::9]:80" and "web.shop:80"; port 0: none was given. */
+/* Splits the port off a destination such as "[fd00::9]:80" or "web.shop:80". *port is 0 if none was given. */
 static int read_port(struct str *to, uint16_t *port, struct error *err)
 {
     const char *colon = memrchr(to->p, ':', to->n);
@@ -25,7 +25,8 @@ static int read_port(struct str *to, uint16_t *port, struct error *err)
     return 0;
 }
 
-/* "web.shop", also with ".svc" and the cluster's domain; "web" is in the namespace default. */
+/* Finds a Service by a name such as "web.shop", optionally followed by ".svc" and the cluster domain. A bare "web"
+ * refers to the default namespace. */
 static struct view_service *find_service(struct view *v, struct str name, struct error *err)
 {
     struct str rest = name, service = {0}, ns = {0};
@@ -95,7 +96,7 @@ static void put_endpoints(struct explaining *x, const struct view_service *s)
     buf_puts(x->out, "    none\n");
 }
 
-/* The targets that the kernel chooses from, each with its way. */
+/* Lists the targets that the kernel chooses from, and whether the NetworkPolicies allow the connection to each. */
 static enum explain_result put_targets(struct explaining *x, const struct targets *t,
                                        uint8_t protocol)
 {
@@ -160,7 +161,7 @@ static void put_service(struct explaining *x, const struct frontend_key *key,
 
 /* --- the answer --- */
 
-/* An address that no Service has at this port. */
+/* Explains a destination whose address and port belong to no Service. */
 static enum explain_result put_other(struct explaining *x, const struct frontend_key *key)
 {
     const struct view_service *s = view_find_cluster_ip(x->view, key->ip);

@@ -1,12 +1,12 @@
-/* explain.c  the question and the answer
- * path.c     what a single endpoint's way looks like */
+/* Declarations shared by the files that explain a connection. explain.c parses the request and writes the explanation.
+ * path.c describes the path to a single endpoint. */
 #ifndef LOGSHIP_NODE_NETWORK_EXPLAIN_EXPLAIN_INTERNAL_H
 #define LOGSHIP_NODE_NETWORK_EXPLAIN_EXPLAIN_INTERNAL_H
 
 #include "node/network/explain/explain.h"
 #include "node/network/explain/judge.h"
 
-/* Where an address belongs. */
+/* The owner of an address: this node, a pod on this node, a pod on another node, or anything else. */
 enum place { PLACE_NODE, PLACE_OWN_POD, PLACE_POD, PLACE_OUTSIDE };
 
 struct explaining {
@@ -19,9 +19,11 @@ struct explaining {
 };
 
 enum place place_of(const struct explaining *x, struct ip ip);
-/* "pod shop/a", "node n2", "an address outside of the cluster" */
+/* Appends a description of the address's owner, such as "pod shop/a on node n1", "node n2" or "outside of the
+ * cluster". */
 void put_place(const struct explaining *x, struct ip ip, struct buf *out);
-/* Writes whether the policies let a connection to this endpoint pass; false: they do not. */
+/* Returns whether the NetworkPolicies allow a connection to this endpoint, and appends the deciding policies to
+ * x->out. */
 bool path_is_open(struct explaining *x, const struct target *to, uint8_t protocol);
 
 #endif

@@ -20,7 +20,7 @@ static bool group_holds(struct judge *j, struct str key, struct ip ip, uint8_t p
                         uint16_t port)
 {
     struct group_member wanted;
-    memset(&wanted, 0, sizeof wanted); /* padding counts in the key */
+    memset(&wanted, 0, sizeof wanted); /* The padding bytes are part of the map key. */
     wanted.place.ip = ip;
     wanted.place.protocol = protocol;
     wanted.place.port = port;

@@ -1,20 +1,18 @@
-/* Decides whether network policies allow a connection, and names the policy that decides. */
+/* Evaluates whether the NetworkPolicies allow a connection, and names the deciding policy. */
 #ifndef LOGSHIP_NODE_NETWORK_EXPLAIN_JUDGE_H
 #define LOGSHIP_NODE_NETWORK_EXPLAIN_JUDGE_H
 
 #include "node/network/policies/groups.h"
 #include "node/network/policies/spec.h"
 
-enum verdict {
-    VERDICT_OPEN,
-    VERDICT_ALLOWED,
-    VERDICT_DENIED
-}; /* open: no policy selects the pod */
+/* VERDICT_OPEN means that no policy isolates the pod in this direction. */
+enum verdict { VERDICT_OPEN, VERDICT_ALLOWED, VERDICT_DENIED };
 
 struct judgement {
     enum verdict verdict;
-    istr ns;          /* of the policy that allows it, or of one that isolates the pod */
-    const char *name; /* lives as long as the view */
+    /* The namespace of the policy that allows the connection, or of one that isolates the pod if it is denied. */
+    istr ns;
+    const char *name; /* The name of the deciding policy. The view owns the string. */
 };
 
 struct judged_connection {
@@ -28,9 +26,9 @@ struct judge {
     struct groups groups;
 };
 void judge_init(struct judge *j, struct view *v);
-void judge_free(struct judge *j); /* before the view */
+void judge_free(struct judge *j); /* This must be called before the view is freed. */
 
-/* May the pod open the connection (EGRESS), or take it (INGRESS)? */
+/* Decides whether the pod may open the connection (EGRESS) or accept it (INGRESS). */
 struct judgement judge_ask(struct judge *j, const struct view_pod *pod, enum policy_direction d,
                            const struct judged_connection *c);
 

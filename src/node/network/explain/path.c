@@ -10,7 +10,7 @@ static const struct view_pod *pod_at(const struct view *v, struct ip ip)
     return NULL;
 }
 
-/* The node with this address, or with these pods. */
+/* Returns the node that has this address, or whose pod CIDR contains it. *is_pod is set in the second case. */
 static const struct view_node *node_at(const struct view *v, struct ip ip, bool *is_pod)
 {
     struct view_node *n;
@@ -51,13 +51,14 @@ void put_place(const struct explaining *x, struct ip ip, struct buf *out)
         buf_puts(out, "outside of the cluster");
 }
 
-/* The pod's side of the connection. True: it passes. */
+/* Checks the policies at one pod's end of the connection, and reports the deciding one. Returns true if the connection
+ * is allowed. */
 static bool side_is_open(struct explaining *x, struct ip pod_ip, enum policy_direction d,
                          const struct judged_connection *c)
 {
     static const char *const does[] = {"takes", "opens"};
     const struct view_pod *pod = pod_at(x->view, pod_ip);
-    if (!pod) return true; /* without policies, the masters tell of no pods */
+    if (!pod) return true; /* The masters send no pods while there are no policies. */
     struct judgement j = judge_ask(&x->judge, pod, d, c);
     if (j.verdict == VERDICT_ALLOWED)
         buf_printf(x->out, "      pod %s/%s %s it by network policy %s/%s\n", pod->ns, pod->name,
@@ -75,11 +76,11 @@ bool path_is_open(struct explaining *x, const struct target *to, uint8_t protoco
     struct judged_connection c = {x->from, to->ip, protocol, to->port};
     enum place place = place_of(x, to->ip);
     bool is_pod = x->from_place == PLACE_OWN_POD || x->from_place == PLACE_POD;
-    if (ip_equal(x->from, to->ip)) return true; /* a pod always reaches itself */
+    if (ip_equal(x->from, to->ip)) return true; /* A pod can always reach itself. */
     if (is_pod && !side_is_open(x, x->from, EGRESS, &c)) return false;
-    if (x->from_place == PLACE_NODE && place == PLACE_OWN_POD)
-        return true; /* nor can it be kept out */
-    /* Pods of other nodes see this node in place of clients that are no pods. */
+    /* Policies cannot block a node from reaching its own pods. */
+    if (x->from_place == PLACE_NODE && place == PLACE_OWN_POD) return true;
+    /* If the client is not a pod, a pod on another node sees this node's address as the source. */
     if (!is_pod && place == PLACE_POD) c.from = x->self->ips[to->ip.size == 16];
     return side_is_open(x, to->ip, INGRESS, &c);
 }

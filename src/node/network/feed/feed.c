@@ -11,12 +11,14 @@
 #include <stdio.h>
 
 enum {
-    SILENT_MS = 30 * 1000, /* the masters say something every 10 s */
-    RETRY_MS = 100,        /* doubled with each failure */
+    /* The timeout for a silent stream. The masters send a heartbeat every 10 s. */
+    SILENT_MS = 30 * 1000,
+    RETRY_MS = 100, /* The initial retry delay, which doubles with each failure. */
     RETRY_MAX_MS = 3000,
-    PROBLEM_TRIES = 20, /* failures in a row that are worth a line in the log */
+    PROBLEM_TRIES = 20, /* A warning is logged after every this many consecutive failures. */
     PROBLEM_TEXT = 300,
-    WAITS_MAX = 100 /* of RETRY_MS */
+    /* The feed counts as refused after waiting this many times RETRY_MS for API access. */
+    WAITS_MAX = 100
 };
 
 struct feed_stream {
@@ -24,14 +26,16 @@ struct feed_stream {
     enum view_part part;
     bool wanted;
     struct http_client *client;
-    struct http_call *call; /* NULL: not connected */
+    struct http_call *call; /* The current request, or NULL while disconnected. */
     uv_timer_t retry;
-    unsigned turn; /* of the masters: the one to ask */
+    unsigned turn; /* Selects the master to connect to. */
     unsigned failures;
-    int status;       /* of the answer */
-    bool whole;       /* everything is being told, or has to be, as the last sync broke off */
-    bool forgets;     /* also by masters that know less than the view */
-    struct buf bytes; /* of a record that has arrived in part; or why there is no stream */
+    int status; /* The HTTP status of the response. */
+    /* A full sync is in progress, or is needed because the last one was interrupted. */
+    bool whole;
+    /* Accept a full sync even from a master that is at an older revision than the view. */
+    bool forgets;
+    struct buf bytes; /* A partially received record, or the reason why the request failed. */
 };
 
 struct feed {
@@ -39,9 +43,11 @@ struct feed {
     struct view *view;
     struct feed_stream main, pods;
     atomic_bool refused;
-    unsigned waits; /* for access to the masters' API */
+    /* How many times the main stream has waited for access to the masters' API. */
+    unsigned waits;
     bool closing;
-    unsigned open; /* timers, and calls that have not ended */
+    /* The number of timers and requests that have not ended. The feed is freed when it reaches 0. */
+    unsigned open;
 };
 
 static void stream_open(struct feed_stream *s);
@@ -59,12 +65,14 @@ static void stream_want(struct feed_stream *s, bool wanted)
     uv_timer_stop(&s->retry);
     if (s->call) http_call_cancel(s->call);
     s->whole = false;
-    view_begin_sync(s->feed->view, s->part); /* forgets all of it */
+    /* An empty full sync clears this part of the view. */
+    view_begin_sync(s->feed->view, s->part);
     view_end_sync(s->feed->view, s->part, 0);
 }
 
-/* A stream has told everything up to a revision. While the pods are unknown, policies would refuse
- * what they allow, so the first ones wait for both streams. */
+/* Called when a stream has delivered everything up to a revision. Until the pods are known, policies would deny traffic
+ * that they should allow. So when the first policies appear, the listeners are notified only after both streams have
+ * synced. */
 static void stream_synced(struct feed_stream *s, uint64_t revision)
 {
     struct feed *f = s->feed;
@@ -75,7 +83,7 @@ static void stream_synced(struct feed_stream *s, uint64_t revision)
     if (!f->pods.wanted || view_revision(f->view, VIEW_PODS)) view_settle(f->view);
 }
 
-/* True: the master knows types of records of which the view was never told in full. */
+/* Returns true if the master supports record types that the view's last full sync did not include. */
 static bool stream_lacks_types(struct feed_stream *s, unsigned types)
 {
     struct view *v = s->feed->view;
@@ -91,7 +99,7 @@ static void stream_take(struct feed_stream *s, const struct network_record *r)
         bool lacks = stream_lacks_types(s, r->types);
         stream_synced(s, r->revision);
         if (!lacks || !s->call) return;
-        s->whole = true; /* the next call asks for everything */
+        s->whole = true; /* The next request asks for a full sync. */
         s->status = 0;
         http_call_cancel(s->call);
     } else if (r->type && view_put(s->feed->view, r, &err)) {
@@ -102,7 +110,8 @@ static void stream_take(struct feed_stream *s, const struct network_record *r)
 
 /* --- the call --- */
 
-/* May the masters' sync be taken? Not from one that has lost data: it would end every service. */
+/* Returns whether this master's data may be applied. A master that has lost data is rejected, because its sync would
+ * remove every Service. */
 static bool stream_accepts(struct feed_stream *s, struct str headers)
 {
     uint64_t revision = 0, known = view_revision(s->feed->view, s->part);
@@ -148,7 +157,7 @@ static void stream_on_body(struct http_call *call, const void *bytes, size_t n)
     }
     buf_consume(&s->bytes, at);
     if (rc >= 0) return;
-    s->whole = true; /* nothing is sure about what was told */
+    s->whole = true; /* The view may be inconsistent, so request a full sync. */
     trace_warn("network", "what a master tells of the network cannot be read: %s", err.text);
     http_call_cancel(call);
 }
@@ -182,7 +191,8 @@ static void stream_retry(struct feed_stream *s)
     uv_timer_start(&s->retry, stream_on_retry, delay_ms / 2 + randombytes_uniform(delay_ms), 0);
 }
 
-/* Masters end a stream in good order now and then, so that nodes spread over all of them. */
+/* Masters end a stream cleanly from time to time, so that the nodes spread over all masters. That does not count as a
+ * failure. */
 static void stream_on_done(struct http_call *call, const struct error *err)
 {
     struct feed_stream *s = http_call_data(call);
@@ -205,7 +215,8 @@ static void stream_open(struct feed_stream *s)
         .status = stream_on_status, .body = stream_on_body, .done = stream_on_done};
     struct feed *f = s->feed;
     buf_auto struct buf address = BUF_INIT, headers = BUF_INIT;
-    if (s->call) return; /* a cancelled one: its end opens the next */
+    /* A canceled request is still ending, and stream_on_done will schedule the next one. */
+    if (s->call) return;
     if (!node_api_access(f->api, s->turn, &address, &headers)) {
         if (s->part == VIEW_CLUSTER && ++f->waits == WAITS_MAX) f->refused = true;
         uv_timer_start(&s->retry, stream_on_retry, RETRY_MS, 0);
@@ -221,7 +232,7 @@ static void stream_open(struct feed_stream *s)
     f->open++;
 }
 
-/* --- */
+/* --- opening and closing --- */
 
 static void stream_init(struct feed_stream *s, struct feed *f, uv_loop_t *loop, enum view_part part)
 {

@@ -1,8 +1,9 @@
-/* Keeps the view up to date: follows what the masters tell (api/network/network_feed.h).
+/* Keeps the node's view of the cluster network up to date, by following the network feed of the masters
+ * (api/network/network_feed.h).
  *
- * There are one or two streams, each from any master: of all but pods, and of pods while there are
- * network policies. A stream that breaks goes on at another master, after the last revision that it
- * has told completely. Meanwhile the view stays as it is. */
+ * One stream carries everything except pods. A second one carries the pods, and runs only while NetworkPolicies exist.
+ * Each stream may use any master. A broken stream resumes on another master, after the last revision that it delivered
+ * completely. The view keeps its contents in the meantime. */
 #ifndef LOGSHIP_NODE_NETWORK_FEED_FEED_H
 #define LOGSHIP_NODE_NETWORK_FEED_FEED_H
 
@@ -13,16 +14,17 @@
 struct feed;
 struct node_api;
 
-/* On the loop's thread. Goes on after the view's revision. `view` and `api` must outlive the last
- * turn of the loop. */
+/* Starts following the feed after the view's current revision. Call it on the loop's thread. `view` and `api` must
+ * outlive the last iteration of the loop. */
 struct feed *feed_open(uv_loop_t *loop, struct node_api *api, struct view *view);
-/* The masters were put back to an older state, or are others, and the node obeys them now: they tell
- * everything anew. Without this, masters that know less than the node are not listened to. */
+/* Requests a full sync, and accepts it even from masters that are at an older revision than the view. Such masters are
+ * otherwise ignored. Call it when the node has accepted masters that were restored to an older state or belong to
+ * another cluster. */
 void feed_forget(struct feed *f);
-/* Any thread: the masters do not tell this node of the network, since they are of an earlier release or
- * give it no access to their API. */
+/* Returns whether the masters do not serve the network feed to this node, because they run an older version or give it
+ * no access to their API. Any thread may call it. */
 bool feed_is_refused(const struct feed *f);
-/* The memory is freed when the loop has closed the handles. */
+/* Stops the streams. The memory is freed once the loop has closed the handles. */
 void feed_close(struct feed *f);
 
 #endif

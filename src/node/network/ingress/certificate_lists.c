@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 
-/* HAProxy reads lines of up to 2,048 words and 64 KB, and a host has up to 253 bytes. */
+/* HAProxy accepts lines of up to 2,048 words and 64 KB, and a host name has up to 253 bytes. */
 enum { HOSTS_PER_LINE = 200, HOST_MAX = 253 };
 
 struct certificate_list *certificate_list_of(const struct certificate_lists *lists, uint16_t port)
@@ -21,7 +21,8 @@ static struct certificate_list *list_need(struct certificate_lists *lists, uint1
     return &lists->items[lists->count++];
 }
 
-/* Other characters have a meaning in the list, and a certificate's names may hold any. */
+/* Only these characters are allowed, because others have a special meaning in HAProxy's crt-list, and the names in a
+ * certificate may contain anything. */
 static bool is_host(struct str host)
 {
     for (size_t i = 0; i < host.n; i++)
@@ -30,8 +31,9 @@ static bool is_host(struct str host)
     return host.n && host.n <= HOST_MAX;
 }
 
-/* The order of the lines does not decide: HAProxy prefers an ECDSA certificate to an RSA one wherever it
- * stands. One object may have both. */
+/* Claims a host for a certificate. Returns true if the host should be listed with it. Line order cannot settle a
+ * conflict, because HAProxy prefers an ECDSA certificate to an RSA one wherever it is listed. A single object may
+ * provide both kinds for a host. */
 static bool host_claim(struct certificate_list *list, struct str host,
                        const struct route_certificate *c, struct notices *notices)
 {

@@ -1,5 +1,5 @@
-/* Which certificate is for which hosts of a port. If several objects have a certificate for one host, the
- * oldest one with a usable certificate keeps the host. Pure. */
+/* Decides which TLS certificate the ingress proxy presents for each host on each port. If several objects have a
+ * certificate for the same host, the oldest object with a usable certificate wins. It does no I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATE_LISTS_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATE_LISTS_H
 
@@ -7,20 +7,22 @@
 
 struct certificate_list {
     uint16_t port;
-    struct buf
-        lines; /* "DIR/FILE HOST ...". The first is also for clients that name no known host. */
-    struct map claims; /* host -> the route_certificate that has it */
+    /* One line of the form "DIR/FILE HOST ..." for each certificate. The first one is also the default for clients that
+     * request no known host. */
+    struct buf lines;
+    struct map claims; /* Maps each host to the struct route_certificate that serves it. */
 };
 struct certificate_lists {
     struct certificate_list *items;
     unsigned count, cap;
 };
 
-/* Adds a notice about each object whose certificate is not used. `notices` may be NULL. */
+/* Builds the list for each port. It adds a notice for each object whose certificate is not used, unless `notices` is
+ * NULL. */
 void certificate_lists_make(const struct certificates *all, const char *dir, const struct routes *r,
                             struct certificate_lists *out, struct notices *notices);
 void certificate_lists_free(struct certificate_lists *lists);
-/* NULL: the port has no certificate. */
+/* Returns the list for this port, or NULL if the port has no certificate. */
 struct certificate_list *certificate_list_of(const struct certificate_lists *lists, uint16_t port);
 
 #endif

@@ -23,13 +23,14 @@ enum {
     FILE_NAME_MAX = 200, /* The file system allows 255 bytes, and suffixes are added. */
 };
 
-/* A Secret during an update, however many hosts it is for. */
+/* A Secret that is being read during an update. Each Secret appears once, however many hosts it serves. */
 struct secret {
     const struct route_certificate *wanted;
     struct certificate *certificate;
     struct buf pem;
     struct error err;
-    int rc; /* E_NOTFOUND and E_INVALID are about the Secret, all others about the masters */
+    /* E_NOTFOUND and E_INVALID indicate a problem with the Secret. Any other error is a problem with the masters. */
+    int rc;
 };
 
 struct reading {
@@ -37,11 +38,12 @@ struct reading {
     struct secret *secrets;
     unsigned count;
     atomic_uint next;
-    atomic_bool away; /* no master answers: the others need not wait for that, too */
+    /* No master is responding, so the remaining reads fail without waiting. */
+    atomic_bool away;
 };
 
-/* The API's beta versions take any text for a Secret's name, which must not lead elsewhere as a part of a
- * path. */
+/* The beta versions of the API accept any string as a Secret's name. The name becomes part of a path, so it is
+ * validated to prevent path traversal. */
 static bool has_valid_name(const struct route_certificate *c)
 {
     return !name_check_dns_subdomain(str_of(c->secret)) && !name_check_dns_label(istr_str(c->ns));
@@ -59,7 +61,7 @@ static char *file_name(const struct route_certificate *c)
 
 /* --- reading --- */
 
-/* The Secret's certificate and key, one after the other. */
+/* Fetches the Secret, and appends its certificate and then its key to `pem`. */
 static int secret_read(struct node_api *api, const struct route_certificate *c, struct buf *pem,
                        struct error *err)
 {
@@ -117,9 +119,9 @@ static void read_all(struct reading *r)
     for (unsigned i = 0; i < count; i++) pthread_join(threads[i], NULL);
 }
 
-/* --- trying --- */
+/* --- validation by HAProxy --- */
 
-/* The Secrets with contents that HAProxy has not seen yet. Their files are in `new_dir`. */
+/* The Secrets whose contents HAProxy has not validated yet. Their files are in `new_dir`. */
 struct trial {
     struct culprit_search search;
     const char *dir, *new_dir;
@@ -146,11 +148,12 @@ static bool trial_accepts(struct culprit_search *search, size_t first, size_t co
 static void trial_blame(struct culprit_search *search, size_t item, const struct error *why)
 {
     struct secret *s = container_of(search, struct trial, search)->secrets[item];
-    const char *cause = strstr(why->text, "' : "); /* It follows the trial's own `bind`. */
+    /* The cause comes after the quoted `bind` line of the test configuration. */
+    const char *cause = strstr(why->text, "' : ");
     s->rc = error_set(&s->err, E_INVALID, "HAProxy refuses it: %s", cause ? cause + 4 : why->text);
 }
 
-/* Moves the file of an accepted Secret into place, unless the same one is there. */
+/* Moves the file of an accepted Secret into place, unless an identical file is already there. */
 static int secret_install(struct certificates *all, const struct trial *t, const struct secret *s,
                           struct error *err)
 {
@@ -190,8 +193,8 @@ static int trial_run(struct certificates *all, struct trial *t, struct error *er
     return rc;
 }
 
-/* While the masters are away, the file stands in for the Secret. An earlier release may have written it
- * without asking HAProxy. */
+/* Returns whether HAProxy must validate the Secret. While the masters are unreachable, the existing file is used
+ * instead of the Secret. That file is validated too, because an older version may have written it without checking. */
 static bool needs_trial(struct secret *s, const char *dir)
 {
     const struct certificate *c = s->certificate;
@@ -211,7 +214,7 @@ static bool needs_trial(struct secret *s, const char *dir)
            (c->state == CERTIFICATE_USABLE && !path_exists(path));
 }
 
-/* --- all --- */
+/* --- the set of certificates --- */
 
 static void certificate_map_free(struct map *by_file)
 {
@@ -225,7 +228,7 @@ static void certificate_map_free(struct map *by_file)
     *by_file = (struct map){0};
 }
 
-/* Lists each Secret of the routes once, and forgets the others. */
+/* Lists each Secret that the routes refer to once, and forgets all other Secrets. */
 static void secrets_list(struct certificates *all, const struct routes *r, struct reading *out)
 {
     struct map former = all->by_file;

@@ -1,5 +1,5 @@
-/* The certificates of the proxy: read from Secrets, tried with HAProxy, and written where it finds them.
- * Blocking; one call at a time. */
+/* Manages the TLS certificates of the ingress proxy. They are read from Secrets, validated by HAProxy, and written to
+ * the proxy's directory. The functions block, and must not be called concurrently. */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATES_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_CERTIFICATES_H
 
@@ -8,16 +8,16 @@
 
 struct node_api;
 
-/* What is known about one Secret. */
+/* The state of the certificate from one Secret. */
 struct certificate {
     enum { CERTIFICATE_MISSING, CERTIFICATE_REFUSED, CERTIFICATE_USABLE } state;
-    struct error why;    /* unless it is usable */
-    struct buf names;    /* the hosts that it is issued for, separated by blanks */
-    struct digest tried; /* of the contents that `state` is about */
-    char *file;          /* in the proxy's directory */
+    struct error why;    /* The reason why the certificate is missing or refused. */
+    struct buf names;    /* The hosts that the certificate is issued for, separated by spaces. */
+    struct digest tried; /* The digest of the contents that `state` applies to. */
+    char *file;          /* The name of the file in the proxy's directory. */
 };
 
-/* Begins as {.api = api}. */
+/* All certificates of the proxy. Initialize it as {.api = api}. */
 struct certificates {
     struct node_api *api;
     struct map by_file;
@@ -25,15 +25,17 @@ struct certificates {
         changed; /* A file has new contents. The caller clears this when HAProxy has loaded them. */
 };
 
-/* Reads the Secrets that the routes name, several at a time, and writes a file into `dir` for each that
- * HAProxy accepts. One that cannot be read now stays as it was. Others are forgotten. */
+/* Reads the Secrets that the routes refer to, several in parallel, and writes a file into `dir` for each one that
+ * HAProxy accepts. A Secret that is temporarily unreadable keeps its previous contents. Secrets that the routes no
+ * longer refer to are forgotten. */
 int certificates_update(struct certificates *all, const char *dir, const struct routes *r,
                         struct error *err);
-/* NULL: the routes of the last update did not name this Secret. */
+/* Returns the state of the Secret, or NULL if the routes of the last update did not refer to it. */
 const struct certificate *certificates_find(const struct certificates *all,
                                             const struct route_certificate *wanted);
-/* Deletes the files of all but the usable ones, so that private keys are not kept longer than needed. */
+/* Deletes the files of all certificates that are not usable, so that private keys are not kept longer than needed. */
 void certificates_tidy(const struct certificates *all, const char *dir);
-void certificates_free(struct certificates *all); /* It can be used again. */
+/* Frees all certificates. The struct can be used again afterwards. */
+void certificates_free(struct certificates *all);
 
 #endif

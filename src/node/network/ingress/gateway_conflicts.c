@@ -1,5 +1,6 @@
-/* Who gets a path that several objects claim. Routes come before Ingresses, so that a site can move path by
- * path, but a route does not take requests from an older Ingress of another namespace. */
+/* Decides which object serves a path that several objects claim. HTTPRoutes take precedence over Ingresses, so that a
+ * site can migrate one path at a time. However, an HTTPRoute never takes requests from an older Ingress in another
+ * namespace. */
 #include "node/network/ingress/gateway_hosts.h"
 
 static void notice_taken(struct routes *r, const struct view_entry *loser, struct str host,
@@ -14,7 +15,8 @@ static void notice_taken(struct routes *r, const struct view_entry *loser, struc
 
 /* --- among routes --- */
 
-/* Matches without conditions stand last in their group, the oldest first. */
+/* Adds a notice for each route that another route shadows. Matches without conditions are last in their group, oldest
+ * first, so the first of them hides the rest. */
 static void notice_hidden_routes(const struct gateway_host *h, const struct path_group *g,
                                  struct routes *r)
 {
@@ -40,7 +42,8 @@ static bool only_redirects_to_https(struct mp rule)
     return false;
 }
 
-/* A redirect to HTTPS takes nothing from an Ingress that goes on to serve the requests there. */
+/* Returns whether the match competes with an Ingress of another namespace. A plain redirect to HTTPS does not compete
+ * with an Ingress that then serves the requests over HTTPS. */
 static bool is_rival(const struct rule_match *m, const struct view_ingress *ingress, bool tls)
 {
     if (m->route->ns == ingress->ns) return false;
@@ -50,7 +53,7 @@ static bool is_rival(const struct rule_match *m, const struct view_ingress *ingr
 
 static bool is_younger(const struct rule_match *m, const struct view_ingress *ingress)
 {
-    /* Masters of earlier releases do not tell the age of an Ingress. */
+    /* Masters of older versions do not send the creation time of an Ingress. */
     return ingress->origin.created_s &&
            network_origin_compare(&m->route->origin, &ingress->origin) > 0;
 }

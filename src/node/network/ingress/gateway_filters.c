@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-/* --- texts --- */
+/* --- quoting --- */
 
 void put_path(struct buf *out, struct str path)
 {
@@ -73,7 +73,7 @@ static void put_modifier(struct rule_writer *w, struct mp modifier, bool respons
     }
 }
 
-/* Leaves the new path in txn.path. */
+/* Appends lines that compute the rewritten path and store it in txn.path. */
 static void put_new_path(struct rule_writer *w, const struct rule_action *a, struct mp path)
 {
     struct str full = mp_str(mp_get(path, "replaceFullPath"));

@@ -1,10 +1,12 @@
-/* The lines of an HAProxy backend that change requests and answers, for gateway_rules.c. Pure. */
+/* Translates the filters of HTTPRoutes into HAProxy backend directives that modify requests and responses.
+ * gateway_rules.c uses it. It does no I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_FILTERS_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_FILTERS_H
 
 #include "node/network/ingress/gateway_internal.h"
 
-/* What is done with a request: a rule, and the length of the prefix that it may replace. */
+/* The handling of a matched request: the rule to apply, and the length of the path prefix that its filters may
+ * replace. */
 struct rule_action {
     const struct rule_match *match;
     struct mp rule;
@@ -16,17 +18,22 @@ struct rule_writer {
     struct buf *out;
     struct rule_action *actions;
     unsigned count, cap;
-    bool h2c;      /* a backend speaks HTTP/2 without TLS */
-    char when[80]; /* " { var(txn.m) -m int 2 } ...", or "" for every request */
+    bool h2c; /* At least one backend speaks HTTP/2 without TLS. */
+    /* The condition for the lines being written, such as " { var(txn.m) -m int 2 }". It is "" if they apply to every
+     * request. */
+    char when[80];
 };
 
-/* Within '...', where only the quote itself is special. `format`: percent signs are, too. */
+/* Appends text for use inside single quotes in HAProxy's configuration, escaping any quote. With `format`, the text is
+ * part of a format string, so percent signs are escaped too. */
 void put_text(struct buf *out, struct str text, bool format);
-void put_word(struct buf *out, struct str text, bool format); /* with the quotes */
-/* Ends a line, which is for the requests of w->when, and maybe for fewer. */
+/* Appends the text escaped as by put_text, and enclosed in single quotes. */
+void put_word(struct buf *out, struct str text, bool format);
+/* Ends the current line with the condition w->when and the further conditions in `more`, which may be "". */
 void end_line(struct rule_writer *w, const char *more);
 
-/* The lines of an HTTPRoute's filters. A redirect ends the request: it comes last. */
+/* Appends the lines for an HTTPRoute's filters. A redirect is written last, because it ends the processing of the
+ * request. */
 void put_filters(struct rule_writer *w, const struct rule_action *a, struct mp filters);
 bool has_redirect(struct mp filters);
 

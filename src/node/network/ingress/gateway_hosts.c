@@ -4,9 +4,10 @@
 
 #include <stdio.h>
 
-enum { KEY_MAX = 300 }; /* "PORT/HOSTNAME" */
+enum { KEY_MAX = 300 }; /* The size of a buffer for "PORT/HOSTNAME". */
 
-/* "PORT/HOSTNAME". A hostname may come without the star of a wildcard: ".example.com". */
+/* Writes the key "PORT/HOSTNAME" and returns its length, or 0 if it is too long. A wildcard may be passed without its
+ * star, as in ".example.com". */
 static size_t host_key(uint16_t port, struct str name, char key[KEY_MAX])
 {
     const char *star = name.n && name.p[0] == '.' ? "*" : "";
@@ -41,8 +42,8 @@ struct gateway_host *host_need(struct host_table *t, const struct gateway_listen
     return h;
 }
 
-/* Makes *name the next less precise pattern, without its star: a.b.c, .b.c, .c, "". False: there is
- * none. */
+/* Replaces *name with the next less specific pattern, written without its star. For example, "a.b.c" becomes ".b.c",
+ * then ".c", then "". Returns false if there is none. */
 static bool host_widen(struct str *name)
 {
     if (!name->n) return false;
@@ -112,7 +113,8 @@ static void add_match(struct gateway_host *h, const struct view_gateway *route, 
 
 void host_add_rules(struct gateway_host *h, const struct view_gateway *route, unsigned order)
 {
-    if (h->count && h->matches[h->count - 1].route == route) return; /* by another Gateway */
+    /* The route was already added through another Gateway. */
+    if (h->count && h->matches[h->count - 1].route == route) return;
     struct mp rules = mp_get(doc_root(route->spec), "rules");
     for (struct mp_iter r = mp_items(rules); mp_iter_next(&r);) {
         struct mp matches = mp_get(r.value, "matches");

@@ -1,16 +1,17 @@
-/* The hostnames that requests may have, and the matches of HTTPRoutes' rules for each of them. Pure. */
+/* A table of the hostnames that Gateways serve on each port, with the HTTPRoute matches that apply to each hostname. It
+ * does no I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_HOSTS_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_GATEWAY_HOSTS_H
 
 #include "node/network/ingress/gateway_internal.h"
 
-/* The matches of one path of a host, most precise first. */
+/* The matches for one path of a host, most specific first. */
 struct path_group {
     const struct rule_match *first;
     unsigned count;
 };
 
-/* A hostname on a port. Its requests belong to one listener: the most precise one. */
+/* A hostname on a port. Its requests all belong to the most specific listener that covers it. */
 struct gateway_host {
     struct str name, listener;
     uint16_t port;
@@ -20,45 +21,52 @@ struct gateway_host {
     unsigned count, cap;
     struct path_group *groups;
     unsigned group_count;
-    struct map exact, prefix;                 /* path -> path_group */
-    struct map ingress_exact, ingress_prefix; /* the paths that Ingresses keep */
-    char key[];                               /* "PORT/HOSTNAME" */
+    struct map exact, prefix; /* These map a path to its struct path_group. */
+    /* The paths that stay with an Ingress although an HTTPRoute matches them too. */
+    struct map ingress_exact, ingress_prefix;
+    char key[]; /* The lookup key, "PORT/HOSTNAME". */
 };
 
 struct host_table {
     struct map by_key;
-    struct gateway_host **all; /* in the order of their ids */
+    struct gateway_host **all; /* All hosts, ordered by ID. */
     unsigned count, cap;
 };
 
-/* NULL: the hostname is too long. */
+/* Returns the host with this name on the listener's port, and creates it if necessary. Returns NULL if the name is too
+ * long. */
 struct gateway_host *host_need(struct host_table *t, const struct gateway_listener *l,
                                struct str name);
-/* Do requests for this hostname belong to this listener? Every listener has its own host by now. */
+/* Returns whether requests for this hostname belong to this listener. The hosts of all listeners must already be in the
+ * table. */
 bool host_belongs_to(const struct host_table *t, const struct gateway_listener *l, struct str name);
-/* The most precise host of the port that covers this hostname, or NULL. */
+/* Returns the most specific host on the port that covers this hostname, or NULL. */
 const struct gateway_host *host_serving(const struct host_table *t, uint16_t port, struct str name);
-/* The next less precise host of the same listener, or NULL. `name` begins as that of the host. */
+/* Returns the next less specific host of the same listener, or NULL. `name` is the iteration state, and starts as
+ * h->name. */
 const struct gateway_host *host_next_wider(const struct host_table *t, const struct gateway_host *h,
                                            struct str *name);
 
-/* Adds the matches of all rules. `order` numbers those of all routes, the oldest first. */
+/* Adds the matches of all the route's rules to the host. `order` is the number of the route's first match, where the
+ * matches of all routes are numbered from the oldest route on. */
 void host_add_rules(struct gateway_host *h, const struct view_gateway *route, unsigned order);
-void hosts_group(struct host_table *t); /* after the last one: fills in the groups */
+/* Groups each host's matches by path. Call it after the last host_add_rules. */
+void hosts_group(struct host_table *t);
 void hosts_free(struct host_table *t);
 
-/* After hosts_group: writes the lines for the paths that Ingresses keep, and adds notices about the objects
- * that lose a path; gateway_conflicts.c. */
+/* Writes the map lines for the paths that stay with Ingresses, and adds a notice for each object that loses a path.
+ * Call it after hosts_group. It is implemented in gateway_conflicts.c. */
 void hosts_settle_conflicts(struct host_table *t, const struct ingress_claims *claims,
                             struct routes *r);
 
-/* Adds the matches that are tried for a path. True: the last one fits every request. */
+/* Adds to `c` the matches to try for a path. Returns true if the last one accepts every request for that path. */
 bool rule_chain_find(struct rule_chain *c, const struct host_table *t, const struct gateway_host *h,
                      struct str path, bool exact);
-/* Appends the key of a path's line to its map, and returns that for the target. */
+/* Starts a line in the exact or prefix path map by appending its key. Returns that map's buffer, to which the caller
+ * appends the target. */
 struct buf *path_line_begin(struct routes *r, const struct gateway_host *h, struct str path,
                             bool exact);
-/* Appends what HAProxy looks up (routes.h); gateway_paths.c. */
+/* Appends the maps that HAProxy uses to look up hosts and paths (routes.h). It is implemented in gateway_paths.c. */
 void hosts_write(const struct host_table *t, const struct view_lookup *f, struct routes *r);
 
 #endif

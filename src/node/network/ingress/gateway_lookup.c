@@ -17,9 +17,9 @@ static struct mp labels_of(const struct gateway_lookup *f, struct str ns)
 
 /* --- grants --- */
 
-/* One `to` of a ReferenceGrant. */
+/* One `to` entry of a ReferenceGrant. */
 struct grant {
-    struct str ns, name; /* name empty: all objects */
+    struct str ns, name; /* An empty name stands for all objects in the namespace. */
     struct mp spec;
 };
 
@@ -44,7 +44,7 @@ static void grants_read(struct view_lookup *f)
     if (f->grant_count) qsort(f->grants, f->grant_count, sizeof *f->grants, grant_compare);
 }
 
-/* By the grants for this name. */
+/* Returns whether one of the grants for exactly this name allows the reference. */
 static bool is_granted_as(const struct view_lookup *f, const struct gateway_reference *r,
                           struct str name)
 {
@@ -85,7 +85,7 @@ static enum gateway_service find_service(const struct gateway_lookup *f, struct 
     return service_tcp_port(s, port) ? SERVICE_FOUND : SERVICE_WITHOUT_PORT;
 }
 
-/* Known only when the certificate is read. */
+/* Assumes that the Secret exists, because that is known only when its certificate is read. */
 static bool has_secret(const struct gateway_lookup *f, struct str ns, struct str name)
 {
     (void)f, (void)ns, (void)name;

@@ -1,13 +1,14 @@
-/* From hosts and their matches to the lines that HAProxy looks up. */
+/* Writes the HAProxy map entries and backends for the Gateway hosts and their matches. */
 #include "base/digest.h"
 #include "base/mem.h"
 #include "node/network/ingress/gateway_hosts.h"
 
 #include <stdio.h>
 
-enum { REPEATED_MAX = 1000 * 1000 }; /* lines that less precise hosts add to others */
+/* The limit on path lines that are copied from less specific hosts to more specific ones. */
+enum { REPEATED_MAX = 1000 * 1000 };
 
-/* An HAProxy backend; equal ones are written once. */
+/* An HAProxy backend. Identical backends are written only once. */
 struct backend {
     struct digest text;
     char name[16];
@@ -17,11 +18,11 @@ struct writer {
     const struct host_table *hosts;
     const struct view_lookup *lookup;
     struct routes *routes;
-    struct map backends; /* digest of the text -> backend */
-    unsigned repeated;   /* lines of less precise hosts */
+    struct map backends; /* Maps the digest of a backend's text to its struct backend. */
+    unsigned repeated;   /* The number of path lines copied from less specific hosts so far. */
 };
 
-/* The name of the backend with these lines. */
+/* Returns the name of the backend with this text, and writes the backend if it is new. */
 static const char *backend_name(struct writer *w, const struct buf *text)
 {
     struct digest digest = digest_of(text->data, text->len);
@@ -44,7 +45,7 @@ static void put_target(struct writer *w, const struct rule_chain *chain, struct 
     buf_puts(out, backend_name(w, &text));
 }
 
-/* Adds the group's matches; true: the last one fits every request. */
+/* Adds the group's matches to the chain. Returns true if the last one added accepts every request. */
 static bool chain_add(struct rule_chain *c, const struct path_group *g)
 {
     for (unsigned i = 0; g && i < g->count && c->count < GATEWAY_MATCHES_MAX; i++) {
@@ -54,8 +55,8 @@ static bool chain_add(struct rule_chain *c, const struct path_group *g)
     return false;
 }
 
-/* Adds what this host has for the path: requests that the path's own matches do not fit are for those of
- * shorter prefixes. */
+/* Adds this host's matches for the path, and then those for ever shorter prefixes, which get the requests that the
+ * earlier matches do not accept. Returns true once a match accepts every request. */
 static bool chain_add_host(struct rule_chain *c, const struct gateway_host *h, struct str path,
                            bool exact)
 {
@@ -94,7 +95,7 @@ struct buf *path_line_begin(struct routes *r, const struct gateway_host *h, stru
     return out;
 }
 
-/* True: the host's own rules fit every request with this path. */
+/* Writes the map line for one path. Returns true if no request for the path falls through to a less specific host. */
 static bool put_path_line(struct writer *w, const struct gateway_host *h, struct str path,
                           bool exact)
 {
@@ -108,8 +109,8 @@ static bool put_path_line(struct writer *w, const struct gateway_host *h, struct
     return whole && c.count && is_of(c.matches[c.count - 1], h);
 }
 
-/* A request whose path is known here, but which none of the rules fits, is for less precise hosts. These
- * may have more precise paths, which then need lines of this host, too. */
+/* Writes the map lines for all paths of a host. A request that matches one of its paths but none of the rules falls
+ * through to less specific hosts. Those may have more specific paths, which then need lines under this host too. */
 static void put_paths(struct writer *w, const struct gateway_host *h)
 {
     struct str name = h->name;
@@ -126,7 +127,8 @@ static void put_paths(struct writer *w, const struct gateway_host *h)
         }
 }
 
-/* "PORT/HOSTNAME ID_ID...": the host, and the less precise ones of the same listener. */
+/* Writes the line "PORT/HOSTNAME ID_ID...", which lists the host's ID and then those of the less specific hosts of the
+ * same listener. */
 static void put_host(struct writer *w, const struct gateway_host *h)
 {
     struct routes *r = w->routes;

@@ -1,5 +1,5 @@
-/* From the Gateways and HTTPRoutes of the view to what the proxy looks up: first the most precise
- * hostname on the port (gateway_hosts.c), then the most precise path, then the rules that have it
+/* Translates the view's Gateways and HTTPRoutes into the proxy's lookup tables. A request is matched first to the most
+ * specific hostname on its port (gateway_hosts.c), then to the most specific path, and then to the rules for that path
  * (gateway_paths.c). */
 #include "base/mem.h"
 #include "node/network/ingress/gateway_hosts.h"
@@ -10,13 +10,13 @@ struct gateway {
     const struct view_gateway *object;
     struct gateway_listener *listeners;
     unsigned count;
-    char key[]; /* "namespace/name" */
+    char key[]; /* The lookup key, "namespace/name". */
 };
 
 struct builder {
     struct view_lookup lookup;
     struct routes *routes;
-    struct map gateways; /* by key */
+    struct map gateways; /* Maps "namespace/name" to its struct gateway. */
     struct host_table hosts;
     unsigned char ports[GATEWAY_PORTS];
 };
@@ -100,7 +100,7 @@ static void add_gateway(struct builder *b, const struct view_gateway *object)
     }
 }
 
-/* A Gateway that asks for addresses is served by the nodes that have them. */
+/* A Gateway that requests specific addresses is served only by the nodes that have one of them. */
 static bool is_served_here(struct view *v, const struct view_gateway *gateway)
 {
     const struct view_node *own = view_find_node(v, istr_str(view_own_node(v)));
@@ -149,7 +149,7 @@ static const struct view_gateway **sorted(struct view *v, enum network_type type
     return all;
 }
 
-/* --- all --- */
+/* --- all Gateways --- */
 
 static void builder_free(struct builder *b)
 {

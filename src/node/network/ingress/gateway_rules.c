@@ -1,8 +1,9 @@
-/* From the rules of HTTPRoutes to the lines of an HAProxy backend. The variables of a request:
- *   txn.m  which action it gets (see below)
- *   txn.b  which backendRef of that rule
- *   txn.t  the address that it goes to, "ADDRESS_PORT"
- *   txn.h2c  is there if that address speaks HTTP/2 without TLS */
+/* Translates the rules of HTTPRoutes into the lines of an HAProxy backend. The lines use these per-request variables:
+ *
+ *   txn.m    the index of the struct rule_action that applies to the request
+ *   txn.b    the index of the backendRef that was chosen within that rule
+ *   txn.t    the destination, as "ADDRESS_PORT"
+ *   txn.h2c  set if the destination speaks HTTP/2 without TLS */
 #include "base/mem.h"
 #include "node/network/ingress/gateway_filters.h"
 
@@ -11,14 +12,15 @@
 #include <stdio.h>
 
 enum {
-    ENDPOINTS_MAX = 64,                     /* of a headless Service that are used */
+    /* The maximum number of endpoints that are used of a headless Service. */
+    ENDPOINTS_MAX = 64,
     TIMEOUT_MAX_MS = 24 * 24 * 3600 * 1000, /* HAProxy counts milliseconds in 31 bits. */
 };
 
-/* --- which action --- */
+/* --- matching requests --- */
 
-/* Each condition gets a line and a name, "cMATCH.NUMBER": a line can have 64 words, and a value "}"
- * would end a condition in braces. Returns the next number. */
+/* Writes each condition as an ACL named "cMATCH.NUMBER" on its own line. Inline conditions would not work, because a
+ * line is limited to 64 words and the value "}" would end a condition in braces. Returns the next free number. */
 static unsigned put_conditions(struct buf *out, unsigned match, unsigned number, struct mp pairs,
                                const char *fetch, const char *converter)
 {
@@ -83,8 +85,8 @@ static void put_matches(struct rule_writer *w)
 
 /* --- backends --- */
 
-/* The addresses of a Service, as "ADDRESS_PORT" with a blank after each: its own one, or those of the
- * ready endpoints if it is headless. */
+/* Appends the addresses of a Service, each as "ADDRESS_PORT" followed by a space, and returns their number. They are
+ * its cluster IP, or its ready endpoints if it is headless. */
 static unsigned put_addresses(const struct view_service *s, int64_t number, struct buf *out)
 {
     char text[IP_TEXT];
@@ -208,7 +210,8 @@ static void put_backends(struct rule_writer *w, const struct rule_action *a)
 
 /* --- actions --- */
 
-/* The shorter one counts; "0s" switches the usual limit off, as far as a proxy should. */
+/* The shorter of the two timeouts applies. "0s" disables the default timeout, although the proxy still applies a limit
+ * of 24 hours. */
 static void put_timeouts(struct rule_writer *w, struct mp timeouts)
 {
     int64_t request = gateway_duration_ms(mp_str(mp_get(timeouts, "request")));

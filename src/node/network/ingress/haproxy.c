@@ -27,7 +27,8 @@ static char *proxy_dir(const char *device)
 
 /* --- ports --- */
 
-/* HAProxy does not start if another program has one of its ports. Its own sockets allow a second one. */
+/* HAProxy fails to start if another program holds one of its ports, so each port is tested first. A running HAProxy
+ * does not fail the test, because its sockets allow a second bind. */
 static bool port_is_usable(struct ip ip, uint16_t port)
 {
     struct sockaddr_storage at = ip_to_socket(ip, port);
@@ -40,8 +41,8 @@ static bool port_is_usable(struct ip ip, uint16_t port)
     return usable;
 }
 
-/* Adds the port, unless it cannot be served now; *busy names those that others use.
- * With `busy` NULL, all count as free. */
+/* Adds the port to `ports`, unless it lacks a certificate for TLS or another program uses it. Ports in use are appended
+ * to `busy`. If `busy` is NULL, every port counts as free. */
 static void add_port(const struct network_self *self, const struct certificate_lists *lists,
                      struct route_port p, struct route_port *ports, unsigned *count,
                      struct buf *busy)
@@ -105,14 +106,15 @@ static pid_t pid_in(const char *dir, const char *file)
     return ours ? (pid_t)pid : 0;
 }
 
-/* Its own file is missing while it loads a configuration: proxy_reload leaves another one. */
+/* HAProxy's own pid file is missing during a reload, so proxy_reload writes a second one. */
 static pid_t proxy_pid(const char *dir)
 {
     pid_t pid = pid_in(dir, "reloaded-pid");
     return pid ? pid : pid_in(dir, "pid");
 }
 
-/* It writes its pid a little later than it makes the file, or never if it dies meanwhile. */
+/* Returns whether HAProxy is just starting. It creates its pid file empty and fills it a little later, or never if it
+ * dies in between. */
 static bool proxy_starts(const char *dir)
 {
     mem_auto char *path = mem_printf("%s/pid", dir);
@@ -137,7 +139,7 @@ static int proxy_start(const char *dir, struct error *err)
     if (!program) return E_NOTFOUND;
     if (haproxy_run(EXEC(program, "-W", "-D", "-f", config, "-p", pid), dir, err))
         return error_wrap(err, E_IO, "HAProxy does not start");
-    /* Until its pid is known it would be started twice. */
+    /* Wait until the pid is known, because the next call would otherwise start a second HAProxy. */
     for (int i = 0; i < TRIES && !proxy_pid(dir); i++) poll(NULL, 0, WAIT_MS);
     return 0;
 }

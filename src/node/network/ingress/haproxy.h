@@ -1,12 +1,12 @@
-/* The HAProxy process and its files, /run/logship/DEVICE-ingress, which is in memory:
+/* Manages the HAProxy process and its files. The files are in /run/logship/DEVICE-ingress, which is held in memory:
  *
- *   haproxy.cfg, *.map       configuration and routes (routes.h)
- *   NAMESPACE_SECRET.pem     certificate and key of a Secret, for root only
- *   certificates-PORT.list   which of these is for which hosts
- *   check/, new/             configurations and certificates while HAProxy is asked about them
- *   pid                      of the process
+ *   haproxy.cfg, *.map       the configuration and the routes (routes.h)
+ *   NAMESPACE_SECRET.pem     the certificate and key from a Secret, readable only by root
+ *   certificates-PORT.list   which certificate serves which hosts
+ *   check/, new/             configurations and certificates that HAProxy is validating
+ *   pid                      the process ID
  *
- * Blocking, for a worker thread; one call at a time. */
+ * The functions block, so they belong on a worker thread. They must not be called concurrently. */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_H
 
@@ -14,21 +14,24 @@
 #include "node/network/ingress/certificates.h"
 #include "node/network/view/self.h"
 
-/* Begins as {self, {api}}; certificates_free frees it. */
+/* The state of the proxy. Initialize it as {self, {api}}, and free it by calling certificates_free on
+ * `certificates`. */
 struct haproxy {
     const struct network_self *self;
     struct certificates certificates;
 };
 
-/* Serves these routes from now on: writes what has changed, and starts HAProxy or lets it load its
- * files again. A certificate that cannot be read now is used as it was; a bad one is left out, and
- * `notices`, if not NULL, gets the cause. E_BUSY: all is served, except for the ports that other programs
- * have. E_INVALID: HAProxy refuses the routes, and the former ones stay in force. */
+/* Makes HAProxy serve these routes: writes the files if they changed, and starts or reloads the process. A certificate
+ * that is temporarily unreadable keeps its previous contents. An invalid one is left out, and the cause is added to
+ * `notices` unless that is NULL.
+ *
+ * Returns E_BUSY if everything is served except for ports that other programs use. Returns E_INVALID if HAProxy rejects
+ * the routes, in which case the previous ones stay in effect. */
 int haproxy_serve(struct haproxy *h, const struct routes *r, struct notices *notices,
                   struct error *err);
-/* Only asks whether HAProxy accepts the routes, with the certificates that were read last. */
+/* Checks whether HAProxy accepts the routes with the most recently read certificates, without serving them. */
 int haproxy_try(const struct haproxy *h, const struct routes *r, struct error *err);
-/* Ends it, if it runs, and removes its files. */
+/* Stops HAProxy if it is running, and removes its files. */
 void haproxy_stop(const char *device);
 
 #endif

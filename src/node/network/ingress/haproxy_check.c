@@ -60,8 +60,8 @@ static const char *after(const char *text, const char *end, const char *mark)
     return at && at < end ? at + strlen(mark) : text;
 }
 
-/* The first alert has the cause, and may go on over several lines. The process id, the line number and
- * the paths are left out: they mean nothing to the object's owner, and change with each attempt. */
+/* Appends the first alert in HAProxy's output, which gives the cause and may span several lines. The process ID, line
+ * number and directory are omitted, because they mean nothing to the object's owner and change with each attempt. */
 static void put_first_alert(const char *output, const char *dir, struct buf *out)
 {
     const char *at = strstr(output, "[ALERT]");

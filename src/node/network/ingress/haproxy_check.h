@@ -1,5 +1,5 @@
-/* Asks HAProxy whether it would load a configuration. The files are written into a directory of their own,
- * so those of the running process are always a set that it has accepted. Blocking. */
+/* Asks HAProxy whether it would load a configuration. The files under test go into a separate directory, so the running
+ * process only ever sees a set of files that HAProxy has accepted. The functions block. */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_CHECK_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_CHECK_H
 
@@ -8,7 +8,7 @@
 
 #define HAPROXY_CONFIG_FILE "haproxy.cfg"
 
-/* A configuration, and the maps and lists that it names. */
+/* An HAProxy configuration, with the map and list files that it refers to. */
 struct proxy_files {
     struct proxy_file {
         char name[40];
@@ -18,14 +18,18 @@ struct proxy_files {
 };
 void proxy_files_add(struct proxy_files *files, const char *name, struct str bytes);
 void proxy_files_free(struct proxy_files *files);
+/* Returns whether `dir` already contains all of the files, with identical contents. */
 bool proxy_files_are_in(const struct proxy_files *files, const char *dir);
 int proxy_files_write(const struct proxy_files *files, const char *dir, struct error *err);
 
-/* The path of the program, for mem_free; NULL: it is not installed, and `err` says so. */
+/* Returns the path of the haproxy executable, which the caller frees with mem_free. If it is not installed, returns
+ * NULL and sets `err`. */
 char *haproxy_find(struct error *err);
-/* `dir` is the proxy's directory. E_INVALID: HAProxy refuses the files, and `err` has its own reason. */
+/* Has HAProxy validate the files. `dir` is the proxy's directory. Returns E_INVALID if HAProxy rejects them, with
+ * HAProxy's own message in `err`. */
 int haproxy_check(const char *dir, const struct proxy_files *files, struct error *err);
-/* Runs HAProxy with these arguments, the first being its path. E_INVALID as above. */
+/* Runs HAProxy with these arguments, of which the first is its path. Returns E_INVALID if it fails, with HAProxy's own
+ * message in `err`. */
 int haproxy_run(const char *const *argv, const char *dir, struct error *err);
 
 #endif

@@ -1,7 +1,7 @@
 #include "node/network/ingress/haproxy_config.h"
 
-/* The variables of a request: txn.host, txn.path, txn.dir (the path with a slash after it), txn.t (the
- * target, see routes.h). */
+/* These rules set the per-request variables txn.host, txn.any (the host's wildcard), txn.path and txn.dir (the path
+ * with a slash appended). Later rules store the target in txn.t (see routes.h). */
 static const char request_rules[] =
     "  http-request set-header X-Forwarded-Proto https if { ssl_fc }\n"
     "  http-request set-header X-Forwarded-Proto http if !{ ssl_fc }\n"
@@ -10,8 +10,8 @@ static const char request_rules[] =
     "  http-request set-var(txn.path) path\n"
     "  http-request set-var(txn.dir) path,concat(/)\n";
 
-/* A request's host and path are looked up exactly, then as prefixes; the same for the wildcard of its
- * host, and for any host. A Service without address has the target 0.0.0.0. */
+/* These rules look up the request's host and path, first exactly and then by prefix. They repeat that for the host's
+ * wildcard, and then for any host. A Service without an address has the target 0.0.0.0. */
 static const char ingress_rules[] =
     "  http-request set-var(txn.k) var(txn.host),concat(,txn.path)\n"
     "  http-request set-var(txn.t) var(txn.k),map_str(exact.map) if ingress\n"
@@ -47,7 +47,7 @@ static void put_binds(const struct network_self *self, const struct route_port *
     }
 }
 
-/* The variable txn.ids gets the ids of the most precise hostname that the port has. */
+/* Appends rules that set txn.ids to the IDs of the most specific matching hostname on the request's port. */
 static void put_host_rules(const struct routes *r, struct buf *out)
 {
     static const char look_up[] = "  http-request set-var(txn.ids) var(txn.k),map_str(hosts.map)";
@@ -95,17 +95,17 @@ void haproxy_config_write(const struct network_self *self, const char *dir,
         "global\n"
         "  default-path config\n"
         "  stats socket %s/socket mode 600 level admin expose-fd listeners\n"
-        /* A changed configuration starts another process. The former one keeps its connections,
-                * such as WebSockets, and some 5 MB of memory, so their number has a limit, too. */
+        /* Each reload starts a new process. The old one keeps its connections, such as WebSockets, and about 5 MB of
+         * memory, so both the lifetime and the number of old processes are limited. */
         "  hard-stop-after 24h\n"
         "  mworker-max-reloads 100\n"
-        "  tune.bufsize 65536\n" /* the headers of a request or an answer must fit */
+        "  tune.bufsize 65536\n" /* The headers of a request or response must fit. */
         "  user nobody\n"
         "  group nogroup\n"
         "defaults\n"
         "  mode http\n"
         "  option forwardfor\n"
-        "  option idle-close-on-response\n" /* a new configuration breaks no connection */
+        "  option idle-close-on-response\n" /* A reload must not break connections. */
         "  retries 5\n"
         "  timeout connect 2s\n"
         "  timeout http-request 30s\n"

@@ -1,12 +1,12 @@
-/* The text of haproxy.cfg. Pure. */
+/* Generates haproxy.cfg, the configuration of the ingress proxy. It does no I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_CONFIG_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_HAPROXY_CONFIG_H
 
 #include "node/network/ingress/routes.h"
 #include "node/network/view/self.h"
 
-/* `ports`: those that HAProxy is to listen on; one with TLS has its certificates in the file
- * certificates-PORT.list. */
+/* Appends the configuration to `out`. `ports` lists the ports to listen on. Each TLS port takes its certificates from
+ * the file certificates-PORT.list. */
 void haproxy_config_write(const struct network_self *self, const char *dir,
                           const struct route_port *ports, unsigned count, const struct routes *r,
                           struct buf *out);

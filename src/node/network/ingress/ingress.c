@@ -6,13 +6,15 @@
 #include "node/network/report/reporter.h"
 
 enum {
-    GATHER_MS = 100, /* from a change to loading it, so that many changes share one load */
-    /* Certificates are renewed, and HAProxy may have ended: so often is all looked at again, less often
-     * if there are many certificates to read. */
+    /* The delay between a change and the reload, so that many changes share one reload. */
+    GATHER_MS = 100,
+    /* Everything is rechecked periodically, because certificates get renewed and HAProxy may have exited. The interval
+     * grows by CERTIFICATE_MS for each certificate to read, up to REFRESH_MAX_MS. */
     REFRESH_MS = 5 * 1000,
     REFRESH_MAX_MS = 30 * 1000,
     CERTIFICATE_MS = 50,
-    /* Refused objects are tried again, because the cause may have been another object, or HAProxy's version. */
+    /* Rejected objects are retried after this long, because the cause may have been another object or HAProxy's
+     * version. */
     REFUSALS_MS = 10 * 60 * 1000,
 };
 
@@ -22,21 +24,24 @@ struct ingress {
     struct reporter *reporter;
     uv_loop_t *loop;
     uv_timer_t timer;
-    uint64_t refresh_ms;  /* when all is looked at again, whatever changes until then */
-    bool changed;         /* perhaps: something that routes depend on */
-    bool soon;            /* the timer is about a change */
-    bool is_proxy;        /* HAProxy was told to run */
-    struct digest served; /* the routes that it has, or was to have when it refused them */
-    unsigned refs;        /* the timer, and work under way */
+    /* When the next periodic recheck is due. Changes in the meantime do not cancel it. */
+    uint64_t refresh_ms;
+    bool changed;  /* Something that the routes depend on may have changed. */
+    bool soon;     /* The timer was started for a change, not for the periodic recheck. */
+    bool is_proxy; /* HAProxy is supposed to be running. */
+    /* The digest of the routes last given to HAProxy, even if it rejected them. */
+    struct digest served;
+    unsigned refs; /* One reference for the timer, and one for work in progress. */
     uint64_t refusals_expire_ms;
-    bool failed;  /* the last attempt to serve */
-    bool working; /* the worker thread has these: */
+    bool failed; /* The last attempt to serve the routes failed. */
+    /* Work is in progress, so the worker thread owns `work` and all later fields. */
+    bool working;
     uv_work_t work;
     struct haproxy proxy;
     struct map refusals;
-    struct routes *routes; /* NULL: HAProxy is to end */
-    struct view
-        *suspects; /* a copy of the view, in which to find what HAProxy refuses of `routes` */
+    struct routes *routes; /* The routes to serve, or NULL to stop HAProxy. */
+    /* A copy of the view, which is searched for the objects that made HAProxy reject `routes`. */
+    struct view *suspects;
     struct error err;
     int status;
 };
@@ -65,7 +70,7 @@ static unsigned refresh_interval(const struct routes *r)
     return ms < REFRESH_MAX_MS ? (unsigned)ms : REFRESH_MAX_MS;
 }
 
-/* --- work that blocks, which this thread cannot do: it also answers DNS --- */
+/* --- blocking work, done on a worker because the network thread also answers DNS --- */
 
 static void work_run(uv_work_t *work)
 {
@@ -105,7 +110,8 @@ static void report(struct ingress *g)
     notices_free(&none);
 }
 
-/* False: the work goes on, with a search for the objects that HAProxy refuses. */
+/* Handles the result of the work. Returns false if the work continues with a search for the objects that HAProxy
+ * rejects. */
 static bool work_conclude(struct ingress *g, bool searched)
 {
     if (g->routes && !searched && g->status == E_INVALID) {
@@ -113,8 +119,8 @@ static bool work_conclude(struct ingress *g, bool searched)
         work_start(g, g->routes);
         return false;
     }
-    if (searched &&
-        !g->status) { /* The routes are made again at once, without what it has found. */
+    if (searched && !g->status) {
+        /* Rebuild the routes immediately, without the objects that the search found. */
         if (g->refusals_expire_ms <= uv_now(g->loop))
             g->refusals_expire_ms = uv_now(g->loop) + REFUSALS_MS;
         g->changed = true;
@@ -142,7 +148,7 @@ static void work_done(uv_work_t *work, int cancelled)
     ingress_unref(g);
 }
 
-/* Certificates are only read again when the routes differ, and when it is time. */
+/* Certificates are read again only if the routes have changed or the periodic recheck is due. */
 static void ingress_on_timer(uv_timer_t *timer)
 {
     struct ingress *g = container_of(timer, struct ingress, timer);
@@ -206,7 +212,7 @@ static void on_node(struct view_listener *l, struct view_node *n)
         g->changed = true;
 }
 
-/* Also when only its endpoints have changed: then the routes are the same, and nothing is loaded. */
+/* This is also called when only the endpoints changed. The routes then come out the same, and nothing is reloaded. */
 static void on_service(struct view_listener *l, struct view_service *s)
 {
     (void)s;
@@ -220,7 +226,7 @@ static void on_settled(struct view_listener *l)
     if (g->changed && !g->working && !g->soon) timer_set(g, true);
 }
 
-/* --- start and end --- */
+/* --- opening and closing --- */
 
 struct ingress *ingress_open(uv_loop_t *loop, struct view *view, const struct network_self *self,
                              struct node_api *api, struct reporter *reporter)
@@ -230,7 +236,7 @@ struct ingress *ingress_open(uv_loop_t *loop, struct view *view, const struct ne
     g->proxy = (struct haproxy){.self = self, .certificates.api = api};
     g->reporter = reporter;
     g->loop = loop;
-    g->is_proxy = true; /* an earlier agent may have left it running */
+    g->is_proxy = true; /* An earlier agent may have left HAProxy running. */
     g->listener = (struct view_listener){.ingress = on_ingress,
                                          .class = on_class,
                                          .gateway = on_gateway,

@@ -8,7 +8,8 @@ struct suspect {
     struct view_object object;
 };
 
-/* Suspects begin in `refusals`, and leave it as HAProxy accepts them along with all earlier ones. */
+/* The state of a search. All suspects start out in `refusals`. Each is removed from there once HAProxy accepts it
+ * together with the suspects accepted before it. */
 struct object_search {
     struct culprit_search search;
     struct map *refusals;
@@ -63,7 +64,8 @@ static void suspect_add(struct object_search *s, const struct view_entry *e)
     s->suspects[s->count++] = (struct suspect){e, view_object_of(e)};
 }
 
-/* Gateways come first, because a route has no effect without its Gateway, which would get the blame. */
+/* Orders the suspects with Gateways first, and then by age. A route has no effect without its Gateway, so a Gateway
+ * that was tested after a bad route would get the blame. */
 static int by_turn(const void *a, const void *b)
 {
     const struct view_object *x = &((const struct suspect *)a)->object;

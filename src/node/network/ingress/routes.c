@@ -7,7 +7,7 @@
 
 enum {
     ROUTES_TEXT_COUNT = 6,
-    /* HAProxy would take the rest of a line beyond 64 KB for another entry. */
+    /* HAProxy would read the part of a line beyond 64 KB as a separate entry. */
     KEY_MAX = 63 * 1024,
 };
 #define ROUTES_TEXTS(r)                                                                            \
@@ -19,7 +19,9 @@ enum {
 struct route_writer {
     struct view *view;
     struct routes *routes;
-    struct map seen; /* keys of both files, "=" in front of exact ones; the values are the keys */
+    /* The keys already written to either map, with "=" in front of exact ones. Each value is the key's own
+     * allocation. */
+    struct map seen;
     struct ingress_claims claims;
     const struct view_ingress *ingress;
 };
@@ -42,8 +44,8 @@ static uint16_t port_of(const struct view_service *s, struct mp port)
     return 0;
 }
 
-/* "10.96.0.7_80", or "" if the Service, its port or its address does not exist: then requests get
- * the answer 503. */
+/* Appends the backend's address in the form "10.96.0.7_80". If the Service, its port or its cluster IP does not exist,
+ * it appends "0.0.0.0_0", and requests get a 503 response. */
 static void put_target(struct route_writer *w, struct mp backend, struct buf *out)
 {
     struct mp service = mp_get(backend, "service");
@@ -164,7 +166,8 @@ static void put_certificates(struct route_writer *w, struct mp spec)
     }
 }
 
-/* Some controllers write "/shop/" and a star for all paths below /shop. */
+/* Manifests for some controllers write "/shop/" followed by a star to mean all paths under /shop, so the star is
+ * dropped. */
 static struct str path_of(struct mp path)
 {
     struct str text = mp_str(mp_get(path, "path"));

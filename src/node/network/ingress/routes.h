@@ -1,68 +1,72 @@
-/* What the proxy has to know, from the Gateways and Ingresses that it serves: those of a class with our
- * controller, and Ingresses without a class. Pure. Gateways come first: a request whose host and path no
- * HTTPRoute has is for the Ingresses. gateway_conflicts.c has the exception.
+/* Computes the proxy's routing tables from the Gateways and Ingresses that it serves: those whose class names our
+ * controller, and Ingresses without a class. It does no I/O. Gateways take precedence, and a request goes to the
+ * Ingresses if no HTTPRoute has its host and path. gateway_conflicts.c describes the exception.
  *
- * For Ingresses, as in Kubernetes, the longest path counts, `Exact` before `Prefix`, and a prefix ends at a slash.
- * If two Ingresses say the same, the older one does. */
+ * For Ingresses, as in Kubernetes, the longest path wins, `Exact` wins over `Prefix`, and a prefix matches whole path
+ * segments. If two Ingresses claim the same host and path, the older one wins. */
 #ifndef LOGSHIP_NODE_NETWORK_INGRESS_ROUTES_H
 #define LOGSHIP_NODE_NETWORK_INGRESS_ROUTES_H
 
 #include "base/digest.h"
 #include "node/network/report/notices.h"
 
-/* A target in the maps of Gateways: the request is for the Ingresses. */
+/* A target in the Gateway maps that passes the request on to the Ingresses. */
 #define ROUTE_TO_INGRESSES "ingress"
 
-/* A Secret with a certificate, for these hosts. */
+/* A reference to a TLS Secret, and the hosts and port that it is for. */
 struct route_certificate {
     istr ns;
     char *secret;
-    char *hosts; /* separated by blanks; "": all */
+    char *hosts; /* The hosts, separated by spaces, or "" for all hosts in the certificate. */
     uint16_t port;
     struct view_object owner;
-    unsigned position; /* It keeps the order among those of one owner. */
+    /* The index at which it was added, which keeps one owner's certificates in order. */
+    unsigned position;
 };
 struct route_port {
     uint16_t port;
     bool tls;
 };
 struct routes {
-    /* Ingresses: lines "HOST/PATH ADDRESS_PORT". Paths of prefixes end with a slash; hosts are in lower
-     * case, begin with "*" for a wildcard, and are empty for any host. */
+    /* The maps for Ingresses, with lines of the form "HOST/PATH ADDRESS_PORT". Prefix paths end with a slash. A host is
+     * lowercase, starts with "*" if it is a wildcard, and is empty to match any host. */
     struct buf exact, prefix;
 
-    /* Gateways: lines "PORT/HOST ID_ID...", with the ids of the host and of less precise ones whose
-     * routes count, too; then lines "ID/PATH TARGET" as above, where the target may also be the name of
-     * a backend; and those backends, as HAProxy's configuration. */
+    /* The maps for Gateways. `hosts` has lines "PORT/HOST ID_ID...", which give the ID of the host and of the less
+     * specific hosts whose routes also apply. path_exact and path_prefix have lines "ID/PATH TARGET", where the target
+     * is an ADDRESS_PORT or the name of a backend. `backends` holds the HAProxy configuration of those backends. */
     struct buf hosts, path_exact, path_prefix, backends;
-    unsigned depth;   /* the most ids of a host */
-    bool labels[128]; /* [n]: there are wildcards "*." with n labels after it */
+    unsigned depth;   /* The largest number of IDs on one line of `hosts`. */
+    bool labels[128]; /* labels[n] is set if some wildcard host has n labels after its "*.". */
 
-    struct route_port *ports; /* of Gateways; 80 and 443 are served anyway */
+    /* The ports of Gateways, except for 80 and 443, which are served in any case. */
+    struct route_port *ports;
     unsigned port_count, port_cap;
-    struct route_certificate *certificates; /* the oldest owner's first */
+    /* The certificates, sorted with the oldest owner first. */
+    struct route_certificate *certificates;
     unsigned certificate_count, certificate_cap;
 
-    struct notices notices; /* about what is left out */
+    struct notices notices; /* Notices about the objects and paths that are left out. */
 };
 
-/* An object that is left out for as long as its record stays the same. */
+/* An object that HAProxy rejects. It is left out for as long as its record is unchanged. */
 struct route_refusal {
     struct error why;
     char record[];
 };
 
 struct routes *routes_new(struct view *v);
-/* `refusals` maps records to their route_refusal. */
+/* Computes the routes without the objects in `refusals`, which maps an object's record to its struct route_refusal. */
 struct routes *routes_new_without(struct view *v, const struct map *refusals);
 void routes_free(struct routes *r);
-struct digest routes_digest(const struct routes *r); /* of all that they say */
+/* Returns a digest of the routes' contents, for detecting changes. */
+struct digest routes_digest(const struct routes *r);
 
-/* For the writers of routes. */
+/* routes_add_port and routes_add_certificate are for the code that builds the routes. */
 void routes_add_port(struct routes *r, uint16_t port, bool tls);
 void routes_add_certificate(struct routes *r, const struct view_entry *owner, uint16_t port,
                             struct str ns, struct str secret, struct str hosts);
-/* Is the object among the refusals? Then a notice is added. */
+/* Returns whether the object is in `refusals`, and adds a notice if so. */
 bool routes_leave_out(struct routes *r, const struct map *refusals, const struct view_entry *e);
 
 #endif

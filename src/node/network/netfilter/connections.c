@@ -12,7 +12,7 @@ struct connection_search {
     uint8_t protocol;
     connection_ends_fn *ends;
     void *arg;
-    struct buf removals; /* messages */
+    struct buf removals; /* The netlink messages that delete the entries found. */
 };
 
 struct side {
@@ -111,7 +111,7 @@ static int connections_read(struct mnl_socket *socket, struct connection_search 
     return got < 0 || rc < 0 ? -errno : 0;
 }
 
-/* A connection that has ended by itself is no error, so the answers do not matter. */
+/* The replies are ignored, because it is not an error if a connection has already ended. */
 static void removals_send(struct mnl_socket *socket, const struct buf *removals)
 {
     enum { CHUNK = 32 * 1024 };

@@ -1,4 +1,5 @@
-/* Connections that the kernel translates (its connection tracking), for those that must end. */
+/* Deletes entries from the kernel's connection tracking table (conntrack), to end NAT translations that are no longer
+ * valid. */
 #ifndef LOGSHIP_NODE_NETWORK_NETFILTER_CONNECTIONS_H
 #define LOGSHIP_NODE_NETWORK_NETFILTER_CONNECTIONS_H
 
@@ -6,13 +7,14 @@
 #include "proto/scalar/address.h"
 
 struct tracked_connection {
-    struct ip to, endpoint; /* the address that the client used, and who answers */
+    /* `to` is the address that the client connected to, and `endpoint` is the one that replies. */
+    struct ip to, endpoint;
     uint16_t to_port, endpoint_port;
 };
 typedef bool connection_ends_fn(void *arg, const struct tracked_connection *c);
 
-/* Forgets the connections of the protocol for which `ends` is true: their next packet is treated as
- * the first of a new one. Blocking: some milliseconds for 10,000 connections. */
+/* Deletes the conntrack entries of this protocol for which `ends` returns true, so that their next packet starts a new
+ * connection. The call blocks, for a few milliseconds with 10,000 connections. */
 int connections_forget(uint8_t protocol, connection_ends_fn *ends, void *arg, struct error *err);
 
 #endif

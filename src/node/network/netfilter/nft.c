@@ -71,15 +71,16 @@ struct nft_batch nft_batch_new(const struct nft *n)
 
 int nft_refusal(int number, struct error *err)
 {
+    /* EINTR means that a set changed while it was being read. */
     int code = number == ENOENT   ? E_NOTFOUND
                : number == EEXIST ? E_EXISTS
-               : number == EINTR  ? E_BUSY /* the set changed while it was read */
+               : number == EINTR  ? E_BUSY
                                   : E_IO;
     return error_set(err, code, "nftables: %s", strerror(number));
 }
 
-/* The kernel has worked on all of it when the call returns, so its answers wait already: one for
- * each message that failed, and one for the last. */
+/* Reads the kernel's replies to a transaction. The kernel processes the whole batch before the send returns, so the
+ * replies are already queued. There is one for each message that failed, and one for the last message. */
 static int answers_read(struct nft *n, struct error *err)
 {
     int failed = 0;
@@ -180,7 +181,7 @@ int nft_run(const struct buf *text, struct error *err)
     buf_auto struct buf output = BUF_INIT;
     struct exec_options options = {.input = text->data, .input_len = text->len, .errors = &output};
     int rc = exec_run(EXEC(program, "-f", "-"), &options, NULL, err);
-    /* The cause stands in the first line; nft then repeats the command, which may be very long. */
+    /* Only the line with the cause is kept, because nft goes on to repeat the command, which may be very long. */
     const char *cause = rc && output.len ? strstr(output.data, "Error: ") : NULL;
     if (!cause) return rc;
     cause += strlen("Error: ");

@@ -10,7 +10,7 @@
 
 enum { ELEMENT_SPACE = 512 };
 
-/* For each set the encoded elements to remove and to add. */
+/* `removed` and `added` hold one buffer of encoded elements for each set. */
 struct nft_changes {
     const struct nft_set *sets;
     unsigned count;
@@ -96,7 +96,7 @@ static void put_verdict(struct nlmsghdr *h, const struct nft_element *e)
     mnl_attr_nest_end(h, data);
 }
 
-/* The key after this one. False: there is none. */
+/* Increments the key. Returns false if it was already the largest possible key. */
 static bool bytes_next(struct nft_bytes *b)
 {
     for (unsigned i = b->n; i-- > 0;)
@@ -128,7 +128,7 @@ static void change_write(struct nft_changes *c, struct buf *out, unsigned set,
     size_t before = out->len;
     element_write(out, e, form, 0);
     struct nft_element end = {.key = e->last};
-    /* Such a set holds where each range begins and where the addresses after it begin. */
+    /* An interval set stores each range as its first key and the first key past its end. */
     if (form == NFT_RANGES && bytes_next(&end.key))
         element_write(out, &end, form, NFT_SET_ELEM_INTERVAL_END);
     c->size += out->len - before;
@@ -144,7 +144,7 @@ void nft_remove(struct nft_changes *c, unsigned set, const struct nft_element *e
     change_write(c, &c->removed[set], set, e);
 }
 
-/* How many bytes of whole elements fit into one message. */
+/* Returns how many bytes of whole elements fit into one message. */
 static size_t elements_fit(const char *at, size_t left)
 {
     size_t n = 0;

@@ -1,7 +1,9 @@
-/* nft_changes.c   elements as netlink attributes
- * nft_remember.c  a rule as netlink attributes
- * nft.c           transactions
- * nft_read.c      what tables there are, and what is in their sets */
+/* Declarations shared by the files that implement nft.h:
+ *
+ *   nft_changes.c   encodes set elements as netlink attributes
+ *   nft_remember.c  encodes the rule of nft_remember as netlink attributes
+ *   nft.c           sends transactions
+ *   nft_read.c      lists tables and reads their sets */
 #ifndef LOGSHIP_NODE_NETWORK_NETFILTER_NFT_INTERNAL_H
 #define LOGSHIP_NODE_NETWORK_NETFILTER_NFT_INTERNAL_H
 
@@ -16,18 +18,19 @@ struct nft {
     int send_space;
     char answer[NFT_ANSWER_MAX];
 };
-/* The error for an errno. */
+/* Sets `err` from an errno value that the kernel returned, and returns the error code. */
 int nft_refusal(int number, struct error *err);
 
-/* A transaction as it grows: netlink messages, one after the other. */
+/* A transaction that is being built, as a sequence of netlink messages. */
 struct nft_batch {
     struct buf messages;
-    uint32_t sequence; /* of the last message */
+    uint32_t sequence; /* The sequence number of the last message. */
 };
-enum { NFT_MESSAGE_MAX = 60 * 1024 }; /* of elements; the length of an attribute has 16 bits */
+/* The maximum size of the elements in one message, because a netlink attribute has a 16-bit length. */
+enum { NFT_MESSAGE_MAX = 60 * 1024 };
 
-/* Appends a message with space for the attributes; it lasts until the next call. Then, with the
- * attributes in place, nft_batch_end. */
+/* Starts a message with `space` bytes for its attributes. The pointer is valid until the next call. Add the attributes,
+ * and then call nft_batch_end. */
 struct nlmsghdr *nft_batch_begin(struct nft_batch *b, unsigned type, unsigned flags, size_t space);
 void nft_batch_end(struct nft_batch *b, const struct nlmsghdr *message);
 

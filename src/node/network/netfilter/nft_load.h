@@ -1,5 +1,5 @@
-/* Text for the program nft, and elements for the sets of its table, on a thread of their own: nft takes
- * some 30 ms, large sets take longer, and the loop has names to resolve meanwhile. */
+/* Runs the nft program and then commits set elements, on a separate thread. nft takes about 30 ms and large sets take
+ * longer, and the event loop must keep answering DNS queries in the meantime. */
 #ifndef LOGSHIP_NODE_NETWORK_NETFILTER_NFT_LOAD_H
 #define LOGSHIP_NODE_NETWORK_NETFILTER_NFT_LOAD_H
 
@@ -10,22 +10,24 @@
 struct nft_load {
     struct buf text;
     char table[NFT_NAME_MAX];
-    struct nft_changes *changes; /* NULL: none. These and `nft` are the thread's until `done` */
+    /* The element changes to commit, or NULL. The thread owns `changes` and `nft` until `done` is called. */
+    struct nft_changes *changes;
     struct nft *nft;
-    int (*run)(
-        struct nft_load *l); /* if set, the thread calls this instead of loading text and changes */
-    void (*done)(struct nft_load *l); /* on the loop's thread */
+    /* If this is set, the thread calls it instead of loading `text` and `changes`. */
+    int (*run)(struct nft_load *l);
+    /* Called on the loop's thread when the load has finished. */
+    void (*done)(struct nft_load *l);
     int rc;
     struct error err;
-    /* Its own: */
+    /* The remaining fields are managed by nft_load.c. */
     bool working, joined;
     uv_thread_t thread;
     uv_async_t ended;
 };
 
-/* All members above "its own" but rc and err are set. */
+/* Starts the load. The caller first sets the fields from `text` to `done`. */
 void nft_load_begin(struct nft_load *l, uv_loop_t *loop);
-/* Waits until the thread has ended, if there is one; `done` still follows. */
+/* Waits for the thread to finish, if one is running. `done` is still called afterwards. */
 void nft_load_wait(struct nft_load *l);
 
 #endif

@@ -12,7 +12,7 @@ static void answers_drop(struct nft *n)
     }
 }
 
-/* Sends the one message of `b` and passes all that it is answered with. */
+/* Sends the single message in `b`, and calls `each` for every reply. */
 static int ask(struct nft *n, struct nft_batch *b, mnl_cb_t each, void *arg, struct error *err)
 {
     n->sequence = b->sequence;

@@ -26,7 +26,7 @@ static void put_number(struct nlmsghdr *h, uint16_t type, uint32_t n)
     mnl_attr_put_u32(h, type, htonl(n));
 }
 
-/* A field of the connection as the client began it, into a register. */
+/* Appends an expression that loads a conntrack field of the original direction (before NAT) into a register. */
 static void load_original(struct nlmsghdr *h, unsigned key, unsigned reg)
 {
     struct nlattr *expression, *data = expression_begin(h, "ct", &expression);
@@ -66,12 +66,13 @@ static void put_update(struct nlmsghdr *h, const char *map, unsigned value_reg, 
     expression_end(h, data, expression);
 }
 
-/* Registers have 4 bytes: first the fields of the key, then those of the value. */
+/* The fields of the key, and then those of the value, are loaded into consecutive 4-byte registers. */
 static void put_expressions(struct nlmsghdr *h, const char *map, uint8_t ip_size, uint32_t seconds)
 {
     bool six = ip_size == 16;
     unsigned reg = NFT_REG32_00, address = ip_size / 4;
-    enum { DESTINATION_4 = 16, DESTINATION_6 = 24, DESTINATION_PORT = 2 }; /* in the headers */
+    /* Offsets in the packet headers. */
+    enum { DESTINATION_4 = 16, DESTINATION_6 = 24, DESTINATION_PORT = 2 };
     load_original(h, six ? NFT_CT_SRC_IP6 : NFT_CT_SRC_IP, reg);
     load_original(h, six ? NFT_CT_DST_IP6 : NFT_CT_DST_IP, reg += address);
     load_protocol(h, reg += address);

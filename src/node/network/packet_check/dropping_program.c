@@ -4,7 +4,7 @@
 
 struct packet_filters {
     bool docker, ufw, firewalld;
-    char chain[160]; /* one that drops what no rule accepts: "ip filter FORWARD" */
+    char chain[160]; /* The first chain whose policy is to drop, such as "ip filter FORWARD". */
 };
 
 static struct str trimmed(struct str line)
@@ -13,7 +13,8 @@ static struct str trimmed(struct str line)
     return line;
 }
 
-/* "chain NAME {" or "table FAMILY NAME {": what stands between. */
+/* Matches a line of the form "chain NAME {" or "table FAMILY NAME {", and sets *name to the text between the keyword
+ * and the brace. */
 static bool opens(struct str line, const char *what, struct str *name)
 {
     size_t n = strlen(what);
@@ -37,8 +38,8 @@ static struct packet_filters read_chains(struct str chains, enum way way)
         if (opens(line, "table ", &table)) {
             f.firewalld |= str_ends(table, " firewalld");
         } else if (opens(line, "chain ", &chain)) {
-            f.docker |=
-                way == WAY_FORWARD && str_is(chain, "DOCKER-USER"); /* it closes only this */
+            /* Docker blocks only forwarded traffic. */
+            f.docker |= way == WAY_FORWARD && str_is(chain, "DOCKER-USER");
             f.ufw |= str_starts(chain, "ufw-");
         } else if (!*f.chain && holds(line, hooks[way]) && holds(line, "policy drop")) {
             snprintf(f.chain, sizeof f.chain, "%.*s %.*s", STR_ARGS(table), STR_ARGS(chain));
@@ -47,8 +48,8 @@ static struct packet_filters read_chains(struct str chains, enum way way)
     return f;
 }
 
-/* A command that lets the packets from the range pass, and one for those to it, if they are
- * forwarded. */
+/* Appends a command that allows packets from the CIDR. For forwarded traffic, it adds a second command for packets to
+ * the CIDR. */
 static void put_pair(const char *command, const char *from, const char *to, const char *range,
                      const char *end, enum way way, struct buf *out)
 {

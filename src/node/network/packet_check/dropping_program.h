@@ -1,4 +1,5 @@
-/* Whose rules drop pods' packets, from the output of 'nft list chains'. Pure. */
+/* Identifies the program whose firewall rules drop pod traffic, from the output of `nft list chains`. It does no
+ * I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_DROPPING_PROGRAM_H
 #define LOGSHIP_NODE_NETWORK_PACKET_CHECK_DROPPING_PROGRAM_H
 
@@ -6,13 +7,15 @@
 #include "base/str.h"
 #include "proto/scalar/address.h"
 
-enum way { WAY_FORWARD, WAY_INPUT, WAYS }; /* between pods and others; to the node itself */
+/* WAY_FORWARD is traffic between pods and others. WAY_INPUT is traffic from pods to the node itself. */
+enum way { WAY_FORWARD, WAY_INPUT, WAYS };
 
-/* Appends "Docker (chain ip filter FORWARD)": rules that drop what they do not allow. False: nft shows
- * none. */
+/* Appends the name of a program whose chain drops packets by default, such as "Docker (chain ip filter FORWARD)".
+ * Returns false if nft lists no such chain. */
 bool dropping_program_put_name(struct str chains, enum way way, struct buf *out);
-/* Appends a sentence with the cure for the pods of `range`. `legacy`: there are rules of
- * iptables-legacy, which nft does not show. False: nobody is known who could drop them. */
+/* Appends a sentence that names the program and says how to allow the traffic of the pods in `range`. `legacy` says
+ * that iptables-legacy rules exist, which nft does not list. Returns false if no program is known that could drop the
+ * packets. */
 bool dropping_program_put(struct str chains, bool legacy, enum way way, struct ip_range range,
                           struct buf *out);
 

@@ -28,7 +28,7 @@ void packet_write(const struct packet *p, struct buf *out)
     memcpy(&ip.daddr, p->to.bytes, 4);
     ip.check = htons(checksum(&ip, sizeof ip));
     buf_append(out, &ip, sizeof ip);
-    buf_append(out, &udp, sizeof udp); /* its checksum is optional */
+    buf_append(out, &udp, sizeof udp); /* The UDP checksum is optional, and stays 0. */
     buf_append(out, p->data.p, p->data.n);
 }
 

@@ -1,4 +1,4 @@
-/* UDP packets over IPv4, byte by byte. Pure. */
+/* Builds and parses raw IPv4 UDP packets. It does no I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_H
 #define LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_H
 
@@ -11,6 +11,7 @@ struct packet {
     struct str data;
 };
 void packet_write(const struct packet *p, struct buf *out);
-bool packet_read(struct str bytes, struct packet *out); /* false: it is something else */
+/* Parses a packet. Returns false if it is not an IPv4 UDP packet. */
+bool packet_read(struct str bytes, struct packet *out);
 
 #endif

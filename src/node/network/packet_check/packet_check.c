@@ -21,16 +21,19 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define TEST_ADDRESS "169.254.76.1" /* of the device; nobody uses it */
+#define TEST_ADDRESS "169.254.76.1" /* The TUN device's address, which nothing else uses. */
 
 enum {
     TEST_MS = 30 * 1000,
     ANSWER_MS = 1000,
-    LOSSES = 2, /* in a row; one may be chance */
+    /* This many consecutive losses count as a problem, because a single one may be chance. */
+    LOSSES = 2,
     DNS_PORT = 53,
-    ECHO_PORT = 9, /* "discard" */
+    ECHO_PORT = 9, /* The port of the "discard" service. */
     PACKET_MAX = 2048,
-    SENDERS = 1 + POD_RANGES_ENDS, /* of forwarded packets: this node, and others' pods */
+    /* The number of source addresses for the forwarding test: one on this node, and the others in other nodes' pod
+     * CIDRs. */
+    SENDERS = 1 + POD_RANGES_ENDS,
 };
 
 struct packet_check {
@@ -38,25 +41,28 @@ struct packet_check {
     const struct network_self *self;
     const struct view *view;
     struct ip_range range;
-    struct ip own, node; /* numbers 0, which no pod gets, and 1 of the range */
-    uint16_t port;       /* of the packets under way */
+    /* `own` is address 0 of the node's pod CIDR, which no pod gets, and `node` is address 1. */
+    struct ip own, node;
+    uint16_t port; /* The source port of the current test's packets. */
     struct ip senders[SENDERS];
     unsigned sender_count;
-    unsigned forwarded; /* a bit for each sender whose packet arrived */
-    bool answered;      /* the DNS server did */
+    unsigned forwarded; /* One bit for each sender whose packet has arrived. */
+    bool answered;      /* The DNS server has responded to the test query. */
     unsigned losses[WAYS];
     uv_poll_t readable;
     uv_timer_t test;
-    uv_work_t explaining; /* its worker thread has the next three: */
+    /* The work that looks for the cause of a loss. While it runs, the worker thread owns `whole`, `lost` and
+     * `found`. */
+    uv_work_t explaining;
     struct ip_range whole;
     bool lost[WAYS];
     struct buf found;
-    unsigned open; /* handles, and the work */
+    unsigned open; /* The number of open handles, plus one for work in progress. */
     pthread_mutex_t lock;
-    struct buf problem; /* guarded by the lock */
+    struct buf problem; /* The description of the current problem, guarded by `lock`. */
 };
 
-/* --- what the test says --- */
+/* --- evaluating the test --- */
 
 static void packet_check_explain(uv_work_t *work)
 {
@@ -91,7 +97,7 @@ static void packet_check_note(struct packet_check *p, struct buf problem)
 static void packet_check_release(struct packet_check *p)
 {
     if (--p->open) return;
-    close(p->device); /* which removes it */
+    close(p->device); /* Closing the descriptor removes the device. */
     pthread_mutex_destroy(&p->lock);
     buf_free(&p->problem);
     mem_free(p);
@@ -113,7 +119,7 @@ static void packet_check_judge(struct packet_check *p)
     bool arrived[WAYS] = {
         [WAY_FORWARD] = p->forwarded + 1 == 1u << p->sender_count, [WAY_INPUT] = p->answered};
     bool any = false;
-    if (p->explaining.data) return; /* it takes long */
+    if (p->explaining.data) return; /* The previous diagnosis is still running. */
     for (enum way way = 0; way < WAYS; way++) {
         p->losses[way] = arrived[way] ? 0 : p->losses[way] + 1;
         any |= p->lost[way] = p->losses[way] >= LOSSES;
@@ -144,7 +150,8 @@ static void send_packet(struct packet_check *p, struct ip from, struct ip to, ui
 {
     struct buf buf_auto bytes = BUF_INIT;
     packet_write(&(struct packet){from, to, p->port, port, data}, &bytes);
-    (void)!write(p->device, bytes.data, bytes.len); /* a lost packet is one that did not arrive */
+    /* A failed write counts as a lost packet. */
+    (void)!write(p->device, bytes.data, bytes.len);
 }
 
 static void choose_senders(struct packet_check *p)
@@ -159,8 +166,9 @@ static void choose_senders(struct packet_check *p)
     mem_free(links);
 }
 
-/* Some packets are forwarded to where they came from: one of this node's pods, and others as if from
- * pods of other nodes. The last one is a question to the DNS server. */
+/* Sends the test packets. The first ones test forwarding and are routed back to the TUN device. One appears to come
+ * from a pod of this node, and the others from pods of other nodes. The last packet is a query to the node's DNS
+ * server. */
 static void send_all(struct packet_check *p)
 {
     static const char head[DNS_HEADER] = {0, 0, 1, 0, 0, 1};
@@ -201,7 +209,7 @@ static void on_test_due(uv_timer_t *timer)
     uv_timer_start(timer, on_answer_due, ANSWER_MS, 0);
 }
 
-/* After a loss it tests again at once. */
+/* After a first loss, the test is repeated immediately to confirm it. */
 static void on_answer_due(uv_timer_t *timer)
 {
     struct packet_check *p = timer->data;
@@ -212,8 +220,8 @@ static void on_answer_due(uv_timer_t *timer)
 
 /* --- the device --- */
 
-/* Where reverse path filtering is strict, the kernel drops packets whose senders lie behind other
- * devices, unless this one has an address and is less strict. */
+/* With strict reverse path filtering, the kernel drops packets whose source is routed through another device. The test
+ * needs such packets, so its device has an address and uses loose filtering. */
 static void admit_senders(const char *device)
 {
     static const char loose[] = "2";

@@ -1,13 +1,13 @@
-/* Finds out whether the machine lets pods' packets pass. Docker, ufw and firewalld bring rules that
- * drop what they do not know, and an accepting rule of ours cannot overrule them.
+/* Checks whether this machine's firewall lets pod traffic through. Docker, ufw and firewalld install rules that drop
+ * unknown traffic, and an accept rule in our tables cannot override them.
  *
- * The test is the truth, not the rules: the node sends packets as a pod would, through a device of
- * its own, and sees whether they arrive.
+ * The result comes from a real test, not from reading the rules. The node sends packets through a dedicated TUN device
+ * as a pod would, and checks whether they arrive.
  *
- *   packet.c            the packets; pure
- *   pod_ranges.c        which addresses pods of other nodes have; pure
- *   dropping_program.c  whose rules drop the packets, and what to do about it; pure
- *   packet_check.c      the device, and the test at intervals */
+ *   packet.c            builds and parses the packets, without I/O
+ *   pod_ranges.c        finds the addresses of other nodes' pods, without I/O
+ *   dropping_program.c  names the program that drops the packets and suggests a fix, without I/O
+ *   packet_check.c      creates the device and runs the test periodically */
 #ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_CHECK_H
 #define LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_CHECK_H
 
@@ -20,13 +20,14 @@
 
 struct packet_check;
 
-/* On the loop's thread; needs root. NULL: it cannot be tested here. The node's DNS server must listen
- * on number 1 of the pod range, for IPv4. */
+/* Starts the periodic test. Call it on the loop's thread; it needs root. Returns NULL if the test cannot run on this
+ * node. The node's DNS server must listen on address number 1 of the node's IPv4 pod CIDR. */
 struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
                                        const struct network_self *self);
-void packet_check_close(struct packet_check *p); /* freed when the loop has closed the handles */
+/* Stops the test. The memory is freed once the loop has closed the handles. */
+void packet_check_close(struct packet_check *p);
 
-/* Any thread: appends why pods' packets are dropped, and the cure; nothing if they pass. */
+/* Appends why pod traffic is dropped and how to fix it, or nothing if the traffic passes. Any thread may call it. */
 void packet_check_put_problem(struct packet_check *p, struct buf *out);
 
 #endif

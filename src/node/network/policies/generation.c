@@ -81,9 +81,9 @@ void generation_leave_groups(struct generation *g)
     g->group_count = 0;
 }
 
-/* --- making --- */
+/* --- creating and freeing --- */
 
-/* The policies that select a pod of this node, for mem_free. */
+/* Returns the policies that select a pod on this node. The caller frees the array with mem_free. */
 static struct policy_spec **specs_in_use(const struct isolation_namespace *ns, size_t *count)
 {
     struct policy_spec **used = mem_alloc((ns->count + 1) * sizeof(struct policy_spec *));
@@ -118,7 +118,7 @@ struct generation *generation_new(const char *table, unsigned number, const stru
     return g;
 }
 
-/* Frees what only the load needs. */
+/* Frees the data that is needed only for loading. */
 static void load_release(struct generation *g)
 {
     for (size_t i = 0; i < g->policy_count; i++) buf_free(&g->policies[i].rules);
@@ -142,19 +142,19 @@ void generation_free(struct generation *g)
     mem_free(g);
 }
 
-/* --- loading, on its thread --- */
+/* --- loading, on a separate thread --- */
 
 struct rule_loading {
     struct culprit_search search;
     struct generation *generation;
 };
 
-/* The rules of policies are independent, so those that nft accepts are loaded right away. */
+/* The rules of different policies are independent, so the trial itself loads those that nft accepts. */
 static bool rules_load(struct culprit_search *search, size_t first, size_t count, struct error *why)
 {
     const struct generation *g = container_of(search, struct rule_loading, search)->generation;
     struct buf buf_auto text = BUF_INIT;
-    /* This changes nothing, but fails if the table has gone, for which no policy is to blame. */
+    /* This command changes nothing, but fails if the table is gone, so that no policy gets the blame for that. */
     buf_printf(&text, "add chain inet %s " POLICY_DENY_CHAIN "\n", g->load.table);
     for (size_t i = first; i < first + count; i++)
         if (g->policies[i].rules.len)
@@ -171,7 +171,7 @@ static void rules_blame(struct culprit_search *search, size_t item, const struct
                 why->text);
 }
 
-/* Everything is loaded by one run of nft, unless that fails. */
+/* Loads everything in a single run of nft. Only if that fails does it search for the policies at fault. */
 static int load_run(struct nft_load *l)
 {
     struct generation *g = container_of(l, struct generation, load);
@@ -200,7 +200,8 @@ void generation_load(struct generation *g, uv_loop_t *loop)
     nft_load_begin(&g->load, loop);
 }
 
-/* What refers to a set or chain was made after it, and has to go before it. */
+/* The removal commands run in reverse order, because anything that refers to a set or chain was created after it and
+ * must be deleted before it. */
 void generation_unload(struct generation *g, uv_loop_t *loop)
 {
     for (size_t end = g->removal.len, start; end; end = start) {

@@ -1,8 +1,8 @@
-/* The sets and chains of one namespace, as its policies were at one moment.
+/* A generation holds the nftables sets and chains for a snapshot of one namespace's NetworkPolicies.
  *
- * A generation is added to the node's table on a thread of its own, and has no effect until pods are led to
- * its chains. So a namespace whose rules take long to load, or are refused, holds up only its own pods. A
- * policy that nft refuses still isolates its pods, and allows nothing. */
+ * Each generation is added to the node's table on a separate thread, and has no effect until pods are mapped to its
+ * chains. A namespace whose rules load slowly or are rejected therefore delays only its own pods. A policy that nft
+ * rejects still isolates its pods, and allows nothing. */
 #ifndef LOGSHIP_NODE_NETWORK_POLICIES_GENERATION_H
 #define LOGSHIP_NODE_NETWORK_POLICIES_GENERATION_H
 
@@ -16,7 +16,7 @@ struct generation_policy {
     struct buf rules;
 };
 
-/* In the list `uses` of a group. */
+/* A generation's use of an address group. It is linked into the group's `uses` list. */
 struct generation_group {
     struct list link;
     struct generation *generation;
@@ -26,35 +26,40 @@ struct generation_group {
 
 struct generation {
     unsigned number;
-    unsigned last_chain; /* It has all chains of its namespace up to this number. */
+    /* The generation contains all chains of its namespace up to this number. */
+    unsigned last_chain;
     struct nft_load load;
-    struct nft_changes *changes; /* of its groups' members, since it was made */
-    struct nft_set *sets;        /* two for each group */
+    /* The changes to its groups' members since the generation was created that are not in the kernel yet. */
+    struct nft_changes *changes;
+    struct nft_set *sets; /* Two sets for each group, for IPv4 and IPv6. */
     struct generation_group *groups;
     size_t group_count;
     struct buf removal;
-    /* These belong to the thread while it loads: */
+    /* The loading thread owns `policies`, policy_count and `notices` during the load. */
     struct generation_policy *policies;
     size_t policy_count;
-    struct notices notices; /* about the policies that nft refuses */
-    /* These are for the owner: */
+    struct notices notices; /* Notices about the policies that nft rejects. */
+    /* The remaining fields are maintained by the generation's owner (table.c). */
     struct list link;
     void *owner;
     struct isolation_namespace *ns;
     enum { GENERATION_LOADING, GENERATION_LOADED, GENERATION_ENDING } state;
-    unsigned pod_count; /* of the pods that the kernel leads to its chains */
+    /* The number of pods that the kernel maps to this generation's chains. */
+    unsigned pod_count;
 };
 
 struct generation *generation_new(const char *table, unsigned number, const struct isolation *x,
                                   struct isolation_namespace *ns, struct groups *groups);
-/* Both end with a call of load.done, and with the result in load.rc. */
+/* generation_load adds the generation to the kernel, and generation_unload removes it. Both run in the background and
+ * finish by calling load.done, with the result in load.rc. */
 void generation_load(struct generation *g, uv_loop_t *loop);
 void generation_unload(struct generation *g, uv_loop_t *loop);
-/* It no longer follows the members of its groups. */
+/* Stops tracking changes to the members of the generation's groups. */
 void generation_leave_groups(struct generation *g);
-void generation_free(struct generation *g); /* The kernel keeps what it has. */
+/* Frees the generation, but leaves its sets and chains in the kernel. */
+void generation_free(struct generation *g);
 
-/* A member of a group has come or gone: notes it in the `changes` of each generation with the group. */
+/* Records that a member has joined or left a group, in the `changes` of every generation that uses the group. */
 void generations_change_member(const struct group *group, const struct group_member *m, bool added);
 
 #endif

@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "proto/record/record.h"
 
-/* Where a pod is a member: view_pod.user. */
+/* A pod's group memberships, stored in view_pod.user. */
 struct places {
     unsigned count, cap;
     struct place {
@@ -33,7 +33,7 @@ void group_key_port(istr name, uint8_t protocol, struct buf *out)
 
 /* --- which pods belong to a group --- */
 
-/* NULL selects everything, so a selector that cannot be read becomes one that selects nothing. */
+/* A NULL selector selects everything, so an unreadable one is replaced by a selector that selects nothing. */
 static struct selector *read_selector(struct mp doc)
 {
     struct selector *s = NULL;
@@ -134,7 +134,7 @@ static void places_add(struct groups *all, struct places *p, struct group *g, st
 {
     struct group_member like;
     if (!ip.size) return;
-    memset(&like, 0, sizeof like); /* padding counts in the key */
+    memset(&like, 0, sizeof like); /* The padding bytes are part of the map key. */
     like.place.ip = ip;
     if (port) like.place.protocol = port->protocol, like.place.port = port->port;
     mem_grow(p->items, p->count, p->cap, 4);
@@ -172,7 +172,8 @@ void groups_put_pod(struct groups *all, struct view_pod *pod)
     if (!pod->gone) now = mem_new(struct places);
     for (size_t i = 0; now && (g = map_next(&all->by_key, &i));) places_find(all, now, g, pod);
     pod->user = now;
-    places_free(all, old); /* last, so that members who stay do not leave in between */
+    /* Release the old memberships last, so that unchanged ones do not leave and rejoin. */
+    places_free(all, old);
 }
 
 void groups_put_namespace(struct groups *all, const struct view_namespace *ns)

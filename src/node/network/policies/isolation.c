@@ -149,7 +149,7 @@ void isolation_free(struct isolation *x, struct view *view)
     for (size_t i = 0; (policy = view_next_policy(view, &i));) policy->user = NULL;
     for (size_t i = 0; (ns = map_next(&x->namespaces, &i));) {
         chains_clear(ns);
-        /* Also those of policies that have gone, and of which nobody was told yet. */
+        /* This includes the specs of deleted policies whose deletion the view has not delivered yet. */
         for (unsigned k = 0; k < ns->count; k++) policy_spec_free(ns->specs[k]);
         mem_free(ns->specs);
         mem_free(ns);

@@ -1,5 +1,5 @@
-/* Which pods of this node are isolated, and by which policies. Pods that the same policies select
- * share a chain for each direction. Pure. */
+/* Tracks which pods on this node are isolated, and by which NetworkPolicies. Pods that are selected by the same
+ * policies share one chain for each direction. Nothing here does I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_POLICIES_ISOLATION_H
 #define LOGSHIP_NODE_NETWORK_POLICIES_ISOLATION_H
 
@@ -7,63 +7,77 @@
 #include "node/network/view/view.h"
 
 struct isolation_chain {
-    unsigned number; /* never 0 */
+    unsigned number; /* The chain's number, which is never 0. */
     unsigned count;
-    struct policy_spec *specs[]; /* in one order for all chains */
+    /* The chain's policies. All chains list policies in the same order. */
+    struct policy_spec *specs[];
 };
 
 struct generation;
 
-/* The policies of a namespace. */
+/* The policies and chains of one namespace. */
 struct isolation_namespace {
     istr name;
     struct policy_spec **specs;
     unsigned count, cap;
-    struct map chains[DIRECTIONS]; /* specs -> isolation_chain */
-    /* These are for the user: */
+    /* Maps an array of policy_spec pointers to its struct isolation_chain. */
+    struct map chains[DIRECTIONS];
+    /* The remaining fields are maintained by table.c. */
     struct generation *loaded, *loading;
-    uint64_t retry_ms; /* 0: the last load has not failed */
+    /* When to retry after a failed load, or 0 if the last load did not fail. */
+    uint64_t retry_ms;
     struct error failure;
 };
 
-/* Where the packets of a pod go. */
+/* The chains that filter a pod's packets. */
 struct pod_chains {
     bool known;
-    struct generation *generation; /* NULL: they are dropped in each direction that has a chain */
+    /* The generation that holds the chains. If it is NULL, packets are dropped in each direction that has a chain
+     * number. */
+    struct generation *generation;
     unsigned chains[DIRECTIONS];
 };
 
 struct isolated_pod {
-    struct ip ips[2]; /* the first is its key */
+    struct ip ips[2]; /* The pod's addresses. The first is its key in isolation.pods. */
     istr ns;
     char *name;
     struct doc *labels;
-    bool announced;                       /* by the agent, which also says when it has gone */
-    unsigned chains[DIRECTIONS];          /* 0: not isolated */
-    struct pod_chains in_kernel, planned; /* for the user */
+    /* The agent has announced this pod, and will also report when it is gone. */
+    bool announced;
+    /* The chain number for each direction, or 0 if the pod is not isolated in it. */
+    unsigned chains[DIRECTIONS];
+    /* The pod's chains in the kernel, and those in the generation that was started last. table.c maintains both. */
+    struct pod_chains in_kernel, planned;
 };
 
 struct isolation {
-    struct map pods;                  /* struct ip -> isolated_pod */
-    struct map namespaces;            /* name -> struct isolation_namespace */
+    struct map pods;       /* Maps a pod's first address (struct ip) to its struct isolated_pod. */
+    struct map namespaces; /* Maps a namespace's name to its struct isolation_namespace. */
     unsigned last_chain, last_policy; /* Numbers are never used again. */
-    bool outdated;                    /* isolation_update has something to do */
+    bool outdated; /* Pods or policies have changed since the last isolation_update. */
 };
 
-void isolation_put_policy(struct isolation *x, struct view_policy *p); /* new, changed or gone */
-/* A pod that has its addresses now, or new labels. What the view tells of an address does not
- * replace a pod that the agent has announced there. Returns a former pod of the first address that had
- * another second one, for the caller to free; else NULL. */
+/* Updates the state for a policy that was added, changed or deleted. */
+void isolation_put_policy(struct isolation *x, struct view_policy *p);
+/* Adds a pod that has received its addresses, or updates its labels. `announced` says that the pod comes from the agent
+ * and not from the view. A pod from the view never replaces a different pod that the agent has announced at that
+ * address.
+ *
+ * If the previous entry for the first address had a different second address, returns that entry for the caller to
+ * free. Otherwise returns NULL. */
 struct isolated_pod *isolation_put_pod(struct isolation *x, istr ns, struct str name,
                                        struct mp labels, const struct ip ips[2], bool announced);
-/* The pod at this address, which the caller frees; NULL: none that goes. With a name, as the view tells
- * it, only that pod, and only if the agent has not announced it: one that was deleted by force still
- * runs for a while. Without a name, as the agent tells it, whichever is there. */
+/* Removes the pod at this address and returns it for the caller to free. Returns NULL if no pod is removed.
+ *
+ * For a deletion in the view, pass the pod's name. Only that pod is then removed, and only if the agent has not
+ * announced it, because a force-deleted pod keeps running for a while. For a report from the agent, pass an empty name,
+ * which removes whichever pod has the address. */
 struct isolated_pod *isolation_take_pod(struct isolation *x, struct ip ip, struct str name);
 void isolated_pod_free(struct isolated_pod *p);
-/* Finds the chains of all pods. */
+/* Recomputes the chains of all pods, if anything has changed. */
 void isolation_update(struct isolation *x);
-/* NULL: the pod is not isolated. */
+/* Returns the pod's namespace, or NULL if the pod is not isolated. */
 struct isolation_namespace *isolation_namespace_of(const struct isolation *x,
                                                    const struct isolated_pod *p);
 void isolation_free(struct isolation *x, struct view *view);

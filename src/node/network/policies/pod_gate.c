@@ -9,10 +9,11 @@
 struct gate_call {
     struct list link;
     struct pod_gate *gate;
-    struct policies_pod pod; /* its texts are copied */
+    struct policies_pod pod; /* A copy of the pod, which owns its strings and labels. */
     struct ip ips[2];
     bool down;
-    bool answered, abandoned; /* both: it is freed */
+    /* `abandoned` means that the caller has timed out. The call is then freed when it is answered. */
+    bool answered, abandoned;
     int status;
     pthread_cond_t answer;
 };
@@ -20,8 +21,8 @@ struct gate_call {
 struct pod_gate {
     struct policies *policies;
     uv_async_t wake;
-    pthread_mutex_t lock; /* guards the calls */
-    struct list calls;    /* that the loop's thread has not seen yet */
+    pthread_mutex_t lock; /* Guards `calls` and the state of each call. */
+    struct list calls;    /* The calls that the loop's thread has not picked up yet. */
 };
 
 static struct gate_call *call_new(struct pod_gate *g, const struct policies_pod *pod)

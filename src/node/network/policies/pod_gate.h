@@ -1,4 +1,5 @@
-/* Where the agent's threads announce pods to the policies, which run on the network's thread. */
+/* Lets the agent's threads report starting and stopping pods to the NetworkPolicy code, which runs on the network
+ * thread. */
 #ifndef LOGSHIP_NODE_NETWORK_POLICIES_POD_GATE_H
 #define LOGSHIP_NODE_NETWORK_POLICIES_POD_GATE_H
 
@@ -6,13 +7,13 @@
 
 struct pod_gate;
 
-/* On the loop's thread. Close it before the policies, when no other thread uses it any more or will
- * be answered by E_CLOSED. */
+/* Call pod_gate_open and pod_gate_close on the loop's thread. Close the pod gate before the policies, once other
+ * threads make no new calls. Calls that are still waiting get E_CLOSED. */
 struct pod_gate *pod_gate_open(uv_loop_t *loop, struct policies *policies);
 void pod_gate_close(struct pod_gate *g);
 
-/* Any other thread. Waits until the policies are in force for the pod (policies_pod_up; `done` and
- * `arg` are not used). E_TIMEOUT. */
+/* Waits until the policies are enforced for the pod (see policies_pod_up), or returns E_TIMEOUT. pod->done and pod->arg
+ * are ignored. Any thread except the loop's may call it. */
 int pod_gate_up(struct pod_gate *g, const struct policies_pod *pod, unsigned timeout_ms,
                 struct error *err);
 void pod_gate_down(struct pod_gate *g, struct ip ip);

@@ -7,22 +7,24 @@
 #include <stdio.h>
 
 enum {
-    GATHER_MS = 10,  /* from a change to its transaction, so that many changes share one */
-    CHECK_MS = 5000, /* is the table still there? Another program may have flushed all rules */
+    /* The delay between a change and its transaction, so that many changes share one transaction. */
+    GATHER_MS = 10,
+    /* How often to check that the table still exists, because another program may have flushed all rules. */
+    CHECK_MS = 5000,
     RETRY_MS = 1000,
 };
 
 struct waiter {
     struct list link;
     uint64_t revision;
-    struct ip ip; /* of the pod */
+    struct ip ip; /* The pod's first address. */
     void (*done)(void *arg, int status);
     void *arg;
 };
 
 /* --- writing --- */
 
-/* Are all rules in force that concern this pod? */
+/* Returns whether all rules that apply to this pod are in effect. */
 static bool is_current(const struct policies *p, struct ip ip)
 {
     const struct isolated_pod *pod = map_get(&p->isolation.pods, &ip, sizeof ip);
@@ -70,7 +72,8 @@ static void on_write(uv_timer_t *timer)
     struct error err = {0};
     bool needed = view_policy_count(p->view);
     if (p->load.working) return; /* This is called again when the load has ended. */
-    if (needed && !view_revision(p->view, VIEW_PODS)) return; /* they are on their way */
+    /* The pods have not been synced yet. */
+    if (needed && !view_revision(p->view, VIEW_PODS)) return;
     isolation_update(&p->isolation);
     int rc = needed ? policies_table_change(p, &err) : policies_table_drop(p, &err);
     if (rc && needed && *p->table && !p->asleep) {
@@ -207,7 +210,7 @@ void policies_pod_down(struct policies *p, struct ip ip)
     if (*p->table) write_soon(p);
 }
 
-/* --- start and end --- */
+/* --- opening and closing --- */
 
 static void timer_open(struct policies *p, uv_loop_t *loop, uv_timer_t *timer)
 {
@@ -232,7 +235,8 @@ struct policies *policies_open(uv_loop_t *loop, struct view *view, const struct 
     timer_open(p, loop, &p->write);
     timer_open(p, loop, &p->check);
     uv_timer_start(&p->check, on_check, CHECK_MS, CHECK_MS);
-    p->isolation.outdated = true; /* an earlier agent may have left a table */
+    /* Force a first write, because an earlier agent may have left a table behind. */
+    p->isolation.outdated = true;
     view_listen(view, &p->listener);
     return p;
 }
@@ -254,7 +258,7 @@ void policies_close(struct policies *p)
         mem_free(w);
     }
     list_remove(&p->listener.link);
-    policies_table_abandon(p); /* What is in force stays in the kernel. */
+    policies_table_abandon(p); /* The active rules stay in the kernel. */
     groups_free(&p->groups);
     isolation_free(&p->isolation, p->view);
     uv_close((uv_handle_t *)&p->write, on_timer_closed);

@@ -1,19 +1,19 @@
-/* Network policies on this node: which connections its pods may take and open.
+/* Enforces NetworkPolicies on this node, which decide the connections that its pods may accept and open.
  *
- * Pods that a policy selects are isolated: the packet that opens a connection passes a chain for the
- * pod's set of policies, which lets go what one of them allows and drops the rest. The chains look
- * up sets with the addresses of the pods that a selector selects; as pods come and go, only elements
- * of these sets change. New or changed policies make new chains for their namespace alone, to
- * which its pods are led in one step. Connections that are open stay open, whatever policies say later.
+ * A pod that a policy selects is isolated. The first packet of each connection goes through a chain for the pod's
+ * combination of policies, which accepts whatever one of them allows and drops the rest. The chains look up sets that
+ * hold the addresses of selected pods, so only set elements change as pods come and go. A new or changed policy creates
+ * new chains for its namespace only, and that namespace's pods switch to them atomically. Established connections stay
+ * open, even if the policies change.
  *
- *   spec.c       a NetworkPolicy as C structures; pure
- *   isolation.c  which policies select which pods of this node; pure
- *   groups.c     which pods the peers of rules are; pure
- *   spans.c      the addresses and ports of a rule, without overlaps; pure
- *   text.c       sets and chains, as text for the program nft; pure
- *   generation.c the sets and chains of one namespace in the kernel
- *   table.c      the table in the kernel
- *   policies.c   puts these together on the network's thread */
+ *   spec.c        parses a NetworkPolicy into C structures, without I/O
+ *   isolation.c   finds which policies select which pods on this node, without I/O
+ *   groups.c      finds the pods that the peers of rules select, without I/O
+ *   spans.c       merges the addresses and ports of a rule into disjoint ranges, without I/O
+ *   text.c        writes sets and chains as input for the nft program, without I/O
+ *   generation.c  loads the sets and chains of one namespace into the kernel
+ *   table.c       maintains the table in the kernel
+ *   policies.c    coordinates all of these on the network thread */
 #ifndef LOGSHIP_NODE_NETWORK_POLICIES_POLICIES_H
 #define LOGSHIP_NODE_NETWORK_POLICIES_POLICIES_H
 
@@ -26,18 +26,19 @@
 struct policies;
 struct reporter;
 
-/* Before the first view_settle. All on the loop's thread; needs root once there are policies. `self`
- * and `reporter`, which may be NULL, must outlive it. */
+/* Starts enforcing policies. Call it before the first view_settle. The result is used only on the loop's thread, and
+ * needs root once policies exist. `self` and `reporter` must outlive it, and `reporter` may be NULL. */
 struct policies *policies_open(uv_loop_t *loop, struct view *view, const struct network_self *self,
                                struct reporter *reporter);
-/* Whether the kernel has all that the view told last, if there are policies. */
+/* Returns whether the kernel's rules reflect the current view. It is meaningful only while policies exist. */
 bool policies_are_written(const struct policies *p);
-/* The rules stay in force. The memory is freed when the loop has closed the handles. */
+/* Stops updating the rules, which stay in effect. The memory is freed once the loop has closed the handles. */
 void policies_close(struct policies *p);
 
-/* A pod of this node that is about to start. The masters tell of it only when it has reported its
- * address, which is too late. `done` is called when the policies as of `revision` are in force for
- * it, perhaps from inside; E_CLOSED: the policies are closed. */
+/* A pod that is about to start on this node, for policies_pod_up. The agent must announce it, because the masters send
+ * a pod only after it has reported its address, which is too late. `done` is called once the policies as of `revision`
+ * are enforced for the pod, possibly before policies_pod_up returns. Its status is E_CLOSED if policies_close comes
+ * first. */
 struct policies_pod {
     struct str ns, name;
     struct mp labels;
@@ -50,7 +51,7 @@ struct policies_pod {
 void policies_pod_up(struct policies *p, const struct policies_pod *pod);
 void policies_pod_down(struct policies *p, struct ip ip);
 
-/* Removes the rules of a stopped node from this machine. Blocking. */
+/* Removes a stopped node's policy rules from this machine. The call blocks. */
 void policies_remove(const char *device);
 
 #endif

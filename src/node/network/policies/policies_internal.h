@@ -1,4 +1,4 @@
-/* What policies.c and table.c share. */
+/* The state of NetworkPolicy enforcement, shared by policies.c and table.c. */
 #ifndef LOGSHIP_NODE_NETWORK_POLICIES_POLICIES_INTERNAL_H
 #define LOGSHIP_NODE_NETWORK_POLICIES_POLICIES_INTERNAL_H
 
@@ -14,37 +14,42 @@ struct policies {
     struct groups groups;
     struct isolation isolation;
     struct nft *nft;
-    struct nft_changes *changes; /* of the pods' elements */
-    char prefix[PREFIX_MAX];     /* of the names of this node's tables */
-    char table[NFT_NAME_MAX];    /* "": none that is up to date */
-    bool asleep;          /* The table lacks the rules of some pods, and replaces none yet. */
-    struct nft_load load; /* of a new table, which `table` names already */
-    struct buf old;       /* the names of the tables that it replaces */
+    struct nft_changes *changes; /* Pending changes to the elements that map pods to chains. */
+    char prefix[PREFIX_MAX];     /* The prefix of the names of this node's policy tables. */
+    /* The name of the current table, or "" if there is no up-to-date one. */
+    char table[NFT_NAME_MAX];
+    /* The table is dormant. It still lacks the rules of some pods, and has not replaced the old tables yet. */
+    bool asleep;
+    /* The load that creates a new table. `table` already holds its name. */
+    struct nft_load load;
+    struct buf old; /* The names of the tables that the new one replaces. */
     struct list generations;
     unsigned last_generation;
-    unsigned working;     /* generations that are being loaded or removed */
-    bool members_changed; /* since the last write */
-    bool notices_changed; /* likewise */
+    unsigned working;     /* The number of generations that are being loaded or removed. */
+    bool members_changed; /* Group members have changed since the last write. */
+    bool notices_changed; /* The notices have changed since they were last reported. */
     bool has_failures;    /* The rules of a namespace have to be tried again. */
     bool closing;
-    bool sweeps; /* groups that no rule uses are to be freed */
+    bool sweeps; /* Groups that no rule uses any longer need to be freed. */
     struct list waiters;
     uv_timer_t write, check;
-    unsigned open; /* timers, and loads */
+    /* The number of open timers and running loads. The struct is freed when it reaches 0. */
+    unsigned open;
 };
 
-/* policies.c: a load has ended, and the table can be brought further. */
+/* Continues updating the table after a load has ended. It is implemented in policies.c. */
 void policies_load_ended(struct policies *p);
 
-/* table.c: brings the kernel's table up to date as far as the loads that have ended allow, and begins
- * further ones. After a failure, call policies_table_abandon. */
+/* Updates the kernel's table as far as the finished loads allow, and starts further loads. After a failure, the caller
+ * must call policies_table_abandon. This and the other policies_table_* functions are implemented in table.c. */
 int policies_table_change(struct policies *p, struct error *err);
-/* Forgets the table, so that the next change makes a new one. One that is in force stays until then. */
+/* Forgets the current table, so that the next change creates a new one. An active table stays in effect until it is
+ * replaced. */
 void policies_table_abandon(struct policies *p);
 int policies_table_drop(struct policies *p, struct error *err);
-/* Are the rules in force that the pod has now? */
+/* Returns whether the pod's current rules are in effect. */
 bool policies_table_serves(const struct policies *p, const struct isolated_pod *pod);
-/* Removes the pod's elements with the next change. */
+/* Queues the removal of the pod's elements for the next change. */
 void policies_table_forget(struct policies *p, struct isolated_pod *pod);
 
 #endif

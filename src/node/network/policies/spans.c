@@ -7,7 +7,7 @@ static int value_compare(struct ip a, struct ip b)
     return memcmp(a.bytes, b.bytes, a.size);
 }
 
-/* Adds 1 or -1. False: the value was the last or the first of all. */
+/* Adds `step`, which is 1 or -1, to the value. Returns false if the value wraps around. */
 static bool value_step(struct ip *value, int step)
 {
     for (unsigned i = value->size; i-- > 0;) {

@@ -53,7 +53,8 @@ static bool read_peer(struct str ns, struct mp peer, struct policy_peer *p)
     struct buf key = BUF_INIT;
     *p = (struct policy_peer){0};
     if (is_there(block)) return read_block(block, p);
-    if (!is_there(namespaces) && !is_there(pods)) return false; /* a peer of a later kind */
+    /* This is a type of peer from a newer API version. */
+    if (!is_there(namespaces) && !is_there(pods)) return false;
     group_key_pods(ns, namespaces, pods, &key);
     p->key.n = key.len;
     p->key.p = buf_detach(&key);
@@ -71,8 +72,8 @@ static void join_keys(struct policy_rule *r)
     r->ports_key = buf_str(&ports);
 }
 
-/* Peers and ports that cannot be read allow nothing, but must not turn into "everybody" and "all",
- * which empty lists mean. */
+/* Returns false if the rule must be discarded. Unreadable peers and ports allow nothing, but must not leave behind an
+ * empty list, which would allow every peer or port. */
 static bool read_rule(struct str ns, struct mp rule, enum policy_direction d, struct policy_rule *r)
 {
     struct mp peers = mp_get(rule, peer_names[d]), ports = mp_get(rule, "ports");

@@ -1,4 +1,5 @@
-/* The table in the kernel: leads each isolated pod to a chain in a generation of its namespace. */
+/* Maintains the nftables table for NetworkPolicies, which maps each isolated pod to a chain in one of its namespace's
+ * generations (generation.h). */
 #include "node/network/policies/policies_internal.h"
 
 #include "base/mem.h"
@@ -6,8 +7,9 @@
 #include "node/network/report/reporter.h"
 
 enum {
-    LOADS_MAX = 8,       /* Each is a thread, and a process of nft. */
-    RETRY_MS = 4 * 1000, /* after the rules of a namespace could not be loaded */
+    /* The limit on concurrent loads, each of which needs a thread and an nft process. */
+    LOADS_MAX = 8,
+    RETRY_MS = 4 * 1000, /* The delay before retrying a namespace whose rules failed to load. */
 };
 
 enum { SET_SELF, SET_INGRESS = 2, SET_EGRESS = 4, SETS_FIXED = 6 };
@@ -38,7 +40,7 @@ static void put_self(struct policies *p, struct ip ip, bool add)
     (add ? nft_add : nft_remove)(p->changes, SET_SELF + (ip.size == 16), &e);
 }
 
-/* Brings the pod's elements from what the kernel has to `wanted`. */
+/* Queues the changes that take the pod's elements from their state in the kernel to `wanted`. */
 static void put_pod(struct policies *p, struct isolated_pod *pod, struct pod_chains wanted)
 {
     struct pod_chains *k = &pod->in_kernel;
@@ -65,8 +67,8 @@ static bool generation_fits(const struct generation *g, const struct isolated_po
     return g && pod->chains[INGRESS] <= g->last_chain && pod->chains[EGRESS] <= g->last_chain;
 }
 
-/* A pod keeps its former rules until its present ones are loaded. If its policies have changed again
- * during a load, it still gets the rules of that load, so that constant changes do not keep it behind. */
+/* A pod keeps its previous rules until its current ones are loaded. If its policies changed again during a load, it
+ * still gets the rules of that load, so that constant changes cannot hold it on old rules forever. */
 static void pod_place(struct policies *p, struct isolated_pod *pod)
 {
     const struct isolation_namespace *ns = isolation_namespace_of(&p->isolation, pod);
@@ -76,8 +78,9 @@ static void pod_place(struct policies *p, struct isolated_pod *pod)
         put_pod(p, pod, chains_in(ns->loaded, pod));
     else if (ns->loaded && pod->planned.generation == ns->loaded)
         put_pod(p, pod, pod->planned);
+    /* The load failed, so deny the pod's traffic. */
     else if (ns->retry_ms && !pod->in_kernel.generation)
-        put_pod(p, pod, chains_in(NULL, pod)); /* It is denied everything. */
+        put_pod(p, pod, chains_in(NULL, pod));
 }
 
 bool policies_table_serves(const struct policies *p, const struct isolated_pod *pod)
@@ -94,7 +97,7 @@ void policies_table_forget(struct policies *p, struct isolated_pod *pod)
 
 /* --- generations --- */
 
-/* Nothing refers to it afterwards but its own load. */
+/* Removes all references to the generation, except for that of its own load. */
 static void generation_detach(struct policies *p, struct generation *g)
 {
     struct isolated_pod *pod;
@@ -131,7 +134,7 @@ static void on_generation_done(struct nft_load *l)
     } else if (l->rc) {
         g->ns->retry_ms = uv_now(p->write.loop) + RETRY_MS;
         g->ns->failure = l->err;
-        generation_remove(p, g); /* A part of it may have been loaded. */
+        generation_remove(p, g); /* Part of the generation may have been loaded. */
     } else {
         g->state = GENERATION_LOADED;
         g->ns->loaded = g;
@@ -198,7 +201,7 @@ static void notices_report(struct policies *p)
 
 /* --- the table --- */
 
-/* Makes a new table that sleeps until it has the rules of all pods. */
+/* Creates a new table, which stays dormant until it has the rules of all pods. */
 static int table_begin(struct policies *p, struct error *err)
 {
     buf_clear(&p->old);
@@ -215,7 +218,7 @@ static int table_begin(struct policies *p, struct error *err)
     return 0;
 }
 
-/* Members come first, so that no pod is led to a chain whose groups are out of date. */
+/* Group members are committed first, so that no pod is mapped to a chain whose groups are out of date. */
 static int elements_write(struct policies *p, struct error *err)
 {
     int rc = 0;
@@ -269,7 +272,8 @@ void policies_table_abandon(struct policies *p)
 
 int policies_table_drop(struct policies *p, struct error *err)
 {
-    if (!p->nft && nft_open(&p->nft, err)) return 0; /* as no root: then there is none */
+    /* Without root, for example, there is no table to drop. */
+    if (!p->nft && nft_open(&p->nft, err)) return 0;
     policies_table_abandon(p);
     notices_report(p);
     return nft_remove_tables(p->nft, p->prefix, err);

@@ -6,8 +6,8 @@
 #include <netinet/in.h>
 #include <stdio.h>
 
-/* A rule with up to so many pairs of a peer and a port gets a line for each pair, because the kernel takes
- * longer for each set the more sets a table has. */
+/* A rule with up to this many combinations of peer and port gets one line for each combination instead of using sets.
+ * The more sets a table has, the longer the kernel takes to add each one. */
 enum { PAIRS_MAX = 16 };
 
 static const struct family {
@@ -23,9 +23,10 @@ static const struct {
                   {.number = IPPROTO_UDP, .match = "meta l4proto udp th dport"},
                   {.number = IPPROTO_SCTP, .match = "meta l4proto sctp th dport"}};
 
-static const char *const side[DIRECTIONS] = {"saddr", "daddr"}; /* where the peer is */
+/* The address field that holds the peer. */
+static const char *const side[DIRECTIONS] = {"saddr", "daddr"};
 
-/* Each direction has a hook of its own, because `accept` ends the way through one hook only. */
+/* Each direction has its own base chain, because `accept` ends the processing of only one base chain. */
 static void put_hook(const char *name, int priority, const char *own_side, struct buf *out)
 {
     buf_printf(out,
@@ -111,8 +112,8 @@ void policy_text_chain(const struct policy_text *t, enum policy_direction d,
     buf_printf(t->out, "add rule inet %s %s drop\n", t->table, name);
 }
 
-/* --- one rule: lists of conditions, one a line, of which a packet must meet one for its peer and one for
- * its port --- */
+/* One rule is built from two lists of conditions, with one condition on each line. A packet must meet one condition for
+ * its peer and one for its port. */
 
 static void put_spans(const char *match, const struct spans *spans, bool as_set, struct buf *out)
 {

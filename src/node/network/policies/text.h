@@ -1,14 +1,15 @@
-/* The rules of network policies, as text for the program nft. Pure.
+/* Writes the rules for NetworkPolicies as input for the nft program. It does no I/O. The table has these chains and
+ * sets:
  *
- *   egress, ingress  pass the first packet of each connection between pods, or a pod and others: to the
- *                    chain of its sender, by map egressF, then to that of its receiver, by ingressF
- *                    (F: 4 or 6). The node's own connections do not pass here
- *   deny             for pods whose rules cannot be loaded
- *   nG-dD-N          tries each policy of a set, for direction D, and drops the rest
- *   nG-pN-D          accepts what one policy allows
- *   nG-gN-F          a group of pods (groups.h)
+ *   egress, ingress  see the first packet of each connection from or to a pod. It goes to the sender's
+ *                    chain through the map egressF, and then to the receiver's through ingressF.
+ *                    The node's own connections do not pass through these chains.
+ *   deny             drops the packets of pods whose rules cannot be loaded
+ *   nG-dD-N          tries each policy of combination N for direction D, and drops the rest
+ *   nG-pN-D          accepts what policy N allows in direction D
+ *   nG-gN-F          is the set for address group N (groups.h)
  *
- * G is the number of a generation (generation.h). */
+ * G is the number of a generation (generation.h), and F is the IP family, 4 or 6. */
 #ifndef LOGSHIP_NODE_NETWORK_POLICIES_TEXT_H
 #define LOGSHIP_NODE_NETWORK_POLICIES_TEXT_H
 
@@ -18,25 +19,26 @@
 
 #define POLICY_DENY_CHAIN "deny"
 
-/* The table, asleep and without any policy. */
+/* Appends the definition of a dormant table that has no policies yet. */
 void policy_text_table(const char *table, struct buf *out);
 
-/* The commands that add a generation to a table. */
+/* The destination for the nft commands that add a generation to a table. */
 struct policy_text {
     const char *table;
     unsigned generation;
     const struct groups *groups;
     struct buf *out;
-    struct buf
-        *removal; /* gets the commands that remove it again, when run from the last to the first */
+    /* Receives the commands that remove the generation again, which must be run in reverse order. */
+    struct buf *removal;
 };
 void policy_text_group(const struct policy_text *t, const struct group *g);
-/* The chains of a policy, empty so far: they allow nothing. */
+/* Creates the chains of a policy. They allow nothing until policy_text_rules fills them. */
 void policy_text_policy(const struct policy_text *t, const struct policy_spec *spec);
-/* After the chains of its policies. */
+/* Creates the chain for a combination of policies. The chains of those policies must be created first. */
 void policy_text_chain(const struct policy_text *t, enum policy_direction d,
                        const struct isolation_chain *c);
-/* Fills the chains of a policy, after its groups. The text grows as its peers plus its ports. */
+/* Fills the chains of a policy, whose groups must be created first. The size of the text grows with the sum of its
+ * peers and ports, not their product. */
 void policy_text_rules(const struct policy_text *t, const struct policy_spec *spec);
 
 void policy_set_name(unsigned generation, const struct group *g, bool six, char out[NFT_NAME_MAX]);

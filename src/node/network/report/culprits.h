@@ -1,5 +1,5 @@
-/* Finds the items because of which a program refuses a configuration, by asking it about ever smaller
- * groups of them. So it needs no knowledge of what the program refuses. Pure. */
+/* Finds the items that make a program reject a configuration, by bisection. The program is run on ever smaller groups
+ * of items, so no knowledge of its validation rules is needed. This code does no I/O itself. */
 #ifndef LOGSHIP_NODE_NETWORK_REPORT_CULPRITS_H
 #define LOGSHIP_NODE_NETWORK_REPORT_CULPRITS_H
 
@@ -9,14 +9,14 @@
 #include <stddef.h>
 
 struct culprit_search {
-    /* Asks whether the program accepts `count` items from `first` on; there may be none. Groups come in
-     * ascending order, and every item ends up either in one accepted group or blamed. */
+    /* Returns whether the program accepts the `count` items starting at `first`. `count` may be 0. Groups are tried in
+     * ascending order, and every item ends up either in exactly one accepted group or passed to `blame`. */
     bool (*accepts)(struct culprit_search *s, size_t first, size_t count, struct error *why);
     void (*blame)(struct culprit_search *s, size_t item, const struct error *why);
 };
 
-/* Asks once if all items are good, and at most about 2 log2(count) times more for each bad one. Fails,
- * and blames nothing, if the program also refuses a configuration without any item. */
+/* Searches `count` items. It calls `accepts` once if all items are good, and at most about 2 log2(count) more times for
+ * each bad one. If the program also rejects a configuration without any items, it fails and blames nothing. */
 int culprits_find(struct culprit_search *s, size_t count, struct error *err);
 
 #endif

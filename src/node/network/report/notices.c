@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-enum { TEXT_MAX = 900 }; /* The message of an Event may have 1,024 bytes. */
+enum { TEXT_MAX = 900 }; /* The message of an Event is limited to 1,024 bytes. */
 
 static bool repeats_last(const struct notices *all, enum notice_type type,
                          const struct view_object *object)

@@ -16,12 +16,12 @@ enum {
     API_MS = 2000,
     EVENTS_PER_ROUND = 20,
     ROUND_MS = 1000,
-    REPEAT_MS = 50 * 60 * 1000, /* Events expire after an hour. */
+    REPEAT_MS = 50 * 60 * 1000, /* Events are repeated, because they expire after an hour. */
     SUMMARY_NAMES_MAX = 5,
 };
 
 static const struct {
-    const char *event_reason; /* NULL: no Event */
+    const char *event_reason; /* The reason of the Event, or NULL if none is recorded. */
     bool in_summary;
 } notice_forms[] = {
     [NOTICE_REFUSED] = {.event_reason = "NotServed", .in_summary = true},
@@ -32,12 +32,12 @@ static const struct {
     [NOTICE_NODE_FAILURE] = {.event_reason = NULL, .in_summary = true},
 };
 
-/* A notice that is true now. */
+/* A notice that currently applies. */
 struct report {
     struct digest key;
     struct notice notice;
-    uint64_t due_ms; /* of its next Event */
-    bool current;    /* valid during reporter_set */
+    uint64_t due_ms; /* When the next Event for this notice is due. */
+    bool current;    /* The notice is in the new list. This is valid only during reporter_set. */
 };
 
 struct outgoing_event {
@@ -50,12 +50,13 @@ struct outgoing_event {
 struct reporter {
     istr node;
     struct node_api *api;
-    struct map reports[REPORT_SOURCES]; /* key -> report */
+    struct map reports[REPORT_SOURCES]; /* For each source, maps a key to its struct report. */
     uv_timer_t timer;
-    unsigned refs; /* the timer, and work under way */
+    unsigned refs; /* One reference for the timer, and one for work in progress. */
     pthread_mutex_t lock;
-    struct buf summaries[REPORT_SOURCES]; /* guarded by the lock */
-    /* These belong to the worker thread while `working` is set: */
+    /* Each source's text for the Node condition, guarded by `lock`. */
+    struct buf summaries[REPORT_SOURCES];
+    /* While `working` is set, the worker thread owns the fields after it. */
     bool working;
     uv_work_t work;
     struct outgoing_event events[EVENTS_PER_ROUND];
@@ -108,7 +109,7 @@ static void event_write(const struct reporter *r, const struct report *report, s
                     FIELD_TIME("firstTimestamp", now_s), FIELD_TIME("lastTimestamp", now_s)));
 }
 
-/* An Event that the masters refuse for good, as in a namespace that is being deleted, counts as delivered. */
+/* An Event that the masters reject permanently, for example in a terminating namespace, counts as delivered. */
 static void events_send(uv_work_t *work)
 {
     struct reporter *r = container_of(work, struct reporter, work);
@@ -175,7 +176,8 @@ static void put_notice(const struct notice *notice, struct buf *out)
     buf_printf(out, "%s%s", notice->object.type ? ": " : "", notice->text);
 }
 
-/* An object has one report of each type: that of its first notice. False: it has one already. */
+/* Creates or keeps the report for a notice. An object has only one report of each type, taken from its first notice, so
+ * this returns false if the object already has one. */
 static bool report_keep(struct reporter *r, struct map *reports, struct map *seen,
                         const struct notice *notice)
 {
@@ -202,7 +204,7 @@ static bool report_keep(struct reporter *r, struct map *reports, struct map *see
     return true;
 }
 
-/* The first notice is told in full, and the next few by the names of their objects. */
+/* The first notice is included in full, and the next few only by the names of their objects. */
 static void summary_add(struct buf *summary, unsigned number, const struct notice *notice)
 {
     if (!number || !notice->object.type) {
@@ -252,7 +254,7 @@ void reporter_put_summary(struct reporter *r, struct buf *out)
     pthread_mutex_unlock(&r->lock);
 }
 
-/* --- start and end --- */
+/* --- opening and closing --- */
 
 struct reporter *reporter_open(uv_loop_t *loop, istr node, struct node_api *api)
 {

@@ -22,7 +22,7 @@ static bool is_near(struct ip ip, const struct own_link *links, size_t count)
     return false;
 }
 
-/* The tunnel runs between addresses of the family of this node's first one. */
+/* Returns the peer's end of the tunnel, which must have the same IP family as this node's first address. */
 static struct ip tunnel_end(const struct view_node *n, const struct network_self *self)
 {
     for (unsigned i = 0; i < n->ip_count; i++)
@@ -46,7 +46,7 @@ static void node_add(const struct view_node *n, const struct network_self *self,
         for (unsigned i = 0; i < n->ip_count && !route.address.size; i++)
             if (n->ips[i].size == route.range.first.size && is_near(n->ips[i], links, link_count))
                 route.address = n->ips[i];
-        /* A kubelet has no end of the tunnel: its pods are left to the machine's other routes. */
+        /* A kubelet node has no tunnel endpoint, so traffic to its pods is left to the machine's other routes. */
         if (!route.address.size && !n->is_kubelet) {
             route.address = tunnel_end(n, self);
             route.tunnel = true;
@@ -173,7 +173,8 @@ static bool same(const struct peer_route *a, const struct peer_route *b)
     return a && b && a->tunnel == b->tunnel && ip_equal(a->address, b->address);
 }
 
-/* The kernel lists a tunnel's route with the peer's range in place of its address. */
+/* For a tunnel route, the gateway that the kernel lists is the first address of the peer's pod CIDR, not the peer's own
+ * address. */
 static bool is_listed(const struct peer_route *listed, const struct peer_route *wanted)
 {
     struct ip via = wanted->tunnel ? wanted->range.first : wanted->address;
@@ -187,7 +188,8 @@ void routes_change(const struct peer_routes *wanted, const struct peer_routes *m
     struct change_texts t = {ip, bridge, pod_route_metric(self->ranges[0]), {0}};
     char range[IP_RANGE_TEXT];
     tunnel_name(self, t.tunnel);
-    bool has_tunnel = peers_need_tunnel(wanted); /* else the device is gone, with all on it */
+    /* Without a tunnel, the device and all its entries are already gone. */
+    bool has_tunnel = peers_need_tunnel(wanted);
     for (size_t i = 0; has_tunnel && i < made->count; i++) {
         const struct peer_route *m = &made->items[i], *w = find(wanted, m->range);
         if (m->tunnel && (!w || !w->tunnel)) drop_tunnel(&t, m);

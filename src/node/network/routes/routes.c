@@ -16,13 +16,13 @@ struct routes {
     uv_timer_t repair;
     uv_work_t work;
     bool changed, working, closing;
-    /* The worker thread's while it works: */
+    /* The worker thread owns `wanted`, `made` and `err` while `working` is set. */
     struct peer_routes wanted, made;
     struct error err;
-    struct error said; /* the last failure, to tell it once */
+    struct error said; /* The last failure, kept so that it is logged only once. */
 };
 
-/* --- on a worker thread: programs take milliseconds, and names have to be resolved meanwhile --- */
+/* --- on a worker thread, because running programs takes milliseconds and would delay DNS --- */
 
 static int kernel_list(const struct network_self *self, struct peer_routes *out, struct error *err)
 {
@@ -68,7 +68,8 @@ static void work_done(uv_work_t *work, int status)
     (void)status;
     struct routes *r = container_of(work, struct routes, work);
     peer_routes_free(&r->made);
-    if (r->err.code) { /* nothing counts as made: all is tried again */
+    if (r->err.code) {
+        /* After a failure no route counts as installed, so all are tried again. */
         peer_routes_free(&r->wanted);
         if (strcmp(r->said.text, r->err.text) != 0)
             trace_warn("network", "routes to other nodes' pods: %s", r->err.text);

@@ -1,8 +1,8 @@
-/* Keeps the kernel's routes to the pods of other nodes as peers.h computes them.
+/* Maintains the kernel's routes to the pods of other nodes, as computed by peers.h.
  *
- * They carry a protocol number and a metric of the node's own (node/host/pod_network/pod_device.h), so an agent
- * finds what an earlier one left. What others remove, such as an interface that goes down, is put
- * back within seconds. */
+ * The routes carry a protocol number and a node-specific metric (node/host/pod_network/pod_device.h), so that an agent
+ * can find the routes that an earlier one left behind. Routes that disappear, for example because an interface goes
+ * down, are restored within seconds. */
 #ifndef LOGSHIP_NODE_NETWORK_ROUTES_ROUTES_H
 #define LOGSHIP_NODE_NETWORK_ROUTES_ROUTES_H
 
@@ -13,13 +13,13 @@
 
 struct routes;
 
-/* Before the view's first view_settle. All on the loop's thread; needs root. `self` must outlive
- * it. */
+/* Starts maintaining the routes. Call it before the first view_settle. The result is used only on the loop's thread and
+ * needs root, and `self` must outlive it. */
 struct routes *routes_open(uv_loop_t *loop, struct view *view, const struct network_self *self);
-/* The routes stay. The memory is freed when the loop has closed the handles. */
+/* Stops maintaining the routes, which stay in the kernel. The memory is freed once the loop has closed the handles. */
 void routes_close(struct routes *r);
 
-/* Removes the routes, the VXLAN device and its rules of a stopped node. Blocking. */
+/* Removes a stopped node's routes, its VXLAN device and the device's firewall rules. The call blocks. */
 void routes_remove(const struct network_self *self);
 
 #endif

@@ -8,7 +8,8 @@
 #include <ifaddrs.h>
 #include <inttypes.h>
 
-enum { WRAPPING_4 = 50, WRAPPING_6 = 70 }; /* bytes in front of a wrapped packet */
+/* The bytes of VXLAN overhead over IPv4 and over IPv6. */
+enum { WRAPPING_4 = 50, WRAPPING_6 = 70 };
 enum { USUAL_MTU = 1500 };
 
 size_t own_links(struct own_link **out)
@@ -80,7 +81,7 @@ static void put_senders(const struct peer_routes *routes, uint8_t size, struct b
     map_free(&seen);
 }
 
-/* The number of the VXLAN stands behind eight bytes of UDP and four of flags. */
+/* "@th,96,24" matches the VNI, which follows the 8-byte UDP header and 4 bytes of flags. */
 void tunnel_rules(const struct network_self *self, const struct peer_routes *routes,
                   struct buf *out)
 {

@@ -1,21 +1,21 @@
-/* The VXLAN device, and the rules that guard it: port 8472 believes every sender, so only nodes'
- * addresses may send to it; and TCP connections learn at their start how much fits into a packet.
- * Blocking. */
+/* Manages the VXLAN device for pod traffic between nodes, and its nftables rules. VXLAN (port 8472) does not
+ * authenticate senders, so one rule accepts its packets only from the addresses of nodes. Another clamps the TCP MSS to
+ * the tunnel's MTU. The functions block. */
 #ifndef LOGSHIP_NODE_NETWORK_ROUTES_TUNNEL_H
 #define LOGSHIP_NODE_NETWORK_ROUTES_TUNNEL_H
 
 #include "base/error.h"
 #include "node/network/routes/peers.h"
 
-/* Makes the device if some of these routes need it, and removes it if none does. */
+/* Creates the device if any of these routes needs it, and removes it if none does. */
 int tunnel_prepare(const struct network_self *self, const struct peer_routes *routes,
                    struct error *err);
 void tunnel_remove(const struct network_self *self);
 
-/* The addresses of this machine; free them with mem_free. */
+/* Stores the addresses of this machine in *out and returns their number. The caller frees *out with mem_free. */
 size_t own_links(struct own_link **out);
 
-/* The rules as text for nft. Pure. */
+/* Appends the tunnel's rules as input for nft. It does no I/O. */
 void tunnel_rules(const struct network_self *self, const struct peer_routes *routes,
                   struct buf *out);
 

@@ -12,7 +12,7 @@
 #include <net/if.h>
 
 enum {
-    /* It differs from ROUTE_PROTOCOL so that a list of the routes to pods stays short. */
+    /* This number differs from ROUTE_PROTOCOL, so that a listing of the routes to pods stays short. */
     CLUSTER_IP_PROTOCOL = 77,
     REQUEST_MAX = 256,
     ANSWER_MAX = 32 * 1024,
@@ -20,23 +20,25 @@ enum {
 
 struct wanted_route {
     struct ip ip;
-    bool in_kernel; /* valid during a repair */
+    bool in_kernel; /* The kernel has the route. This is valid only during a repair. */
 };
 
 struct cluster_ip_routes {
     const struct network_self *self;
-    struct map wanted;  /* struct ip -> wanted_route */
-    struct buf changed; /* of struct ip */
-    int logged_errno;   /* A lasting failure is logged once. */
+    struct map wanted; /* Maps a struct ip to its struct wanted_route. */
+    /* An array of the addresses (struct ip) that changed since the last write. */
+    struct buf changed;
+    /* The errno of the last failure, so that a persistent failure is logged only once. */
+    int logged_errno;
 };
 
-/* One conversation with the kernel. */
+/* A netlink connection for one write or repair. */
 struct session {
     struct cluster_ip_routes *routes;
     struct mnl_socket *socket;
     unsigned device;
     int first_errno;
-    struct range_list unwanted; /* found by a repair */
+    struct range_list unwanted; /* The routes that a repair has found and must delete. */
 };
 
 struct cluster_ip_routes *cluster_ip_routes_new(const struct network_self *self)
@@ -61,7 +63,8 @@ void cluster_ip_routes_free(struct cluster_ip_routes *r)
     mem_free(r);
 }
 
-/* Connections of the node come from its own address in the pod network, if it has one of this family. */
+/* Returns the source address for the node's own connections, which is its address in the pod network. The result is
+ * empty if the node has none in this IP family. */
 static struct ip source_of(const struct network_self *self, uint8_t ip_size)
 {
     for (unsigned i = 0; i < 2; i++)
@@ -102,7 +105,7 @@ static void session_close(struct session *s)
     buf_free(&r->changed);
 }
 
-/* Sends the request, and passes each message of the answer to `each`. */
+/* Sends the request, and passes each message of the response to `each`. */
 static void session_ask(struct session *s, const struct nlmsghdr *request, mnl_cb_t each)
 {
     _Alignas(struct nlmsghdr) char answer[ANSWER_MAX];

@@ -14,7 +14,7 @@ static struct nft_element frontend_element(const struct frontend *frontend)
     return e;
 }
 
-/* --- sets of addresses that several frontends need --- */
+/* --- reference-counted sets of addresses that frontends share --- */
 
 struct address_refs {
     struct ip ip;
@@ -39,7 +39,7 @@ static void refs_change(struct map *refs, struct ip ip, bool add, struct fronten
     if (!add) mem_free(map_del(refs, &ip, sizeof ip));
 }
 
-/* --- endpoints by number --- */
+/* --- numbered endpoint slots --- */
 
 static bool is_own_pod(const struct frontends *f, struct ip ip)
 {
@@ -93,11 +93,13 @@ static struct slot_ref *slots_sorted(const struct target *slots, unsigned count)
 {
     struct slot_ref *refs = mem_alloc((count + 1) * sizeof *refs);
     for (unsigned i = 0; i < count; i++) refs[i] = (struct slot_ref){slots[i], i};
-    if (count) qsort(refs, count, sizeof *refs, target_compare); /* the target comes first */
+    /* This works because `target` is the first member. */
+    if (count) qsort(refs, count, sizeof *refs, target_compare);
     return refs;
 }
 
-/* Marks the slots whose endpoints go, and collects the endpoints that come. */
+/* Marks in `goes` the slots whose endpoints are removed, and collects the new endpoints in `comes`. Returns the number
+ * of new endpoints. */
 static unsigned slots_compare(const struct target *slots, unsigned count,
                               const struct targets *want, bool *goes, struct target *comes)
 {
@@ -115,8 +117,8 @@ static unsigned slots_compare(const struct target *slots, unsigned count,
     return n;
 }
 
-/* Endpoints that stay keep their numbers, except that the last ones fill the gaps of a shorter list.
- * True: an endpoint has gone. */
+/* Updates the numbered slots to hold the wanted endpoints. Remaining endpoints keep their numbers, except that the last
+ * ones move into the gaps when the list shrinks. Returns true if an endpoint was removed. */
 static bool slots_write(const struct slots_change *c, const struct targets *want)
 {
     unsigned old = c->frontend->slot_counts[c->path], count = want->count;
@@ -146,7 +148,7 @@ void frontend_free_slots(struct frontend *frontend)
     for (unsigned i = 0; i < PATHS; i++) mem_free(frontend->slots[i]);
 }
 
-/* --- where a frontend leads --- */
+/* --- the verdict for a frontend --- */
 
 static void chain_name(struct nft_element *e, const char *name, const struct frontend *frontend,
                        unsigned n)
@@ -235,7 +237,7 @@ static void paths_write(struct frontends *f, struct frontend *frontend,
     f->udp_changed |= frontend->key.protocol == IPPROTO_UDP && serves && (goes || !was_served);
 }
 
-/* --- who is admitted --- */
+/* --- loadBalancerSourceRanges --- */
 
 static void sources_change(const struct frontend *frontend, bool add, struct frontend_writer *w)
 {

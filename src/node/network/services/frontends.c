@@ -2,15 +2,15 @@
 
 #include "base/mem.h"
 
-/* A service's wish to have a frontend. */
+/* A Service's claim to a frontend. */
 struct candidate {
     struct list of_frontend;
-    struct candidate *next; /* of the same service */
+    struct candidate *next; /* The same Service's next claim. */
     struct frontend *frontend;
     struct frontend_plan *plan;
     enum frontend_kind kind;
     istr ns;
-    const char *name; /* the service's */
+    const char *name; /* The Service's name. */
 };
 
 void frontends_init(struct frontends *f, struct view *v, const struct network_self *self)
@@ -59,7 +59,7 @@ static bool candidate_goes_before(const struct candidate *a, const struct candid
     return (order ? order : strcmp(a->name, b->name)) < 0;
 }
 
-/* --- what a service wants --- */
+/* --- the claims of a Service --- */
 
 struct candidates {
     struct frontends *f;
@@ -141,7 +141,8 @@ static void candidates_add_other_addresses(struct candidates *c)
     plan_unref(plan);
 }
 
-/* Pods also reach masters on loopback by the addresses that their endpoints name. */
+/* If the masters listen on loopback, pods must also reach them at the addresses that their endpoints list, so those
+ * addresses become frontends too. */
 static void candidates_add_masters(struct candidates *c)
 {
     struct targets all = {0};
@@ -272,7 +273,7 @@ bool frontends_keep(const struct frontends *f, const struct frontend_key *key,
                     const struct target *target)
 {
     const struct frontend_plan *p = plan_of(map_get(&f->frontends, key, sizeof *key));
-    /* Without any endpoint, what still works is not cut off before there is anything better. */
+    /* If there are no endpoints at all, connections that still work are kept until a replacement exists. */
     if (!p || (!p->targets[PATH_INSIDE].count && !p->targets[PATH_OUTSIDE].count)) return true;
     return plan_has(p, target);
 }

@@ -1,8 +1,9 @@
-/* The addresses and ports under which services are reached on this node ("frontends"), and what the
- * kernel's maps hold for each. Pure: changes go to a writer.
+/* A frontend is an address, protocol and port at which a Service is reached on this node. This code tracks all
+ * frontends, and the elements that the kernel's maps hold for each. It does no I/O, and passes its changes to a struct
+ * frontend_writer.
  *
- *   frontends.c  which service has an address and port, and what is wanted there
- *   elements.c   from what the kernel has to what is wanted, by few changes of elements */
+ *   frontends.c  decides which Service owns each frontend, and what its desired state is
+ *   elements.c   computes the few element changes that take the kernel to the desired state */
 #ifndef LOGSHIP_NODE_NETWORK_SERVICES_FRONTENDS_H
 #define LOGSHIP_NODE_NETWORK_SERVICES_FRONTENDS_H
 
@@ -11,14 +12,16 @@
 #include "node/network/services/plan.h"
 #include "node/network/services/ruleset.h"
 
-struct frontend_key { /* without padding */
+/* Identifies a frontend. The struct has no padding, so it can be used as a map key. */
+struct frontend_key {
     struct ip ip;
     uint8_t protocol;
     uint16_t port;
 };
 
-/* When several services want the same frontend, the first kind has it, so that nobody can take over a
- * service by naming its address in externalIPs; then the service that is first by its name. */
+/* If several Services claim the same frontend, the kind that is listed first here wins, so that nobody can hijack a
+ * Service by putting its address in externalIPs. Among equal kinds, the Service that sorts first by namespace and name
+ * wins. */
 enum frontend_kind {
     FRONTEND_CLUSTER_IP,
     FRONTEND_BALANCER_IP,
@@ -28,17 +31,20 @@ enum frontend_kind {
 
 struct frontend {
     struct frontend_key key;
-    struct list candidates; /* of services, the first has it */
+    /* The claims of Services to this frontend. The first one owns it. */
+    struct list candidates;
     struct list dirty;
-    /* What the kernel has: */
+    /* The fields from `answers` to source_count mirror the kernel's state. */
     enum frontend_answer answers[PATHS];
-    struct target *slots[PATHS]; /* by number */
+    /* The endpoints, indexed by their number in the kernel's map. */
+    struct target *slots[PATHS];
     unsigned slot_counts[PATHS];
     uint32_t affinity_s;
     bool is_cluster_ip, is_guarded;
     struct ip_range *sources;
     unsigned source_count;
-    /* Clients from outside took one way and take the other now: they must choose anew. */
+    /* External clients have switched between the inside and outside paths, so their session affinity entries must be
+     * dropped. */
     bool forgets_clients;
 };
 
@@ -50,32 +56,36 @@ struct frontends {
     struct view *view;
     const struct network_self *self;
     struct ruleset ruleset;
-    struct map frontends; /* by key */
+    struct map frontends; /* Maps a struct frontend_key to its struct frontend. */
     struct list dirty;
-    struct map self_refs, cluster_ip_refs; /* struct address_refs */
-    struct buf self_released;              /* struct ip: see frontends_release_self */
-    struct range_list own, pods;           /* what the kernel has */
-    struct ip *node_ips;                   /* for node ports */
+    /* The reference counts (struct address_refs) of the addresses in SET_SELF and SET_CLUSTER_IPS. */
+    struct map self_refs, cluster_ip_refs;
+    /* An array of the addresses (struct ip) that frontends_release_self will release. */
+    struct buf self_released;
+    struct range_list own, pods; /* The contents of SET_OWN and SET_PODS in the kernel. */
+    struct ip *node_ips;         /* The node's addresses, on which NodePorts are served. */
     unsigned node_ip_count;
-    /* Clients may have to leave an endpoint: set by frontends_write, cleared by the caller. */
+    /* UDP clients or clients with session affinity may have to move off an endpoint. frontends_write sets these flags,
+     * and the caller clears them. */
     bool udp_changed, affinity_changed;
-    bool some_forget; /* see frontend.forgets_clients */
+    bool some_forget; /* At least one frontend has forgets_clients set. */
 };
 
 void frontends_init(struct frontends *f, struct view *v, const struct network_self *self);
-void frontends_free(struct frontends *f); /* before the view */
+void frontends_free(struct frontends *f); /* This must be called before the view is freed. */
 
-/* Takes over the present state of a service. Its candidates are in s->user[VIEW_USER_SERVICES]. */
+/* Updates the frontends from the current state of a Service. The Service's claims are kept in
+ * s->user[VIEW_USER_SERVICES]. */
 void frontends_put(struct frontends *f, struct view_service *s);
-/* Takes over the addresses of this node. Then put all services again. */
+/* Reloads this node's addresses. The caller must then call frontends_put for every Service. */
 void frontends_put_node(struct frontends *f);
 
-/* Writes what has changed since the last call. */
+/* Passes the element changes since the last call to the writer. */
 void frontends_write(struct frontends *f, struct frontend_writer *w);
-/* The kernel has nothing: the next frontends_write writes everything. */
+/* Assumes that the kernel's maps are empty, so that the next frontends_write writes everything. */
 void frontends_forget(struct frontends *f);
 
-/* The service that has a frontend, and what is wanted there; valid until the next change. */
+/* The Service that owns a frontend, and the frontend's desired state. It is valid until the next change. */
 struct frontend_owner {
     istr ns;
     const char *name;
@@ -85,12 +95,13 @@ struct frontend_owner {
 bool frontends_find(const struct frontends *f, const struct frontend_key *key,
                     struct frontend_owner *out);
 
-/* Whether clients of this frontend may go on with this endpoint. */
+/* Returns whether existing clients of this frontend may keep using this endpoint. */
 bool frontends_keep(const struct frontends *f, const struct frontend_key *key,
                     const struct target *target);
+/* Returns whether a session affinity entry from this frontend to this endpoint is still valid. */
 bool frontends_keep_affinity(const struct frontends *f, const struct frontend_key *key,
                              const struct target *target);
-/* All clients that had to leave an endpoint have left it. */
+/* Notes that all clients that had to move off an endpoint have done so, and clears forgets_clients. */
 void frontends_left(struct frontends *f);
 
 /* --- elements.c --- */
@@ -98,8 +109,8 @@ void frontends_left(struct frontends *f);
 void frontend_write(struct frontends *f, struct frontend *frontend,
                     const struct frontend_plan *plan, enum frontend_kind kind,
                     struct frontend_writer *w);
-/* Endpoints leave SET_SELF one transaction after they left their maps. A packet that was sent to one just before must
- * still be masqueraded if that pod is its client. */
+/* Removes endpoints from SET_SELF, one transaction after they left their maps. The delay is needed because a packet
+ * that was just sent to such an endpoint must still be masqueraded if the pod is its own client. */
 void frontends_release_self(struct frontends *f, struct frontend_writer *w);
 void frontend_free_slots(struct frontend *frontend);
 void ranges_write(struct range_list *have, const struct range_list *want, enum service_set set,

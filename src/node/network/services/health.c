@@ -11,10 +11,10 @@ enum { RETRY_MS = 1000 };
 struct health_port {
     char *key;
     istr ns;
-    const char *name; /* in the key */
+    const char *name; /* The Service's name, which points into `key`. */
     uint16_t port;
     unsigned endpoints;
-    struct http_server *server; /* NULL: the port is in use */
+    struct http_server *server; /* The server, or NULL while another process holds the port. */
 };
 
 static void health_answer(void *ctx, struct http_exchange *x)
@@ -47,11 +47,11 @@ static void port_close(struct health *h, struct health_port *p)
 
 static void on_retry(uv_timer_t *timer);
 
-/* False: the port is in use. On one machine several nodes have the same answer, and the first gives it;
- * another one does when that has ended. */
+/* Returns false if the port is in use, and schedules a retry. Nodes that share a machine would give the same response,
+ * so the first one serves it and another takes over when that node stops. */
 static bool port_listen(struct health *h, struct health_port *p, struct error *err)
 {
-    static const char *const all[] = {"[::]", "0.0.0.0"}; /* the first is for both families */
+    static const char *const all[] = {"[::]", "0.0.0.0"}; /* "[::]" accepts both IP families. */
     int rc = E_IO;
     for (unsigned i = 0; i < 2 && rc < 0 && rc != E_EXISTS; i++) {
         mem_auto char *address = mem_printf("%s:%u", all[i], p->port);

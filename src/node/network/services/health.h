@@ -1,6 +1,6 @@
-/* healthCheckNodePort: load balancers ask each node by HTTP whether it has endpoints of a service
- * whose external traffic policy is Local, since it drops connections without. All on the loop's
- * thread. */
+/* Serves the healthCheckNodePort of Services with externalTrafficPolicy Local. A node without local endpoints drops the
+ * connections to such a Service, so load balancers ask each node over HTTP whether it has any. Everything here runs on
+ * the loop's thread. */
 #ifndef LOGSHIP_NODE_NETWORK_SERVICES_HEALTH_H
 #define LOGSHIP_NODE_NETWORK_SERVICES_HEALTH_H
 
@@ -12,11 +12,14 @@
 struct health {
     uv_loop_t *loop;
     struct view *view;
-    struct map ports;  /* "NAMESPACE/NAME" -> struct health_port */
-    uv_timer_t *retry; /* of ports that are in use; NULL: there were none */
+    struct map ports; /* Maps "NAMESPACE/NAME" to its struct health_port. */
+    /* The timer that retries ports that were in use, or NULL if it was never needed. */
+    uv_timer_t *retry;
 };
-/* Takes over the present state of a service, also of one that has gone. */
+/* Starts, updates or stops a Service's health check server, according to the Service's current state. Call it for
+ * deleted Services too. */
 void health_put(struct health *h, const struct view_service *s);
-void health_close(struct health *h); /* connections end while the loop runs on */
+/* Stops all servers. The loop must keep running for their connections to close. */
+void health_close(struct health *h);
 
 #endif

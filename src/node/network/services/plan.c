@@ -33,10 +33,11 @@ static struct frontend_plan *plan_new(const struct plan_question *q)
     return p;
 }
 
-/* The policy Local: only these endpoints count on this path. */
+/* Applies the traffic policy Local, under which this path uses only the endpoints in `near`. */
 static void plan_restrict(struct frontend_plan *p, enum frontend_path path, struct targets near)
 {
-    bool elsewhere = p->targets[PATH_INSIDE].count > 0; /* other nodes can serve it */
+    /* The Service has endpoints somewhere in the cluster. */
+    bool elsewhere = p->targets[PATH_INSIDE].count > 0;
     p->answers[path] = near.count ? ANSWER_SERVE : elsewhere ? ANSWER_DROP : ANSWER_REFUSE;
     targets_free(&p->targets[path]);
     p->targets[path] = near;

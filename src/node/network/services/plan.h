@@ -1,22 +1,24 @@
-/* What is wanted at the addresses of a service's port: which endpoints take the connections, and who
- * may connect. Pure. */
+/* Computes the desired state (the plan) for the addresses of one Service port: which endpoints receive the connections,
+ * and who may connect. It does no I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_SERVICES_PLAN_H
 #define LOGSHIP_NODE_NETWORK_SERVICES_PLAN_H
 
 #include "node/network/services/ranges.h"
 #include "node/network/services/targets.h"
 
-/* Clients outside of the cluster are treated apart where the external traffic policy is Local. */
+/* PATH_OUTSIDE applies to clients outside the cluster if externalTrafficPolicy is Local. All other traffic takes
+ * PATH_INSIDE. */
 enum frontend_path { PATH_INSIDE, PATH_OUTSIDE, PATHS };
 enum frontend_answer { ANSWER_NONE, ANSWER_SERVE, ANSWER_REFUSE, ANSWER_DROP };
 
-/* All addresses of one kind share it. */
+/* The desired state of a frontend. It is reference-counted, because all addresses of the same kind share one plan. */
 struct frontend_plan {
     unsigned refs;
     enum frontend_answer answers[PATHS];
     struct targets targets[PATHS];
-    uint32_t affinity_s; /* 0: none */
-    bool is_guarded;     /* frontends of load balancers admit these ranges only */
+    uint32_t affinity_s; /* The session affinity timeout in seconds, or 0 for no affinity. */
+    /* Load balancer frontends accept only clients in `sources` (loadBalancerSourceRanges). */
+    bool is_guarded;
     struct ip_range *sources;
     unsigned source_count;
 };
@@ -29,8 +31,9 @@ struct plan_question {
     uint8_t ip_size;
 };
 struct frontend_plan *plan_cluster_ip(const struct plan_question *q);
+/* Returns the plan for the port's load balancer addresses, external IPs and NodePort. */
 struct frontend_plan *plan_other_address(const struct plan_question *q);
-/* A master on loopback, at this port. */
+/* Returns a plan that forwards to a master on the loopback address, at this port. */
 struct frontend_plan *plan_master(uint16_t port);
 struct frontend_plan *plan_ref(struct frontend_plan *p);
 void plan_unref(struct frontend_plan *p);

@@ -1,4 +1,4 @@
-/* Lists of address ranges, as the kernel's sets want them: without overlaps. Pure. */
+/* Lists of CIDRs without overlaps, as nftables interval sets require. Nothing here does I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_SERVICES_RANGES_H
 #define LOGSHIP_NODE_NETWORK_SERVICES_RANGES_H
 
@@ -8,9 +8,10 @@ struct range_list {
     struct ip_range *at;
     unsigned count, cap;
 };
-void ranges_add(struct range_list *l, struct ip_range range); /* an empty range is left out */
-/* Sorts, and drops ranges that others contain. */
+/* Appends the range, unless it is empty. */
+void ranges_add(struct range_list *l, struct ip_range range);
+/* Sorts the list, and removes ranges that are contained in others. */
 void ranges_tidy(struct range_list *l);
-int range_compare(const void *a, const void *b); /* for qsort */
+int range_compare(const void *a, const void *b); /* A qsort comparator for struct ip_range. */
 
 #endif

@@ -10,12 +10,13 @@ const struct nft_set service_sets[2 * SERVICE_SETS_COUNT] = {
 #undef X
 };
 
-/* In these texts $F is 4 or 6, $ip the address's name in rules, $addr its type. Two bits of the
- * packet's mark are ours: 0x1000, a pod of a node on this machine; 0x4000, masquerade it. */
+/* In these templates, $F is 4 or 6, $ip is the family's keyword in rules, and $addr is its address type. We use two
+ * bits of the packet mark: 0x1000 means that the packet comes from a pod of a node on this machine, and 0x4000 requests
+ * masquerading. */
 static const char common_text[] =
     "  chain refuse {\n"
-    /* ICMP is limited to a few answers a second, so TCP is refused by a reset. That never reaches a
-     * process of this machine; port 1, where nobody listens, refuses it. */
+    /* ICMP errors are limited to a few per second, so TCP is rejected with a reset. Such a reset never reaches a local
+     * process, so local connections are redirected to port 1, where nothing listens. */
     "    fib saddr type != local meta l4proto tcp reject with tcp reset\n"
     "    meta l4proto tcp redirect to :1\n"
     "    reject with icmpx type port-unreachable\n"
@@ -33,7 +34,8 @@ static const char sets_text[] =
     "  map inside-new$F { type $addr . inet_proto . inet_service : verdict; }\n"
     "  map outside-new$F { type $addr . inet_proto . inet_service : verdict; }\n"
     "  map keep$F { type $addr . inet_proto . inet_service : verdict; }\n"
-    /* nft 1.0.6 takes a number in a key only with typeof, and that only for one protocol. */
+    /* nft 1.0.6 accepts a plain number in a key only with `typeof`, which in turn works for only one protocol, so each
+     * protocol has its own map. */
     "  map tcp$F { typeof $ip daddr . tcp dport . numgen random mod 2 : $ip daddr . tcp dport; }\n"
     "  map udp$F { typeof $ip daddr . udp dport . numgen random mod 2 : $ip daddr . udp dport; }\n"
     "  map sctp$F { typeof $ip daddr . sctp dport . numgen random mod 2 :"
@@ -66,7 +68,8 @@ static const char chains_text[] =
     "  }\n"
     "  chain services$F {\n"
     "    meta mark and 0x1000 != 0 $ip saddr != @own$F $ip daddr @cluster-ips$F return\n"
-    /* For `meta l4proto` in a key of ranges, nft 1.0.6 swaps the bytes of one byte, and newer kernels refuse that. */
+    /* The range lookup uses `ct protocol`. With `meta l4proto` in a range key, nft 1.0.6 emits a byte swap of a single
+     * byte, which newer kernels reject. */
     "    $ip daddr . meta l4proto . th dport @guarded$F"
     " $ip saddr . $ip daddr . ct protocol . th dport != @admitted$F drop\n"
     "    $ip saddr != @pods$F fib saddr type != local"
@@ -103,7 +106,8 @@ static const char hooks_text[] =
     "  chain input { type nat hook input priority 90;\n"
     "    ct status dnat jump kept\n"
     "  }\n"
-    /* Before any table masquerades, because that ends the packet's way through these hooks. */
+    /* This chain must run before any table masquerades, because masquerading ends the packet's traversal of the NAT
+     * chains at this hook. */
     "  chain before-postrouting { type nat hook postrouting priority 90;\n"
     "    ct status dnat jump kept\n"
     "  }\n"
@@ -116,8 +120,8 @@ static const char hooks_text[] =
     "    ip6 saddr @own6 ip6 daddr != @pods6 masquerade fully-random\n"
     "  }\n";
 
-/* $N: the number of endpoints. A transaction may shorten the list after a packet was sent here. Its number may then be
- * gone, but 0 is not. */
+/* $N is the number of endpoints. A transaction may shorten the list after a packet has entered one of these chains. The
+ * chosen slot may then be gone, so the chains fall back to slot 0. */
 static const char count_text[] =
     "  chain inside$F-$N {\n"
     "    $ip saddr != @own$F meta mark set meta mark or 0x4000\n"
@@ -136,7 +140,7 @@ static const char count_text[] =
     "    goto first-outside$F\n"
     "  }\n";
 
-/* $N: seconds. The one rule of this chain comes from nft_remember. */
+/* $N is the affinity timeout in seconds. nft_remember adds the chain's only rule. */
 static const char time_text[] = "  chain keep$F-$N { }\n";
 
 static void text_write(const char *text, bool six, unsigned n, struct buf *out)

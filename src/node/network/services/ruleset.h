@@ -1,19 +1,19 @@
-/* The rules, as text for the program nft: a table with one set of chains for all services. Pure.
+/* Writes the nftables rules for Services, as input for the nft program. All Services share one table and the same
+ * chains. It does no I/O.
  *
- * What the packets pass (F: 4 or 6), each connection once, as its first packet decides:
+ * Only the first packet of a connection passes through the chains. F is the IP family, 4 or 6.
  *
- *   claim       marks connections of this node's pods, so that the tables of other nodes on this
- *               machine, perhaps of other clusters, leave those to cluster IPs alone
- *   servicesF   finds the chain for the packet's address, protocol and port: in map outsideF for
- *               clients outside of the cluster where the external traffic policy is Local, else in
- *               map insideF
- *   insideF-N   picks one of N endpoints from map tcpF, udpF or sctpF. Clients that are not pods of
- *               this node get an address of this node, so that answers come back here
- *   outsideF-N  the same, and clients keep their addresses
- *   firstF      takes the first endpoint if the one that was picked has just gone
- *   stickyF     for session affinity: first asks map lastF, which endpoint the client had last
- *   keepF-T     after the choice: notes it in map lastF for T seconds
- *   refuse      for ports without endpoints */
+ *   claim       marks connections from this node's pods. The tables of other nodes on this machine, which may
+ *               belong to other clusters, then ignore those that go to cluster IPs.
+ *   servicesF   looks up the chain for the packet's address, protocol and port. It uses the map outsideF for
+ *               clients outside the cluster if externalTrafficPolicy is Local, and otherwise the map insideF.
+ *   insideF-N   picks one of N endpoints from the map tcpF, udpF or sctpF. Clients other than this node's pods
+ *               are masqueraded, so that the replies return through this node.
+ *   outsideF-N  picks an endpoint in the same way, but preserves the client's address.
+ *   firstF      falls back to the first endpoint if the chosen one has just been removed.
+ *   stickyF     implements session affinity, by first looking up the client's last endpoint in the map lastF.
+ *   keepF-T     records the chosen endpoint in the map lastF for T seconds.
+ *   refuse      rejects connections to ports without endpoints. */
 #ifndef LOGSHIP_NODE_NETWORK_SERVICES_RULESET_H
 #define LOGSHIP_NODE_NETWORK_SERVICES_RULESET_H
 
@@ -22,24 +22,23 @@
 
 #include <stdbool.h>
 
-/* There is one of each for IPv4 and for IPv6: set_of. */
+/* The table's sets and maps. Each exists once for IPv4 and once for IPv6, and set_of returns its index. */
 #define SERVICE_SETS(X)                                                                            \
-    X(SET_OWN, "own", NFT_RANGES)   /* this node's pods */                                         \
-    X(SET_PODS, "pods", NFT_RANGES) /* all pods */                                                 \
-    X(SET_SELF, "self", NFT_PLAIN)  /* own endpoints, twice: pods that ask themselves */           \
-    X(SET_CLUSTER_IPS, "cluster-ips", NFT_PLAIN) /* other ports there are refused */               \
-    X(SET_GUARDED, "guarded", NFT_PLAIN)         /* loadBalancerSourceRanges apply */              \
-    X(SET_ADMITTED, "admitted",                                                                    \
-      NFT_JOINED_RANGES) /* the ranges, with the address they apply to */                          \
+    X(SET_OWN, "own", NFT_RANGES)                  /* This node's pod CIDRs. */                    \
+    X(SET_PODS, "pods", NFT_RANGES)                /* All pod CIDRs. */                            \
+    X(SET_SELF, "self", NFT_PLAIN)                 /* Local endpoints, for hairpin NAT. */         \
+    X(SET_CLUSTER_IPS, "cluster-ips", NFT_PLAIN)   /* Unknown ports here are rejected. */          \
+    X(SET_GUARDED, "guarded", NFT_PLAIN)           /* Frontends with source ranges. */             \
+    X(SET_ADMITTED, "admitted", NFT_JOINED_RANGES) /* Each frontend's loadBalancerSourceRanges. */ \
     X(MAP_INSIDE, "inside", NFT_PLAIN)                                                             \
     X(MAP_OUTSIDE, "outside", NFT_PLAIN)                                                           \
-    X(MAP_INSIDE_NEW, "inside-new", NFT_PLAIN) /* with affinity: for clients without endpoint */   \
+    X(MAP_INSIDE_NEW, "inside-new", NFT_PLAIN) /* For clients without affinity yet. */             \
     X(MAP_OUTSIDE_NEW, "outside-new", NFT_PLAIN)                                                   \
-    X(MAP_KEEP, "keep", NFT_PLAIN) /* how long affinity lasts */                                   \
-    X(MAP_TCP, "tcp", NFT_PLAIN)   /* address, port, number: endpoint */                           \
+    X(MAP_KEEP, "keep", NFT_PLAIN) /* Each frontend's affinity timeout. */                         \
+    X(MAP_TCP, "tcp", NFT_PLAIN)   /* Frontend and slot to endpoint. */                            \
     X(MAP_UDP, "udp", NFT_PLAIN)                                                                   \
     X(MAP_SCTP, "sctp", NFT_PLAIN)                                                                 \
-    X(MAP_LAST, "last", NFT_PLAIN) /* client, address, port: its endpoint */
+    X(MAP_LAST, "last", NFT_PLAIN) /* Client and frontend to endpoint. */
 
 enum service_set {
 #define X(id, name, form) id,
@@ -53,29 +52,33 @@ static inline unsigned set_of(enum service_set set, uint8_t ip_size)
     return 2 * (unsigned)set + (ip_size == 16);
 }
 
-/* Endpoints for outside clients have numbers from here on. */
+/* The slot numbers of endpoints for external clients start here. */
 enum { OUTSIDE_NUMBERS = 65536 };
 
-/* Chains exist for numbers of endpoints and for times of affinity that were needed once. */
+/* Chains are created on demand for each endpoint count and affinity timeout, and are then kept. Those for endpoint
+ * counts are created in blocks of RULESET_BLOCK. */
 enum { RULESET_BLOCK = 16, RULESET_BLOCKS = OUTSIDE_NUMBERS / RULESET_BLOCK };
 struct ruleset {
-    uint8_t blocks[RULESET_BLOCKS]; /* of RULESET_BLOCK numbers of endpoints: enum ruleset_state */
+    /* The enum ruleset_state of each block of endpoint counts. */
+    uint8_t blocks[RULESET_BLOCKS];
     struct ruleset_time {
         uint32_t s;
         uint8_t state;
     } * times;
     unsigned time_count, time_cap;
-    bool incomplete; /* something is wanted and not there */
+    bool incomplete; /* Some requested chains have not been written yet. */
 };
 void ruleset_free(struct ruleset *f);
-void ruleset_want_count(struct ruleset *f, unsigned count); /* 1 to OUTSIDE_NUMBERS */
+/* Requests the chains for this number of endpoints, which is from 1 to OUTSIDE_NUMBERS. */
+void ruleset_want_count(struct ruleset *f, unsigned count);
 void ruleset_want_time(struct ruleset *f, uint32_t s);
 
-/* The whole table, asleep, with all chains that were ever wanted. */
+/* Appends the definition of the whole table as dormant, with all chains that were ever requested. */
 void ruleset_write(struct ruleset *f, const char *table, struct buf *out);
-/* Only the chains that were wanted since; the table exists. */
+/* Appends only the chains requested since the last write, for a table that already exists. */
 void ruleset_write_more(struct ruleset *f, const char *table, struct buf *out);
-/* The next time of affinity whose chain was written and still needs its rule (nft_remember), or 0. */
+/* Returns the next affinity timeout whose chain has been written but still needs its rule (nft_remember), or 0 if there
+ * is none. */
 uint32_t ruleset_next_time(struct ruleset *f);
 
 #endif

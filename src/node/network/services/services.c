@@ -11,12 +11,17 @@
 #include <stdio.h>
 
 enum {
-    GATHER_MS = 20,  /* from a change to its transaction, so that many changes share one */
-    CHECK_MS = 5000, /* is the table still there? Another program may have flushed all rules */
-    CHECKS_PER_REPAIR = 6, /* Reading the routes takes longer than finding the table. */
-    RETRY_MS = 1000,       /* after a failure; doubles up to RETRY_MAX_MS */
+    /* The delay between a change and its transaction, so that many changes share one transaction. */
+    GATHER_MS = 20,
+    /* How often to check that the table still exists, because another program may have flushed all rules. */
+    CHECK_MS = 5000,
+    /* Routes are repaired only once in this many checks, because reading them takes longer than finding the table. */
+    CHECKS_PER_REPAIR = 6,
+    RETRY_MS = 1000, /* The retry delay after a failure, which doubles up to RETRY_MAX_MS. */
     RETRY_MAX_MS = 60000,
-    LEAVE_MS = 100, /* packets on their way may renew what was forgotten, so do it twice */
+    /* Stale clients are cleaned up a second time after this delay, because packets in flight may recreate the deleted
+     * entries. */
+    LEAVE_MS = 100,
     PREFIX_MAX = NFT_NAME_MAX - 12,
 };
 
@@ -29,17 +34,21 @@ struct services {
     struct cluster_ip_routes *routes;
     struct nft *nft;
     struct nft_changes *changes;
-    char prefix[PREFIX_MAX];  /* of the names of this node's tables */
-    char table[NFT_NAME_MAX]; /* "": none that is up to date */
+    char prefix[PREFIX_MAX]; /* The prefix of the names of this node's Service tables. */
+    /* The name of the current table, or "" if there is no up-to-date one. */
+    char table[NFT_NAME_MAX];
     bool own_node_touched, nodes_touched;
-    bool udp_again, affinity_again; /* clients were made to leave once */
+    /* The first cleanup of stale clients is done, and the second is still due. */
+    bool udp_again, affinity_again;
     unsigned retry_ms, checks;
     uv_timer_t write, check, leave;
-    struct nft_load load; /* of a new table, while `table` is "", or of chains that it lacks */
-    struct buf old;       /* the names of the tables that the new one replaces */
-    bool changed;         /* while it loads */
+    /* Loads a new table while `table` is "", and otherwise the chains that the table lacks. */
+    struct nft_load load;
+    struct buf old; /* The names of the tables that the new one replaces. */
+    bool changed;   /* More changes arrived during the load. */
     bool closing;
-    unsigned open; /* timers, and the load */
+    /* The number of open timers and running loads. The struct is freed when it reaches 0. */
+    unsigned open;
 };
 
 /* --- the kernel --- */
@@ -55,7 +64,7 @@ static void on_change(struct frontend_writer *w, bool add, unsigned set,
     cluster_ip_routes_want(x->routes, ip, add);
 }
 
-/* Chains for new times of affinity get their one rule. */
+/* Adds the single rule to the chain of each new session affinity timeout. */
 static int times_remember(struct services *x, const char *table, struct error *err)
 {
     int rc = 0;
@@ -70,7 +79,7 @@ static int times_remember(struct services *x, const char *table, struct error *e
     return rc;
 }
 
-/* Makes a new table that sleeps, and fills it. */
+/* Starts creating and filling a new, dormant table. */
 static int table_begin(struct services *x, struct error *err)
 {
     buf_clear(&x->old);
@@ -88,13 +97,14 @@ static int table_begin(struct services *x, struct error *err)
     return 0;
 }
 
-/* Replaces the old table by the new one in one transaction. So no packet meets half of the rules. */
+/* Replaces the old tables with the new one in a single transaction, so that no packet sees a partial set of rules. */
 static int table_end(struct services *x, struct error *err)
 {
     const char *table = x->load.table;
     struct str old = {x->old.data, x->old.len}, rest = old, name;
     int rc = times_remember(x, table, err);
-    if (!rc && rest.n && str_split(&rest, ' ', &name) && !rest.p) { /* it has served until now */
+    if (!rc && rest.n && str_split(&rest, ' ', &name) && !rest.p) {
+        /* A single old table was the active one, so carry over its affinity entries. */
         mem_auto char *from = mem_strndup(name.p, name.n);
         struct error none;
         stale_affinity_copy(&x->frontends, x->nft, from, x->changes, &none);
@@ -107,7 +117,8 @@ static int table_end(struct services *x, struct error *err)
     return 0;
 }
 
-/* The chains that elements lead to must exist before them: if some are missing, the elements wait. */
+/* Commits the changed elements. A chain must exist before an element refers to it, so missing chains are loaded first
+ * and the elements wait. */
 static int table_change(struct services *x, struct error *err)
 {
     frontends_write(&x->frontends, &x->writer);
@@ -122,7 +133,8 @@ static int table_change(struct services *x, struct error *err)
 
 static void on_leave(uv_timer_t *timer);
 
-/* Reading all connections takes long where there are many, so it pauses for ten times as long. */
+/* Moves clients off removed endpoints. Reading the conntrack table is slow if there are many connections, so the next
+ * pass waits an extra ten times as long as this one took. */
 static void clients_leave(struct services *x)
 {
     struct frontends *f = &x->frontends;
@@ -183,7 +195,8 @@ static void on_write(uv_timer_t *timer)
 {
     struct services *x = timer->data;
     struct error err = {0};
-    x->changed = x->load.working; /* then it follows */
+    /* During a load, the write is deferred until the load ends. */
+    x->changed = x->load.working;
     if (x->load.working) return;
     if (!*x->table || table_change(x, &err))
         write_again(x, &err);
@@ -207,7 +220,7 @@ static void on_loaded(struct nft_load *l)
         return;
     }
     x->open--;
-    if (*x->table) { /* it has got the missing chains */
+    if (*x->table) { /* This load added missing chains to the current table. */
         if (!rc) rc = times_remember(x, x->table, &err);
         if (!rc) rc = nft_commit(x->nft, x->table, x->changes, &err);
         if (rc) write_again(x, &err);
@@ -264,7 +277,7 @@ static void on_settled(struct view_listener *l)
         uv_timer_start(&x->write, on_write, *x->table ? GATHER_MS : 0, 0);
 }
 
-/* --- start and end --- */
+/* --- opening and closing --- */
 
 static void table_prefix(const char *device, char out[PREFIX_MAX])
 {

@@ -1,18 +1,19 @@
-/* Services of the cluster on this node: connections to a Service's addresses go to its endpoints.
+/* Implements Services on this node, as kube-proxy does: connections to a Service's addresses are forwarded to its
+ * endpoints.
  *
- * The kernel does it, by rules that are the same for all services (ruleset.c) and look up addresses,
- * ports and endpoints in maps. A change alters elements of these maps only, so it takes as long with
- * 10,000 services as with one, and open connections notice nothing.
+ * The kernel does the forwarding, with nftables rules that are the same for all Services (ruleset.c) and look up
+ * addresses, ports and endpoints in maps. A change only modifies elements of these maps, so it takes as long with
+ * 10,000 Services as with one, and does not affect open connections.
  *
- *   targets.c    which endpoints take the connections to a port of a service; pure
- *   plan.c       what is wanted at the addresses of a port; pure
- *   frontends.c  which service has an address and port; pure
- *   elements.c   from what is wanted and what the kernel has to changes of elements; pure
- *   ruleset.c    the rules, as text for the program nft
- *   cluster_ip_routes.c  the routes that let processes of the node connect to cluster IPs
- *   stale.c      clients that must leave an endpoint which has gone
- *   health.c     HTTP servers that tell load balancers whether this node has endpoints
- *   services.c   puts these together on the network's thread */
+ *   targets.c            selects the endpoints for a Service port, without I/O
+ *   plan.c               computes the desired state for the addresses of a port, without I/O
+ *   frontends.c          decides which Service owns an address and port, without I/O
+ *   elements.c           computes the element changes that reach the desired state, without I/O
+ *   ruleset.c            writes the rules as input for the nft program
+ *   cluster_ip_routes.c  maintains the routes that let the node's processes connect to cluster IPs
+ *   stale.c              moves clients off endpoints that have been removed
+ *   health.c             runs the HTTP servers that tell load balancers whether this node has endpoints
+ *   services.c           coordinates all of these on the network thread */
 #ifndef LOGSHIP_NODE_NETWORK_SERVICES_SERVICES_H
 #define LOGSHIP_NODE_NETWORK_SERVICES_SERVICES_H
 
@@ -24,16 +25,17 @@
 
 struct services;
 
-/* Before the first record of the view. All on the loop's thread; needs root. `self` must outlive
- * it. Rules that an earlier agent left serve until the view is complete. */
+/* Starts serving Services. Call it before the view receives its first record. The result is used only on the loop's
+ * thread and needs root, and `self` must outlive it. Rules left by an earlier agent stay in effect until the view is
+ * complete. */
 int services_open(struct services **out, uv_loop_t *loop, struct view *view,
                   const struct network_self *self, struct error *err);
-/* Whether the kernel has all that the view told last. */
+/* Returns whether the kernel's rules reflect the current view. */
 bool services_are_written(const struct services *s);
-/* The rules stay in force. The memory is freed when the loop has closed the handles. */
+/* Stops updating the rules, which stay in effect. The memory is freed once the loop has closed the handles. */
 void services_close(struct services *s);
 
-/* Removes the rules of a stopped node from this machine. Blocking. */
+/* Removes a stopped node's Service rules from this machine. The call blocks. */
 void services_remove(const char *device);
 
 #endif

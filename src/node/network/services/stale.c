@@ -18,7 +18,7 @@ int stale_udp_forget(const struct frontends *f, struct error *err)
     return connections_forget(IPPROTO_UDP, udp_ends, (void *)f, err);
 }
 
-/* --- affinity: map lastF holds client . address . protocol . port : endpoint . its port --- */
+/* --- session affinity: lastF maps client . address . protocol . port to endpoint . port --- */
 
 struct notes {
     const struct frontends *frontends;
@@ -74,7 +74,8 @@ int stale_affinity_forget(const struct frontends *f, struct nft *n, const char *
     for (uint8_t size = 4; size <= 16 && !rc; size += 12) {
         rc = notes_read(&notes, n, table, size, err);
         for (unsigned i = 0; i < notes.count; i++) {
-            /* One each, since a note that has expired meanwhile fails its whole transaction. */
+            /* Each entry gets its own transaction, because removing one that has just expired fails the whole
+             * transaction. */
             nft_remove(c, set_of(MAP_LAST, size), &notes.found[i]);
             nft_commit(n, table, c, NULL);
         }

@@ -1,6 +1,6 @@
-/* Clients that must leave an endpoint which has gone. New TCP connections ask the maps anyway; two
- * kinds of clients would stay: those of UDP, as long as they send from the same port, and those with
- * session affinity. Blocking, but short. */
+/* Moves clients off Service endpoints that have been removed. New TCP connections consult the maps anyway, but two
+ * kinds of clients would stay on the old endpoint: UDP clients that keep sending from the same port, and clients with
+ * session affinity. The functions block briefly. */
 #ifndef LOGSHIP_NODE_NETWORK_SERVICES_STALE_H
 #define LOGSHIP_NODE_NETWORK_SERVICES_STALE_H
 
@@ -10,7 +10,8 @@
 int stale_udp_forget(const struct frontends *f, struct error *err);
 int stale_affinity_forget(const struct frontends *f, struct nft *n, const char *table,
                           struct error *err);
-/* Adds the valid notes of another table to the changes, for the table that replaces it. */
+/* Copies the valid session affinity entries of the table `from` into `to`, the changes for the table that replaces
+ * it. */
 int stale_affinity_copy(const struct frontends *f, struct nft *n, const char *from,
                         struct nft_changes *to, struct error *err);
 

@@ -8,14 +8,15 @@ enum nearness { ANYWHERE, SAME_ZONE, SAME_NODE };
 
 struct target_search {
     struct view *view;
-    const struct network_self *self; /* NULL: it does not matter */
+    /* This is NULL if the caller does not need the masters' addresses translated to loopback. */
+    const struct network_self *self;
     const struct view_service *service;
     const struct view_port *port;
     uint8_t ip_size;
     enum targets_scope scope;
     const struct view_node *own;
     enum nearness nearness;
-    bool terminating; /* look for endpoints that terminate, as none is ready */
+    bool terminating; /* Search for terminating endpoints, because none is ready. */
 };
 
 static uint16_t slice_port(const struct target_search *q, const struct view_slice *slice)
@@ -71,14 +72,15 @@ static bool leads_to_masters(const struct view_service *s)
     return strcmp(s->ns, "default") == 0 && strcmp(s->name, "kubernetes") == 0;
 }
 
-/* Only the masters may be reached on the machine's loopback: `logship up` has them there. */
+/* Only the masters may be reached on the machine's loopback address, which is where `logship up` runs them. */
 static bool may_be_target(const struct target_search *q, const struct view_endpoint *e)
 {
     return !ip_is_loopback(e->ip) || leads_to_masters(q->service);
 }
 
-/* Nodes beside such masters have addresses in their own pod ranges, and the endpoints of the masters name
- * one of these in place of loopback. */
+/* Returns whether one of a node's addresses lies in its own pod CIDRs, and equals `wanted` if that is set. Nodes that
+ * share a machine with masters on loopback have such addresses, and the masters' endpoints list one of them in place of
+ * the loopback address. */
 static bool has_own_address(const struct ip_range *ranges, unsigned range_count,
                             const struct ip *ips, unsigned ip_count, struct ip wanted)
 {
@@ -144,8 +146,8 @@ static void hints_add(const struct target_search *q, const struct view_endpoint 
     h->zone_here |= zone == HINT_HERE;
 }
 
-/* Hints count only if every ready endpoint has one and some are for here; else this node's clients
- * would find nobody, or load would pile up on the few endpoints with hints. */
+/* Topology hints apply only if every ready endpoint has one, and at least one names this node or zone. Otherwise this
+ * node's clients would find no endpoint, or the load would pile up on the few endpoints that have hints. */
 static enum nearness nearness_find(const struct target_search *q)
 {
     struct hints h = {0};
@@ -202,8 +204,8 @@ static void targets_sort(struct targets *t)
     t->count = kept < TARGETS_MAX ? kept : TARGETS_MAX;
 }
 
-/* The cluster's DNS: each node has a server of its own, which answers unless the user has put others
- * behind this service. */
+/* Returns whether this is the cluster's DNS Service. Each node's built-in DNS server answers for it, unless the user
+ * has given the Service other endpoints. */
 static bool is_own_dns(const struct view_service *s)
 {
     return strcmp(s->ns, "kube-system") == 0 && strcmp(s->name, "kube-dns") == 0;

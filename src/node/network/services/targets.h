@@ -1,43 +1,46 @@
-/* Which endpoints take the connections to a port of a service. Pure. */
+/* Selects the endpoints that receive the connections to a Service port. It does no I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_SERVICES_TARGETS_H
 #define LOGSHIP_NODE_NETWORK_SERVICES_TARGETS_H
 
 #include "node/network/view/self.h"
 #include "node/network/view/view.h"
 
-enum { TARGETS_MAX = 65536 }; /* of one port; more endpoints get no connections */
+/* The limit for one port. Further endpoints get no connections. */
+enum { TARGETS_MAX = 65536 };
 
 struct target {
     struct ip ip;
     uint16_t port;
 };
-struct targets { /* sorted, each once */
+struct targets { /* A sorted list of endpoints without duplicates. */
     struct target *at;
     unsigned count, cap;
 };
 
 enum targets_scope {
-    TARGETS_CLUSTER, /* everywhere, or nearby if the service prefers that */
+    /* Endpoints anywhere in the cluster, or only nearby ones if topology hints say so. */
+    TARGETS_CLUSTER,
     TARGETS_NODE,
-    /* Several nodes can run on one machine. From outside they are one, since they share its
-     * addresses. */
+    /* Endpoints on any node of this machine. Nodes that share a machine also share its addresses, so from outside they
+     * look like one node. */
     TARGETS_MACHINE,
 };
 
-/* Ready endpoints; if there is none, those that still serve while they terminate. */
+/* Finds the ready endpoints in the scope. If there are none, it finds those that are terminating but still serving. */
 void targets_find(struct view *v, const struct network_self *self, const struct view_service *s,
                   const struct view_port *port, uint8_t ip_size, enum targets_scope scope,
                   struct targets *out);
 void targets_free(struct targets *t);
-/* The addresses of the service's endpoints that stand for masters on this machine's loopback. */
+/* Appends those endpoints of the Service whose addresses stand in for masters that listen on this machine's loopback
+ * address. */
 void targets_stand_ins(struct view *v, const struct network_self *self,
                        const struct view_service *s, const struct view_port *port,
                        struct targets *out);
 
-int target_compare(const void *a, const void *b); /* for qsort */
+int target_compare(const void *a, const void *b); /* A qsort comparator for struct target. */
 bool targets_hold(const struct targets *t, const struct target *target);
 
-/* How many ready endpoints of the service are on this machine. */
+/* Returns the number of the Service's ready endpoints on this machine. */
 unsigned targets_count_here(struct view *v, const struct view_service *s);
 
 #endif

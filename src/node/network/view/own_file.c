@@ -13,7 +13,8 @@ void own_file_read(const char *dir, struct own_file *out)
                pods = {0};
     str_split(&rest, '\n', &ranges);
     str_split(&rest, '\n', &address);
-    str_split(&rest, '\n', &services); /* missing in files of earlier releases, as what follows */
+    /* Files from older versions lack this line and the next. */
+    str_split(&rest, '\n', &services);
     str_split(&rest, '\n', &pods);
     if (!ip_ranges_parse(ranges, out->ranges, &out->range_count)) out->range_count = 0;
     ip_parse(address, &out->address);

@@ -1,5 +1,5 @@
-/* DIR/network/own: the node's pod ranges and address, and the ranges of Services and of all pods, for a
- * start without masters and for the removal of the node. */
+/* Reads and writes DIR/network/own. This file stores the node's pod CIDRs and address, and the cluster's Service and
+ * pod CIDRs. They are needed to start while the masters are down, and to remove the node. */
 #ifndef LOGSHIP_NODE_NETWORK_VIEW_OWN_FILE_H
 #define LOGSHIP_NODE_NETWORK_VIEW_OWN_FILE_H
 
@@ -8,14 +8,15 @@
 
 struct own_file {
     struct ip_range ranges[2];
-    unsigned range_count; /* 0: not known */
-    struct ip address;    /* size 0: likewise */
+    unsigned range_count; /* The number of this node's pod CIDRs, or 0 if they are unknown. */
+    struct ip address;    /* The node's address. Its size is 0 if it is unknown. */
     struct ip_range services[2];
-    unsigned service_count; /* 0: likewise */
+    unsigned service_count; /* The number of Service CIDRs, or 0 if they are unknown. */
     struct ip_range pods[2];
-    unsigned pod_count; /* 0: likewise */
+    unsigned pod_count; /* The number of cluster-wide pod CIDRs, or 0 if they are unknown. */
 };
-/* Both take DIR/network. Nothing is known if there is no file. */
+/* Reads the file from `dir`, which is DIR/network here and in own_file_write. If the file is missing, all fields are
+ * unknown. */
 void own_file_read(const char *dir, struct own_file *out);
 int own_file_write(const char *dir, const struct own_file *own, struct error *err);
 

@@ -4,15 +4,18 @@
 #include "base/str.h"
 #include "proto/scalar/address.h"
 
-/* What all parts know of their own node. */
+/* The identity and addresses of the local node, shared by all network components. */
 struct network_self {
     istr node;
-    struct ip ips[2];          /* of the node, one of each family; size 0: none */
-    struct ip_range ranges[2]; /* of its pods; the first address of each is the node's own in that
-                                   network, and where its DNS server listens */
-    const char *dir;           /* DIR/network */
-    const char *device;        /* "lsXXXXXXXX": an empty bridge that holds the own addresses and
-                                   the routes to cluster IPs */
+    /* The node's addresses, one for each IP family. An unused entry has size 0. */
+    struct ip ips[2];
+    /* The node's pod CIDRs. The first address of each is the node's own address in that network, where its DNS server
+     * listens. */
+    struct ip_range ranges[2];
+    const char *dir; /* The network directory, DIR/network. */
+    /* The name ("lsXXXXXXXX") of an empty bridge that holds the node's own addresses in its pod CIDRs, and the routes
+     * to cluster IPs. */
+    const char *device;
 };
 
 #endif

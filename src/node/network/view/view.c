@@ -3,11 +3,12 @@
 #include "base/mem.h"
 #include "proto/record/layout.h"
 
-/* Where the entries of a type keep their common members; 0: they have none. */
+/* The size of each entry type and the offsets of its common members. An offset of 0 means that the type lacks that
+ * member. */
 static const struct entry_form {
     size_t size, gone, ns, name;
     bool name_is_interned;
-    /* Of the types whose body is a struct network_document: */
+    /* `layout`, `doc` and `origin` apply only to types whose record body is a struct network_document. */
     const struct record_layout *layout;
     size_t doc, origin;
 } entry_forms[NETWORK_TYPES] = {
@@ -175,7 +176,8 @@ static void note_cluster_ips(struct view *v, struct view_service *s)
     for (int i = 0; i < 2; i++) {
         const struct ip *ip = &s->spec.cluster_ips[i];
         if (!ip->size) continue;
-        map_del(&v->cluster_ips, ip, sizeof *ip); /* its key belongs to another service */
+        /* Delete any existing entry first, because its key points into another Service. */
+        map_del(&v->cluster_ips, ip, sizeof *ip);
         map_put(&v->cluster_ips, ip, sizeof *ip, s);
     }
 }
@@ -201,7 +203,7 @@ static bool put_slice(struct view *v, struct view_slice *s, struct str ns, struc
     struct str service = {0};
     slice_leave(v, s);
     if (!view_parse_slice(s, body, &service)) return false;
-    if (!service.n) return true; /* of nobody */
+    if (!service.n) return true; /* The slice belongs to no Service. */
     s->service = (struct view_service *)entry_need(v, NETWORK_SERVICE, ns, service);
     list_push(&s->service->slices, &s->link);
     entry_changed(v, &s->service->entry);
@@ -249,7 +251,7 @@ static bool entry_put(struct view *v, struct view_entry *e, const struct network
     }
 }
 
-/* Services stay while they have slices: the Service itself may come later than these. */
+/* A Service's entry stays as long as it has slices, because the Service may arrive later than its slices. */
 static void entry_remove(struct view *v, struct view_entry *e)
 {
     if (e->type == NETWORK_SERVICE) {
@@ -297,7 +299,7 @@ void view_begin_sync(struct view *v, enum view_part part)
     v->whole[part] = true;
 }
 
-/* Removes what the masters did not tell again. */
+/* Removes the entries that the masters did not send again during the full sync. */
 static void remove_unsent(struct view *v, enum view_part part)
 {
     struct view_entry *e;

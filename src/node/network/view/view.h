@@ -1,12 +1,12 @@
-/* What this node knows of the cluster's network: nodes, namespaces, services with their endpoints,
- * network policies and, while there are policies, pods. It is made from the masters' records
- * (kube/network/network_record.h) and outlives their absence.
+/* The view is this node's cache of the objects that define the cluster network: nodes, namespaces, Services with their
+ * endpoints, NetworkPolicies and, while policies exist, pods. It is built from records that the masters send
+ * (kube/network/network_record.h), and keeps its contents while the masters are down.
  *
- * The users of the view (services, DNS, policies, routes) read it in place and are told what
- * changes. They run on the network's thread, like everything here. Pure: no I/O.
+ * The components for Services, DNS, policies and routes read the view in place and are notified of changes. Like the
+ * view itself, they run on the network thread. The view does no I/O.
  *
- * Records come in two parts, since nodes ask for pods only while there are policies. Each part is
- * told as a whole first (view_begin_sync, view_put ..., view_end_sync), then by its changes. */
+ * The view has two parts, because nodes request pods only while policies exist. Each part starts with a full sync
+ * (view_begin_sync, view_put for each record, view_end_sync) and then receives incremental changes. */
 #ifndef LOGSHIP_NODE_NETWORK_VIEW_VIEW_H
 #define LOGSHIP_NODE_NETWORK_VIEW_VIEW_H
 
@@ -17,24 +17,26 @@
 
 enum view_part { VIEW_CLUSTER, VIEW_PODS, VIEW_PARTS };
 
-/* The view's own facts about an entry. */
+/* The bookkeeping that the view keeps for each object. */
 struct view_entry {
-    struct list changed; /* among those that the listeners have to be told about */
+    /* Links the entry into the list of changes that the listeners have not seen yet. */
+    struct list changed;
     char *key, *record;
     uint32_t key_len, record_len;
-    uint32_t sync; /* in which sync it came last */
+    uint32_t sync; /* The number of the last sync that included this entry. */
     enum network_type type;
 };
 
-/* Names of nodes, namespaces, zones and ports are interned; those of other objects belong to the
- * entry. An entry with `gone` set is told to the listeners a last time, and then freed. */
+/* A Node. In this and the other entry types, the names of nodes, namespaces, zones and ports are interned, and all
+ * other names belong to the entry. A deleted entry is passed to the listeners one last time with `gone` set, and is
+ * then freed. */
 struct view_node {
     struct view_entry entry;
-    istr name, zone;         /* zone: "" if unknown */
-    struct ip *ips;          /* internal and external addresses */
-    struct ip_range *ranges; /* of its pods */
+    istr name, zone;         /* `zone` is "" if it is unknown. */
+    struct ip *ips;          /* The node's internal and external addresses. */
+    struct ip_range *ranges; /* The node's pod CIDRs. */
     unsigned ip_count, range_count;
-    bool is_proxy; /* for Ingresses */
+    bool is_proxy; /* The node runs the proxy for Ingresses. */
     bool is_ready;
     bool is_kubelet;
     bool gone;
@@ -48,27 +50,29 @@ struct view_namespace {
 };
 
 struct view_port {
-    istr name; /* "" if it has none */
+    istr name; /* The port's name, or "" if it has none. */
     uint8_t protocol;
-    uint16_t port, node_port; /* node_port 0: none */
-    bool h2c;                 /* it speaks HTTP/2 without TLS */
+    uint16_t port, node_port; /* `node_port` is 0 if there is none. */
+    bool h2c;                 /* The port speaks HTTP/2 without TLS. */
 };
 struct view_endpoint {
     struct ip ip;
-    uint8_t flags;             /* enum network_endpoint_flags */
-    istr node;                 /* NULL: unknown */
-    const char *hostname;      /* NULL: none */
-    const istr *zones, *nodes; /* hints, NULL-terminated; NULL: none */
+    uint8_t flags;        /* A mask of enum network_endpoint_flags. */
+    istr node;            /* The endpoint's node, or NULL if it is unknown. */
+    const char *hostname; /* The endpoint's hostname, or NULL if it has none. */
+    /* The topology hints as NULL-terminated arrays. Each is NULL if there are no such hints. */
+    const istr *zones, *nodes;
 };
 struct view_slice {
     struct view_entry entry;
-    struct list link; /* in its service */
+    struct list link; /* Links the slice into its Service's `slices`. */
     struct view_service *service;
     uint8_t ip_size;
-    struct view_port *ports; /* of the endpoints, by the names of the service's ports */
+    /* The ports of the endpoints, which are matched to the Service's ports by name. */
+    struct view_port *ports;
     struct view_endpoint *endpoints;
     unsigned port_count, endpoint_count;
-    char *hostnames; /* what the endpoints point to */
+    char *hostnames; /* The storage for the endpoints' `hostname` strings. */
     istr *hints;
 };
 enum view_service_type { SERVICE_CLUSTER_IP, SERVICE_HEADLESS, SERVICE_EXTERNAL_NAME };
@@ -77,16 +81,18 @@ struct view_service {
     struct view_entry entry;
     istr ns;
     const char *name;
-    /* False: it has gone, or has not come yet; only endpoints are there. Free what `user` holds. */
+    /* This is false if the Service was deleted or has not arrived yet, so that the entry holds at most endpoints.
+     * Listeners must then free their data in `user`. */
     bool exists;
-    enum view_service_type type; /* CLUSTER_IP: also of NodePort and LoadBalancer */
+    /* NodePort and LoadBalancer Services count as SERVICE_CLUSTER_IP. */
+    enum view_service_type type;
     struct service_spec spec;
-    struct ip *balancer_ips; /* of status.loadBalancer */
-    bool announced;          /* balancer_ips are to be announced by nodes */
+    struct ip *balancer_ips; /* The addresses from status.loadBalancer. */
+    bool announced;          /* The nodes must announce balancer_ips on the local network. */
     struct view_port *ports;
     unsigned balancer_ip_count, port_count;
     struct list slices;
-    void *user[VIEW_USERS]; /* for the listeners */
+    void *user[VIEW_USERS]; /* One slot for each listener's private data. */
 };
 
 struct view_policy {
@@ -102,9 +108,9 @@ struct view_pod {
     struct view_entry entry;
     istr ns, node;
     const char *name;
-    struct doc *labels; /* equal labels are the same document */
+    struct doc *labels; /* Pods with equal labels share one document. */
     struct ip ips[2];
-    struct view_port *ports; /* the named ones; `port` is the container's */
+    struct view_port *ports; /* The pod's named ports. Their `port` is the container port. */
     unsigned port_count;
     bool gone;
     void *user;
@@ -112,31 +118,31 @@ struct view_pod {
 
 struct view_ingress {
     struct view_entry entry;
-    istr ns, class; /* class: "" if it has none */
+    istr ns, class; /* `class` is "" if the Ingress names none. */
     const char *name;
     struct network_origin origin;
     struct doc *spec;
     bool gone;
 };
-struct view_class { /* an IngressClass */
+struct view_class { /* An IngressClass. */
     struct view_entry entry;
     istr name;
     bool ours, is_default;
     bool gone;
 };
 
-/* An object of the Gateway API; entry.type says of which kind. */
+/* A Gateway API object. entry.type gives its kind. */
 struct view_gateway {
     struct view_entry entry;
-    istr ns; /* "" if cluster-scoped */
+    istr ns; /* This is "" for a cluster-scoped object. */
     const char *name;
     struct network_origin origin;
     struct doc *spec;
     bool gone;
 };
 
-/* Each function may be NULL. They are called from view_settle, once for each entry that changed
- * since the last time; `service` also if only its endpoints did. */
+/* The callbacks of a component that follows the view. Any of them may be NULL. view_settle calls them once for each
+ * entry that has changed since its last call. `service` is also called if only the Service's endpoints changed. */
 struct view_listener {
     struct list link;
     void (*node)(struct view_listener *l, struct view_node *n);
@@ -147,43 +153,46 @@ struct view_listener {
     void (*ingress)(struct view_listener *l, struct view_ingress *i);
     void (*class)(struct view_listener *l, struct view_class *c);
     void (*gateway)(struct view_listener *l, struct view_gateway *g);
-    void (*settled)(struct view_listener *l); /* after all of them: time to act */
+    /* Called after all changes have been delivered, which is the time to act on them. */
+    void (*settled)(struct view_listener *l);
 };
 
 struct view;
 struct view *view_new(istr own_node);
 void view_free(struct view *v);
-void view_listen(struct view *v, struct view_listener *l); /* before the first view_settle */
+/* Registers a listener. Call it before the first view_settle. */
+void view_listen(struct view *v, struct view_listener *l);
 
-/* Applies a record; REVISION is ignored. E_INVALID: it is damaged, and the view has nothing in its
- * place. */
+/* Applies a record, but ignores NETWORK_REVISION records. If the record is damaged, it removes the object from the view
+ * and returns E_INVALID. */
 int view_put(struct view *v, const struct network_record *r, struct error *err);
-/* The whole part follows: what is not put again until view_end_sync has gone. When a sync breaks off,
- * another one has to follow. */
+/* Starts a full sync of one part. view_end_sync removes the entries that were not put again in between. If a sync is
+ * interrupted, another full sync must follow. */
 void view_begin_sync(struct view *v, enum view_part part);
-/* The records up to this revision have been put. */
+/* Notes that all records up to this revision have been put, and completes the full sync if one is in progress. */
 void view_end_sync(struct view *v, enum view_part part, uint64_t revision);
-/* The NETWORK_VERSION in which the masters have told everything. With a newer release
- * they know more, and have to tell everything anew. */
+/* Returns the NETWORK_VERSION for which the view has received all records. Masters with a newer version have more
+ * record types, so a new full sync is then needed. */
 unsigned view_types(const struct view *v);
 void view_set_types(struct view *v, unsigned types);
-/* Tells the listeners what has changed. Does nothing while the part VIEW_CLUSTER was never told. */
+/* Notifies the listeners of all changes since the last call. It does nothing until VIEW_CLUSTER has been synced. */
 void view_settle(struct view *v);
-uint64_t view_revision(const struct view *v, enum view_part part); /* 0: never told */
-/* The whole part as records, with REVISION last: for a file. */
+/* Returns the revision of this part, or 0 if it has never been synced. */
+uint64_t view_revision(const struct view *v, enum view_part part);
+/* Appends all records of one part, followed by a NETWORK_REVISION record, so that they can be saved to a file. */
 void view_write(const struct view *v, enum view_part part, struct buf *out);
-/* A view with the same part VIEW_CLUSTER and no listeners, for another thread. */
+/* Returns a copy of the VIEW_CLUSTER part, without listeners, for use on another thread. */
 struct view *view_copy(const struct view *v);
 
 istr view_own_node(const struct view *v);
 struct view_node *view_find_node(struct view *v, struct str name);
 struct view_namespace *view_find_namespace(struct view *v, struct str name);
-/* NULL unless it exists. */
+/* Returns the Service, or NULL if it does not exist. An entry that holds only endpoints is not returned. */
 struct view_service *view_find_service(struct view *v, struct str ns, struct str name);
-/* The service with this cluster IP, or NULL. */
+/* Returns the Service with this cluster IP, or NULL. */
 struct view_service *view_find_cluster_ip(const struct view *v, struct ip ip);
 unsigned view_policy_count(const struct view *v);
-/* For loops like those of map_next. Services may be there that do not exist (see above). */
+/* The view_next_* functions iterate like map_next. view_next_service also returns entries whose `exists` is false. */
 struct view_node *view_next_node(const struct view *v, size_t *i);
 struct view_namespace *view_next_namespace(const struct view *v, size_t *i);
 struct view_service *view_next_service(const struct view *v, size_t *i);
@@ -191,7 +200,8 @@ struct view_policy *view_next_policy(const struct view *v, size_t *i);
 struct view_pod *view_next_pod(const struct view *v, size_t *i);
 struct view_ingress *view_next_ingress(const struct view *v, size_t *i);
 struct view_class *view_find_class(struct view *v, struct str name);
-/* `type`: NETWORK_GATEWAY_CLASS, NETWORK_GATEWAY, NETWORK_ROUTE or NETWORK_GRANT. */
+/* Iterates over the Gateway API objects of one type, which is NETWORK_GATEWAY_CLASS, NETWORK_GATEWAY, NETWORK_ROUTE or
+ * NETWORK_GRANT. */
 struct view_gateway *view_next_gateway(const struct view *v, enum network_type type, size_t *i);
 struct view_gateway *view_find_gateway_class(struct view *v, struct str name);
 

@@ -1,4 +1,4 @@
-/* Looking things up in the view, and writing it out. */
+/* Looks up objects in the view, and serializes the view. */
 #include "node/network/view/view_internal.h"
 
 struct view_node *view_find_node(struct view *v, struct str name)

@@ -1,4 +1,4 @@
-/* What the files of the view share. */
+/* Declarations shared by the files that implement the view (view.h). */
 #ifndef LOGSHIP_NODE_NETWORK_VIEW_VIEW_INTERNAL_H
 #define LOGSHIP_NODE_NETWORK_VIEW_VIEW_INTERNAL_H
 
@@ -6,16 +6,17 @@
 
 struct view {
     istr own_node;
-    struct map entries[NETWORK_TYPES]; /* "namespace\0name" -> view_entry, by type */
-    struct map cluster_ips;            /* struct ip -> view_service */
-    struct map labels;                 /* digest -> doc: of pods */
-    struct list changed;               /* entries that the listeners have to be told about */
+    /* For each type, maps "namespace\0name" to its struct view_entry. */
+    struct map entries[NETWORK_TYPES];
+    struct map cluster_ips; /* Maps a cluster IP (struct ip) to its struct view_service. */
+    struct map labels;      /* The label documents that pods share, by digest. */
+    struct list changed;    /* The entries whose changes the listeners have not seen yet. */
     struct list listeners;
     uint32_t sync[VIEW_PARTS];
-    bool whole[VIEW_PARTS]; /* the present sync is of the whole part */
+    bool whole[VIEW_PARTS]; /* A full sync of this part is in progress. */
     uint64_t revision[VIEW_PARTS];
-    unsigned types; /* of records: that the masters have told in full */
-    struct buf key; /* reused */
+    unsigned types; /* The NETWORK_VERSION for which all records have been received. */
+    struct buf key; /* A scratch buffer for lookup keys. */
 };
 
 static inline enum view_part view_part_of(enum network_type type)
@@ -26,13 +27,14 @@ static inline enum view_part view_part_of(enum network_type type)
 struct view_entry *view_entry_find(struct view *v, enum network_type type, struct str ns,
                                    struct str name);
 
-/* view_parse.c: fill in what the record's body says. False: it is damaged, and nothing changed.
- * Everything that the entry held before is freed. */
+/* The view_parse_* functions (view_parse.c) free the entry's previous contents and fill it from the body of a record.
+ * If the body is damaged, they return false and leave the entry empty. */
 bool view_parse_node(struct view_node *n, struct mp body);
 bool view_parse_service(struct view_service *s, struct mp body);
 bool view_parse_slice(struct view_slice *s, struct mp body, struct str *service);
 bool view_parse_pod(struct view *v, struct view_pod *p, struct mp body);
-void view_service_clear(struct view_service *s); /* back to one that does not exist */
+/* Frees the Service's contents and clears `exists`. */
+void view_service_clear(struct view_service *s);
 void view_slice_clear(struct view_slice *s);
 void view_pod_clear(struct view *v, struct view_pod *p);
 void view_node_clear(struct view_node *n);

@@ -1,21 +1,25 @@
-/* Names the object behind an entry of the view, also after the entry has gone. Pure. */
+/* Identifies the API object behind an entry of the view. The identity is a copy, so it stays valid after the entry has
+ * been freed. Nothing here does I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_VIEW_VIEW_OBJECT_H
 #define LOGSHIP_NODE_NETWORK_VIEW_VIEW_OBJECT_H
 
 #include "node/network/view/view.h"
 
 struct view_object {
-    enum network_type type; /* POLICY, INGRESS, GATEWAY or ROUTE; 0: no object */
+    /* NETWORK_POLICY, NETWORK_INGRESS, NETWORK_GATEWAY or NETWORK_ROUTE, or 0 for no object. */
+    enum network_type type;
     istr ns;
     char name[254];
     struct network_origin origin;
 };
 
-struct view_object view_object_of(const struct view_entry *e); /* of one of those types */
+/* Returns the identity of an entry, which must be a NetworkPolicy, Ingress, Gateway or HTTPRoute. */
+struct view_object view_object_of(const struct view_entry *e);
 const char *view_object_kind(const struct view_object *o);
 const char *view_object_api_version(const struct view_object *o);
 bool view_object_same(const struct view_object *a, const struct view_object *b);
-/* Negative if `a` is older. Objects whose age is unknown or equal go by namespace and name. */
+/* Returns a negative number if `a` is older than `b`. Objects whose age is unknown or equal are ordered by namespace
+ * and name. */
 int view_object_compare_age(const struct view_object *a, const struct view_object *b);
 
 #endif

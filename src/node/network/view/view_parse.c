@@ -1,4 +1,4 @@
-/* From the bodies of records to the view's entries. */
+/* Parses the bodies of network records into the entries of the view. */
 #include "node/network/view/view_internal.h"
 
 #include "base/mem.h"
@@ -9,7 +9,8 @@ static uint32_t item_count(struct mp list)
     return list.type == MP_ARRAY ? list.count : 0;
 }
 
-/* Those of status.loadBalancer.ingress at which packets arrive unchanged. */
+/* Returns the addresses in status.loadBalancer.ingress whose packets reach the node with their destination unchanged,
+ * which excludes those with ipMode Proxy. */
 static struct ip *parse_balancer_ips(struct mp list, unsigned *count)
 {
     *count = 0;
@@ -103,7 +104,7 @@ void view_slice_clear(struct view_slice *s)
     s->port_count = s->endpoint_count = 0;
 }
 
-/* How much room the hostnames and hints of a slice take. */
+/* Computes how much space the hostnames and topology hints of a slice need. */
 static void measure_info(struct network_slice all, size_t *text, size_t *names)
 {
     struct network_endpoint e;
@@ -164,7 +165,7 @@ bool view_parse_slice(struct view_slice *s, struct mp body, struct str *service)
 
 /* --- pods --- */
 
-/* Pods of one template have equal labels: one document for all. */
+/* Pods from one template have equal labels, so they share a single document. */
 static struct doc *share_labels(struct view *v, struct mp labels)
 {
     struct doc *d = labels.type == MP_MAP ? doc_new(labels.raw.p, labels.raw.n) : doc_empty();
@@ -180,7 +181,8 @@ static struct doc *share_labels(struct view *v, struct mp labels)
 static void drop_labels(struct view *v, struct doc *labels)
 {
     if (!labels) return;
-    bool last = atomic_load(&labels->refs) == 2; /* the map's and this one */
+    /* Only the map and this pod hold references. */
+    bool last = atomic_load(&labels->refs) == 2;
     if (last) doc_unref(map_del(&v->labels, doc_digest(labels), sizeof(struct digest)));
     doc_unref(labels);
 }
