@@ -52,9 +52,9 @@ void topic_each(struct watch_hub *h, const struct feed_change *c,
     const struct ident *id = (c->after ? c->after : c->before)->id;
     const char *keys[2][2] = {{id->ns ? id->ns : "*", "*"}, {id->name, "*"}};
     buf_auto struct buf key = BUF_INIT;
-    /* A cluster-scoped object is looked up only under the namespace "*". */
+    /* The wildcard topic is visited only once, also for a cluster-scoped object and for one that is named "*". */
     for (unsigned p = id->ns ? 0 : 1; p < 2; p++)
-        for (unsigned n = 0; n < 2; n++) {
+        for (unsigned n = strcmp(id->name, "*") == 0 ? 1 : 0; n < 2; n++) {
             topic_key(&key, id->kind, keys[0][p], keys[1][n]);
             struct topic *t = map_get(&h->topics, key.data, key.len);
             if (!t) continue;
