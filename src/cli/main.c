@@ -53,8 +53,8 @@ static int usage(FILE *out)
     return out == stdout ? 0 : 2;
 }
 
-/* kubectl runs its plugins as programs of this name: `kubectl past` is `kubectl-past`, a link to this
- * program. */
+/* Returns whether this program was started as a kubectl plugin. For `kubectl past`, kubectl runs `kubectl-past`, which
+ * is a link to this program. */
 static bool is_plugin(const char *path)
 {
     const char *slash = strrchr(path, '/');
@@ -63,7 +63,7 @@ static bool is_plugin(const char *path)
 
 int main(int argc, char **argv)
 {
-    /* A process that was started through /proc/self/exe would be "exe" in `ps` and `top`. */
+    /* Without this, a process that was started through /proc/self/exe would appear as "exe" in `ps` and `top`. */
     prctl(PR_SET_NAME, "logship");
     signal(SIGPIPE, SIG_IGN);
     if (sodium_init() < 0) return 1;

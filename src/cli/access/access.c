@@ -10,7 +10,8 @@
 #include <strings.h>
 #include <unistd.h>
 
-#define MASTER_KUBECONFIG "/etc/logship/admin.conf" /* of `logship init` */
+/* The kubeconfig that `logship init` creates. */
+#define MASTER_KUBECONFIG "/etc/logship/admin.conf"
 #define POD_ACCOUNT       "/var/run/secrets/kubernetes.io/serviceaccount/"
 
 static int add_file(struct kubeconfig *files, const char *path, struct error *err)
@@ -20,7 +21,7 @@ static int add_file(struct kubeconfig *files, const char *path, struct error *er
     return rc ? rc : kubeconfig_add(files, (struct str){text.data, text.len}, path, err);
 }
 
-/* Files of $KUBECONFIG may be missing, as for kubectl. */
+/* Adds each file in a colon-separated list. Missing files are skipped, as kubectl does for $KUBECONFIG. */
 static int add_listed(struct kubeconfig *files, const char *list, unsigned *count,
                       struct error *err)
 {
@@ -56,7 +57,7 @@ static int add_files(const struct access_options *o, struct kubeconfig *files, u
     return add_listed(files, on_master ? MASTER_KUBECONFIG : path, count, err);
 }
 
-/* The service account of the pod that this process runs in. */
+/* Fills *out from the service account of the pod in which this process runs. Returns false if there is none. */
 static bool find_pod_account(struct kube_access *out)
 {
     static char server[300], ns[256];
@@ -73,13 +74,13 @@ static bool find_pod_account(struct kube_access *out)
     return true;
 }
 
-/* Is --server a plain connection, such as to 'kubectl proxy'? */
+/* Returns whether --server is a plain HTTP URL, such as that of 'kubectl proxy'. */
 static bool is_plain(const struct access_options *o)
 {
     return o->server && strncasecmp(o->server, "http://", 7) == 0;
 }
 
-/* Credentials of the kubeconfig are never sent over a plain connection. */
+/* Credentials from the kubeconfig must never be sent over plain HTTP. */
 static void forget_credentials(struct kube_access *out)
 {
     const char *context = out->context, *ns = out->ns;
@@ -91,7 +92,8 @@ static void apply_options(const struct access_options *o, struct kube_access *ou
     if (is_plain(o)) forget_credentials(out);
     if (o->server) {
         out->server = o->server;
-        out->proxy_url = NULL; /* it was for the cluster's own address */
+        /* The proxy applied only to the kubeconfig's own server address. */
+        out->proxy_url = NULL;
     }
     if (o->tls_server_name) out->tls_server_name = o->tls_server_name;
     if (o->ca) out->ca = (struct kube_text){.file = o->ca};
@@ -99,9 +101,10 @@ static void apply_options(const struct access_options *o, struct kube_access *ou
     if (o->cert) out->cert = (struct kube_text){.file = o->cert};
     if (o->key) out->key = (struct kube_text){.file = o->key};
     if (o->token) out->token = (struct kube_text){.text = str_of(o->token)};
-    /* A master would take the kubeconfig's certificate, and ignore the token. */
+    /* Drop the kubeconfig's certificate, because a master would authenticate with it and ignore the token. */
     if (o->token && !o->cert) out->cert = out->key = (struct kube_text){0};
-    if (o->token || o->cert) { /* whoever says it here means no other way */
+    if (o->token || o->cert) {
+        /* Credentials on the command line replace the kubeconfig's other authentication methods. */
         out->exec = (struct mp){0};
         out->auth_provider = NULL;
         out->user = NULL;

@@ -1,20 +1,21 @@
-/* Access to a cluster with nothing but a kubeconfig, as kubectl has it: $KUBECONFIG with several
- * files, --context, --server and the like; certificates, tokens, and programs that make credentials
- * ("exec"). Within a pod also its service account. */
+/* Finds a cluster and its credentials in the same way as kubectl. It supports $KUBECONFIG with several files, options
+ * such as --context and --server, client certificates, tokens and exec credential plugins. Inside a pod, it can also
+ * use the pod's service account. */
 #ifndef LOGSHIP_CLI_ACCESS_ACCESS_H
 #define LOGSHIP_CLI_ACCESS_ACCESS_H
 
 #include "cli/access/kubeconfig.h"
 #include "cli/options/options.h"
 
-struct access_options { /* NULL: not given */
+/* The command-line options that select a cluster and a user. An option that was not given is NULL. */
+struct access_options {
     const char *kubeconfig, *context, *cluster, *server, *token, *ca, *cert, *key, *tls_server_name,
         *as, *user;
     struct option_list as_groups;
     bool insecure;
 };
 
-/* Rows for OPTIONS_PARSE; `a` is a struct access_options. */
+/* The option table rows for OPTIONS_PARSE. `a` is the struct access_options that receives the values. */
 #define ACCESS_OPTIONS(a)                                                                          \
     {.name = "kubeconfig",                                                                         \
      OPTION_IN((a).kubeconfig),                                                                    \
@@ -51,11 +52,13 @@ struct access_options { /* NULL: not given */
         .help = "GROUP  and as a member of this group; may be repeated"                            \
     }
 
-/* Finds the cluster and the credentials. *out belongs to `files`. */
+/* Loads the kubeconfig files into `files`, and selects the cluster and the credentials. *out points into `files`, which
+ * must outlive it. */
 int access_find(const struct access_options *o, struct kubeconfig *files, struct kube_access *out,
                 struct error *err);
-/* After access_find: the next context from *at on that leads to another master of the same cluster, which the same
- * authority vouches for; NULL: there are no more. */
+/* Returns the name of the next context, starting at index *at, that points to another master of the same cluster as
+ * `found`, the result of access_find. Such a context has a different server but the same CA. Advances *at, and returns
+ * NULL if there are no more. */
 const char *access_other_master(struct kubeconfig *files, const struct kube_access *found,
                                 size_t *at);
 

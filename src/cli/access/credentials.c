@@ -24,7 +24,7 @@ int exec_answer_parse(struct str json, struct buf *packed, struct exec_answer *o
     return 0;
 }
 
-/* The program's arguments and variables, which it wants as lists that end with NULL. */
+/* A NULL-terminated list of the exec plugin's arguments or environment variables. */
 struct exec_words {
     const char *items[128];
     size_t count;
@@ -62,7 +62,8 @@ static char *exec_info(const struct kube_access *a)
     return buf_detach(&info);
 }
 
-/* As for kubectl, a path is relative to the kubeconfig, and a plain name is looked for in PATH. */
+/* Returns the exec plugin's command. As in kubectl, a relative path is relative to the kubeconfig, and a bare name is
+ * looked up in PATH. */
 static char *exec_command(const struct kube_access *a)
 {
     struct str command = mp_str(mp_get(a->exec, "command"));

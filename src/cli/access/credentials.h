@@ -1,5 +1,5 @@
-/* From what a kubeconfig says to what a connection needs: reads the files that it names, and runs
- * the program that makes credentials. */
+/* Turns the settings from a kubeconfig into what a connection needs: a TLS configuration and request headers. It reads
+ * the files that the kubeconfig names, and runs its exec credential plugin. */
 #ifndef LOGSHIP_CLI_ACCESS_CREDENTIALS_H
 #define LOGSHIP_CLI_ACCESS_CREDENTIALS_H
 
@@ -8,16 +8,17 @@
 struct tls_config;
 
 struct credentials {
-    struct tls_config *tls; /* NULL: plain HTTP */
-    struct buf headers;     /* "Authorization: ...\r\n" and the like */
+    struct tls_config *tls; /* The TLS configuration, or NULL for plain HTTP. */
+    /* Header lines to send with every request, such as "Authorization: ...\r\n". */
+    struct buf headers;
 };
 
 int credentials_load(const struct kube_access *access, bool secure, struct credentials *out,
                      struct error *err);
 void credentials_free(struct credentials *c);
 
-/* The answer of a program that makes credentials (ExecCredential). Pure. The texts point into
- * `packed`, which gets the parsed answer. */
+/* The credentials in the ExecCredential that an exec plugin has printed. exec_answer_parse stores the parsed document
+ * in `packed`, into which these strings point. It does no I/O. */
 struct exec_answer {
     struct str token, cert, key;
 };

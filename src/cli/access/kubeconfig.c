@@ -43,7 +43,7 @@ int kubeconfig_add(struct kubeconfig *k, struct str text, const char *path, stru
 {
     struct str first = {0};
     buf_auto struct buf packed = BUF_INIT;
-    yaml_documents_next(&text, &first); /* kubectl, too, reads only the first document */
+    yaml_documents_next(&text, &first); /* Like kubectl, read only the first YAML document. */
     const struct yaml_source source = {.text = first.p ? first : STR(""),
                                        .size_max = TEXT_FILE_MAX};
     int rc = yaml_parse_source(&source, &packed, err);
@@ -60,7 +60,8 @@ int kubeconfig_add(struct kubeconfig *k, struct str text, const char *path, stru
     return 0;
 }
 
-/* People write numbers as names and tokens without quotes: they mean the text. */
+/* Returns a YAML scalar as a string, or NULL if it is missing or empty. People write numeric names and tokens without
+ * quotes, so other scalars are converted to text. */
 static const char *text_of(struct kubeconfig *k, struct mp v)
 {
     buf_auto struct buf text = BUF_INIT;
@@ -75,7 +76,8 @@ static struct mp file_root(const struct kube_file *f)
     return mp_read_buf(&f->packed);
 }
 
-/* The entry `name` of a list such as "clusters", and the file that has it. */
+/* Finds the entry `name` in a list such as "clusters" and returns its `field`. Sets *from to the file that defines the
+ * entry. */
 static struct mp find_entry(struct kubeconfig *k, const char *list, const char *field,
                             const char *name, const struct kube_file **from)
 {
@@ -104,7 +106,8 @@ static int no_entry(struct kubeconfig *k, const char *list, const char *what, co
                      names.len ? names.data : "none");
 }
 
-/* PEM files that people paste keep their text; the others are base64, also with line breaks. */
+/* Reads FIELD-data. Pasted PEM text is used as it is; anything else is decoded as base64, which may contain line
+ * breaks. */
 static int read_data(struct kubeconfig *k, struct mp user, const char *field, struct kube_text *out,
                      struct error *err)
 {
@@ -131,7 +134,7 @@ static const char *path_in(struct kubeconfig *k, const struct kube_file *from, c
     return arena_text(k->texts, str_of(joined));
 }
 
-/* FIELD-data, or else the file that FIELD names. */
+/* Uses the embedded FIELD-data if it is present, and otherwise the file that FIELD names. */
 static int read_text(struct kubeconfig *k, const struct kube_file *from, struct mp map,
                      const char *field, struct kube_text *out, struct error *err)
 {

@@ -1,4 +1,5 @@
-/* Kubeconfigs: the files with which kubectl finds clusters. Pure: the caller reads the files. */
+/* Parses and merges kubeconfig files, from which kubectl learns how to reach clusters. This code does no I/O; the
+ * caller reads the files. */
 #ifndef LOGSHIP_CLI_ACCESS_KUBECONFIG_H
 #define LOGSHIP_CLI_ACCESS_KUBECONFIG_H
 
@@ -9,39 +10,47 @@ struct kubeconfig;
 
 struct kubeconfig *kubeconfig_new(void);
 void kubeconfig_free(struct kubeconfig *k);
-/* Adds the text of the next file. As in kubectl, the first file that names a context, cluster or
- * user wins, and so does the first current-context. */
+/* Adds the contents of the next file. As in kubectl, the first file that defines a given context, cluster or user wins,
+ * and so does the first current-context. */
 int kubeconfig_add(struct kubeconfig *k, struct str text, const char *path, struct error *err);
 
-struct kube_text {   /* from the kubeconfig itself, or from a file that it names */
-    struct str text; /* p == NULL: none */
+/* A value that is either embedded in the kubeconfig or stored in a file that the kubeconfig names. */
+struct kube_text {
+    struct str text; /* The embedded value. text.p is NULL if there is none. */
     const char *file;
 };
 
-/* How to reach a cluster. All texts live as long as the kubeconfig; NULL: not given. */
+/* Describes how to reach a cluster. All strings live as long as the struct kubeconfig, and are NULL if they were not
+ * given. */
 struct kube_access {
-    const char *context, *cluster, *user; /* names, for messages */
+    /* The names of the selected entries, for error messages. */
+    const char *context, *cluster, *user;
     const char *ns;
     const char *server, *tls_server_name, *proxy_url;
     bool insecure;
     struct kube_text ca, cert, key, token;
     const char *username, *password;
-    const char *as;            /* impersonation */
-    struct mp as_groups;       /* a list of texts */
-    const char *auth_provider; /* the name of a way of authentication that kubectl had */
-    struct mp exec;            /* MP_END, or the program that makes credentials */
-    const char *exec_dir;      /* its path is relative to this one */
+    const char *as;      /* The user to impersonate. */
+    struct mp as_groups; /* The groups to impersonate, as an array of strings. */
+    /* The name of the user's auth-provider, a legacy kubectl authentication mechanism. */
+    const char *auth_provider;
+    /* The configuration of the exec credential plugin. Its type is MP_END if there is none. */
+    struct mp exec;
+    /* The directory against which a relative path of the exec plugin is resolved. */
+    const char *exec_dir;
 };
 
-struct kube_choice { /* NULL: as the kubeconfig says */
+/* Overrides for the context, cluster and user. A NULL field keeps the kubeconfig's choice. */
+struct kube_choice {
     const char *context, *cluster, *user;
 };
 
-/* E_NOTFOUND: the choice or the current context names what no file has; the text lists what there
- * is. Without any context, out stays empty: then --server can say where the cluster is. */
+/* Resolves the chosen context, cluster and user into *out. Returns E_NOTFOUND if `choice` or the current context names
+ * an entry that no file defines, and the error text lists those that exist. If no context is selected, *out stays
+ * empty, so that --server can supply the cluster's address. */
 int kubeconfig_choose(struct kubeconfig *k, const struct kube_choice *choice,
                       struct kube_access *out, struct error *err);
-/* The name of the i-th context of all files; NULL: there are no more. */
+/* Returns the name of the i-th context across all files, or NULL if there are no more. */
 const char *kubeconfig_context(struct kubeconfig *k, size_t i);
 
 #endif

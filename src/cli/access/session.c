@@ -26,7 +26,7 @@ struct session {
     struct server_url url;
     struct credentials credentials;
     const char *agent;
-    /* of the running call */
+    /* The request in progress, its response and its error. */
     const struct session_call *call;
     struct session_answer *answer;
     struct error err;
@@ -78,7 +78,7 @@ const char *session_namespace(const struct session *s)
     return s->access.ns ? s->access.ns : "default";
 }
 
-/* As kubectl shows them: Warning: 299 - "text". */
+/* Prints the response's Warning headers as kubectl does. They have the form: Warning: 299 - "text". */
 static void session_show_warnings(struct str headers, struct digest *last)
 {
     for (struct str name, value; http_header_next(&headers, &name, &value);) {
@@ -88,7 +88,8 @@ static void session_show_warnings(struct str headers, struct digest *last)
         if (!text || json_parse(text, value.n - (size_t)(text - value.p), &packed, NULL)) continue;
         struct str shown = mp_str(mp_read_buf(&packed));
         struct digest said = digest_of(value.p, value.n);
-        if (digest_equal(&said, last)) continue; /* each page of an answer has it */
+        /* Each page of a paginated response repeats the warning. */
+        if (digest_equal(&said, last)) continue;
         *last = said;
         print_line(stderr, "Warning: %.*s", STR_ARGS(shown));
     }
@@ -173,7 +174,8 @@ int session_refusal(const struct session *s, const struct session_answer *a, con
     struct str why = mp_str(mp_get(mp_read_buf(&a->packed), "message"));
     if (!why.n) why = (struct str){a->text.data, a->text.len < 300 ? a->text.len : 300};
     buf_auto struct buf shown = BUF_INIT;
-    printable_put(text_trim(why), &shown); /* refusals quote names, and webhooks word their own */
+    /* Sanitize the message, because it may quote object names or text from a webhook. */
+    printable_put(text_trim(why), &shown);
     why = buf_str(&shown);
     if (a->status == 401)
         return error_set(err, E_DENIED,

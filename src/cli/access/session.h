@@ -1,4 +1,4 @@
-/* Calls of a cluster's API, one after the other over one connection, for command-line tools. */
+/* A synchronous API client for command-line tools. It sends one request at a time over a single connection. */
 #ifndef LOGSHIP_CLI_ACCESS_SESSION_H
 #define LOGSHIP_CLI_ACCESS_SESSION_H
 
@@ -6,53 +6,60 @@
 
 struct session;
 
-/* agent: the program's name for the User-Agent header, such as "kubectl-past". */
+/* Opens a session with the cluster that the options select. `agent` is the program name for the User-Agent header, such
+ * as "kubectl-past". */
 int session_open(const struct access_options *o, const char *agent, struct session **out,
                  struct error *err);
-void session_close(struct session *s);                  /* NULL is fine */
-const char *session_server(const struct session *s);    /* https://host:port */
-const char *session_namespace(const struct session *s); /* of the context, or "default" */
-void session_add_header(struct session *s, const char *name,
-                        struct str value); /* to all later calls */
+void session_close(struct session *s); /* `s` may be NULL. */
+/* Returns the server's URL, such as https://host:port. */
+const char *session_server(const struct session *s);
+/* Returns the namespace of the kubeconfig context, or "default". */
+const char *session_namespace(const struct session *s);
+/* Adds a header to all later requests. */
+void session_add_header(struct session *s, const char *name, struct str value);
 
 struct session_call {
-    const char *method, *path; /* path with its query, below the server's URL */
-    const char *content_type;  /* of the body */
+    /* The path includes the query string, and is relative to the server's URL. */
+    const char *method, *path;
+    const char *content_type; /* The content type of `body`, or NULL. */
     struct str body;
-    /* Gets the bytes of an answer with status 200 instead of the document below; for streams. */
+    /* If this is set, it receives the body of a 200 response as it arrives, and the body is not stored in the
+     * session_answer. It is meant for streams. */
     void (*stream)(const void *bytes, size_t n);
-    unsigned silence_ms; /* timeout; 0: a minute, or none for a stream */
+    unsigned silence_ms; /* The idle timeout. 0 means one minute, or no timeout for a stream. */
 };
 
 struct session_answer {
-    int status;        /* of HTTP */
-    struct buf packed; /* the document of the answer (proto/codec/mp.h) */
-    struct buf text;   /* as it came */
+    int status;        /* The HTTP status code. */
+    struct buf packed; /* The JSON response body, parsed into msgpack (proto/codec/mp.h). */
+    struct buf text;   /* The response body as it was received. */
 };
 
-/* 0: there is an answer, of whatever status. */
+/* Sends a request and waits for the response. Returns 0 if the server responded, whatever the HTTP status. */
 int session_ask(struct session *s, const struct session_call *call, struct session_answer *out,
                 struct error *err);
-/* For a refusal: how to get the right, a verb and what it is for. */
+/* Builds the hint for a 403 response, which explains how an administrator grants a separate permission. `what` names
+ * the action, `role` is the name for a new ClusterRole, and `rule` holds the kubectl arguments with its verb and
+ * target. */
 #define RIGHT_OF_ITS_OWN(what, role, rule)                                                         \
     what " is a right of its own. An administrator gives it with\n"                                \
          "  kubectl create clusterrole " role " " rule "\n"                                        \
          "  kubectl create clusterrolebinding " role " --clusterrole=" role " --user=NAME"
-/* Fills err from an answer that is a refusal: the server's message, and what the user can do.
- * right: a sentence about how an administrator can allow this, or NULL. */
+/* Turns an error response into `err`, with the server's message and what the user can do about it, and returns the
+ * error code. `right` is a hint for a 403 on how an administrator can grant the permission, or NULL. */
 int session_refusal(const struct session *s, const struct session_answer *a, const char *right,
                     struct error *err);
-/* True for a 404 about the endpoint itself, not about an object. A replay server or another Kubernetes answers so
- * for /logship paths. */
+/* Returns true for a 404 about the endpoint itself rather than about an object. A replay server or another Kubernetes
+ * implementation responds this way to /logship paths. */
 bool session_lacks_path(const struct session_answer *a);
 void session_answer_free(struct session_answer *a);
 #define session_answer_auto __attribute__((cleanup(session_answer_free)))
 
-/* Where a server's URL leads: "https://host:6443/prefix". Pure. */
+/* The parts of a server URL such as "https://host:6443/prefix". server_url_parse does no I/O. */
 struct server_url {
     bool secure;
-    char address[300]; /* host:port */
-    char prefix[512];  /* of all paths, without a slash at its end */
+    char address[300]; /* The server's address, as host:port. */
+    char prefix[512];  /* The prefix for all request paths, without a trailing slash. */
 };
 int server_url_parse(const char *text, struct server_url *out, struct error *err);
 

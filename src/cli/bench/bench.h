@@ -1,4 +1,4 @@
-/* Benchmarks: start a cluster, put load on its API, and measure. */
+/* The benchmarks of `logship bench`. Most of them start a cluster, put load on its API, and measure the result. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_H
 #define LOGSHIP_CLI_BENCH_BENCH_H
 
@@ -15,69 +15,86 @@
 struct tls_config;
 
 struct bench_request {
-    /* a running cluster; NULL: start one in a temporary directory, then remove it */
+    /* The directory of a running cluster. If it is NULL, the benchmark starts a cluster in a temporary directory and
+     * removes it afterwards. */
     const char *dir;
-    const char *program;            /* starts that cluster; NULL: this one */
-    struct passed_options passed;   /* to its masters */
-    enum scoring_strategy strategy; /* for benchmarks without a cluster */
-    struct access_options access;   /* with a kubeconfig or context: that cluster */
-    const char *processes;          /* of its control plane, "etcd,kube-apiserver", or NULL */
-    /* "api": a request for each pod; "replicaset" or "deployment": one request for all */
+    const char *program; /* The logship binary that starts the cluster, or NULL for this one. */
+    struct passed_options passed; /* Options that are passed on to the cluster's masters. */
+    /* The scoring strategy for the benchmarks that run without a cluster. */
+    enum scoring_strategy strategy;
+    /* If this names a kubeconfig, context or server, the benchmark uses that cluster. */
+    struct access_options access;
+    /* The process names of an external cluster's control plane, such as "etcd,kube-apiserver", or NULL. */
+    const char *processes;
+    /* How pods are created: "api" sends one request per pod, while "replicaset" and "deployment" send one request for
+     * all. */
     const char *workload;
     unsigned long long nodes, pods, connections, sim_delay, port, watchers, events;
-    struct option_list shapes;    /* of the simulated nodes (bench_nodes.h); none: all alike */
-    struct option_list templates; /* manifests (bench_pods.h) */
-    unsigned long long rate;      /* pods a second at most; 0: as fast as possible */
-    struct failures failures;     /* of nodes and pods meanwhile */
-    bool http2;                   /* all requests and the watch share one connection */
-    bool memory;                  /* afterwards, measure the masters at rest */
+    /* The shapes of the simulated nodes (bench_nodes.h). If it is empty, all nodes are identical. */
+    struct option_list shapes;
+    /* The manifest files from which pod specs are taken (bench_pods.h). */
+    struct option_list templates;
+    /* The maximum number of pods to create per second, or 0 for no limit. */
+    unsigned long long rate;
+    struct failures failures; /* The node and pod failures to inject during the run. */
+    bool http2;               /* All requests and the watch share one HTTP/2 connection. */
+    bool memory;              /* After the run, measure the masters' memory once they are idle. */
     bool json;
-    /* bench place: no node has room; the pods of one deployment stand apart, or are spread */
+    /* Variants of `bench place`: all nodes are full; the pods of each Deployment have anti-affinity; they are spread
+     * evenly; these rules are preferred instead of required. */
     bool full, anti_affinity, spread, preferred;
-    unsigned long long replicas; /* of each deployment, with these rules */
+    /* The number of replicas per Deployment, if anti_affinity or spread is set. */
+    unsigned long long replicas;
 };
 
-/* bench_cluster.c: the cluster under load. */
+/* The cluster under test, as bench_cluster.c passes it to a benchmark. */
 struct bench_target {
-    char *address; /* of the leader's API */
+    char *address; /* The API address to which the load is sent, normally the leader's. */
     struct tls_config *tls;
-    const char *tls_name;               /* in the server's certificate, or NULL */
-    const char *credentials;            /* header lines, or "" */
-    struct control_plane control_plane; /* the leader first */
+    const char *tls_name;    /* The name to expect in the server's certificate, or NULL. */
+    const char *credentials; /* The header lines that authenticate a request, or "". */
+    /* The control plane's processes, with the leader first. */
+    struct control_plane control_plane;
 };
 typedef int bench_load_fn(const struct bench_request *b, const struct bench_target *t,
                           void *results, struct error *err);
-/* Starts a cluster (unless b->dir names one), waits for its nodes, runs the load and stops it.
- * Prints errors; returns the exit status. */
+/* Starts a cluster unless `b` names an existing one, waits for its nodes, and runs `load`. Afterwards, it stops the
+ * cluster if it started it. Prints any errors and returns the exit status. */
 int bench_on_cluster(const struct bench_request *b, bench_load_fn *load, void *results);
-/* Is a cluster named by a kubeconfig? Only `bench schedule` can measure these. */
+/* Returns whether the benchmark targets an external cluster, given by a kubeconfig, context or server. Only `bench
+ * schedule` and `bench rollout` can measure such a cluster. */
 bool bench_is_foreign(const struct bench_request *b);
 
 struct failure_results {
-    uint64_t nodes;           /* that were lost */
-    uint64_t displaced;       /* pods that were on them */
-    uint64_t failed;          /* pods whose containers have failed */
-    uint64_t placed;          /* pods that were placed in the place of others */
-    struct bench_times after; /* the failure, until then */
+    uint64_t nodes;           /* The number of nodes that were lost. */
+    uint64_t displaced;       /* The number of pods that were on lost nodes. */
+    uint64_t failed;          /* The number of pods whose containers failed. */
+    uint64_t placed;          /* The number of replacement pods that were bound. */
+    struct bench_times after; /* The time from a failure until the replacement pod was bound. */
 };
 
-enum { BENCH_REST_S = 10 }; /* without a change of a pod: then the masters are at rest */
+/* The masters count as idle once no pod has changed for this many seconds. */
+enum { BENCH_REST_S = 10 };
 
 struct bench_results {
-    double created_per_s, bound_per_s; /* until the last pod was created, or bound */
-    double bound_s;            /* from the first request until the last pod was seen bound */
-    struct bench_times waited; /* from a pod's creation to its binding, as a watcher sees it */
+    /* The rates up to the time when the last pod was created or bound, respectively. */
+    double created_per_s, bound_per_s;
+    /* The time from the first request until the last pod was seen to be bound. */
+    double bound_s;
+    /* The time from a pod's creation to its binding, as seen through a watch. */
+    struct bench_times waited;
     uint64_t created, bound, failed;
     struct failure_results failures;
     struct pod_cost cost;
-    struct log_growth log; /* until the last pod was bound */
-    struct cost at_rest;   /* with `memory` */
+    struct log_growth log; /* How much the log grew until the last pod was bound. */
+    /* The cost of the idle masters. It is measured only if bench_request.memory is set. */
+    struct cost at_rest;
 };
 
-/* bench_load.c: creates pods through the API and watches until all are bound. */
-bench_load_fn bench_load; /* figures: struct bench_results */
+/* Creates pods through the API and watches until all are bound (bench_load.c). `results` is a struct bench_results. */
+bench_load_fn bench_load;
 
-/* bench_list.c: lists all pods, LIST_RUNS times in each format. */
+/* The list benchmark (bench_list.c) lists all pods LIST_RUNS times in each response format. */
 enum { LIST_FORMS = 2, LIST_RUNS = 5 };
 struct list_results {
     struct {
@@ -89,20 +106,23 @@ struct list_results {
 bench_load_fn bench_list;
 void bench_list_show(const struct bench_request *b, const struct list_results *f);
 
-/* bench_watch.c: many watches of one namespace. */
+/* The results of the watch benchmark (bench_watch.c), which opens many watches on one namespace. */
 struct watch_results {
-    uint64_t delivered; /* events, over all watches */
+    uint64_t delivered; /* The total number of events that all watches received. */
     double seconds, cpu_s, kb_each;
-    double p50_ms, p99_ms, max_ms; /* from a write's request to an event of it */
+    /* The latency from sending a write to receiving its watch event. */
+    double p50_ms, p99_ms, max_ms;
 };
 bench_load_fn bench_watch;
 void bench_watch_show(const struct bench_request *b, const struct watch_results *f);
 
-/* bench_rollout.c: a rolling update of a Deployment. */
+/* The results of the rollout benchmark (bench_rollout.c), which performs a rolling update of a Deployment. */
 struct rollout_results {
-    double seconds;                /* from the change of the template until all old pods are gone */
-    uint64_t least, least_allowed; /* available pods meanwhile, and what maxUnavailable allows */
-    uint64_t most, most_allowed;   /* pods that are not being deleted; maxSurge */
+    double seconds; /* The time from the template change until all old pods are gone. */
+    /* The lowest number of available pods during the update, and the lowest that maxUnavailable allows. */
+    uint64_t least, least_allowed;
+    /* The highest number of pods that were not terminating, and the highest that maxSurge allows. */
+    uint64_t most, most_allowed;
     struct pod_cost cost;
 };
 bench_load_fn bench_rollout;
@@ -111,12 +131,13 @@ void bench_rollout_show(const struct bench_request *b, const struct rollout_resu
 struct place_results {
     double per_s, selector_per_s, shapes_per_s;
 };
-/* bench_place.c: the placement loop alone, in this process. */
+/* Measures the scheduler's placement loop alone, inside this process (bench_place.c). */
 void bench_place(const struct bench_request *b, struct place_results *out);
-/* bench_preempt.c: the same, but all nodes are full, and others have to go for each pod. Per
- * second. */
+/* Measures placement inside this process when all nodes are full, so that pods must preempt others (bench_preempt.c).
+ * Returns pods per second. */
 double bench_preempt(uint64_t nodes, uint64_t pods);
-/* bench_rules.c: the same for pods with rules about each other. */
+/* Measures placement inside this process for pods with anti-affinity or topology spread constraints (bench_rules.c).
+ * Returns pods per second. */
 double bench_rules(const struct bench_request *b);
 
 #endif

@@ -5,7 +5,7 @@
 #include "cli/bench/bench_stream.h"
 #include "net/http_client/http_client.h"
 
-/* An HTTP/1.1 connection, and who waits for its call. */
+/* An HTTP/1.1 connection, with the callbacks for its current request. */
 struct lane {
     struct http_client *client;
     const struct http2_call_events *events;
@@ -14,7 +14,7 @@ struct lane {
 
 struct bench_lanes {
     size_t count;
-    struct http2_client *shared; /* NULL: HTTP/1.1 */
+    struct http2_client *shared; /* The shared HTTP/2 connection, or NULL for HTTP/1.1. */
     struct lane *own;
 };
 

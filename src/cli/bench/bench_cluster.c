@@ -1,4 +1,4 @@
-/* The cluster under load: a new one, or one that runs already. */
+/* Provides the cluster for a benchmark, by starting a new one or connecting to one that is already running. */
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/mem.h"
@@ -17,13 +17,13 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Runs a build of logship with these arguments and waits for it. */
+/* Runs the selected logship binary with these arguments, waits for it, and returns its exit status. */
 static int run_logship(const struct bench_request *b, const char *const *words)
 {
     fflush(stdout);
     pid_t pid = fork();
     if (pid == 0) {
-        dup2(2, 1); /* its progress must not mix with the results */
+        dup2(2, 1); /* Keep its progress output out of the results on stdout. */
         execv(b->program ? b->program : "/proc/self/exe", (char *const *)words);
         _exit(127);
     }
@@ -42,7 +42,7 @@ static int bench_up(const struct bench_request *b, const char *dir, struct error
     arg_list_add(&a, "--sim-nodes", mem_printf("%llu", b->shapes.count ? 0 : b->nodes));
     arg_list_add_number(&a, "--sim-delay-ms", b->sim_delay);
     arg_list_add_number(&a, "--api-port", b->port);
-    /* The load takes the processor from the leader, which must not be replaced for that. */
+    /* The load can starve the leader of CPU time, and that must not trigger an election. */
     arg_list_add(&a, "--election-ms", "10000");
     arg_list_add(&a, "--detach", NULL);
     passed_options_put_args(&b->passed, &a);
@@ -51,7 +51,7 @@ static int bench_up(const struct bench_request *b, const char *dir, struct error
     return bench_start_nodes(b, dir, err);
 }
 
-/* A part of the list of nodes. */
+/* Fetches one page of the node list, starting at the continue token `from`. */
 static bool list_nodes(const char *address, struct tls_config *tls, const char *from,
                        struct buf *out)
 {
@@ -91,7 +91,8 @@ static int bench_wait_nodes(const struct bench_request *b, const char *address,
 {
     unsigned long long ready = 0, limit_s = 120 + b->nodes / 500;
     for (time_t end = clock_wall_s() + (time_t)limit_s; clock_wall_s() < end;) {
-        /* Thousands of nodes are many megabytes, and the masters are busy with them. */
+        /* Check the node count in the metrics first, because listing thousands of nodes takes many megabytes and the
+         * masters are still busy registering them. */
         unsigned long long known = known_nodes(address, tls);
         ready = known < b->nodes ? 0 : ready_nodes(address, tls);
         fprintf(stderr, "\r  %llu of %llu nodes %s", ready ? ready : known, b->nodes,
@@ -105,7 +106,8 @@ static int bench_wait_nodes(const struct bench_request *b, const char *address,
                      b->nodes, limit_s);
 }
 
-/* The load goes to the leader, which answers fastest. */
+/* Finds the masters' processes and the leader's address. The load is sent to the leader, because it responds
+ * fastest. */
 static void bench_find_masters(const struct cluster_dir *d, struct bench_target *out)
 {
     struct control_plane *all = &out->control_plane;
@@ -125,7 +127,8 @@ static void bench_find_masters(const struct cluster_dir *d, struct bench_target 
     processes_free(&p);
 }
 
-/* The pods of an earlier run, and in a foreign cluster also those of this one. */
+/* Deletes the benchmark's workloads and pods, and waits until the pods are gone. This cleans up after an earlier run
+ * and, in an external cluster, also after this one. */
 static int remove_pods(const struct access_options *access, struct error *err)
 {
     static const char *const paths[] = {
@@ -171,7 +174,7 @@ static int bench_drive(const struct bench_request *b, const char *dir, bench_loa
     return rc;
 }
 
-/* --- a cluster that a kubeconfig names --- */
+/* --- an external cluster, given by a kubeconfig --- */
 
 bool bench_is_foreign(const struct bench_request *b)
 {
@@ -182,8 +185,8 @@ bool bench_is_foreign(const struct bench_request *b)
 static int drive_foreign(const struct bench_request *b, bench_load_fn *load, void *results,
                          struct error *err)
 {
-    struct kubeconfig *files =
-        kubeconfig_new(); /* and all texts below live as long as this program */
+    /* The kubeconfig and all strings below live until the process exits. */
+    struct kubeconfig *files = kubeconfig_new();
     struct kube_access access = {0};
     struct server_url url;
     struct credentials credentials = {0};

@@ -14,8 +14,8 @@
 
 enum { MORE_WORDS = 5 };
 
-/* The user's arguments without those of the comparison itself, and without those that say how to start a
- * cluster if the other one runs already. */
+/* Builds the command line for one round from the user's arguments. It omits the options of the comparison itself and,
+ * if the round uses a cluster that is already running, those that configure a new cluster. */
 static char **words_of(const struct comparison *c, bool there, bool program)
 {
     static const char *const dropped[] = {"against", "rounds", "output", "o", "node-shape"};
@@ -29,10 +29,10 @@ static char **words_of(const struct comparison *c, bool there, bool program)
         while (k < drops &&
                (strlen(dropped[k]) != length || strncmp(dropped[k], name, length) != 0))
             k++;
-        if (c->argv[i][0] != '-' || k == drops)
-            words[n++] = c->argv[i];
+        if (c->argv[i][0] != '-' || k == drops) words[n++] = c->argv[i];
+        /* Also skip the option's value, which is the next argument. */
         else if (!name[length])
-            i++; /* its value is the next word */
+            i++;
     }
     words[n++] = (char *)"--output";
     words[n++] = (char *)"json";
@@ -43,7 +43,7 @@ static char **words_of(const struct comparison *c, bool there, bool program)
     return words;
 }
 
-/* Runs one round, and appends its result. */
+/* Runs one round in a child process, and appends its parsed results to `packed`. */
 static int run_round(const struct comparison *c, bool there, struct buf *packed)
 {
     bool program = access(c->other, X_OK) == 0;
@@ -73,7 +73,7 @@ static int run_round(const struct comparison *c, bool there, struct buf *packed)
 /* --- the table --- */
 
 struct summary {
-    bool known; /* false: no round has this figure */
+    bool known; /* False if no round reported this result. */
     double median, min, max;
 };
 

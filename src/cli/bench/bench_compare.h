@@ -1,5 +1,5 @@
-/* logship bench ... --against OTHER: runs a benchmark several times here and there, in turn, so that both
- * meet the same moods of the machine. */
+/* Implements `logship bench ... --against OTHER`. It runs a benchmark several times, alternating between this build and
+ * the other side, so that fluctuations in the machine's speed affect both equally. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_COMPARE_H
 #define LOGSHIP_CLI_BENCH_BENCH_COMPARE_H
 
@@ -9,19 +9,22 @@
 #include <stdbool.h>
 
 struct comparison {
-    char **argv; /* "bench", and all that the user gave */
+    char **argv; /* The command line, starting with "bench". */
     int argc;
-    /* A build of logship, or a kubeconfig: then the same client measures that cluster. */
+    /* The path of another logship binary, or of a kubeconfig. With a kubeconfig, this build's client measures that
+     * cluster. */
     const char *other;
     unsigned long long rounds;
-    bool in_process; /* the benchmark needs no cluster: the other build runs it itself */
+    /* The benchmark needs no cluster, so the other binary runs the benchmark itself. */
+    bool in_process;
     bool json;
 };
-/* Prints the results; returns the exit status. */
+/* Runs all rounds, prints the comparison, and returns the exit status. */
 int bench_compare(const struct comparison *c);
 
-/* The results of the rounds, each a map: for every number in them a row with its median and range on both
- * sides, or "-" (null) for a side that lacks it. Pure. */
+/* Appends the comparison table. `here` and `there` each hold one map of results per round. Every numeric result gets a
+ * row with its median and range on both sides. A side that lacks the result shows "-", or null in JSON. It does no
+ * I/O. */
 void comparison_table(const struct mp *here, const struct mp *there, size_t rounds, bool json,
                       struct buf *out);
 

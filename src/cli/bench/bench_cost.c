@@ -63,7 +63,8 @@ static bool add_named(struct control_plane *p, struct str name)
         mem_auto char *path = mem_printf("/proc/%s/cmdline", entry->d_name);
         if (entry->d_name[0] < '1' || entry->d_name[0] > '9') continue;
         if (files_read_all(path, &line, NULL) || !line.len) continue;
-        const char *slash = strrchr(line.data, '/'); /* data ends with the first argument */
+        /* The arguments are separated by NUL bytes, so this searches only the first. */
+        const char *slash = strrchr(line.data, '/');
         if (str_is(name, slash ? slash + 1 : line.data))
             p->pids[p->count++] = (pid_t)atoi(entry->d_name);
     }

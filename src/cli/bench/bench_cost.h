@@ -1,4 +1,4 @@
-/* What the processes of a cluster cost: processor time and resident memory, as Linux counts them. */
+/* Measures the CPU time and resident memory of a cluster's processes, as Linux reports them. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_COST_H
 #define LOGSHIP_CLI_BENCH_BENCH_COST_H
 
@@ -12,34 +12,40 @@
 
 double process_cpu_s(pid_t pid);
 double process_rss_mb(pid_t pid);
-double process_peak_mb(pid_t pid); /* the maximum since the last reset */
+/* Returns the peak resident memory since the last process_peak_reset. */
+double process_peak_mb(pid_t pid);
 void process_peak_reset(pid_t pid);
 
-/* Of a control plane. */
+/* The maximum number of control plane processes that are measured. */
 enum { CONTROL_PLANE_MAX = 64 };
 struct control_plane {
-    pid_t pids[CONTROL_PLANE_MAX]; /* the leader first, if it is known */
+    /* The processes to measure, with the leader first if it is known. */
+    pid_t pids[CONTROL_PLANE_MAX];
     size_t count;
 };
-/* Adds all processes of this machine with one of these program names ("etcd,kube-apiserver").
- * False: one of the names has no process. */
+/* Adds all processes on this machine that have one of these comma-separated program names, such as
+ * "etcd,kube-apiserver". Returns false if any name matches no process. */
 bool control_plane_add_named(struct control_plane *p, const char *names);
 
 struct cost {
-    double first_cpu_s, other_cpu_s; /* of the first process, and the sum of the others */
+    /* The CPU time of the first process, and the total of all others. */
+    double first_cpu_s, other_cpu_s;
     double first_mb, other_mb;
 };
 struct cost control_plane_cost(const struct control_plane *p);
 
-/* What each of many pods cost between two moments. Processes other than the leader: the sum of all. */
+/* The average cost per pod between two measurements. The `others` fields are totals over all processes except the
+ * leader. */
 struct pod_cost {
-    double leader_rss_mb; /* in the end; 0: the processes are not known */
+    /* The leader's resident memory at the end, or 0 if the processes are unknown. */
+    double leader_rss_mb;
     double leader_cpu_us, others_cpu_us, leader_kb, others_kb;
 };
 struct pod_cost cost_for_each(const struct cost *from, const struct cost *to, uint64_t pods);
-void pod_cost_show(const struct pod_cost *c); /* as lines of the results */
+/* Prints the costs as lines of the text report. */
+void pod_cost_show(const struct pod_cost *c);
 
-/* Results as a line of JSON. */
+/* Prints the results as one line of JSON. */
 void bench_print(struct record_field results);
 #define FIELD_ROUNDED(name, value) FIELD_INT(name, llrint(value))
 #define POD_COST_FIELDS(c)                                                                         \

@@ -1,6 +1,6 @@
-/* A lost node is simulated in two steps. A pod that is bound to it tells it to be silent (its annotation
- * sim.logship/node-lost-ms). And the node gets the taint which administrators give to machines that are gone
- * (node.kubernetes.io/out-of-service), so that nobody waits for the node's grace period. */
+/* The loss of a node is simulated in two steps. First, a pod with the annotation sim.logship/node-lost-ms is bound to
+ * the node, which makes the node go silent. Second, the node gets the taint node.kubernetes.io/out-of-service, which
+ * administrators put on dead machines, so that nothing waits for the node's grace period. */
 #include "cli/bench/bench_disruption.h"
 
 #include "base/mem.h"
@@ -19,12 +19,12 @@ struct disruption {
     const struct bench_request *b;
     const struct failures *plan;
     const struct pod_templates *templates;
-    /* The first one is for nodes, so that one is not back before it was lost; the others make pods in turn: on one
-     * connection these would wait for each other. */
+    /* All node requests use the first connection, so that a node's return cannot overtake its loss. The other
+     * connections take turns creating pods, because on a single connection those requests would wait for each other. */
     struct http_client *clients[CLIENTS];
-    struct buf json, patch; /* header lines */
+    struct buf json, patch; /* The header lines for JSON requests and for merge patches. */
     uv_timer_t timer;
-    uint64_t *nodes; /* their numbers, in the order in which they are lost */
+    uint64_t *nodes; /* The indexes of the nodes to lose, in order. */
     uint64_t start_ms, lost, back, made, failing;
     struct moves moves;
     void (*changed)(void *ctx);
@@ -122,7 +122,8 @@ void disruption_begin(struct disruption *d)
 
 /* --- pods --- */
 
-/* Of pods without a controller: the benchmark takes its place. name: "bench-17" or "bench-17-again-3" */
+/* Recreates a lost pod that has no controller, so the benchmark acts as one. `name` has the form "bench-17" or
+ * "bench-17-again-3". */
 static void make_again(struct disruption *d, struct str name)
 {
     uint64_t k = strtoull(name.p + strlen(BENCH_POD_NAME), NULL, 10);

@@ -1,5 +1,5 @@
-/* Lets simulated nodes and pods fail while `logship bench schedule` runs, and sees to it that lost pods are made
- * again. */
+/* Injects failures of simulated nodes and pods while `logship bench schedule` runs, and makes sure that lost pods are
+ * recreated. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_DISRUPTION_H
 #define LOGSHIP_CLI_BENCH_BENCH_DISRUPTION_H
 
@@ -9,15 +9,16 @@
 struct uv_loop_s;
 
 struct disruption;
-/* changed: called when disruption_is_over may have become true, and after errors, which go to *err. All that is
- * given must outlive it. */
+/* `changed` is called whenever disruption_is_over may have become true, and after an error, which is stored in *err.
+ * All arguments must outlive the disruption. */
 struct disruption *disruption_new(const struct bench_request *b, const struct bench_target *t,
                                   const struct pod_templates *templates, struct uv_loop_s *loop,
                                   void (*changed)(void *ctx), void *ctx, struct error *err);
-/* The first nodes are lost now. */
+/* Starts the schedule of node failures. The first node is lost immediately. */
 void disruption_begin(struct disruption *d);
-void disruption_line(struct disruption *d, struct str line); /* of the watch of all pods */
-/* All that was to fail has failed, nodes are back, and all pods have their places. */
+/* Processes one line from the watch on the benchmark's pods. */
+void disruption_line(struct disruption *d, struct str line);
+/* Returns whether all planned failures have happened, all lost nodes are back, and all replacement pods are bound. */
 bool disruption_is_over(const struct disruption *d);
 void disruption_results(struct disruption *d, struct failure_results *out);
 

@@ -1,5 +1,5 @@
-/* Which pods and simulated nodes fail during `logship bench schedule`. A seed decides it, so that a run can be
- * repeated. Pure. */
+/* Chooses which pods and simulated nodes fail during `logship bench schedule`. The choice is determined by a seed, so
+ * that a run can be repeated. This code does no I/O. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_FAILURES_H
 #define LOGSHIP_CLI_BENCH_BENCH_FAILURES_H
 
@@ -10,11 +10,13 @@
 
 struct failures {
     uint64_t seed;
-    double pods;                          /* the share that fails, 0 to 1 */
-    uint64_t nodes, nodes_per_s, lost_ms; /* how many nodes are lost, how fast, and for how long */
+    double pods; /* The fraction of pods that fail, from 0 to 1. */
+    /* How many nodes are lost, at what rate, and for how long each one stays down. */
+    uint64_t nodes, nodes_per_s, lost_ms;
 };
 
-/* fail_pods: "2.5%"; lose_nodes: "20:rate=2,ms=5000". Each may be NULL. */
+/* Parses the values of --fail-pods, such as "2.5%", and --lose-nodes, such as "20:rate=2,ms=5000". Either may be
+ * NULL. */
 int failures_parse(const char *fail_pods, const char *lose_nodes, uint64_t seed,
                    struct failures *out, struct error *err);
 static inline bool failures_expected(const struct failures *f)
@@ -22,9 +24,10 @@ static inline bool failures_expected(const struct failures *f)
     return f->pods > 0 || f->nodes;
 }
 
-/* Does the k-th pod fail? *after_ms: how long it runs before. */
+/* Returns whether the k-th pod fails, and sets *after_ms to how long it runs before failing. */
 bool failures_hit_pod(const struct failures *f, uint64_t k, unsigned *after_ms);
-/* The numbers of the nodes that are lost, of `count`, in order and each once; mem_free. */
+/* Returns the indexes of the nodes to lose, out of `count` nodes. The first f->nodes elements are distinct and in the
+ * order of their loss. The caller frees the result with mem_free. */
 uint64_t *failures_nodes(const struct failures *f, uint64_t count);
 
 #endif

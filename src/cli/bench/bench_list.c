@@ -1,4 +1,4 @@
-/* How fast a list of all pods is streamed, and how much memory it takes on the master. */
+/* Measures how fast a list of all pods is streamed, and how much memory that takes on the master. */
 #include "cli/bench/bench.h"
 
 #include "base/buf.h"
@@ -21,7 +21,7 @@ static const struct {
 
 struct reading {
     uint64_t start_ns, first_ns, end_ns, bytes;
-    struct buf *keep; /* NULL: only count the bytes */
+    struct buf *keep; /* The buffer that receives the body, or NULL to only count its bytes. */
     int status;
     struct error err;
 };
@@ -61,11 +61,12 @@ static int list_read(uv_loop_t *loop, struct http_client *client, unsigned form,
     return error_set(err, E_INVALID, "the list was answered with HTTP status %d", out->status);
 }
 
-/* Reads the list once more and checks by its text that it is complete: it is too large to parse. */
+/* Reads the list once more and checks that it is complete. The list is too large to parse, so this only searches its
+ * text. */
 static int list_check(uv_loop_t *loop, struct http_client *client, const struct bench_request *b,
                       unsigned form, struct list_results *f, struct error *err)
 {
-    static const char mark[] = "\"creationTimestamp\":"; /* once in each object */
+    static const char mark[] = "\"creationTimestamp\":"; /* This occurs once in each object. */
     struct reading g;
     buf_auto struct buf text = BUF_INIT;
     int rc = list_read(loop, client, form, &text, &g, err);
@@ -115,7 +116,7 @@ int bench_list(const struct bench_request *b, const struct bench_target *t, void
     for (unsigned form = 0; form < LIST_FORMS && !rc; form++)
         rc = list_measure(&loop, client, b, form, f, err);
     f->peak_mb = process_peak_mb(t->control_plane.pids[0]);
-    return rc; /* connections are freed with the process */
+    return rc; /* The connections are freed when the process exits. */
 }
 
 void bench_list_show(const struct bench_request *b, const struct list_results *f)

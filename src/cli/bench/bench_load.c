@@ -1,4 +1,4 @@
-/* Creates pods through the API, and measures by a watch when they are bound. */
+/* Creates pods through the API, and uses a watch to measure when they are bound. */
 #include "cli/bench/bench.h"
 #include "cli/bench/bench_calls.h"
 #include "cli/bench/bench_disruption.h"
@@ -22,10 +22,10 @@ struct seen_pod {
     char name[64];
 };
 
-/* Creates one pod after the other, in a lane of its own. */
+/* A client that creates pods one after another on its own lane (bench_calls.h). */
 struct writer {
     struct load *load;
-    bool good; /* the answer to its request */
+    bool good; /* Its last request got 201 Created. */
 };
 
 struct load {
@@ -37,16 +37,18 @@ struct load {
     struct seen_pod *pods;
     struct map by_name;
     struct pod_templates templates;
-    struct disruption *disruption; /* NULL: nothing is to fail */
+    /* The failure injector, or NULL if no failures were requested. */
+    struct disruption *disruption;
     struct buf headers;
-    struct buf line;           /* of the watch, not complete yet */
-    struct bench_lanes *lanes; /* of the writers, and a last one for the watch */
+    struct buf line;           /* The incomplete last line of the watch stream. */
+    struct bench_lanes *lanes; /* One lane for each writer, and a final one for the watch. */
     struct writer *writers;
-    struct writer **idle; /* they wait for the next pod's time (--rate) */
+    struct writer **idle; /* The writers that are waiting until --rate allows the next pod. */
     size_t idle_count;
     uv_timer_t arrivals;
-    uv_timer_t rest;       /* runs while the masters come to rest */
-    uint64_t rest_from_ms; /* loop time at which the last pod is due to start */
+    uv_timer_t rest; /* Fires once no pod has changed for BENCH_REST_S. */
+    /* The loop time at which the last pod is due to start. It is 0 until the wait for idle masters begins. */
+    uint64_t rest_from_ms;
     bool watching;
     struct error err;
 };
@@ -77,7 +79,7 @@ static void load_finish(struct load *l)
     uv_stop(&l->loop);
 }
 
-/* Is everything done? */
+/* Stops the event loop after an error, or once all pods are bound and all injected failures are resolved. */
 static void load_check(void *ctx)
 {
     struct load *l = ctx;
@@ -91,14 +93,14 @@ static void rest_reached(uv_timer_t *timer)
     load_finish(timer->data);
 }
 
-/* A pod has changed: restarts the wait before --memory measures. */
+/* Restarts the quiet period that --memory waits for, because a pod has changed. */
 static void rest_restart(struct load *l)
 {
     uint64_t now = uv_now(&l->loop), early = l->rest_from_ms > now ? l->rest_from_ms - now : 0;
     uv_timer_start(&l->rest, rest_reached, early + (uint64_t)BENCH_REST_S * 1000, 0);
 }
 
-/* ..."name":"bench-17",... */
+/* Returns the text between `mark` and the next double quote in a line of JSON, or an empty string if there is none. */
 static struct str line_text(struct str line, const char *mark)
 {
     const char *at = memmem(line.p, line.n, mark, strlen(mark));
@@ -108,7 +110,7 @@ static struct str line_text(struct str line, const char *mark)
     return end ? (struct str){at, (size_t)(end - at)} : (struct str){0};
 }
 
-/* Searches the text instead of parsing it: the client shares the machine with the cluster. */
+/* This searches the text instead of parsing it, because the client shares the machine's CPUs with the cluster. */
 static void load_pod_line(struct load *l, struct str line)
 {
     struct str number = line_text(line, "\"name\":\"" BENCH_POD_NAME);
@@ -124,7 +126,8 @@ static void load_pod_line(struct load *l, struct str line)
     if (pod->bound_ns || !line_text(line, "\"nodeName\":\"").n) return;
     pod->bound_ns = l->last_bound_ns = now;
     l->bound++;
-    /* While a workload makes its pods, nobody could tell them from those that replace others. */
+    /* With a workload, failures start only after all its pods are bound. Until then, original pods could not be told
+     * apart from replacements. */
     if (l->bound == l->b->pods && l->disruption && !load_is_by_api(l))
         disruption_begin(l->disruption);
 }
@@ -202,7 +205,7 @@ static void load_post(struct load *l, struct writer *w, const char *path, const 
         load_finish(l);
 }
 
-/* With --rate, has the time of the next pod come? */
+/* Returns whether --rate allows the next pod to be created now. */
 static bool pod_is_due(const struct load *l)
 {
     double passed_s = (double)(uv_hrtime() - l->start_ns) / 1e9;
@@ -235,13 +238,13 @@ static void load_arrivals(uv_timer_t *timer)
         load_next(l, l->idle[--l->idle_count]);
 }
 
-/* One request for all pods. */
+/* Creates all pods with a single request for a ReplicaSet or Deployment. */
 static void load_make_workload(struct load *l)
 {
     bool set = strcmp(l->b->workload, "replicaset") == 0;
     buf_auto struct buf body = BUF_INIT;
     pod_templates_workload(&l->templates, set ? "ReplicaSet" : "Deployment", 0, l->b->pods, &body);
-    l->asked = l->b->pods; /* no more requests */
+    l->asked = l->b->pods; /* This stops load_next from sending further requests. */
     load_post(l, l->writers,
               set ? "/apis/apps/v1/namespaces/default/replicasets"
                   : "/apis/apps/v1/namespaces/default/deployments",
@@ -260,7 +263,7 @@ static void load_begin(struct load *l)
     for (unsigned i = 0; i < l->b->connections; i++) load_next(l, &l->writers[i]);
 }
 
-/* Beyond the time that the user's own rates take. */
+/* Returns the timeout for the run. It includes the time that the requested pod rate and node failures take. */
 static uint64_t load_limit_s(const struct bench_request *b)
 {
     const struct failures *f = &b->failures;
@@ -308,7 +311,7 @@ static void rest_expired(uv_timer_t *timer)
     load_finish(l);
 }
 
-/* Goes on watching until the pods have started and nothing has changed for a while. */
+/* Keeps watching until the pods have started and none has changed for a while, and then measures the masters. */
 static int load_measure_at_rest(struct load *l, const struct control_plane *masters,
                                 struct cost *out)
 {
@@ -347,7 +350,7 @@ static void load_open(struct load *l, const struct bench_request *b, const struc
     l->lanes = bench_lanes_new(&l->loop, t, b->connections + 1, b->http2);
 }
 
-/* The pods are created as soon as the watch is open. */
+/* Opens the watch and runs the event loop. Pod creation starts as soon as the watch is open. */
 static int load_run(struct load *l)
 {
     static const struct http2_call_events events = {watch_status, watch_body, watch_done};
@@ -381,5 +384,5 @@ int bench_load(const struct bench_request *b, const struct bench_target *t, void
     }
     if (!rc && b->memory) rc = load_measure_at_rest(l, &t->control_plane, &f->at_rest);
     if (rc) *err = l->err;
-    return rc; /* connections and tables are freed with the process */
+    return rc; /* The connections and tables are freed when the process exits. */
 }

@@ -1,13 +1,13 @@
-/* Shared by the benchmarks that run the scheduler in this process, without a cluster. */
+/* Helpers for the benchmarks that run the scheduler inside this process, without a cluster. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_LOCAL_H
 #define LOGSHIP_CLI_BENCH_BENCH_LOCAL_H
 
 #include "actors/scheduler/ranking/placer.h"
 
-double bench_thread_s(void); /* processor time of this thread */
+double bench_thread_s(void); /* Returns the CPU time of this thread in seconds. */
 struct doc *bench_doc(const char *json);
 struct bench_node {
-    const char *labels; /* "\"disk\":\"ssd\"" */
+    const char *labels; /* The node's labels as JSON members, such as "\"disk\":\"ssd\"". */
     const char *cpu, *memory, *pods;
 };
 void bench_add_node(struct placer *p, uint64_t number, const struct bench_node *node);

@@ -12,7 +12,7 @@ enum { LOG_ASK_MS = 30 * 1000, LOG_STATUS_MAX = 1 << 20 };
 
 struct log_meter {
     uv_loop_t loop;
-    /* It stays connected: during another handshake the log would grow further. */
+    /* The connection stays open, because the log would keep growing during a second handshake. */
     struct http_client *client;
     const char *credentials;
     struct buf answer;
@@ -40,7 +40,7 @@ static void meter_done(struct http_call *c, const struct error *err)
     m->done = true;
 }
 
-/* Since the log began. */
+/* Returns the totals since the start of the log, or zeros if they are unavailable. */
 static struct log_growth meter_read(struct log_meter *m)
 {
     static const struct http_call_events events = {meter_status, meter_body, meter_done};

@@ -1,4 +1,4 @@
-/* How much the masters' log grows during a benchmark, by /logship/status. */
+/* Measures how much the masters' log grows during a benchmark, using /logship/status. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_LOG_H
 #define LOGSHIP_CLI_BENCH_BENCH_LOG_H
 
@@ -7,11 +7,12 @@
 struct bench_target;
 
 struct log_growth {
-    uint64_t entries, events; /* both 0: the server does not tell */
+    uint64_t entries, events; /* Both are 0 if the server does not report them. */
 };
 
 struct log_meter;
 struct log_meter *log_meter_start(const struct bench_target *t);
-struct log_growth log_meter_stop(struct log_meter *m); /* and frees it */
+/* Returns the growth since log_meter_start, and frees the meter. */
+struct log_growth log_meter_stop(struct log_meter *m);
 
 #endif

@@ -50,7 +50,8 @@ static void pod_bound(struct moves *m, struct moving_pod *pod, uint64_t now_ns)
     m->placed++;
 }
 
-/* by_itself: its containers have failed for good. Otherwise its node is lost, or somebody deletes it. */
+/* `by_itself` means that the pod's containers have failed permanently. Otherwise, its node was lost or someone is
+ * deleting the pod. */
 static void pod_lost(struct moves *m, struct moving_pod *pod, bool by_itself, struct str host,
                      uint64_t now_ns)
 {

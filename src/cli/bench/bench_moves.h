@@ -1,7 +1,8 @@
-/* Which pods had to be placed again after a failure, and how long that took, from the lines of a watch. Pure.
+/* Tracks which pods had to be replaced after a failure and how long that took, from the lines of a watch. This code
+ * does no I/O.
  *
- * Pods are alike, so it does not matter which one takes the place of which: the first that is bound anew counts
- * for the first that was lost. */
+ * The pods are interchangeable, so it does not matter which pod replaces which. The first replacement to be bound is
+ * matched with the first pod that was lost, and so on. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_MOVES_H
 #define LOGSHIP_CLI_BENCH_BENCH_MOVES_H
 
@@ -9,25 +10,30 @@
 #include "base/map.h"
 #include "base/str.h"
 
-#define BENCH_AGAIN "-again-" /* in the name of a pod that the benchmark made in place of another */
+/* Marks the name of a pod that the benchmark created as a replacement. */
+#define BENCH_AGAIN "-again-"
 
 struct moves {
-    uint64_t originals; /* of a workload; pods behind them replace others. 0: their names say so */
-    struct map pods;    /* by name */
-    struct map nodes;   /* those that were lost, by name */
+    /* For a workload, the number of original pods; any pod seen after those is a replacement. If it is 0, replacements
+     * are recognized by BENCH_AGAIN in their names. */
+    uint64_t originals;
+    struct map pods;  /* All pods seen so far, by name. */
+    struct map nodes; /* The nodes that were lost, by name. */
     uint64_t seen;
-    uint64_t failed;     /* pods whose containers have failed */
-    uint64_t displaced;  /* pods that were on lost nodes */
-    uint64_t settled;    /* pods that were to fail, and have, or were displaced before */
-    uint64_t *since_ns;  /* when the pods were lost that have to be placed again */
-    double *placed_ms;   /* and how long it took, for the first of them */
-    size_t lost, placed; /* lengths of these */
+    uint64_t failed;    /* The number of pods whose containers failed. */
+    uint64_t displaced; /* The number of pods that were on lost nodes. */
+    /* The number of pods that were meant to fail and have either failed or been displaced first. */
+    uint64_t settled;
+    uint64_t *since_ns; /* The time at which each pod that needs a replacement was lost. */
+    /* For each of the first `placed` lost pods, how long its replacement took to be bound. */
+    double *placed_ms;
+    size_t lost, placed; /* The lengths of since_ns and placed_ms. */
     size_t lost_cap, placed_cap;
 };
 
-/* The node is being lost, now. */
+/* Records that the node is lost as of `now_ns`. */
 void moves_lose_node(struct moves *m, const char *name, uint64_t now_ns);
-/* *again gets the pod's name if it is lost: somebody has to make another. */
+/* Processes one watch event. If the event shows that a pod was lost and must be replaced, *again is set to its name. */
 int moves_line(struct moves *m, struct str line, uint64_t now_ns, struct str *again,
                struct error *err);
 void moves_free(struct moves *m);

@@ -52,7 +52,7 @@ static int start_shape(const struct bench_request *b, const struct cluster_dir *
                        struct processes *p, unsigned number, const struct node_shape *s,
                        struct error *err)
 {
-    struct arg_list a = {0}; /* its texts live until this program ends */
+    struct arg_list a = {0}; /* The argument strings live until the process exits. */
     mem_auto char *name = mem_printf("sim%u", number);
     arg_list_add(&a, "simnodes", NULL);
     arg_list_add_number(&a, "--count", s->count);

@@ -1,4 +1,4 @@
-/* The speed of the scheduler alone: its placement loop, without quorum, log or network. */
+/* Measures the speed of the scheduler's placement loop alone, without Raft, the log or the network. */
 #include "cli/bench/bench.h"
 #include "cli/bench/bench_local.h"
 

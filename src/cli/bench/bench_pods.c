@@ -16,7 +16,7 @@ static void templates_add(struct pod_templates *t, struct str spec, bool has_pol
     t->items[t->count++] = (struct pod_template){mem_strndup(spec.p, spec.n), has_policy};
 }
 
-/* Manifests hold other objects, too. */
+/* Manifests may also contain objects without a pod spec, which are skipped. */
 static int take_template(void *ctx, const char *file, struct mp object, struct error *err)
 {
     (void)file;

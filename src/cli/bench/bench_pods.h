@@ -1,4 +1,4 @@
-/* The pods that `logship bench schedule` creates. */
+/* Builds the pods and workloads that `logship bench schedule` and `logship bench rollout` create. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_PODS_H
 #define LOGSHIP_CLI_BENCH_BENCH_PODS_H
 
@@ -7,27 +7,29 @@
 #include "cli/options/options.h"
 
 struct pod_template {
-    char *spec;      /* JSON */
-    bool has_policy; /* it says whether containers are restarted */
+    char *spec;      /* The pod spec as JSON. */
+    bool has_policy; /* The spec sets restartPolicy. */
 };
 struct pod_templates {
     struct pod_template *items;
     size_t count;
 };
 
-/* From the Pods and pod templates of these manifests; without any, one small container. */
+/* Reads the specs of all Pods and pod templates in these manifest files. If there are no files, it uses a default spec
+ * with one small container. */
 int pod_templates_read(const struct option_list *files, struct pod_templates *out,
                        struct error *err);
 void pod_templates_free(struct pod_templates *t);
 
-#define BENCH_POD_NAME "bench-" /* names of a workload's pods begin with it too */
+/* The prefix of every pod's name, including the pods of a workload. */
+#define BENCH_POD_NAME "bench-"
 
-/* The k-th pod, bench-K. Its labels are app=bench and template=NUMBER, for rules about other pods.
- * fails_after: "500": its simulated containers fail after so many milliseconds, for good unless its template
- * says otherwise; or NULL. */
+/* Appends the JSON of the k-th pod, which is normally named bench-K. It has the labels app=bench and template=NUMBER,
+ * which inter-pod rules can select. `fails_after` is NULL, or a number of milliseconds such as "500" after which the
+ * pod's simulated containers fail. The failure is permanent unless the template sets its own restartPolicy. */
 void pod_templates_pod(const struct pod_templates *t, uint64_t k, const char *name,
                        const char *fails_after, struct buf *out);
-/* One workload (kind "ReplicaSet" or "Deployment") for `count` pods of the k-th template. */
+/* Appends the JSON of a workload with `count` replicas of the k-th template. `kind` is "ReplicaSet" or "Deployment". */
 void pod_templates_workload(const struct pod_templates *t, const char *kind, uint64_t k,
                             uint64_t count, struct buf *out);
 

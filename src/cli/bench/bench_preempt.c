@@ -1,4 +1,4 @@
-/* The speed of preemption alone: every node is full, and each pod needs others to go. */
+/* Measures the speed of preemption alone. Every node is full, so new pods must evict others. */
 #include "actors/scheduler/preemption/preemption.h"
 #include "base/mem.h"
 #include "cli/bench/bench.h"
@@ -43,7 +43,7 @@ static void fill(struct full_cluster *c, uint64_t nodes)
             add_pod(c, c->placer.nodes.rows[i].name, c->low[(i + k) % SIZES]);
 }
 
-/* All victims of the last choice end at once. */
+/* Removes all victims of the last preemption decision, as if they had terminated immediately. */
 static void evict(struct full_cluster *c, int64_t node)
 {
     const struct victims *v = &c->preemption.victims;

@@ -1,5 +1,5 @@
-/* A rolling update: makes a Deployment, changes its template when all pods are available, and watches
- * until all are replaced. */
+/* Benchmarks a rolling update. It creates a Deployment, changes its template once all pods are available, and watches
+ * until all pods have been replaced. */
 #include "cli/bench/bench.h"
 #include "cli/bench/bench_pods.h"
 #include "cli/bench/bench_rollout_pods.h"
@@ -22,13 +22,14 @@ struct rollout {
     struct http_client *client, *watcher;
     struct pod_templates templates;
     struct buf headers;
-    struct buf line; /* of the watch, not complete yet */
+    struct buf line; /* The incomplete last line of the watch stream. */
     struct rollout_pods pods;
     const struct control_plane *control_plane;
     struct cost before;
-    uint64_t start_ns; /* of the update; 0: the first pods are still starting */
+    /* When the update started, or 0 while the initial pods are still starting. */
+    uint64_t start_ns;
     struct rollout_results *f;
-    int status; /* of the last write */
+    int status; /* The HTTP status of the last write. */
     struct error err;
 };
 
@@ -68,7 +69,7 @@ static void rollout_write(struct rollout *r, size_t template)
               body.len, 60000, &events, r);
 }
 
-/* --- what happens --- */
+/* --- watching the rollout --- */
 
 static void rollout_update(uv_timer_t *timer)
 {
@@ -86,7 +87,8 @@ static void rollout_line(void *ctx, struct str line)
     if (rollout_pods_line(&r->pods, line, &r->err)) {
         uv_stop(&r->loop);
     } else if (!r->start_ns) {
-        /* The masters also write Events and statuses about the start; they do not belong to the update. */
+        /* Pause before the update, because the masters are still writing Events and statuses for the initial pods, and
+         * that work must not be measured. */
         if (c->available == r->b->pods && !uv_is_active((uv_handle_t *)&r->settled))
             uv_timer_start(&r->settled, rollout_update, SETTLE_MS, 0);
     } else {
@@ -147,7 +149,8 @@ static void rollout_open(struct rollout *r, const struct bench_target *t)
         r->headers.data, NULL, 0, 0, &events, r);
 }
 
-/* Kubernetes' defaults: a quarter may be missing, and a quarter, rounded up, may be added. */
+/* Checks the update against the Kubernetes defaults: maxUnavailable is 25% rounded down, and maxSurge is 25% rounded
+ * up. */
 static int rollout_check(struct rollout_results *f, uint64_t pods, struct error *err)
 {
     f->least_allowed = pods - pods / 4;
@@ -173,7 +176,8 @@ int bench_rollout(const struct bench_request *b, const struct bench_target *t, v
     if (err->code) return err->code;
     struct cost after = control_plane_cost(&t->control_plane);
     r->f->cost = cost_for_each(&r->before, &after, b->pods);
-    return rollout_check(r->f, b->pods, err); /* connections are freed with the process */
+    /* The connections are freed when the process exits. */
+    return rollout_check(r->f, b->pods, err);
 }
 
 void bench_rollout_show(const struct bench_request *b, const struct rollout_results *f)

@@ -10,7 +10,7 @@ struct counted_pod {
     char name[];
 };
 
-/* n: 1 or -1. */
+/* Adds the pod to the counts if `n` is 1, or removes it from them if `n` is -1. */
 static void count(struct rollout_pods *c, const struct counted_pod *pod, int n)
 {
     uint64_t by = (uint64_t)(int64_t)n;

@@ -1,4 +1,4 @@
-/* Counts the pods of a rollout, from the lines of a watch. Pure. */
+/* Counts the pods of a rollout by state, from the lines of a watch. This code does no I/O. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_ROLLOUT_PODS_H
 #define LOGSHIP_CLI_BENCH_BENCH_ROLLOUT_PODS_H
 
@@ -7,14 +7,14 @@
 #include "base/str.h"
 
 struct rollout_pods {
-    struct map pods; /* by name */
-    uint64_t ending; /* being deleted; they are in none of the numbers below */
+    struct map pods; /* All current pods, by name. */
+    uint64_t ending; /* The number of terminating pods, which the other counts exclude. */
     uint64_t active;
-    uint64_t available; /* and ready */
-    uint64_t updated;   /* and with the new template */
+    uint64_t available; /* The number of active pods that are Ready. */
+    uint64_t updated;   /* The number of available pods that have the new template. */
 };
-/* Every state of a pod has to come, in order, so that the counts hold at each revision. The label
- * template=1 marks the new template. */
+/* Updates the counts from one watch event. The watch must deliver every version of each pod in order, so that the
+ * counts are correct at each revision. Pods of the new template have the label template=1. */
 int rollout_pods_line(struct rollout_pods *c, struct str line, struct error *err);
 void rollout_pods_free(struct rollout_pods *c);
 

@@ -1,5 +1,5 @@
-/* The speed of the placement loop for pods that have rules about each other. Each deployment has
- * its own labels, and all its pods stand apart, or are spread evenly. */
+/* Measures the speed of the placement loop for pods with inter-pod rules. Each Deployment has its own labels, and its
+ * pods have anti-affinity to each other or are spread evenly. */
 #include "base/mem.h"
 #include "cli/bench/bench.h"
 #include "cli/bench/bench_local.h"

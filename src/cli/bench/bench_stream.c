@@ -20,5 +20,6 @@ void bench_lines(struct buf *kept, const void *bytes, size_t n,
         from = cut + 1;
     }
     buf_consume(kept, (size_t)(from - kept->data));
-    if (!kept->len) buf_free(kept); /* thousands of watches may have such a buffer */
+    /* Free the empty buffer, because thousands of watches may each have one. */
+    if (!kept->len) buf_free(kept);
 }

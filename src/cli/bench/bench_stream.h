@@ -1,4 +1,4 @@
-/* Watches of the cluster under load, line by line. */
+/* Helpers for connecting to the cluster under test and splitting its watch streams into lines. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_STREAM_H
 #define LOGSHIP_CLI_BENCH_BENCH_STREAM_H
 
@@ -11,8 +11,8 @@ struct uv_loop_s;
 
 struct http_client *bench_connect(struct uv_loop_s *loop, const struct bench_target *t);
 
-/* Calls `each` for every line that is complete now. `kept` has the beginning of the next one until the
- * rest of it arrives. */
+/* Adds received bytes to `kept`, and calls `each` for every line that is now complete. An incomplete last line stays in
+ * `kept` until the rest of it arrives. */
 void bench_lines(struct buf *kept, const void *bytes, size_t n,
                  void (*each)(void *ctx, struct str line), void *ctx);
 

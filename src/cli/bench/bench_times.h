@@ -1,4 +1,4 @@
-/* Many measured times, in three figures. */
+/* Summarizes measured durations as their median, 99th percentile and maximum. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_TIMES_H
 #define LOGSHIP_CLI_BENCH_BENCH_TIMES_H
 
@@ -7,6 +7,7 @@
 struct bench_times {
     double p50_ms, p99_ms, max_ms;
 };
-struct bench_times bench_times_of(double *ms, size_t n); /* sorts them; none: all 0 */
+/* Sorts `ms` in place and returns its summary, which is all zeros if `n` is 0. */
+struct bench_times bench_times_of(double *ms, size_t n);
 
 #endif

@@ -1,5 +1,5 @@
-/* Many watches of one namespace: checks that each gets all events in the same order, and measures
- * their delay and what a watch costs. */
+/* Opens many watches on one namespace and checks that each receives all events in the same order. It measures the
+ * latency of the events and the cost of a watch. */
 #include "cli/bench/bench.h"
 #include "cli/bench/bench_stream.h"
 
@@ -18,7 +18,7 @@ enum { BENCH_WATCH_TIMEOUT_S = 300, BENCH_OPENING = 128 };
 
 struct watcher {
     struct watching *all;
-    struct buf line; /* not complete yet */
+    struct buf line; /* The incomplete last line of the watch stream. */
     uint64_t events;
 };
 
@@ -31,11 +31,12 @@ struct watching {
     struct tls_config *tls;
     const char *address;
     uint64_t opening, open, asked, delivered, finished, start_ns, end_ns;
-    uint64_t *asked_ns;   /* of each write */
-    uint64_t *order;      /* of the writes, as the first watcher saw them */
-    uint64_t ordered;     /* how many are in `order` */
-    bool *seen;           /* by write: it is in `order` */
-    uint32_t *latency_us; /* of each delivery */
+    uint64_t *asked_ns; /* The time at which each write was sent. */
+    /* The write numbers in event order, as established by the first watcher to receive each event. */
+    uint64_t *order;
+    uint64_t ordered;     /* The number of elements in `order`. */
+    bool *seen;           /* For each write, whether it is already in `order`. */
+    uint32_t *latency_us; /* The latency of each delivered event. */
     struct error err;
 };
 
@@ -45,7 +46,7 @@ static void watching_fail(struct watching *w, int code, const char *text)
     uv_stop(&w->loop);
 }
 
-/* ..."name":"watched-17",... */
+/* Checks one watch event. It identifies the write by the number in the object's name, such as "watched-17". */
 static void watcher_line(void *ctx, struct str line)
 {
     static const char mark[] = "\"name\":\"watched-";
@@ -169,7 +170,7 @@ static void watching_begin(struct watching *w, const struct bench_request *b,
     uv_timer_init(&w->loop, &w->timer);
     w->timer.data = w;
     uv_timer_start(&w->timer, watching_expired, BENCH_WATCH_TIMEOUT_S * 1000ULL, 0);
-    open_files_raise(); /* each watch has a connection */
+    open_files_raise(); /* Each watch needs its own connection. */
 }
 
 static int by_value(const void *a, const void *b)
@@ -216,7 +217,7 @@ int bench_watch(const struct bench_request *b, const struct bench_target *t, voi
     f->cpu_s = process_cpu_s(leader) - cpu_s;
     *err = w->err;
     if (!err->code) watching_results(w, f);
-    return err->code; /* connections and tables are freed with the process */
+    return err->code; /* The connections and tables are freed when the process exits. */
 }
 
 void bench_watch_show(const struct bench_request *b, const struct watch_results *f)

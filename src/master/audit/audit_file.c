@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 
-/* Events are written some milliseconds late, so that those of a busy master need few system calls. */
+/* Events are buffered for a few milliseconds, so that a busy master can write them with few system calls. */
 enum { GATHER_MS = 20, GATHER_EVENTS = 1000, RETRY_MAX_MS = 1000, BUFFER_BYTES = 64 << 20 };
 
 struct audit_file {

@@ -30,7 +30,8 @@ bool audit_queue_put(struct audit_queue *q, struct str line)
     return fits;
 }
 
-/* Sleeps until there are `wanted` events, the queue closes, or the time has come (NULL: never). Locked. */
+/* Sleeps until `wanted` events are waiting, the queue is closed, or the deadline `end` passes. If `end` is NULL, there
+ * is no deadline. The caller must hold the lock. */
 static void sleep_until(struct audit_queue *q, size_t wanted, const struct timespec *end)
 {
     int rc = 0;

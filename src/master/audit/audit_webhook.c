@@ -19,9 +19,9 @@ struct webhook {
     struct audit_worker worker;
     struct audit_webhook_options options;
     char *headers;
-    uv_loop_t loop; /* of the worker's thread */
+    uv_loop_t loop; /* The event loop of the worker thread. */
     struct http_client *client;
-    /* of the running call */
+    /* The HTTP status and the error of the current request. */
     int status;
     struct error err;
 };
@@ -49,7 +49,7 @@ static void on_done(struct http_call *c, const struct error *err)
     uv_stop(&w->loop);
 }
 
-/* 0: there is an answer, of whatever status. */
+/* Posts one batch and waits for the response. Returns 0 if the server responded, whatever the HTTP status. */
 static int post(struct webhook *w, struct str lines, struct error *err)
 {
     static const struct http_call_events events = {.status = on_status, .done = on_done};
@@ -64,7 +64,7 @@ static int post(struct webhook *w, struct str lines, struct error *err)
                      w->options.address, w->err.text);
 }
 
-/* The first lines, as many as a batch has. */
+/* Returns the first `batch_max` lines, or all of them if there are fewer. */
 static struct str next_batch(struct str lines, size_t batch_max)
 {
     const char *end = lines.p;
@@ -73,7 +73,7 @@ static struct str next_batch(struct str lines, size_t batch_max)
     return (struct str){lines.p, (size_t)(end - lines.p)};
 }
 
-/* Is it worth another attempt? */
+/* Returns whether this HTTP status may be temporary, so that the batch is worth retrying. */
 static bool may_pass(int status)
 {
     return status >= 500 || status == 429 || status == 408 || status == 401 || status == 403;

@@ -63,7 +63,7 @@ void audit_worker_check(struct audit_worker *w, uint64_t now_ms, struct audit_he
     out->lost = lost - w->lost_before;
 }
 
-/* Until everything is delivered, or the master stops. */
+/* Retries with exponential backoff until all lines are delivered or the master stops. */
 static void worker_deliver(struct audit_worker *w, struct str lines)
 {
     struct error err = {0};
@@ -115,7 +115,8 @@ void audit_worker_start(struct audit_worker *w, size_t bytes_max, size_t events_
     audit_queue_init(&w->queue, bytes_max, events_max);
     pthread_mutex_init(&w->lock, NULL);
     w->backend.take = worker_take;
-    sigfillset(&all); /* signals are for the core's thread */
+    /* The new thread blocks all signals, because the core thread handles them. */
+    sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     pthread_create(&w->thread, NULL, worker_run, w);
     pthread_sigmask(SIG_SETMASK, &before, NULL);

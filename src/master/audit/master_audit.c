@@ -14,8 +14,8 @@ enum { LOOK_MS = 5000, BACKENDS = 2, LOG_BYTES_MAX = 100 << 20 };
 
 struct master_audit {
     const char *policy_file;
-    struct buf policy; /* the text that was looked at last */
-    bool is_wrong;     /* it cannot be used, and `why` says so */
+    struct buf policy; /* The contents of the policy file when it was last read. */
+    bool is_wrong;     /* The text in `policy` is invalid, and `why` holds the error. */
     struct error why;
     struct audit_trail *trail;
     struct audit_worker *workers[BACKENDS];
@@ -23,7 +23,7 @@ struct master_audit {
     uint64_t due_ms;
 };
 
-/* Uses the file's policy. 0 also when it has not changed. */
+/* Reads the policy file and applies it. Returns 0 if the policy was applied or the file has not changed. */
 static int read_policy(struct master_audit *a, bool *changed, struct error *err)
 {
     struct buf text = BUF_INIT;
@@ -85,20 +85,21 @@ struct audit_trail *master_audit_trail(const struct master_audit *a)
     return a ? a->trail : NULL;
 }
 
-/* Uses a changed policy. False: it is wrong, and `err` says why until the file changes again. */
+/* Applies the policy if its file has changed. Returns false and sets `err` for as long as the file is unreadable or
+ * invalid. */
 static bool follow_policy(struct master_audit *a, struct error *err)
 {
     bool changed = false;
     struct stat st;
-    bool is_pipe = stat(a->policy_file, &st) == 0 &&
-                   S_ISFIFO(st.st_mode); /* reading it again would wait for ever */
+    /* Reading a pipe a second time would block forever. */
+    bool is_pipe = stat(a->policy_file, &st) == 0 && S_ISFIFO(st.st_mode);
     int rc = is_pipe ? 0 : read_policy(a, &changed, err);
     if (!rc && changed) trace_info("audit", "uses the changed policy of %s", a->policy_file);
     if (!rc && a->is_wrong) *err = a->why;
     return !rc && !a->is_wrong;
 }
 
-/* Appends a line if this back end loses events, or if they wait for it. */
+/* Appends a health problem to `lines` if this backend is losing events or cannot deliver them. */
 static void put_problems(struct audit_worker *w, uint64_t now_ms, struct buf *lines)
 {
     bool is_file = strcmp(w->backend.plugin, "log") == 0;

@@ -1,4 +1,5 @@
-/* Kubernetes' audit log in a master: its policy file, which may change while the master runs, and its back ends. */
+/* Sets up Kubernetes audit logging in a master. It loads the audit policy file, reloads it when it changes, and runs
+ * the backends. */
 #ifndef LOGSHIP_MASTER_AUDIT_MASTER_AUDIT_H
 #define LOGSHIP_MASTER_AUDIT_MASTER_AUDIT_H
 
@@ -6,12 +7,15 @@
 #include "master/core.h"
 
 struct master_audit;
-/* *out stays NULL without a policy file. */
+/* Loads the policy and starts the configured backends. If no policy file is configured, it returns 0 and leaves *out
+ * unchanged, so the caller must initialize *out to NULL. */
 int master_audit_open(struct master_audit **out, const struct audit_options *o, struct error *err);
-/* These do nothing without one (NULL). */
+/* Returns the audit trail to which the API server sends events, or NULL if `a` is NULL (auditing is off). */
 struct audit_trail *master_audit_trail(const struct master_audit *a);
-/* Uses a changed policy, and tells the core what is wrong. Every heartbeat, on the core's thread. */
+/* Reloads the policy if it has changed, and reports audit failures to the core as health problems. Call it on every
+ * heartbeat, on the core thread. `a` may be NULL. */
 void master_audit_tick(struct master_audit *a, struct core *core);
-void master_audit_close(struct master_audit *a); /* delivers what is left */
+/* Delivers the remaining events and stops the backends. `a` may be NULL. */
+void master_audit_close(struct master_audit *a);
 
 #endif

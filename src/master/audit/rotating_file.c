@@ -16,7 +16,7 @@
 #define STAMP "2026-01-31T03-12-00.040"
 enum { STAMP_LENGTH = sizeof STAMP - 1, DAY_S = 86400 };
 
-/* The parts of the path around the time: "DIR", "audit", ".log". */
+/* The parts of the path from which the name of a rotated file is built, such as "DIR/", "audit" and ".log". */
 struct names {
     char *dir;
     struct str stem, extension;
@@ -34,9 +34,10 @@ static struct names names_of(const char *path)
     };
 }
 
-/* --- earlier files --- */
+/* --- rotated files --- */
 
-/* The time in the name of an earlier file, as it stands there; p == NULL: it is another file. */
+/* Returns the timestamp part of a rotated file's name. The result has p == NULL if `file` is not one of our rotated
+ * files. */
 static struct str stamp_of(const struct names *n, struct str file)
 {
     size_t before = n->stem.n + 1;
@@ -61,7 +62,7 @@ static int by_name(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* Removes what there is too much of. Names sort by time. */
+/* Deletes the rotated files that exceed the count or age limit. Sorting them by name also sorts them by time. */
 static void remove_old(const struct rotating_file *f, const struct names *n)
 {
     size_t count = 0, cap = 0;
@@ -87,7 +88,7 @@ static void remove_old(const struct rotating_file *f, const struct names *n)
     mem_free(files);
 }
 
-/* A name that no file has, and that comes after the last one even if the clock was set back. */
+/* Returns an unused name for the next rotated file. It sorts after the previous name even if the clock was set back. */
 static char *backup_path(struct rotating_file *f, const struct names *n)
 {
     int64_t ms = clock_wall_ms();
@@ -102,14 +103,15 @@ static char *backup_path(struct rotating_file *f, const struct names *n)
     }
 }
 
-/* --- the file --- */
+/* --- the current file --- */
 
 static int open_file(const char *path)
 {
     return open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 }
 
-/* If it fails, the old file goes on, and gets the next chance when it has grown by as much again. */
+/* If rotation fails, writing continues in the old file, and rotation is retried once it has grown by another
+ * size_max. */
 static void rotate(struct rotating_file *f)
 {
     struct names n = names_of(f->path);
@@ -127,7 +129,7 @@ static void rotate(struct rotating_file *f)
     mem_free(n.dir);
 }
 
-/* Where the last line of the file begins, which is its size if that line has its end. */
+/* Returns the offset at which the file's unterminated last line starts, or `size` if the file ends with a newline. */
 static off_t last_line_start(int fd, off_t size)
 {
     char piece[4096];
@@ -141,8 +143,8 @@ static off_t last_line_start(int fd, off_t size)
     return size;
 }
 
-/* An event that a crash has cut off is removed, because readers stop at a line that is no JSON. Other text is not
- * ours to remove, and gets a line break. */
+/* Removes a final event that a crash has cut short, because readers stop at a line that is not valid JSON. Any other
+ * unterminated text was not written by us, so it is kept and only gets a newline. */
 static int end_last_line(struct rotating_file *f, struct error *err)
 {
     char first = 0;
@@ -181,7 +183,7 @@ void rotating_file_close(struct rotating_file *f)
     if (f->fd != STDOUT_FILENO) close(f->fd);
 }
 
-/* How many bytes go into the file as it is: whole lines, 0 if the next one needs another file. */
+/* Returns how many bytes of whole lines fit into the current file, or 0 if it must be rotated before the next line. */
 static size_t fitting(const struct rotating_file *f, struct str lines)
 {
     uint64_t room = f->size < f->size_max ? f->size_max - f->size : 0;
@@ -191,8 +193,8 @@ static size_t fitting(const struct rotating_file *f, struct str lines)
     return end ? (size_t)(end - lines.p) + 1 : 0;
 }
 
-/* After a failed write: removes the line that was only begun, so that the file can be read while the disk is full.
- * Where that is impossible, as in a pipe, the next write goes on with the rest of the line. */
+/* Removes the partial line that a failed write has left, so that the file stays readable while the disk is full. Where
+ * truncation is impossible, as in a pipe, the next write continues with the rest of the line. */
 static void take_back_begun_line(struct rotating_file *f, struct str lines, size_t *at)
 {
     const char *end = *at ? memrchr(lines.p, '\n', *at) : NULL;
@@ -210,7 +212,8 @@ int rotating_file_write(struct rotating_file *f, struct str lines, size_t *at, s
     while (*at < lines.n) {
         struct str rest = {lines.p + *at, lines.n - *at};
         const char *end = memchr(rest.p, '\n', rest.n);
-        bool within = *at && rest.p[-1] != '\n'; /* a line that was only begun */
+        /* An earlier write stopped in the middle of this line. */
+        bool within = *at && rest.p[-1] != '\n';
         size_t n = within && end ? (size_t)(end - rest.p) + 1 : fitting(f, rest);
         if (!n) {
             rotate(f);

@@ -1,5 +1,5 @@
-/* A file of lines that is renamed when it has its size, and begins anew: audit.log becomes
- * audit-2026-01-31T03-12-00.040.log. No line is lost or divided by that. */
+/* A line-oriented log file with size-based rotation. When the file is full, it is renamed and a new one is started:
+ * audit.log becomes audit-2026-01-31T03-12-00.040.log. Rotation never loses or splits a line. */
 #ifndef LOGSHIP_MASTER_AUDIT_ROTATING_FILE_H
 #define LOGSHIP_MASTER_AUDIT_ROTATING_FILE_H
 
@@ -7,17 +7,23 @@
 #include "base/str.h"
 
 struct rotating_file {
-    const char *path;    /* "-": standard output, which is never renamed */
-    uint64_t size_max;   /* bytes; a longer line gets a file of its own */
-    unsigned days_max;   /* older files are removed; 0: they stay */
-    unsigned backup_max; /* of more files the oldest are removed; 0: all stay */
+    /* The path of the file, or "-" for standard output, which is never rotated. */
+    const char *path;
+    /* The maximum file size in bytes. A line that is longer gets a file to itself. */
+    uint64_t size_max;
+    /* Rotated files are deleted after this many days. 0 means no age limit. */
+    unsigned days_max;
+    /* The number of rotated files to keep; the oldest are deleted first. 0 means no limit. */
+    unsigned backup_max;
     int fd;
     uint64_t size;
-    int64_t renamed_ms; /* the time in the last name */
+    int64_t renamed_ms; /* The timestamp in the name of the most recently rotated file. */
 };
 
-int rotating_file_open(struct rotating_file *f, struct error *err); /* with the fields above `fd` */
-/* Writes whole lines from *at on, and advances *at. After an error it can be called again with the rest. */
+/* Opens the file for appending. The caller must first set path, size_max, days_max and backup_max. */
+int rotating_file_open(struct rotating_file *f, struct error *err);
+/* Writes whole lines from offset *at onward, and advances *at. After an error, the caller may call it again to write
+ * the rest. */
 int rotating_file_write(struct rotating_file *f, struct str lines, size_t *at, struct error *err);
 void rotating_file_close(struct rotating_file *f);
 

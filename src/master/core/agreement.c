@@ -1,5 +1,6 @@
-/* Looks whether this master agrees with the others, and acts on what it finds: see
- * members/key_check.h and master/members/health.h. */
+/* Checks whether this master has the same keys and the same state as the other masters, and works out which features
+ * they all support. It then decides from all health problems whether this master may serve clients and lead. See
+ * master/members/key_check.h and master/members/health.h. */
 #include "master/core/core_internal.h"
 
 #include "actors/admission/admission.h"
@@ -14,7 +15,7 @@ static enum key_evidence evidence_of_secrets(struct core *core)
     return key_check_secrets(core->world, core->options.opens_secret, core->options.opens_ctx);
 }
 
-/* "m1, m3" */
+/* Formats the names of the masters in the bit mask `slots`, such as "m1, m3". An empty mask yields a generic phrase. */
 static const char *names_of(struct core *core, unsigned slots, char *out, size_t n)
 {
     size_t at = 0;
@@ -49,7 +50,8 @@ static void agreement_check_seal_key(struct core *core)
     }
 }
 
-/* Without a majority there is nothing that a wrong key could spoil. */
+/* Unlike the seal key check, this check does not block clients while too few masters are connected: without a majority,
+ * a wrong account key can do no harm. */
 static void agreement_check_account_key(struct core *core)
 {
     struct key_check *k = &core->account_check;

@@ -1,4 +1,5 @@
-/* Warns a month before the certificates of this master expire: from then on nobody trusts it. */
+/* Warns a month before this master's certificate or its CA certificate expires, because no peer or client trusts the
+ * master after that. */
 #include "master/core/core_internal.h"
 #include "proto/scalar/timefmt.h"
 

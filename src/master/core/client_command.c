@@ -1,11 +1,12 @@
-/* Commands of this master's clients: from an edge's thread to the core, to the leader (this master
- * or another one: remote_command.c), and back with the outcome.
+/* Routes the commands of this master's clients. A command travels from an edge thread to the core, and then to the
+ * leader, which is either this master or another one (remote_command.c). The result returns the same way.
  *
- * While there is no leader, or the leader was lost before it answered, the command is sent again
- * under the same request id. The state machine remembers request ids, so it is executed at most
- * once. After COMMAND_TIMEOUT_MS the client gets an error:
- *   503 with Retry-After: nothing was done. Client libraries send the request again, as a new one;
- *   504 without it: a leader may have written it, and may yet do so. */
+ * If there is no leader, or the leader is lost before it responds, the command is resent with the same request ID. The
+ * state machine remembers request IDs, so the command is executed at most once. After COMMAND_TIMEOUT_MS, the client
+ * gets one of two errors:
+ *
+ *   503 with Retry-After      Nothing was written. Client libraries retry with a new request.
+ *   504 without Retry-After   A leader may have written the command, or may still write it. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
@@ -15,16 +16,19 @@
 enum { COMMAND_TIMEOUT_MS = 15000, RESEND_MS = 1000 };
 
 struct client_command {
-    struct list link; /* in client_commands or awaiting_apply */
+    /* Links the command into the gate's client_commands or awaiting_apply list. */
+    struct list link;
     struct inbox_task task;
     struct core *core;
-    struct command *c; /* freed after its done() */
+    /* The client's command. It is freed after its done() callback has run. */
+    struct command *c;
     struct inbox *home;
     struct result result;
-    struct object *object; /* a reference, for the reply */
-    struct doc *notes;     /* likewise */
+    struct object *object; /* An owned reference to the object for the response. */
+    struct doc *notes;     /* An owned reference to the result's notes, for the response. */
     uint64_t sequence, sent_to, sent_term, sent_ms, deadline_ms;
-    unsigned undecided; /* copies that a leader got, and may have written or may yet write */
+    /* The number of copies that were sent to a leader, which may have written them or may still do so. */
+    unsigned undecided;
     bool sent, answered;
 };
 
@@ -51,7 +55,8 @@ static void client_command_finish(struct client_command *x)
 static void client_command_refuse(struct client_command *x, int http, const char *reason,
                                   const char *message)
 {
-    x->result = (struct result){.retry_after_s = http == 503}; /* nothing of an earlier answer */
+    /* This also clears whatever an earlier response left in the result. */
+    x->result = (struct result){.retry_after_s = http == 503};
     result_refuse(&x->result, http, reason, "%s", message);
     client_command_finish(x);
 }
@@ -68,8 +73,8 @@ static void client_command_give_up(struct client_command *x)
                               "no quorum of masters has a leader now");
 }
 
-/* The version of the object that the command made. If this master skipped it by a keyframe, the
- * current version, but never another object of the same name. */
+/* Returns the version of the object that the command produced. If this master skipped that version by loading a
+ * keyframe, it returns the current version instead, but never a different object with the same name. */
 static struct object *client_command_object(const struct client_command *x, struct world *w)
 {
     const struct command *c = x->c;
@@ -82,7 +87,7 @@ static struct object *client_command_object(const struct client_command *x, stru
     return o && o->id->created_revision <= x->result.revision ? o : NULL;
 }
 
-/* Replies once this master has applied the outcome, so that the client reads its own write. */
+/* Replies only once this master has applied the result, so that the client can read its own write. */
 static void client_command_finish_if_applied(struct client_command *x)
 {
     struct world *w = x->core->world;
@@ -94,15 +99,16 @@ static void client_command_finish_if_applied(struct client_command *x)
 static void client_command_answered(struct client_command *x)
 {
     uint64_t now = core_now_ms(x->core);
-    if (x->deadline_ms <= now) x->deadline_ms = now + COMMAND_TIMEOUT_MS; /* webhooks took long */
+    /* The deadline has passed because admission webhooks were slow. */
+    if (x->deadline_ms <= now) x->deadline_ms = now + COMMAND_TIMEOUT_MS;
     x->answered = true;
     list_remove(&x->link);
     list_push(&x->core->gate.awaiting_apply, &x->link);
     client_command_finish_if_applied(x);
 }
 
-/* lost: the leader ended before it decided (503: it has written nothing), or while it was writing. That
- * it has written nothing says nothing of another copy. */
+/* `lost` means that the leader lost its leadership, either before it decided the command (503, so it wrote nothing) or
+ * while it was writing. A 503 applies only to that copy of the command: another copy may still have been written. */
 static void client_command_decided(struct client_command *x, bool lost)
 {
     if (!lost) {
@@ -112,10 +118,10 @@ static void client_command_decided(struct client_command *x, bool lost)
     if (x->result.http == 503 && x->undecided == 1) x->undecided = 0;
     object_unref(x->object);
     x->object = NULL;
-    x->sent = false; /* client_commands_tick sends it to the next leader, or gives up */
+    x->sent = false; /* client_commands_tick resends it to the next leader, or times out. */
 }
 
-/* Takes the reference. */
+/* Takes ownership of the reference to `notes`. */
 static void client_command_note(struct client_command *x, struct doc *notes)
 {
     doc_unref(x->notes);
@@ -175,7 +181,8 @@ static void client_command_send(struct client_command *x)
     x->sent_to = q.leader_id;
 }
 
-/* Without a read point, as when the quorum is lost, the dry run is decided on this master's state. */
+/* If the linearizable read failed, for example because the quorum is lost, the dry run is still decided against this
+ * master's state. */
 static void client_command_caught_up(void *arg, int status)
 {
     struct client_command *x = arg;
@@ -184,7 +191,8 @@ static void client_command_caught_up(void *arg, int status)
     client_command_send(x);
 }
 
-/* A follower decides a dry run itself, so it must first have every write that was acknowledged. */
+/* A follower decides a dry run locally, so it must first catch up with every acknowledged write. Returns true if the
+ * command has to wait for that. */
 static bool client_command_awaits_read_point(struct client_command *x)
 {
     struct quorum_status q = quorum_status(x->core->quorum);
@@ -226,7 +234,7 @@ void client_commands_tick(struct core_gate *g, uint64_t now_ms)
     {
         struct client_command *x = container_of(it, struct client_command, link);
         bool here = x->sent && x->sent_to == g->core->options.id;
-        if (here) continue; /* client_command_decided_here will be called */
+        if (here) continue; /* client_command_decided_here will finish this command. */
         if (now_ms >= x->deadline_ms)
             client_command_give_up(x);
         else if (!x->sent || leader != x->sent_to || now_ms >= x->sent_ms + RESEND_MS)
@@ -247,8 +255,8 @@ void client_commands_applied(struct core_gate *g)
         client_command_finish_if_applied(container_of(it, struct client_command, link));
 }
 
-/* Only the answer of the leader that got the command last counts: the new leader may have executed
- * what an earlier one refused. */
+/* Only the result from the leader that most recently received the command counts, because a new leader may have
+ * executed a command that an earlier one rejected. */
 static void client_command_receive_result(struct core_gate *g, uint64_t sequence, uint64_t term,
                                           struct str bytes)
 {
@@ -268,7 +276,8 @@ static void client_command_receive_result(struct core_gate *g, uint64_t sequence
     client_command_decided(x, result_is_undecided(&r));
 }
 
-/* The leader waits for webhooks: it has a limit of its own for them. */
+/* Extends the deadline when the leader reports that it is waiting for admission webhooks, for which it enforces its own
+ * timeout. */
 static void client_command_receive_reviewed(struct core_gate *g, uint64_t sequence, uint64_t term)
 {
     struct client_command *x = map_get(&g->by_sequence, &sequence, sizeof sequence);

@@ -1,4 +1,5 @@
-/* Creates the parts of the core and connects them: committed entries, leadership and proposals. */
+/* Creates the components of the core, and connects Raft to the actor system: committed entries and leadership changes
+ * flow to the actors, and proposals flow back. */
 #include "master/core/core_internal.h"
 
 #include "actors/remote_nodes/node_problems.h"
@@ -9,10 +10,11 @@
 #include "master/core/member_request.h"
 #include "master/queries/history.h"
 
-/* Fewer clients gain less from a shared entry than the wait costs them. */
+/* The number of active clients from which a batch is briefly held open for their next commands. With fewer clients, the
+ * delay costs more than sharing a log entry saves. */
 enum { HOLD_CLIENTS = 8 };
 
-/* Callbacks of the quorum: the state machine. */
+/* --- State machine callbacks, called by the quorum --- */
 
 static void core_apply(void *ctx, uint64_t index, uint64_t term, struct str payload)
 {
@@ -37,7 +39,8 @@ static int core_restore(void *ctx, struct keyframe *k, struct error *err)
         core_adopt_folded(core, keyframe_meta(k)) ? 0 : replay_load_keyframe(core->world, k, err);
     state_check_folded(&core->state_check, core->world->revision, &core->world->digest);
     if (!rc) client_commands_applied(&core->gate);
-    history_tick(core, UINT64_MAX); /* frees all idle replays: the log that they read may be gone */
+    /* Free all idle replays, because the log that they read may be gone. */
+    history_tick(core, UINT64_MAX);
     return rc;
 }
 
@@ -45,7 +48,7 @@ static void core_keyframe(void *ctx, const struct keyframe_meta *meta)
 {
     struct core *core = ctx;
     late_fold_now(core);
-    /* A wrong state must not outlast a restart with another build. */
+    /* A state that is known to be wrong must not be saved, or it would survive a restart with another build. */
     if (core->health_problems.of[HEALTH_STATE].effects & HEALTH_NOT_SERVING)
         quorum_keyframe_done(core->quorum, meta, 0, E_CORRUPT);
     else
@@ -74,7 +77,7 @@ static void core_receive(void *ctx, uint64_t from, struct str bytes)
     member_request_receive(core, from, bytes);
 }
 
-/* Proposals from the actor system to the quorum. */
+/* --- Proposals from the actor system to the quorum --- */
 
 static void core_proposed(void *arg, int status, uint64_t index)
 {
@@ -158,7 +161,7 @@ void core_tick(struct core *core)
     founding_wait_tick(core);
     core_clock_tick(core);
     disk_space_tick(core);
-    agreement_tick(core); /* acts on the concerns of those above */
+    agreement_tick(core); /* This acts on the health problems that the calls above have set. */
     client_commands_tick(&core->gate, core_now_ms(core));
     usage_requests_tick(&core->gate, core_now_ms(core));
     certificate_expiry_tick(core);
@@ -203,7 +206,7 @@ static void core_open_actors(struct core *core)
     core_gate_init(&core->gate, core);
     const struct controller_times times = controller_times_complete(core->options.times);
     core->controllers = controllers_new(core->system, &times, core->options.controllers);
-    /* Four heartbeats in each grace period, as in the defaults (10 s and 40 s). */
+    /* Nodes send four heartbeats per grace period, which matches the defaults of 10 s and 40 s. */
     core->remotes = remotes_new(&(struct remotes_options){.system = core->system,
                                                           .heartbeat_ms = times.node_grace_ms / 4,
                                                           .leader = core_leader_node_address,
@@ -268,6 +271,7 @@ int core_start(struct core *core, struct error *err)
     core->options.folded = NULL;
     late_fold_now(core);
     member_exchange_look(core);
-    if (!rc) agreement_tick(core); /* before the first client comes */
+    /* Decide whether to serve before the first client connects. */
+    if (!rc) agreement_tick(core);
     return rc;
 }

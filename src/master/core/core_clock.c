@@ -1,9 +1,11 @@
-/* Compares the masters' clocks, and acts on the result. */
+/* Compares this master's clock with those of the other masters, publishes the correction, and reports clock skew as a
+ * health problem. */
 #include "master/core/core_internal.h"
 
 #include <stdlib.h>
 
-/* Small changes of a large deviation are no news. */
+/* Returns the clock skew to report, in seconds. It ignores small changes in a large skew, so that the warning is not
+ * logged again and again. */
 static double deviation_to_tell(struct corrected_clock *c, int64_t ahead_ms)
 {
     if (llabs(ahead_ms - c->said_ms) > llabs(c->said_ms) / 10 + CLOCK_WRONG_MS / 2)
@@ -20,8 +22,8 @@ void core_clock_tick(struct core *core)
     atomic_store(&core->gate.gate.correction_ms, c->host.wall_ms(&c->host) - wall_ms);
     if (llabs(c->check.own_wall_ms - c->told_wall_ms) >= CLOCK_SET_MS) {
         c->told_wall_ms = c->check.own_wall_ms;
-        members_changed(
-            &core->members); /* our clock was set: the others should not wait for that */
+        /* Our clock was set, so send the other masters our status right away. */
+        members_changed(&core->members);
     }
     int64_t ahead_ms = c->check.own_wall_ms - c->check.right_wall_ms;
     if (!c->corrects || c->check.verdict == CLOCK_RIGHT) {

@@ -1,5 +1,6 @@
-/* The gate of a running master: queries to the core, listeners of the feed, and the master's
- * status. Commands are in client_command.c, queries about the past in history/. */
+/* Implements the gate, the interface through which other threads reach the core of a running master: queries, feed
+ * listeners and the master's status. Commands are handled in client_command.c, and history queries in
+ * master/queries. */
 #include "master/core/core_internal.h"
 
 #include "actors/remote_nodes/node_problems.h"
@@ -94,7 +95,8 @@ static void fold_first(struct inbox_task *n)
     mem_free(p);
 }
 
-/* For queries of the past, which may name any revision that is committed here. */
+/* Folds all deferred entries ahead of a history query, which may name any revision that is committed on this master.
+ * Returns `gate`. */
 static struct gate *folded_gate(struct gate *gate)
 {
     struct core *core = container_of(gate, struct core_gate, gate)->core;
@@ -128,7 +130,8 @@ const char *core_member_name(struct core *core, uint64_t id)
     return name;
 }
 
-/* What another master said of itself, and how it can be reached. */
+/* Fills in the fields that apply only to other masters: how long the master has been silent, why it is unreachable, and
+ * whether it runs an older version that sends no status. */
 static void core_gate_other(const struct core *core, const struct member *p, uint64_t slot,
                             struct gate_member *m)
 {
@@ -177,7 +180,8 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
     }
 }
 
-/* A node is stored as ready until its grace period ends. It only counts once the leader has heard of it. */
+/* A node stays Ready in the stored state until its grace period ends. The status counts it as ready only once the
+ * leader has heard from it. */
 static void core_gate_nodes(struct core *core, uint64_t leader_slot, struct gate_status *out)
 {
     const struct member *leader = members_get(&core->members, leader_slot);
@@ -234,7 +238,8 @@ void core_gate_init(struct core_gate *g, struct core *core)
     list_init(&g->awaiting_apply);
     list_init(&g->remote_refused);
     list_init(&g->usage_requests);
-    /* Random, so that a late answer to a command of an earlier process matches none of this one. */
+    /* The sequence starts at a random value, so that a late response to a previous process cannot match a command of
+     * this one. */
     core->host->random(core->host, &g->next_sequence, sizeof g->next_sequence);
     g->next_sequence >>= 2;
 }

@@ -1,5 +1,5 @@
-/* The parts of the core, for each other and for the simulation. All on the core's thread, unless a
- * comment says otherwise. */
+/* The functions that the components of the core export to each other and to the simulation. All of them run on the core
+ * thread unless their comment says otherwise. */
 #ifndef LOGSHIP_MASTER_CORE_CORE_INTERNAL_H
 #define LOGSHIP_MASTER_CORE_CORE_INTERNAL_H
 
@@ -7,103 +7,120 @@
 #include "api/server/advice.h"
 #include "master/core.h"
 
-/* feed_publisher.c: sends all changes to the edges in batches, and keeps the recent ones. */
+/* The feed publisher (feed_publisher.c) sends all committed changes to the edge threads in batches, and caches the most
+ * recent ones. */
 struct feed_publisher *feed_publisher_new(struct core *core);
 void feed_publisher_add(struct feed_publisher *f, struct feed_listener *l);
-bool feed_publisher_is_watched(struct feed_publisher *f); /* at any edge */
-void feed_publisher_wake(
-    struct feed_publisher *f); /* the edges that got batches without being woken */
-/* Drops earlier versions here and at the edges, after old values were erased. */
+/* Returns whether any edge has a client that is watching. */
+bool feed_publisher_is_watched(struct feed_publisher *f);
+/* Wakes the edges, which may have been sent batches without being woken. */
+void feed_publisher_wake(struct feed_publisher *f);
+/* Drops the cached earlier versions of objects, both here and on the edges. Call it after old values have been
+ * erased. */
 void feed_publisher_forget(struct feed_publisher *f);
-/* The object as that revision left it; borrowed. NULL: the revision is too old. */
+/* Returns a borrowed pointer to the object as the event at `revision` left it, or NULL if that revision is no longer
+ * cached. */
 struct object *feed_publisher_recent(struct feed_publisher *f, uint64_t revision);
 
-/* late_fold.c: folds committed entries, at once or some together. */
-enum { LATE_MS = 10 }; /* the longest that folding, or waking an edge, is put off */
+/* The longest time for which folding an entry or waking an edge is deferred. */
+enum { LATE_MS = 10 };
+/* Folds a committed entry, either immediately or together with others after a short delay (late_fold.c). */
 void late_fold_add(struct core *core, uint64_t index, struct str entry);
-void late_fold_now(struct core *core); /* before the state is read for a client */
-void late_work_add(struct core *core); /* something was put off */
+/* Folds all deferred entries. Call it before reading the state for a client. */
+void late_fold_now(struct core *core);
+/* Records that work was deferred, so that late_work_turn does it after at most LATE_MS. */
+void late_work_add(struct core *core);
 void late_work_turn(struct core *core);
 
-/* core_gate.c: queries from the edges, and the status of this master. */
+/* Initializes the gate (core_gate.c), which handles queries from the edges and reports this master's status. */
 void core_gate_init(struct core_gate *g, struct core *core);
 
-/* client_command.c: commands of this master's clients, until their outcome is known. */
-void client_command_start(struct gate *gate, struct command *c,
-                          struct inbox *home); /* any thread */
-void client_commands_receive(struct core_gate *g, uint64_t from,
-                             struct str bytes);    /* from a peer */
-void client_commands_applied(struct core_gate *g); /* after entries were folded */
+/* Submits a command from one of this master's clients, and tracks it until its result is known (client_command.c).
+ * Any thread may call it. The command's done() callback runs on the thread that owns the inbox `home`. */
+void client_command_start(struct gate *gate, struct command *c, struct inbox *home);
+/* Handles a message from another master if it is a forwarded command or a response to one. */
+void client_commands_receive(struct core_gate *g, uint64_t from, struct str bytes);
+/* Completes the commands whose results this master has applied. Call it after folding entries. */
+void client_commands_applied(struct core_gate *g);
 void client_commands_tick(struct core_gate *g, uint64_t now_ms);
 
-/* remote_command.c: commands that another master sent to this one as the leader. */
+/* Handles a command that another master has forwarded to this one as the leader (remote_command.c). */
 void remote_command_receive(struct core *core, uint64_t from, uint64_t sequence, uint64_t term,
                             struct str bytes);
-/* The leader was lost before it decided: worth another try. */
+/* Returns whether the leader was lost before it had decided the command, so that the command should be retried. */
 bool result_is_undecided(const struct result *r);
-/* The outcome was decided without the log: it counts only if this master still led. */
+/* Returns whether the result was decided without writing to the log. Such a result is valid only after a linearizable
+ * read has confirmed that this master was still the leader. */
 bool result_needs_read_point(const struct command *c, const struct result *r);
 bool core_leads_in(struct core *core, uint64_t term);
 
-/* usage_request.c: what nodes use of CPU and memory, which only the leader knows. */
-void usage_request_start(struct gate *gate, struct usage_query *q); /* any thread */
+/* Starts a query for the CPU and memory usage of nodes, which only the leader knows (usage_request.c).
+ * Any thread may call it. */
+void usage_request_start(struct gate *gate, struct usage_query *q);
 void usage_request_receive(struct core *core, uint64_t from, struct str bytes);
 void usage_requests_tick(struct core_gate *g, uint64_t now_ms);
 
-/* member_exchange.c: tells the other masters what they should know of this one. */
+/* Sends this master's peer status to the other masters when it is due (member_exchange.c). */
 void member_exchange_tick(struct core *core);
-void member_exchange_look(struct core *core); /* who there is: masters may come and go */
+/* Updates core->members from the quorum, because masters may have been added or removed. */
+void member_exchange_look(struct core *core);
 void member_exchange_receive(struct core *core, uint64_t from, struct str message);
 
-/* leader_actors.c: starts controllers and scheduler when this master leads, and stops them when it does
- * not any more. */
+/* Starts the controllers and the scheduler when this master becomes the leader, and stops them when it loses leadership
+ * (leader_actors.c). */
 void leader_actors_turn(struct core *core);
 
-/* leader_record.c: leaves an Event about a change of leader, so that it is in the log. */
+/* Records a Kubernetes Event about this master's election, so that leader changes appear in the log
+ * (leader_record.c). */
 void leader_record(struct core *core, uint64_t term);
 
-/* agreement.c: whether this master may serve clients, and lead. */
+/* Decides whether this master may serve clients and whether it may lead (agreement.c). */
 void agreement_tick(struct core *core);
 
-/* core_clock.c: compares the masters' clocks, and acts on the result. */
+/* Compares the masters' clocks, and corrects and reports any skew (core_clock.c). */
 void core_clock_tick(struct core *core);
 
-/* certificate_expiry.c: warns before the certificates of this master expire. */
+/* Warns before this master's certificates expire (certificate_expiry.c). */
 void certificate_expiry_tick(struct core *core);
 
-/* core_metrics.c: what the core counts. */
+/* Counts leader changes for the core's Prometheus metrics (core_metrics.c). */
 void core_metrics_tick(struct core *core);
 void core_metrics_put(struct gate *gate, struct buf *out);
 
-/* disk_space.c: the room that is left for the log. */
+/* Monitors the disk that holds the log, and restricts writes when it is nearly full (disk_space.c). */
 void disk_space_tick(struct core *core);
 
-/* founding_wait.c: a master with an empty directory. */
+/* Keeps a master with an empty data directory waiting until it may found a cluster or has received the cluster's data
+ * (founding_wait.c). */
 void founding_wait_tick(struct core *core);
 
-/* keyframe_job.c: writes a keyframe on a bulk thread. Each turn of the core does a part of what only its own thread
- * can do, and returns whether more is left. */
+/* Starts writing a keyframe on a bulk thread (keyframe_job.c). Part of the work must run on the core thread: each call
+ * of keyframe_job_turn does a bounded amount of it, and returns whether more is left. */
 void keyframe_job_start(struct core *core, const struct keyframe_meta *meta);
 bool keyframe_job_turn(struct core *core);
 
-/* scrub_job.c: looks for damage in old data on bulk threads. */
+/* Creates the job that checks old data for damage on bulk threads (scrub_job.c). */
 struct scrub_job *scrub_job_new(struct core *core);
 void scrub_job_tick(struct scrub_job *job);
 void scrub_job_report(const struct scrub_job *job, struct gate_scrub *out);
 
-/* erasure_job.c: carries out recorded erasures on this master's files, on a bulk thread. */
+/* Creates the job that applies committed erasures to this master's files on a bulk thread (erasure_job.c). */
 struct erasure_job *erasure_job_new(struct core *core);
-/* After each entry that was applied. */
+/* Checks whether `entry` records an erasure, and if so evicts the affected entries from Raft's memory. Call it after
+ * each applied entry. */
 void erasure_job_applied(struct erasure_job *job, struct str entry);
 void erasure_job_tick(struct erasure_job *job);
 
-/* retention_job.c: --keep-past. The leader decides what is dropped, and every master drops it from its own files. */
+/* Creates the job that enforces --keep-past (retention_job.c). The leader decides which history is dropped, and every
+ * master then drops it from its own files. */
 struct retention_job *retention_job_new(struct core *core);
 void retention_job_tick(struct retention_job *job);
-/* The format in which entries are written if all masters know this one. */
+/* Returns the cluster level at which entries are written, given that all masters support the level `known`. The level
+ * that introduces history drops is used only if --keep-past is set. */
 uint64_t retention_job_limit_level(const struct retention_job *job, uint64_t known);
 
-/* How this master gets whole data again. The others can replace it only if they are a majority without it. */
+/* Returns the advice on how this master can get intact data again. The other masters can replace it only if they form a
+ * majority without it; otherwise a backup must be restored. */
 static inline struct advice core_advice_for_lost_data(const struct core *core)
 {
     enum advice_id replace = core->options.manages_keys ? ADVICE_JOIN_AGAIN : ADVICE_REPLACE_MASTER;

@@ -1,5 +1,5 @@
-/* What the core counts, under the names that dashboards and rules for Kubernetes and etcd read. Logship's log takes the
- * place of etcd. */
+/* Exports the core's metrics under the names that existing Kubernetes and etcd dashboards and alerting rules expect. In
+ * these metrics, Logship's log takes the place of etcd. */
 #include "actors/objects/command/review.h"
 #include "actors/scheduler/scheduler.h"
 #include "base/metric_text.h"
@@ -53,11 +53,11 @@ static void put_quorum(const struct core *core, struct buf *out)
         metric_put(out, stats[i].name, stats[i].type, stats[i].help, (double)stats[i].value);
 }
 
-/* Its data may take all that is free on the disk. */
+/* Logship has no storage quota, so the quota metric is the current data size plus all free disk space. */
 static void put_data(const struct core *core, struct buf *out)
 {
     uint64_t bytes = core->members.own.data_bytes;
-    if (!bytes) return; /* not measured yet */
+    if (!bytes) return; /* The size has not been measured yet. */
     metric_put(out, "etcd_mvcc_db_total_size_in_bytes", "gauge",
                "The size of this master's data: log and keyframes.", (double)bytes);
     metric_put(out, "etcd_mvcc_db_total_size_in_use_in_bytes", "gauge",

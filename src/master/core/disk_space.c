@@ -1,8 +1,8 @@
-/* Keeps the last room on the disk for what the cluster does by itself, and tells the operator long
- * before; also when the data are gone, or fall behind. */
+/* Reserves the last free disk space for the cluster's own writes, and warns the operator long before the disk is full.
+ * It also reports when the data directory has disappeared, and when this master falls behind the others. */
 #include "master/core/core_internal.h"
 
-enum { REPORT_DELAY_MS = 200 }; /* A report that arrives now may be this old. */
+enum { REPORT_DELAY_MS = 200 }; /* A peer status that arrives now may be up to this old. */
 
 static const char *const disk_texts[] = {
     [DISK_FIFTH_FREE] = "a fifth of the disk with its data is free, or less",
@@ -16,7 +16,7 @@ static const char *const disk_texts[] = {
         "and statuses. While it leads, controllers cannot go on: Services may keep old endpoints",
 };
 
-/* In steps, so that the log does not repeat it with each new measurement. */
+/* The forecast is rounded up to a few fixed steps, so that the warning is not logged again after every measurement. */
 static void disk_growth_tick(struct core *core)
 {
     enum { DAY_S = 24 * 3600 };
@@ -51,7 +51,8 @@ static void disk_files_tick(struct core *core)
             "data after a restart. Until then kubectl can still read what it holds");
 }
 
-/* A follower that cannot store entries would let reads wait in vain, and watches grow stale. */
+/* Reports when this master lags behind the others. A follower that cannot store entries because its disk is full stops
+ * serving clients, since their reads would wait in vain and their watches would go stale. */
 static void disk_lag_tick(struct core *core, bool is_low)
 {
     enum { FULL_MS = 5000, SLOW_MS = 30 * 1000 };
@@ -79,9 +80,9 @@ static bool others_have_room(struct core *core, uint64_t since_ms)
     return disk_check_others_have_room(&core->members, voters, since_ms);
 }
 
-/* A master in the reserve leaves leading to a majority that has room. It waits for their next
- * reports first, because masters that share a disk reach the reserve together. Until it has handed
- * over it spends some of its reserve, so that clients are not refused meanwhile. */
+/* A master whose disk is low hands leadership over if a majority of the masters has enough space. It first waits for
+ * their next status messages, because masters that share a disk run low at the same time. Until the handover, it uses
+ * some of its reserved space, so that client writes are not rejected in the meantime. */
 void disk_space_tick(struct core *core)
 {
     disk_growth_tick(core);

@@ -1,6 +1,6 @@
-/* Carries out the erasures that the log holds (history/erasure) on this master's files: at once, and after a
- * start, an installed keyframe or a failure again, until all are carried out. The values leave its memory, too
- * (base/wipe.h). */
+/* Applies the erasures that are recorded in the log (history/erasure) to this master's files. It does so as soon as an
+ * erasure is committed, and again after a restart, an installed keyframe or a failure, until none is left. It also
+ * removes the erased values from the master's memory (base/wipe.h). */
 #include "master/core/core_internal.h"
 
 #include "actors/admission/admission.h"
@@ -14,7 +14,9 @@
 
 enum {
     RETRY_MS = 5000,
-    SWEEP_MS = 60 * 1000, /* other threads and their clients let go of old versions one by one */
+    /* How long memory is swept after an erasure. Other threads and their clients release old versions only
+     * gradually. */
+    SWEEP_MS = 60 * 1000,
     SWEPT_A_TICK = 32768,
 };
 
@@ -23,11 +25,13 @@ struct erasure_job {
     struct disk_job roll;
     struct bulk_job bulk;
     uint64_t due_ms;
-    uint64_t *revisions; /* those that are carried out now */
+    uint64_t *revisions; /* The revisions of the erasures that are currently being applied. */
     size_t count;
     uint64_t last;
-    uint64_t applied; /* the last erasure whose entry this process has seen */
-    bool of_values;   /* and not only of what has expired, since the memory was tidied last */
+    /* The revision of the last erasure whose log entry this process has seen. */
+    uint64_t applied;
+    /* Since memory was last cleaned, an erasure has removed actual values rather than only expired content. */
+    bool of_values;
     uint64_t sweep_until_ms;
     int status;
     struct error err;
@@ -119,7 +123,8 @@ static void erasure_done(struct bulk_job *bulk, int ran)
         return;
     }
     health_problem_clear(&core->health_problems, HEALTH_ERASURE);
-    /* Nothing that was read from the files before may be shown any more. */
+    /* Discard everything that was read from the files before the erasure, so that no client is shown an erased
+     * value. */
     core->members.own.erased = job->last;
     members_changed(&core->members);
     history_tick(core, UINT64_MAX);
@@ -128,11 +133,11 @@ static void erasure_done(struct bulk_job *bulk, int ran)
     forget_values(job);
 }
 
-/* The entries may be in the newest segment, which cannot be written anew. */
+/* Starts a new segment, because the entries to erase may be in the newest segment, which cannot be rewritten. */
 static int erasure_roll(struct disk_job *job, struct store *s)
 {
     int rc = store_roll(s, &container_of(job, struct erasure_job, roll)->err);
-    wipe_stack(); /* of the committer */
+    wipe_stack(); /* This runs on the committer thread, whose stack may hold erased values. */
     return rc;
 }
 
@@ -158,7 +163,8 @@ static void erasure_begin(struct erasure_job *job)
     job->count = count - first;
     job->revisions = mem_copy(&all[first], job->count * sizeof *all);
     job->last = all[count - 1];
-    if (job->last > job->applied) { /* a keyframe has brought it: any entry may have its values */
+    if (job->last > job->applied) {
+        /* The erasure arrived in a keyframe, so any entry in Raft's memory may hold its values. */
         job->of_values = true;
         quorum_forget_entries(core->quorum, core->world->index);
     }
@@ -168,8 +174,8 @@ static void erasure_begin(struct erasure_job *job)
     core->options.disk->submit(core->options.disk, &job->roll);
 }
 
-/* A keyframe that is being written may hold what is to be erased. The leader can have folded an entry before it is
- * on its own disk. */
+/* An erasure waits for a keyframe that is being written, because the keyframe may contain the values to erase. It also
+ * waits for the local log, because the leader can fold an entry before that entry is on its own disk. */
 void erasure_job_tick(struct erasure_job *job)
 {
     struct core *core = job->core;

@@ -1,11 +1,12 @@
-/* Sends the changes of each folded entry to all listeners as one shared batch, and keeps the recent
- * changes for the replies to commands. */
+/* Sends the changes of each folded entry to all feed listeners as one shared batch. It also caches recent changes, so
+ * that the response to a command can return the object version that the command produced. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
 
-enum { RECENT_MAX = 8192 }; /* changes kept for feed_publisher_recent */
-enum { BUSY_CHANGES = 8 };  /* in a batch */
+enum { RECENT_MAX = 8192 }; /* The number of changes cached for feed_publisher_recent. */
+/* A batch with at least this many changes indicates a busy cluster. */
+enum { BUSY_CHANGES = 8 };
 
 struct feed_publisher {
     struct subscriber subscriber;
@@ -23,7 +24,8 @@ struct feed_publisher {
 struct feed_task {
     struct inbox_task task;
     struct feed_listener *listener;
-    struct feed_batch *batch; /* NULL: call started() */
+    /* The batch to deliver, or NULL to call the listener's started() callback. */
+    struct feed_batch *batch;
     uint64_t revision;
 };
 
@@ -45,7 +47,9 @@ static struct inbox_task *feed_task_new(struct feed_listener *l, struct feed_bat
     return &t->task;
 }
 
-/* Other kinds decide how an edge answers its next request: roles, definitions, namespaces. */
+/* Returns whether an edge without watches may be woken late for this batch. That is allowed only for a large batch of
+ * Pod and Event changes. Other kinds, such as roles, CRDs and namespaces, affect how the edge handles its next
+ * request. */
 static bool batch_may_wait(const struct feed_batch *b)
 {
     for (size_t i = 0; i < b->count; i++) {
@@ -107,13 +111,14 @@ static void feed_publisher_entry_done(struct subscriber *s)
 {
     struct feed_publisher *f = container_of(s, struct feed_publisher, subscriber);
     const struct world *w = f->core->world;
-    /* Such an event changes no object, but a list may have its revision, and a watch begin there. */
+    /* A history drop or an erasure changes no object, but still needs a batch: a list may return its revision, and a
+     * watch may then start from there. */
     bool about_past =
         w->revision && (w->revision == w->drop.revision || w->revision == world_last_erasure(w));
     if (!f->count && !about_past) return;
     struct feed_batch *b = feed_batch_new(f->count);
-    if (f->count)
-        memcpy(b->changes, f->pending, f->count * sizeof *f->pending); /* the references move */
+    /* The batch takes over the object references. */
+    if (f->count) memcpy(b->changes, f->pending, f->count * sizeof *f->pending);
     b->count = f->count;
     b->first = f->count ? f->first : w->revision;
     b->last = w->revision;

@@ -1,5 +1,6 @@
-/* A master with an empty directory waits until it is certain that a new cluster is wanted
- * (members/founding.h), or until its cluster has given it the data, and says so. */
+/* Makes a master with an empty data directory wait until it is certain that a new cluster should be founded
+ * (members/founding.h), or until its existing cluster has sent it the data. The wait is reported as a health
+ * problem. */
 #include "master/core/core_internal.h"
 
 #include "base/trace.h"
@@ -12,7 +13,8 @@ static void joining_wait_tick(struct core *core)
         health_problem_clear(&core->health_problems, HEALTH_FOUNDING);
         return;
     }
-    /* It cannot know whether it is new, or has had data: the first master of a cluster is started with --join, too. */
+    /* The master cannot tell whether it is new or has lost its data, because the first master of a cluster is also
+     * started with --join. */
     const struct core_options *o = &core->options;
     const char *address = o->servers[quorum_slot_of(o->id, o->server_count) - 1].address;
     const struct advice restore = {.id = ADVICE_RESTORE_BACKUP},
@@ -32,8 +34,8 @@ void founding_wait_tick(struct core *core)
     if (core->waits_to_join) joining_wait_tick(core);
     if (!core->waits_to_found) return;
     if (!core->waits_since_ms) core->waits_since_ms = now;
-    bool blank =
-        quorum_is_blank(core->quorum); /* else it has data, or a leader has given it some */
+    /* The log is not blank if this master had data, or has received some from a leader. */
+    bool blank = quorum_is_blank(core->quorum);
     if (!blank || members_may_found(&core->members, now, &why)) {
         core->waits_to_found = false;
         health_problem_clear(&core->health_problems, HEALTH_FOUNDING);

@@ -1,5 +1,5 @@
-/* Writes a keyframe: the core takes references to all objects, a bulk thread encodes them. In a large
- * cluster the core does so over many turns. */
+/* Writes a keyframe. The core thread takes references to all objects, and a bulk thread then encodes them. In a large
+ * cluster, the core spreads its part over many turns. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
@@ -8,12 +8,13 @@
 struct keyframe_job {
     struct bulk_job bulk;
     struct core *core;
-    enum { KEYFRAME_TAKEN, KEYFRAME_WRITTEN, KEYFRAME_FREED } step; /* what goes on now */
+    /* The phase in progress: taking the references, writing the keyframe, or freeing the references. */
+    enum { KEYFRAME_TAKEN, KEYFRAME_WRITTEN, KEYFRAME_FREED } step;
     struct world_image *image;
     struct keyframe_meta meta;
     char *configuration;
     struct keyframe_writer *writer;
-    uint64_t bytes; /* of its records */
+    uint64_t bytes; /* The total size of the records written so far. */
     struct error err;
     int status;
 };
@@ -50,7 +51,8 @@ static void keyframe_job_end(struct keyframe_job *job, int status)
                    (unsigned long long)job->meta.revision, job->image->count);
     core->keyframe_running = false;
     if (!core->stopping) quorum_keyframe_done(core->quorum, &job->meta, job->bytes, status);
-    /* A new base keyframe looks like any old one until the log begins behind it. */
+    /* Do not prune while files are being rewritten: a new base keyframe is indistinguishable from any old keyframe
+     * until the log has been truncated to start after it. */
     if (!status && !core->rewrites_files)
         keyframe_prune(core->store, KEYFRAMES_KEPT, KEYFRAME_SPACING, NULL);
     job->step = KEYFRAME_FREED;

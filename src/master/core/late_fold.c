@@ -1,11 +1,13 @@
-/* A busy follower stores and confirms each entry at once, but folds several together: its caches stay warm, and the
- * edges are woken once. It does so only while no client watches or writes at this master. Before a read is answered,
- * all entries that wait are folded. */
+/* Lets a busy follower fold committed entries in batches. The follower still stores and acknowledges each entry
+ * immediately, but folding several together keeps its caches warm and wakes the edges only once. Folding is deferred
+ * only while no client is watching or writing through this master, and all deferred entries are folded before a read is
+ * served. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
 
-enum { LATE_BYTES_MAX = 256 * 1024 }; /* so that taking the lead gets no slower */
+/* The limit on deferred entries, which keeps them from slowing down a takeover as leader. */
+enum { LATE_BYTES_MAX = 256 * 1024 };
 
 struct late_entry {
     struct list link;
@@ -27,7 +29,8 @@ static bool may_wait(struct core *core, uint64_t index, size_t len)
     if (!system_is_idle(core->system) || core->gate.by_sequence.count ||
         core->late.bytes + len > LATE_BYTES_MAX || feed_publisher_is_watched(core->feed_publisher))
         return false;
-    /* A leader that has nothing more to write announces the commit by itself. */
+    /* Defer only if later entries have already arrived. If none has, the leader announced this commit separately
+     * because it had nothing more to write, so there is nothing to batch with. */
     return quorum_status(core->quorum).last_index > index;
 }
 

@@ -1,5 +1,5 @@
-/* Controllers and scheduler keep indexes of all objects. Only the leader needs them, so followers spend
- * neither time nor memory on them. */
+/* The controllers and the scheduler keep indexes of all objects. Only the leader needs those, so they run only on the
+ * leader, and followers spend neither CPU time nor memory on them. */
 #include "master/core/core_internal.h"
 
 #include "actors/scheduler/scheduler.h"
@@ -12,7 +12,8 @@ void leader_actors_turn(struct core *core)
         if (!controllers_leave_scheduling(core->controllers))
             core->scheduler = scheduler_start(core->system, core->options.scoring_strategy);
         core->has_leader_actors = true;
-    } else if (runs && system_is_idle(core->system)) { /* else the last answers still reach them */
+    } else if (runs && system_is_idle(core->system)) {
+        /* Stop them only when idle, because results of their last commands may still arrive. */
         controllers_stop(core->controllers);
         scheduler_free(core->scheduler);
         core->scheduler = NULL;

@@ -2,8 +2,8 @@
 
 #include "actors/controllers/common/recorder.h"
 
-/* The Event is about the namespace of the control plane. A cluster that begins has none yet, nor an earlier
- * leader. Every release can read it. */
+/* The Event refers to the kube-system namespace. A brand-new cluster does not have that namespace yet, but it has no
+ * previous leader either, so nothing is recorded. Every release of Logship can read an ordinary Event. */
 void leader_record(struct core *core, uint64_t term)
 {
     const struct object *about = world_get(core->world, kind_namespace, NULL, STR("kube-system"));

@@ -1,4 +1,4 @@
-/* Tells the other masters our facts, and takes theirs (members/members.h). */
+/* Sends this master's peer status to the other masters, and receives theirs (members/members.h). */
 #include "master/core/core_internal.h"
 
 static void member_exchange_send(struct core *core, uint64_t to)
@@ -23,7 +23,6 @@ static void member_exchange_send(struct core *core, uint64_t to)
     quorum_send(core->quorum, to, buf_str(&message));
 }
 
-/* Masters may have been added or removed. */
 void member_exchange_look(struct core *core)
 {
     uint32_t vacant = 0;
@@ -48,7 +47,8 @@ void member_exchange_tick(struct core *core)
         if (members_take_due(m, slot, now)) member_exchange_send(core, slot);
     }
     uint32_t gone = members_gone(m, now);
-    /* Without --api-of, only this master's own address is known. */
+    /* Without --api-of, this master knows only its own API address, so the mask of member slots would not match the
+     * list of addresses. */
     if (core->options.api_count == m->count) controllers_set_masters_gone(core->controllers, gone);
 }
 

@@ -18,7 +18,8 @@ static void request_finish(struct member_request *r, int status)
     r->done(r);
 }
 
-/* Worth another try: there is no leader now, or the last change is not complete. */
+/* Returns whether the request is worth retrying, because there is currently no leader or the previous change is
+ * incomplete. */
 static bool request_is_early(int status)
 {
     return status == E_NOTLEADER || status == E_BUSY || status == E_LOCKED || status == E_UNKNOWN;
@@ -35,10 +36,11 @@ static void request_answered(struct member_request *r, int status)
 
 /* --- The leader --- */
 
-/* One change, for a request of this master or of another one. */
+/* A change that the leader is making for a request from itself or from another master. */
 struct member_change {
     struct core *core;
-    uint64_t sequence, from; /* from 0: of this master */
+    /* The request's sequence number, and the slot of the master that sent it, or 0 if it is local. */
+    uint64_t sequence, from;
     uint64_t member;
 };
 
@@ -94,13 +96,14 @@ static void change_make(struct core *core, const struct member_request *r, uint6
     int rc = r->verb == MEMBER_REPLACE
                  ? quorum_replace(core->quorum, r->named, now, &c->member, change_done, c, &err)
                  : quorum_change_members(core->quorum, &change, &c->member, change_done, c, &err);
-    if (rc == E_LOCKED) quorum_resign(core->quorum); /* the next leader makes the change */
+    /* The change affects the leader itself, so the next leader must make it. */
+    if (rc == E_LOCKED) quorum_resign(core->quorum);
     if (!rc) return;
     change_answer(c, rc, err.text);
     mem_free(c);
 }
 
-/* --- The master that was asked --- */
+/* --- The master that received the request --- */
 
 static void request_try(struct member_request *r)
 {
@@ -144,7 +147,7 @@ void member_requests_tick(struct core *core)
             if (r->asked) error_set(&r->err, E_TIMEOUT, "no leader has answered; try again");
             request_finish(r, E_TIMEOUT);
         }
-        return; /* the list may have changed */
+        return; /* Handle only one request per tick, because the list may have changed. */
     }
 }
 

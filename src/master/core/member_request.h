@@ -1,6 +1,6 @@
-/* A change of the masters that an administrator asks for, at any master. The leader makes it; another master
- * sends the request on, and repeats it while there is no leader or the last change is not complete. All
- * changes may be repeated, so a lost answer does no harm. Core's thread. */
+/* A membership change that an administrator has requested through any master. The leader makes the change. Any other
+ * master forwards the request, and retries while there is no leader or the previous change is incomplete. All changes
+ * are idempotent, so a lost response does no harm. Everything here runs on the core thread. */
 #ifndef LOGSHIP_MASTER_CORE_MEMBER_REQUEST_H
 #define LOGSHIP_MASTER_CORE_MEMBER_REQUEST_H
 
@@ -17,18 +17,19 @@ enum member_verb { MEMBER_REPLACE = 1, MEMBER_ADD, MEMBER_REMOVE, MEMBER_MOVE };
 
 struct member_request {
     enum member_verb verb;
-    uint64_t named; /* id of the master; 0: none */
-    char *address;  /* of a new master, or the new one of a master; else NULL */
+    uint64_t named; /* The ID of the master to change, or 0 if the request names none. */
+    /* The address of the master to add, or the new address of the master to move. It is NULL for other changes. */
+    char *address;
     void (*done)(struct member_request *r);
-    /* The outcome. 0: committed. member: id of the master that is new, or that has changed. */
+    /* The result. `status` is 0 if the change was committed, and `member` is the ID of the new or changed master. */
     int status;
     uint64_t member;
     struct error err;
-    /* of member_request.c */
+    /* The remaining fields are private to member_request.c. */
     struct core *core;
     struct list link;
     uint64_t sequence, deadline_ms, retry_ms;
-    bool asked; /* the answer is awaited */
+    bool asked; /* The request has been sent and is waiting for the leader's response. */
 };
 
 void member_request_start(struct core *core, struct member_request *r);

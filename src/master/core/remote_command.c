@@ -1,14 +1,13 @@
-/* Commands that another master sent to this one as the leader: decide them and send back the
- * outcome.
+/* Handles commands that other masters forward to this one as the leader: it decides them and sends back the results.
  *
- * The other master sends a command again if it gets no answer, so copies may arrive after the
- * answer. The state machine remembers requests that were executed. A refused request must not be
- * executed by a late copy either. So a command names the term it was sent in, only the leader of
- * that term takes it, and within a term all copies get the answer of the first.
+ * The forwarding master resends a command if it gets no response, so duplicates may arrive even after the response was
+ * sent. The state machine remembers the requests that it has executed, but a late duplicate of a rejected request must
+ * not be executed either. Each command therefore carries the term in which it was sent, only the leader of that term
+ * accepts it, and within a term all duplicates get the result of the first copy.
  *
- * An outcome that did not go through the log (a refusal, or nothing to change) was decided on this
- * master's state. If the master was deposed without knowing it, that state is old. So such an
- * outcome counts only after a read point, which proves that this master still led. */
+ * A result that did not go through the log (a rejection, or a write that changes nothing) was decided against this
+ * master's state. That state is stale if the master has been deposed without knowing it. Such a result is therefore
+ * sent only after a linearizable read has proved that this master was still the leader. */
 #include "master/core/core_internal.h"
 
 #include "actors/objects/command/review.h"
@@ -16,16 +15,19 @@
 #include "base/trace.h"
 #include "proto/record/record.h"
 
-enum { REFUSED_MAX = 4096 }; /* refusals that are kept for a term */
+/* The maximum number of rejections that are remembered within a term. */
+enum { REFUSED_MAX = 4096 };
 
 struct remote_command {
-    struct list link; /* in remote_refused, if refused */
+    /* Links the command into the gate's remote_refused list if `refused` is set. */
+    struct list link;
     struct core *core;
     uint64_t from, sequence, term;
     struct request_id request;
-    struct command *command; /* that the actor system has; NULL: it has answered */
+    /* The command while the actor system is processing it, or NULL once it has a result. */
+    struct command *command;
     bool refused;
-    struct buf result; /* encoded */
+    struct buf result; /* The encoded result. */
 };
 
 bool result_is_undecided(const struct result *r)
@@ -60,7 +62,8 @@ static void remote_command_reply(struct core *core, const struct remote_command 
     core->answered_peer = true;
 }
 
-/* Webhooks may take longer than the other master waits for a leader. */
+/* Returns whether the command is waiting for admission webhooks. The forwarding master must be notified of that,
+ * because webhooks may take longer than it would wait for the leader. */
 static bool remote_command_is_reviewed(const struct remote_command *e)
 {
     return e->command && e->command->review && e->command->review->ticket.number;
@@ -136,7 +139,8 @@ static void remote_command_begin(struct core *core, struct remote_command *e, st
             remote_command_reply(core, first);
         else if (remote_command_is_reviewed(first))
             remote_command_tell(core, first, "reviewed");
-        remote_command_free(e); /* if the first copy is still running, its answer is for all */
+        /* If the first copy is still running, its response also serves this duplicate. */
+        remote_command_free(e);
         command_free(c);
         return;
     }

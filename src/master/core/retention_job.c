@@ -1,6 +1,7 @@
-/* --keep-past (history/retention). The leader looks at its log once a second and writes down what is due. Every master
- * carries out the last drop that the log holds, whatever its own option says: at once, and after a start or a failure
- * again. Expired Events and Leases are an erasure, which erasure_job.c carries out. */
+/* Enforces --keep-past (history/retention). Once a second, the leader checks its log and commits a decision to drop any
+ * history that is due. Every master applies the last committed drop regardless of its own --keep-past value:
+ * immediately, and again after a restart or a failure. Expired Events and Leases are removed by an erasure instead,
+ * which erasure_job.c applies. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
@@ -14,7 +15,8 @@ enum {
     RETRY_MS = 5000,
     LOW_PAUSE_LOOKS = 10,
     FULL_RETRY_MS = 60 * 1000,
-    DIFFER_MS = 30 * 1000, /* masters are restarted with another option one after the other */
+    /* How long masters may disagree on --keep-past before it is reported, to allow for a rolling restart. */
+    DIFFER_MS = 30 * 1000,
 };
 
 struct retention_job {
@@ -26,19 +28,25 @@ struct retention_job {
     uint64_t due_ms, differs_since_ms;
     int status;
     struct error err;
-    /* Carrying out. */
-    uint64_t done; /* the revision of the last PastDropped that these files have had */
+
+    /* --- Applying a committed drop --- */
+    /* The revision of the last PastDropped event that has been applied to this master's files. */
+    uint64_t done;
     struct past_drop drop;
     struct buf erasures;
-    bool lacked_room;     /* at the last try */
-    uint64_t free_then;   /* bytes of the disk, before that try */
-    uint64_t full_due_ms; /* when it is tried again even if no more are free */
-    /* Deciding. */
+    bool lacked_room;   /* The last attempt failed for lack of disk space. */
+    uint64_t free_then; /* The free disk space in bytes before the last attempt. */
+    /* When to retry after a full disk, even if no space has been freed. */
+    uint64_t full_due_ms;
+
+    /* --- Planning a drop on the leader --- */
     struct retention_input input;
-    uint64_t last_drop;            /* the world's, when the look began */
-    uint64_t began_ms, low_due_ms; /* looks at a disk that is nearly full take long */
-    uint64_t overtake_due_ms;      /* see retention_input.pauses */
-    struct doc *planned;           /* a drop */
+    uint64_t last_drop; /* The revision of the world's last drop when planning began. */
+    /* When planning began, and the earliest time for the next plan for a nearly full disk, which is slow to compute. */
+    uint64_t began_ms, low_due_ms;
+    /* Until this time, retention_input.pauses is set for a drop that is stuck. */
+    uint64_t overtake_due_ms;
+    struct doc *planned; /* The body of the planned PastDropped event, or NULL. */
     struct expiry_plan expiry;
     uint64_t expiry_from, expiry_due_ms;
 };
@@ -48,14 +56,16 @@ struct retention_job *retention_job_new(struct core *core)
     struct retention_job *job = mem_new(struct retention_job);
     job->core = core;
     job->differs_since_ms = core_now_ms(core);
+    /* Fall back to the default. The command line has already rejected an invalid value. */
     if (keep_policy_parse(core->options.keep_past, &job->policy, NULL))
-        keep_policy_parse(NULL, &job->policy, NULL); /* the command line has refused it */
+        keep_policy_parse(NULL, &job->policy, NULL);
     memcpy(core->members.own.keep_past, job->policy.text, sizeof job->policy.text);
     return job;
 }
 
-/* With --keep-past, the log takes the format for drops as soon as all masters know it. At the first drop one of them
- * may be down, and a leader that has started since cannot know which build that one runs. */
+/* With --keep-past, the log is raised to the format for drops as soon as all masters support it, rather than at the
+ * first drop. By the first drop a master may be down, and a leader that has started since then cannot know which
+ * version that master runs. */
 uint64_t retention_job_limit_level(const struct retention_job *job, uint64_t known)
 {
     return known == feature_level(FEATURE_DROPS) && !job->policy.text[0] ? known - 1 : known;
@@ -79,15 +89,14 @@ static void job_end(struct retention_job *job)
             ? core_advice_for_lost_data(core)
             : (struct advice){.id = job->status == E_FULL ? ADVICE_ROOM_FOR_DROP
                                                           : ADVICE_REPAIR_FILES};
-    if (!job->status)
-        health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST);
-    else if (job->status != E_BUSY &&
-             job->status != E_GONE) /* these pass: the log has changed meanwhile */
+    if (!job->status) health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST);
+    /* These errors are transient: the log has changed in the meantime. */
+    else if (job->status != E_BUSY && job->status != E_GONE)
         health_problem_set(&core->health_problems, HEALTH_KEEP_PAST, HEALTH_NOTICE, &advice,
                            "it cannot drop its old past: %s", job->err.text);
 }
 
-/* --- carrying out --- */
+/* --- applying a drop --- */
 
 static void drop_work(struct bulk_job *bulk)
 {
@@ -102,7 +111,8 @@ static void drop_done(struct bulk_job *bulk, int ran)
     job->core->rewrites_files = false;
     buf_free(&job->erasures);
     if (ran) return;
-    if (job->status == DROP_BASE_LOST) { /* later drops must go on */
+    if (job->status == DROP_BASE_LOST) {
+        /* Report the loss, but count the drop as done, so that later drops can proceed. */
         const struct advice lost = core_advice_for_lost_data(job->core);
         health_problem_set(&job->core->health_problems, HEALTH_LOST_PAST, HEALTH_NOTICE,
                            ADVICE(ADVICE_PUT_KEYFRAME_BACK, .then = &lost), "%s", job->err.text);
@@ -116,7 +126,7 @@ static void drop_done(struct bulk_job *bulk, int ran)
     job_end(job);
 }
 
-/* A segment for each drop: most of them then go as whole files. */
+/* Starts a new segment at every drop, so that most later drops can delete whole segment files. */
 static int drop_roll(struct disk_job *roll, struct store *s)
 {
     return store_roll(s, &container_of(roll, struct retention_job, roll)->err);
@@ -132,7 +142,8 @@ static void drop_rolled(struct disk_job *roll, int status)
         job_submit(job, drop_work, drop_done);
 }
 
-/* A try without room fills the disk for a moment, and clients are refused meanwhile. */
+/* Returns whether to postpone retrying a drop that failed for lack of space. Each failed attempt fills the disk
+ * briefly, and client writes are rejected during that time. */
 static bool truncation_lacks_space(const struct retention_job *job, uint64_t free_bytes)
 {
     enum { GAIN = 256 << 10 };
@@ -153,7 +164,7 @@ static void drop_begin(struct retention_job *job)
     }
     job->free_then = free_bytes;
     if (!past_drop_read(doc_root(w->drop.body), &job->drop)) {
-        job->done = w->drop.revision; /* no leader writes such a one */
+        job->done = w->drop.revision; /* Skip a malformed drop, which no leader ever writes. */
         return;
     }
     job->drop.decided = w->drop.revision;
@@ -163,10 +174,11 @@ static void drop_begin(struct retention_job *job)
     core->options.disk->submit(core->options.disk, &job->roll);
 }
 
-/* --- deciding --- */
+/* --- planning a drop --- */
 
-/* One master with a mistyped option must not cost the cluster its past. A master that this one has never heard is
- * passed over, or the log would grow while it is away. NULL: all agree. */
+/* Returns the name of a master that is not known to have the same --keep-past, or NULL if all agree. One master with a
+ * mistyped option must not destroy the cluster's history. A disconnected master that this one has never heard from is
+ * ignored, or the log would keep growing while it is down. */
 static const char *who_differs(struct retention_job *job, unsigned *agreeing)
 {
     struct core *core = job->core;
@@ -181,7 +193,7 @@ static const char *who_differs(struct retention_job *job, unsigned *agreeing)
     return NULL;
 }
 
-/* A master that this one has not heard since its start, or NULL. */
+/* Returns the name of a master from which this one has received no status since it started, or NULL. */
 static const char *who_is_unheard(struct core *core)
 {
     for (uint64_t slot = 1; slot <= core->members.count; slot++) {
@@ -217,7 +229,7 @@ static bool masters_agree(struct retention_job *job)
     return !other && known && agreeing >= members_majority(&core->members);
 }
 
-/* The CRD that `key` names by its singular or short name instead of its plural, or NULL. */
+/* Returns the CRD that `key` names by its singular or short name instead of its plural, or NULL. */
 static const struct actor *definition_meant(struct world *w, const char *key)
 {
     const char *dot = strchr(key, '.');
@@ -233,7 +245,8 @@ static const struct actor *definition_meant(struct world *w, const char *key)
     return NULL;
 }
 
-/* This does not stop drops: the definition may have been deleted, or may be installed later. */
+/* Reports the custom resources in --keep-past that have no CRD. They do not block drops, because the CRD may have been
+ * deleted or may be installed later. */
 static void report_unknown_kinds(struct retention_job *job)
 {
     struct core *core = job->core;
@@ -252,7 +265,8 @@ static void report_unknown_kinds(struct retention_job *job)
                              buf_str(&lines));
 }
 
-/* The option is read before any definition is known. A rule with a wrong name would keep nothing. */
+/* Returns false if a rule names a custom resource by its singular or short name. Such a rule would keep nothing, and
+ * the mistake cannot be caught at startup, because the option is parsed before any CRD is known. */
 static bool kinds_are_named_right(struct retention_job *job)
 {
     struct core *core = job->core;
@@ -270,7 +284,8 @@ static bool kinds_are_named_right(struct retention_job *job)
     return true;
 }
 
-/* The last drop has left out changes that are younger than their age. */
+/* Reports a health problem if the size limit made the last drop discard changes that were younger than their configured
+ * age. */
 static void check_kept_have_room(struct retention_job *job)
 {
     struct core *core = job->core;
@@ -296,8 +311,9 @@ static void plan_end(struct retention_job *job, bool recorded)
     expiry_plan_free(&job->expiry);
     doc_unref(job->planned);
     job->planned = NULL;
+    /* Keep the health problem, and let the stuck drop be retried. */
     if (job->input.stuck)
-        job->running = false; /* the concern stays, and the drop is tried again */
+        job->running = false;
     else
         job_end(job);
 }
@@ -306,7 +322,7 @@ static void plan_recorded(struct command *c, const struct result *r)
 {
     struct retention_job *job = c->data;
     plan_end(job, c->op == COMMAND_ERASE && r->http < 400);
-    if (r->http < 400) job->due_ms = 0; /* it is carried out at once */
+    if (r->http < 400) job->due_ms = 0; /* Apply the committed drop without delay. */
 }
 
 static void plan_send(struct retention_job *job)
@@ -318,7 +334,8 @@ static void plan_send(struct retention_job *job)
     c->body = doc_ref(job->planned ? job->planned : job->expiry.body);
     c->done = plan_recorded;
     c->data = job;
-    /* Deciding the same drop by a new policy is no attempt to overtake it, so no pause follows. */
+    /* Deciding the same drop again under a new policy is not an attempt to supersede the stuck drop, so it starts no
+     * pause. */
     if (job->input.stuck && strcmp(job->drop.policy, job->policy.text) == 0)
         job->overtake_due_ms = core_now_ms(core) + FULL_RETRY_MS;
     system_set_supported_level(core->system, members_supported_level(&core->members));
@@ -334,7 +351,7 @@ static void plan_work(struct bulk_job *bulk)
         job->status = expiry_plan(&job->expiry, s, &job->err);
 }
 
-/* Another leader may have dropped more meanwhile. */
+/* The plan is discarded if another leader has committed a drop in the meantime. */
 static void plan_done(struct bulk_job *bulk, int ran)
 {
     struct retention_job *job = container_of(bulk, struct retention_job, bulk);
@@ -378,8 +395,8 @@ static void plan_begin(struct retention_job *job)
     job_submit(job, plan_work, plan_done);
 }
 
-/* Nothing is dropped by a clock or a state that other masters doubt. The leader can have folded an entry
- * before it is on its own disk. */
+/* No drop is planned while this master's clock or state disagrees with the other masters. The job also waits for the
+ * local log, because the leader can fold an entry before that entry is on its own disk. */
 void retention_job_tick(struct retention_job *job)
 {
     struct core *core = job->core;

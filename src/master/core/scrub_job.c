@@ -1,5 +1,5 @@
-/* Scrubs old data continuously at a limited speed: one step on a bulk thread, then a pause that
- * depends on how many bytes the step read. */
+/* Continuously checks old data for damage at a limited rate. Each step runs on a bulk thread, and is followed by a
+ * pause in proportion to the bytes that it read. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
@@ -15,7 +15,7 @@ struct scrub_job {
     struct scrub *scrub;
     bool running;
     uint64_t due_ms, bytes;
-    struct scrub_report report; /* the core's copy, as of the last step */
+    struct scrub_report report; /* The core thread's copy of the report, as of the last step. */
 };
 
 static void scrub_job_work(struct bulk_job *bulk)

@@ -1,5 +1,5 @@
-/* What nodes use of CPU and memory, for this master's clients. Only the leader gets the reports of the
- * nodes; another master asks it, for some nodes at a time, so that no message is long. */
+/* Fetches the CPU and memory usage of nodes for this master's clients. Only the leader receives usage reports from
+ * nodes, so any other master queries the leader, for a limited number of nodes at a time to keep messages small. */
 #include "master/core/core_internal.h"
 
 #include "base/mem.h"
@@ -8,15 +8,16 @@
 #define QUESTION "usage of"
 #define ANSWER   "usage"
 
-enum { NODES_MAX = 100, TIMEOUT_MS = 3000 }; /* nodes in one question */
+/* NODES_MAX is the maximum number of nodes in one message to the leader. */
+enum { NODES_MAX = 100, TIMEOUT_MS = 3000 };
 
 struct usage_request {
-    struct list link; /* in usage_requests */
+    struct list link; /* Links the request into the gate's usage_requests list. */
     struct inbox_task task;
     struct core *core;
     struct usage_query *query;
     uint64_t sequence, deadline_ms;
-    size_t known; /* nodes whose reports are there */
+    size_t known; /* The number of nodes for which the leader has already responded. */
 };
 
 static void on_home(struct inbox_task *n)
@@ -40,7 +41,7 @@ static struct usage_report *report_of(struct core *core, istr node)
     return usage_table_get(system_usage(core->system), node, core_now_ms(core));
 }
 
-/* --- the master that asks --- */
+/* --- the requesting master --- */
 
 static void request_ask(struct usage_request *u)
 {
@@ -114,7 +115,7 @@ static void request_answered(struct usage_request *u, struct mp reports)
 
 /* --- the leader --- */
 
-/* An empty list says that this master does not lead. */
+/* Sends the usage reports of the requested nodes. An empty list means that this master is not the leader. */
 static void answer(struct core *core, uint64_t from, struct mp sequence, struct mp nodes)
 {
     bool leads = system_leads(core->system);

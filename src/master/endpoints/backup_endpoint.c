@@ -1,9 +1,9 @@
-/* GET /logship/backup: the cluster as it is now, with its log, as a stream of frames
- * (backup/backup_reader.h), for `logship backup --server`. Parameter: since, a revision or a time.
- * Only for clients that may read everything.
+/* GET /logship/backup streams the current state of the cluster and its log as a sequence of frames
+ * (history/backup/backup_reader.h), for `logship backup --server`. The parameter `since` is a revision or a time. The
+ * client must have permission to read everything.
  *
- * It holds every write that was acknowledged before the request, and no master waits for it: the log
- * is read on libuv's pool, and only as fast as the client takes it. */
+ * The backup contains every write that was acknowledged before the request. It never blocks a master: the log is read
+ * on libuv's thread pool, and only as fast as the client receives it. */
 #include "master/endpoints/endpoints.h"
 
 #include "api/auth/viewer.h"
@@ -18,14 +18,14 @@
 
 enum { BACKUP_AHEAD_BYTES = 1 << 20 };
 
-/* One client that gets a backup. */
+/* The state of one backup download. */
 struct backup_request {
     struct gate_query query;
     uv_work_t work;
     const struct endpoints *edge;
-    struct http_exchange *x; /* NULL: the client has disconnected */
-    bool busy;               /* the core or the pool is at work, and uses this */
-    bool begun;              /* the answer has */
+    struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
+    bool busy;  /* The core or the thread pool is using this request, so it must not be freed. */
+    bool begun; /* The response headers have been sent. */
     char *since;
     struct backup_info info;
     struct backup_reader *reader;
@@ -54,16 +54,16 @@ static void backup_over(struct backup_request *r)
 {
     struct http_exchange *x = r->x;
     http_set_data(x, NULL, NULL);
-    if (r->status == E_NOTFOUND)
-        http_stream_end(x);
+    if (r->status == E_NOTFOUND) http_stream_end(x);
+    /* Abort, so that the client notices that the response is incomplete. */
     else if (r->begun)
-        http_abort(x); /* an incomplete answer, which the client notices */
+        http_abort(x);
     else
         plain_path_refuse(x, r->status == E_INVALID ? 400 : 500, r->err.text);
     backup_free(r);
 }
 
-/* On the pool. */
+/* Reads the next frame. It runs on libuv's thread pool. */
 static void backup_work(uv_work_t *work)
 {
     struct backup_request *r = container_of(work, struct backup_request, work);
@@ -116,7 +116,8 @@ static void backup_read_on(struct backup_request *r)
     uv_queue_work(r->edge->loop, &r->work, backup_work, backup_work_done);
 }
 
-/* All that was acknowledged is in the state now, so the backup ends here. */
+/* Runs on the core thread in a linearizable read. The state includes every acknowledged write at this point, so the
+ * backup ends at its revision. */
 static void backup_on_core(struct gate_query *query, struct system *system)
 {
     struct backup_request *r = container_of(query, struct backup_request, query);

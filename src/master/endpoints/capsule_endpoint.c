@@ -1,7 +1,9 @@
-/* GET /logship/past/capsule: one namespace over some time (capsule/capsule.h), as far as the client may list it now.
- * Parameters: namespace, since, until, secretNames. It is not masked: `logship capsule` does that.
+/* GET /logship/past/capsule returns a capsule, a file with the history of one namespace over a period
+ * (history/sandbox/capsule/capsule.h). It contains only the kinds that the client currently has permission to list. The
+ * parameters are namespace, since, until and secretNames. The server does not mask personal data; `logship capsule`
+ * does that.
  *
- * It is made on libuv's pool, of a replayed state, so a master makes only a few at a time. */
+ * Building a capsule replays a state on libuv's thread pool, so a master builds only a few at a time. */
 #include "master/endpoints/endpoints.h"
 
 #include "api/auth/viewer.h"
@@ -19,8 +21,8 @@ static atomic_uint capsules_under_way;
 struct capsule_request {
     uv_work_t work;
     struct store *store;
-    struct http_exchange *x; /* NULL: the client has disconnected */
-    atomic_bool gone;        /* the same, for the pool */
+    struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
+    atomic_bool gone;        /* Tells the thread pool that the client has disconnected. */
     char *ns, *since, *until;
     bool *may_list;
     struct extract_options options;
@@ -48,7 +50,7 @@ static void capsule_client_gone(struct http_exchange *x, void *data)
     atomic_store(&r->gone, true);
 }
 
-/* On the pool. */
+/* Builds the capsule. It runs on libuv's thread pool. */
 static void capsule_work(uv_work_t *work)
 {
     struct capsule_request *r = container_of(work, struct capsule_request, work);
@@ -77,7 +79,8 @@ static void capsule_work_done(uv_work_t *work, int canceled)
     capsule_request_free(r);
 }
 
-/* The roles belong to this thread. False: the client may list nothing in the namespace. */
+/* Records up front which kinds the client may list, because only this edge thread may read the RBAC roles. Returns
+ * false if the client may list nothing in the namespace. */
 static bool capsule_note_permissions(struct capsule_request *r, const struct viewer *viewer)
 {
     bool any = false;
@@ -93,7 +96,8 @@ static bool capsule_note_permissions(struct capsule_request *r, const struct vie
     return any;
 }
 
-/* NULL: it is fine. */
+/* Validates and authorizes the request. Returns NULL if it is acceptable; otherwise returns the error message and sets
+ * *code to the HTTP status. */
 static const char *capsule_refusal(struct capsule_request *r, struct request *request, int *code)
 {
     const char *why = NULL;

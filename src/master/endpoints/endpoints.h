@@ -1,5 +1,5 @@
-/* The paths of /logship that only a master can answer (api/plain_paths.c), a file for each. Handlers run on
- * the thread of an edge. */
+/* The handlers for the paths under /logship that only a master can serve (api/plain_paths.c). Each handler has its own
+ * file, and runs on an edge thread. */
 #ifndef LOGSHIP_MASTER_ENDPOINTS_ENDPOINTS_H
 #define LOGSHIP_MASTER_ENDPOINTS_ENDPOINTS_H
 
@@ -8,18 +8,19 @@
 
 struct viewer;
 
-/* What they work with; one for each edge. */
+/* The context that the handlers need. Each edge has its own instance. */
 struct endpoints {
     struct core *core;
     struct store *store;
     struct past_thread *past;
     uv_loop_t *loop;
     struct inbox *home;
-    struct gate *gate;          /* the core's, and its clock */
-    struct keyring *keyring;    /* for master/keys and master/join, which have handlers, too */
-    struct rate_limit *joining; /* how many machines may ask to join */
+    struct gate *gate; /* The gate to the core, which also provides the corrected clock. */
+    /* The master's keys, for the handlers in master/keys and master/join. */
+    struct keyring *keyring;
+    struct rate_limit *joining; /* Limits the rate of join requests. */
 };
-/* Lets an instance of the API use them. `e` has to stay. */
+/* Registers the handlers in the options of an API server. `e` must outlive that server. */
 void endpoints_attach(struct endpoints *e, struct api_options *options);
 
 static inline const struct endpoints *endpoints_of(const struct request *r)
@@ -30,13 +31,14 @@ static inline const struct endpoints *endpoints_of(const struct request *r)
 request_handler backup_endpoint_serve, erase_endpoint_serve, head_endpoint_serve,
     log_endpoint_serve, masters_endpoint_serve, past_endpoint_serve, timeline_endpoint_serve;
 request_handler capsule_endpoint_serve;
-/* /logship/log without an API around it. Takes over the viewer. */
+/* Serves /logship/log on a bare HTTP exchange, without an API server. Takes ownership of `viewer`. */
 void log_endpoint_stream(const struct endpoints *e, struct http_exchange *x, struct viewer *viewer);
 
-/* A parameter that is not known is refused, since its answer would be taken for what was asked; those that
- * clients add to every request are ignored. `known`: the names, each between spaces. False: answered, with 400. */
+/* Returns whether all query parameters are known. If one is not, it responds with 400, because the client would
+ * otherwise assume that the parameter had been applied. The parameters that clients add to every request are ignored.
+ * `known` lists the names, each with a space before and after it. */
 bool params_are_known(struct http_exchange *x, const char *known);
-/* A copy of the text; NULL: it is absent. */
+/* Returns a copy of a query parameter's value, or NULL if it is absent. The caller frees the result with mem_free. */
 char *params_text(struct http_exchange *x, const char *name);
 
 #endif

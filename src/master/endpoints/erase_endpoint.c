@@ -1,10 +1,10 @@
-/* POST /logship/past/erase: erases old values of an object for good (history/erasure). Parameters: resource,
- * namespace, name, field (may be repeated), until (a moment), dryRun. The answer says what was erased, and by
- * which revision it is recorded. Each master then carries it out on its files: /logship/status has the
- * revision up to which it has done so.
+/* POST /logship/past/erase permanently erases old values of an object (history/erasure). The parameters are resource,
+ * namespace, name, field (repeatable), until (a point in time) and dryRun. The response lists what was erased and the
+ * revision that records the erasure. Each master then applies the erasure to its own files, and /logship/status shows
+ * the revision up to which it has done so.
  *
- * Only for clients with the verb `post` on this path. The log is read on the
- * thread of history/query/past_thread.h. */
+ * The client needs the RBAC verb `post` on this path. The log is read on the history thread
+ * (history/query/past_thread.h). */
 #include "master/endpoints/endpoints.h"
 
 #include "api/auth/caller.h"
@@ -19,7 +19,7 @@
 
 enum { VERSIONS_SHOWN = 1000, FIELDS_MAX = 32 };
 
-/* One request, on its way to the other thread and back. */
+/* One erase request, which is passed to the history thread and back. */
 struct erasing {
     struct past_task task;
     struct inbox_task back;
@@ -61,7 +61,7 @@ static int refusal_code(int status)
     }
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 static void erasing_answer(struct request *r, uint64_t revision)
 {
@@ -126,7 +126,8 @@ static uint64_t erased_here(const struct gate_status *s)
     return 0;
 }
 
-/* The files must have had all earlier erasures, since this one names the entries as these have left them. */
+/* All earlier erasures must already have been applied to this master's files, because the new erasure describes the log
+ * entries in the form in which those erasures left them. */
 static void erasing_begin(struct request *r, struct fetch *f)
 {
     struct erasing *e = r->state;
@@ -150,7 +151,8 @@ static void erasing_begin(struct request *r, struct fetch *f)
     request_unref(r);
 }
 
-/* data["nginx.conf"], as the answers about changes have it, is data.nginx.conf here. */
+/* Converts a field path from the notation in history responses, such as data["nginx.conf"], to the dotted form that
+ * erasures use, such as data.nginx.conf. */
 static void put_path(struct str name, struct buf *out)
 {
     buf_puts(out, "");
@@ -192,7 +194,8 @@ static bool read_fields(struct request *r, struct erasing *e)
     return true;
 }
 
-/* Custom objects cannot be read without their definitions, and the fold fills in fields of jobs. */
+/* Returns why the request is invalid for this kind, or NULL. Old versions of CRDs are needed to read old custom
+ * resources, and single fields of a Job cannot be erased because the fold fills in fields of Jobs. */
 static const char *kind_mistake(const struct erasing *e)
 {
     const struct kind *kind = e->plan.kind;

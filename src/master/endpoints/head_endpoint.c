@@ -1,9 +1,10 @@
-/* GET /logship/head: the head of the hash chain (history/verify/head.h), to be signed and kept elsewhere by
- * `logship verify --sign`. With ?entry=N the head as it was at that entry, to compare it with a kept one:
- * 404 if the log ends before it, 410 if it begins after it. A right of its own: who knows the rest of an entry
- * can check guesses about it.
+/* GET /logship/head returns the head of the log's hash chain (history/verify/head.h), which `logship verify --sign`
+ * signs so that it can be stored elsewhere. With ?entry=N, it returns the head as of that entry, for comparison with a
+ * stored one. The response is 404 if the log ends before that entry, and 410 if it starts after it. The path needs a
+ * separate permission, because someone who knows the rest of an entry could use the hash to test guesses about it.
  *
- * It is that of the last entry that is committed and on this master's disk. The log is read on libuv's pool. */
+ * By default, the head is that of the last entry that is both committed and on this master's disk. The log is read on
+ * libuv's thread pool. */
 #include "master/endpoints/endpoints.h"
 
 #include "base/mem.h"
@@ -17,9 +18,9 @@ struct head_request {
     struct gate_query query;
     uv_work_t work;
     const struct endpoints *edge;
-    struct http_exchange *x; /* NULL: the client has disconnected */
-    uint64_t entry;          /* 0: the last one */
-    uint64_t last;           /* that this master has applied */
+    struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
+    uint64_t entry;          /* The index of the requested entry, or 0 for the last one. */
+    uint64_t last;           /* The index of the last entry that this master has applied. */
     struct chain_head head;
     int status;
     struct error err;
@@ -54,7 +55,8 @@ static void head_answer(struct head_request *r)
     mem_free(r);
 }
 
-/* On the pool. What a quorum has can be on its way to this master's own disk. */
+/* Runs on libuv's thread pool. An entry that the quorum has committed may not have reached this master's own disk
+ * yet. */
 static void head_work(uv_work_t *work)
 {
     struct head_request *r = container_of(work, struct head_request, work);

@@ -1,6 +1,6 @@
-/* GET /logship/log: streams the events of this master's log, one a line, for `logship log
- * --server`. Parameters: since, until (revisions or times), kind, name, namespace, user, request, output
- * (json or text), follow. Clients see only events of objects that they may list now. */
+/* GET /logship/log streams the events in this master's log, one per line, for `logship log --server`. The parameters
+ * are since and until (revisions or times), kind, name, namespace, user, request, output (json or text) and follow. A
+ * client sees only the events of objects that it currently has permission to list. */
 #include "master/endpoints/endpoints.h"
 
 #include "api/auth/viewer.h"
@@ -15,17 +15,21 @@
 #include <uv.h>
 
 enum { LOG_AHEAD_BYTES = 256 * 1024, LOG_FOLLOW_MS = 100, LOG_ENTRIES_A_TURN = 64 };
-enum { LOG_TURN_NS = 5 * 1000 * 1000 }; /* then others of this thread have their turn */
+/* After this time, a reader yields to other work on the edge thread. */
+enum { LOG_TURN_NS = 5 * 1000 * 1000 };
 
-/* One client that reads the log. */
+/* The state of one client that is streaming the log. */
 struct log_reading {
     uv_timer_t timer;
     const struct endpoints *edge;
-    struct http_exchange *x; /* NULL: the client has disconnected */
+    struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
     struct event_filter filter;
-    struct viewer *viewer; /* what the client may read */
+    /* The client's read permissions, or NULL if it may read everything. */
+    struct viewer *viewer;
     struct caller_finder callers;
-    struct kept_past kept; /* open while its changes are sent, before those of the log */
+    /* The changes that --keep-past has preserved from before the start of the log. It is open while they are being
+     * sent, which happens before the log itself is sent. */
+    struct kept_past kept;
     uint64_t index;
     uint64_t turn_end_ns;
     bool json, follow;
@@ -69,8 +73,8 @@ static int reading_fill_kept(struct log_reading *r)
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-/* Puts the events of a limited number of committed entries into `lines`. E_NOTFOUND: there are no
- * more now. */
+/* Appends the events of a limited number of committed entries to r->lines. Returns E_NOTFOUND if there are currently no
+ * more entries. */
 static int reading_fill(struct log_reading *r)
 {
     struct store_cursor *cursor;
@@ -82,7 +86,8 @@ static int reading_fill(struct log_reading *r)
     if (rc) return rc;
     uint64_t committed = store_committed_get(r->edge->store);
     for (int n = 0; !rc && n < LOG_ENTRIES_A_TURN && r->index <= committed; n++) {
-        if (n && uv_hrtime() > r->turn_end_ns) break; /* an entry may hold thousands of events */
+        /* Check the time, because one entry may hold thousands of events. */
+        if (n && uv_hrtime() > r->turn_end_ns) break;
         struct record record;
         rc = undamaged_next(cursor, &record, reading_left_out, r, &err);
         if (rc) break;
@@ -107,8 +112,8 @@ static void reading_drained(struct http_exchange *x)
     reading_pump(http_data(x));
 }
 
-/* A long log may hold little or nothing that this client wants or may see, so a full buffer alone
- * would not end the turn. */
+/* Sends events until the client's send queue is full or the time slice ends. The time limit is needed because a long
+ * log may contain few events that the client wants or may see, so the queue might never fill. */
 static void reading_pump(struct log_reading *r)
 {
     int rc = 0;
@@ -128,8 +133,10 @@ static void reading_pump(struct log_reading *r)
         uv_timer_start(&r->timer, reading_timer, LOG_FOLLOW_MS, 0);
     else if (rc == E_NOTFOUND)
         http_stream_end(r->x);
+    /* The log is damaged or the roles are not loaded. Abort, so that the client notices that the response is
+     * incomplete. */
     else
-        http_abort(r->x); /* damage, or no roles: an incomplete answer, which the client notices */
+        http_abort(r->x);
 }
 
 static void reading_free(uv_handle_t *timer)
@@ -178,14 +185,15 @@ static int reading_begin(struct log_reading *r, bool none, struct error *err)
     return rc;
 }
 
-/* Reads since and until. False: they are wrong, and the error was sent. */
+/* Parses the since, until and request parameters, and finds where to start reading. Returns false if that fails, after
+ * sending the error response. */
 static bool reading_bounds(struct log_reading *r)
 {
     struct error err = {0};
     r->index = store_bounds(r->edge->store).first_index;
     int rc = param_moment(r, "since", MOMENT_BEGIN, &r->filter.since, &err);
     if (!rc) rc = param_moment(r, "until", MOMENT_END, &r->filter.until, &err);
-    bool none = rc == E_NOTFOUND; /* `until` is before the first event */
+    bool none = rc == E_NOTFOUND; /* `until` is before the first event. */
     if (none) rc = 0;
     if (!rc) rc = event_filter_check(&r->filter, &err);
     mem_auto char *request = params_text(r->x, "request");

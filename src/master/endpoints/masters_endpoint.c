@@ -1,13 +1,17 @@
-/* /logship/masters, for administrators (client certificates of the group system:masters).
+/* /logship/masters lists and changes the cluster's masters. It requires a client certificate of the group
+ * system:masters.
  *
- * GET: which masters are members, with their addresses, whether they vote, and up to which revision each has
- * the data (0: it has none, or has not said anything yet), and whether this one votes.
- * POST: the leader changes the masters. A repeated request gets the same answer. Other masters answer 503
- * and name the leader.
- *   ?replace=m2             m2 has lost its disk: a new master takes its place. `id` is its id
- *   ?add=HOST:PORT          a new master joins, which the others reach at this address. `id` is its id
- *   ?remove=m2              m2 leaves the cluster for ever
- *   ?move=m2&to=HOST:PORT   m2 has this address from now on */
+ * GET lists the members. For each, it shows the address, whether it votes, and the revision up to which it has the data
+ * (0 if it has none, or has not sent its status yet). It also shows whether this master votes.
+ *
+ * POST changes the membership. The leader makes the change, and other masters forward the request to it
+ * (core/member_request.h). If no leader can make the change in time, the response is 503. A repeated request gets the
+ * same response.
+ *
+ *   ?replace=m2             A new master replaces m2, which has lost its disk. `id` is the new master's ID.
+ *   ?add=HOST:PORT          A new master joins, reachable at this address. `id` is the new master's ID.
+ *   ?remove=m2              m2 leaves the cluster permanently.
+ *   ?move=m2&to=HOST:PORT   m2 has this address from now on. */
 #include "master/endpoints/endpoints.h"
 
 #include "actors/system/gate_status.h"
@@ -20,7 +24,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* What a POST asks for, by the name of its parameter. */
+/* For each kind of change, the query parameter that requests it and the response field that confirms it. */
 static const struct {
     const char *parameter, *result;
 } verbs[] = {[MEMBER_REPLACE] = {.parameter = "replace", .result = "replaced"},
@@ -29,18 +33,20 @@ static const struct {
              [MEMBER_MOVE] = {.parameter = "move", .result = "moved"}};
 enum { VERBS = COUNT_OF(verbs) };
 
-/* A request on its way to the core's thread and back. */
+/* A request that is passed to the core thread and back. */
 struct masters_request {
     struct inbox_task task;
     const struct endpoints *edge;
-    struct http_exchange *x;      /* NULL: the client has disconnected */
-    struct member_request change; /* verb 0: only list the masters */
+    struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
+    /* The requested change. If its verb is 0, the request only lists the masters. */
+    struct member_request change;
     bool votes;
     int status;
     char leader[32];
     struct record_list names;
-    struct gate_status peer_status; /* what the masters said of themselves */
-    struct {                        /* in the same order */
+    struct gate_status peer_status; /* The status that each master has reported about itself. */
+    /* The Raft configuration of each master, in the same order as peer_status.members. */
+    struct {
         bool votes;
         char address[PEER_ADDRESS_MAX];
     } seats[GATE_MEMBERS_MAX];
@@ -148,7 +154,7 @@ static void masters_gone(struct http_exchange *x, void *data)
     ((struct masters_request *)data)->x = NULL;
 }
 
-/* False: the parameters name no change. */
+/* Parses the requested change from the query parameters. Returns false if they do not describe a valid change. */
 static bool masters_read(struct http_exchange *x, struct member_request *r)
 {
     struct str value = {0};

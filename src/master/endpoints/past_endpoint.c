@@ -1,6 +1,6 @@
-/* GET /logship/past/...: questions about the past (history/query/question.h). The
- * answers are made on the thread of history/query/past_thread.h. Clients see only what they may list now, and old
- * values of Secrets only when the log says so (api/auth/access_events.h). */
+/* GET /logship/past/... serves queries about the cluster's history (history/query/question.h). The queries run on the
+ * history thread (history/query/past_thread.h). A client sees only objects that it currently has permission to list. It
+ * sees old values of Secrets only after its access has been recorded in the log (api/auth/access_events.h). */
 #include "master/endpoints/endpoints.h"
 
 #include "api/auth/access_events.h"
@@ -23,10 +23,14 @@
 #include <stdatomic.h>
 
 enum {
-    STORED_MS = 1000, /* a master whose disk is stuck still answers, from what it has */
+    /* How long a query waits for committed entries to reach the disk. A master whose disk is stuck then responds from
+     * the data that it has. */
+    STORED_MS = 1000,
     QUESTION_MS = 8000,
-    LATE_MS = 8000,     /* for what was found until then */
-    SECRETS_MAX = 4096, /* bytes of names in an Event */
+    /* The extra time after QUESTION_MS for building a response from what has been found so far. */
+    LATE_MS = 8000,
+    /* The maximum bytes of Secret names in the Event that records an access. */
+    SECRETS_MAX = 4096,
 };
 
 typedef int answer_fn(struct past_question *q, struct past_log *log);
@@ -45,31 +49,37 @@ static answer_fn *const answers[QUESTIONS] = {
     [QUESTION_SEARCH] = past_search,
 };
 
-/* One question, on its way to the other thread and back. */
+/* One history query, which is passed to the history thread and back. */
 struct history_request {
     struct past_task task;
     struct inbox_task back;
     const struct endpoints *edge;
     struct gate *gate;
-    struct request *request; /* a reference, while this has its exchange */
-    struct http_exchange *x; /* NULL: the client has disconnected */
-    atomic_bool gone;        /* the same, for the other thread */
+    /* A reference to the API request, held while this query has borrowed its HTTP exchange. */
+    struct request *request;
+    struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
+    atomic_bool gone;        /* Tells the history thread that the client has disconnected. */
     struct viewer *viewer;
     answer_fn *answer;
     struct past_reader reader;
     struct past_question question;
-    struct buf headers; /* of the answer */
+    struct buf headers; /* Additional response headers. */
     int status;
-    bool hides_secrets;   /* although the client may read old ones */
-    bool may_have_shown;  /* values of Secrets */
-    struct buf secrets;   /* whose values are in the answer: "default/a, default/b" */
-    uint64_t first, last; /* revisions of these values */
-    struct buf moment;    /* the same in words */
+    /* Old values of Secrets are hidden even if the client has permission to read them. */
+    bool hides_secrets;
+    bool may_have_shown; /* The response may contain values of Secrets. */
+    /* The Secrets whose values are in the response, such as "default/a, default/b". */
+    struct buf secrets;
+    /* The lowest and highest revision of the Secret values in the response. */
+    uint64_t first, last;
+    /* A description of the revisions or times of those Secret values, for the Event that records the access. */
+    struct buf moment;
 };
 
-/* --- what the client may see --- */
+/* --- the client's permissions --- */
 
-/* The rights belong to the edge's thread, which never waits for this one. */
+/* A permission check that the history thread sends to the edge thread, which owns the RBAC data. The history thread can
+ * safely block on it, because the edge never waits for the history thread. */
 struct right_query {
     struct inbox_task task;
     const struct history_request *history_request;
@@ -106,7 +116,7 @@ static bool history_request_may(struct past_reader *reader, enum past_right righ
     return r.may;
 }
 
-/* --- objects as they are now --- */
+/* --- the current objects --- */
 
 struct present_query {
     struct gate_query query;
@@ -129,7 +139,8 @@ static void present_on_core(struct gate_query *query, struct system *s)
 
 static void present_done(struct gate_query *query, int status)
 {
-    (void)status; /* without them, only what the log shows is found */
+    /* If the current objects are unavailable, the query finds only what the log shows. */
+    (void)status;
     sem_post(&container_of(query, struct present_query, query)->known);
 }
 
@@ -150,7 +161,7 @@ static size_t history_request_present(struct past_reader *reader, const struct k
     return p.count;
 }
 
-/* --- which old Secrets an answer shows, for its trace --- */
+/* --- recording which old Secrets a response reveals --- */
 
 static void note_secret(struct past_question *q, const struct event *e, uint64_t revision)
 {
@@ -165,7 +176,8 @@ static void note_secret(struct past_question *q, const struct event *e, uint64_t
     buf_append(&a->secrets, a->secrets.len ? text : text + 2, a->secrets.len ? n : n - 2);
 }
 
-/* Items of `changes` have a revision each; a `diff` compares two moments. */
+/* Describes which versions of Secrets the response shows. Each item of a `changes` query has a revision, whereas a
+ * `diff` query compares two points in time. */
 static void put_moment_of(struct history_request *a)
 {
     uint64_t first = a->first, last = a->last;
@@ -192,7 +204,7 @@ static void describe_secrets(struct history_request *a)
     buf_printf(&a->secrets, "in %s", ns && *ns ? ns : "all namespaces");
 }
 
-/* --- the way of a question --- */
+/* --- the life cycle of a query --- */
 
 static void history_request_free(void *state)
 {
@@ -235,7 +247,8 @@ static void history_request_answer(struct request *r)
 
 static void history_request_send(struct history_request *a, struct request *r);
 
-/* Masters answer without a quorum, too: then without these values. */
+/* Reruns the query with old Secret values hidden, because the access could not be recorded in the log. This lets a
+ * master serve history queries even without a quorum. */
 static void history_request_untraced(struct request *r, const char *why)
 {
     struct history_request *a = r->state;
@@ -284,7 +297,8 @@ static void warn_of_damage(struct str lines, struct buf *headers)
     }
 }
 
-/* For people as a warning, and for programs as the first member of the answer. */
+/* Reports that part of the requested history is no longer kept: as a Warning header for people, and as the first field
+ * of the JSON response for programs. */
 static void say_not_kept(struct history_request *a, struct past_log *log)
 {
     struct error why = {0};
@@ -309,7 +323,7 @@ static void say_not_kept(struct history_request *a, struct past_log *log)
     *old = json;
 }
 
-/* A drop that comes between two reads of the log does not fail the question. */
+/* Runs the query, and retries it if history is dropped between two reads of the log. */
 static int history_request_find(struct history_request *a, struct past_log *log)
 {
     enum { TRIES = 3 };
@@ -348,7 +362,7 @@ static void history_request_gone(struct http_exchange *x, void *data)
     atomic_store(&a->gone, true);
 }
 
-/* Takes the exchange until there is an answer. */
+/* Posts the query to the history thread, and borrows the request's HTTP exchange until the response is ready. */
 static void history_request_send(struct history_request *a, struct request *r)
 {
     if (past_thread_post(a->edge->past, &a->task)) {

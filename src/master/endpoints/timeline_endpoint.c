@@ -1,9 +1,9 @@
-/* GET /logship/past/timeline: how many changes happened when, for a slider over time. Parameters:
- * since, until (RFC 3339; the whole log by default), steps (up to 1,000; default 100).
+/* GET /logship/past/timeline reports how changes are distributed over time, for a time slider. The parameters are since
+ * and until (RFC 3339; the whole log by default) and steps (at most 1,000; 100 by default).
  *
- * The answer has the log's first and last change, and for the beginning of the stretch and the end of
- * each step the last revision by then. It reads a few entries for each step, on libuv's pool, however
- * long the log is. Numbers of changes tell nothing of single objects, so it needs no rights on these. */
+ * The response contains the first and last change in the log, and the latest revision at the start of the period and at
+ * the end of each step. The handler reads only a few entries per step, on libuv's thread pool, however long the log is.
+ * Change counts reveal nothing about individual objects, so the client needs no permissions on objects. */
 #include "master/endpoints/endpoints.h"
 
 #include "base/mem.h"
@@ -26,7 +26,7 @@ struct timeline_point {
 struct timeline_request {
     uv_work_t work;
     const struct endpoints *edge;
-    struct http_exchange *x; /* NULL: the client has disconnected */
+    struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
     int64_t since_ms, until_ms;
     uint64_t steps;
     struct timeline_point first, last;
@@ -35,9 +35,9 @@ struct timeline_request {
     struct error err;
 };
 
-/* --- on the pool --- */
+/* --- on the thread pool --- */
 
-/* The first command entry at or after this index. */
+/* Finds the revision and time of the first command entry at or after this index. */
 static int timeline_entry(struct store *s, uint64_t index, struct timeline_point *out,
                           struct error *err)
 {
@@ -68,8 +68,9 @@ static int timeline_read(struct timeline_request *t)
                      (int64_t)((double)(t->until_ms - t->since_ms) * (double)i / (double)t->steps);
         uint64_t revision = 0;
         rc = replay_revision_at(s, i ? at : at - 1, &revision, &t->err);
-        if (rc == E_NOTFOUND) rc = 0;         /* before the log */
-        if (revision > last) last = revision; /* clocks may have been set back */
+        if (rc == E_NOTFOUND) rc = 0; /* This time is before the start of the log. */
+        /* Keep the revisions monotonic, because clocks may have been set back. */
+        if (revision > last) last = revision;
         t->revisions[i] = last;
     }
     return rc;
@@ -82,7 +83,7 @@ static void timeline_work(uv_work_t *work)
     wipe_stack();
 }
 
-/* --- the answer --- */
+/* --- the response --- */
 
 static void timeline_answer(struct timeline_request *t)
 {
@@ -117,7 +118,7 @@ static void timeline_gone(struct http_exchange *x, void *data)
     ((struct timeline_request *)data)->x = NULL;
 }
 
-/* --- the question --- */
+/* --- the request --- */
 
 static bool param_time(struct http_exchange *x, const char *name, int64_t *ms)
 {

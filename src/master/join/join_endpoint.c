@@ -1,6 +1,7 @@
-/* A request goes through these steps, each if the plan has it: decide (core), mark the token, record the node's key,
- * change the masters (core), make the answer (core), and note in the token which master it has made. What is done
- * stays if a later step fails, and the next request finds it so. */
+/* Handles a join request in the following steps, skipping those that its plan does not need: decide the request (on the
+ * core), mark the token as used, record the node's key, change the membership (on the core), build the response (on the
+ * core), and record in the token which master it has created. If a step fails, the earlier steps are not undone, and a
+ * repeated request finds them already done. */
 #include "master/join/join_endpoint.h"
 
 #include "actors/admission/addresses/service_range.h"
@@ -29,8 +30,8 @@ struct join_job {
     struct gate_query query;
     struct inbox_task task;
     struct keyring *keyring;
-    struct request *request; /* owns the job */
-    struct buf body;         /* what `asked` points into */
+    struct request *request; /* The API request, which owns this job. */
+    struct buf body;         /* The parsed request body, which `asked` points into. */
     struct csr *csr;
     struct join_token join_token;
     struct join_request asked;
@@ -64,9 +65,10 @@ static void join_end(struct join_job *j)
     request_unref(r);
 }
 
-/* --- The answer, on the core's thread --- */
+/* --- The response, on the core thread --- */
 
-/* A master that is added takes part in each later change of keys, so these are read after it was added. */
+/* Appends the cluster's keys for a new master. They are read only after the master was added, because from then on it
+ * takes part in every key rotation and cannot miss one. */
 static int put_keys(const struct keyring *k, struct buf *packed, struct error *err)
 {
     buf_auto struct buf trusted = BUF_INIT, signing = BUF_INIT, accounts = BUF_INIT,
@@ -83,7 +85,8 @@ static int put_keys(const struct keyring *k, struct buf *packed, struct error *e
     return rc ? E_IO : 0;
 }
 
-/* Until masters are added or removed, a successor goes by the same lists as the others. */
+/* Adds the --peer and --node-port-of options for a replacement master. Until a master is added or removed, the cluster
+ * has no stored member list, so the replacement needs the same options as the other masters. */
 static void add_first_lists(const struct keyring *k, struct record_list *options)
 {
     const struct core_options *o = &k->options->core;
@@ -135,7 +138,8 @@ static void join_changed(struct member_request *change)
     struct join_job *j = container_of(change, struct join_job, change);
     struct error err = change->err;
     int rc = change->status ? change->status : join_put_answer(j, &err);
-    if (rc == E_FULL) rc = E_CONFLICT; /* too many masters */
+    /* The cluster already has the maximum number of masters. */
+    if (rc == E_FULL) rc = E_CONFLICT;
     if (rc) error_set(&j->err, rc, "%s", err.text);
     j->task.run = join_answered;
     inbox_post(j->query.home, &j->task);
@@ -155,7 +159,7 @@ static void join_change_on_core(struct inbox_task *task)
         join_changed(&j->change);
 }
 
-/* --- What is recorded --- */
+/* --- Recording the join in Secrets --- */
 
 static void join_go_on(struct join_job *j);
 
@@ -163,8 +167,9 @@ static void join_recorded(struct command *c, const struct result *result)
 {
     struct request *r = c->data;
     struct join_job *j = r->state;
-    request_unref(r); /* the command's reference; the job has another one */
-    /* A conflict: another request was quicker, and the next decision sees that. */
+    request_unref(r); /* Release the command's reference. The job holds another one. */
+    /* A conflict means that another request was faster. The client retries, and the next decision sees the other
+     * request's write. */
     if (result->http >= 300)
         error_set(&j->err, result->http == 403 ? E_DENIED : E_CLOSED, "%s", result->message);
     join_go_on(j);
@@ -197,7 +202,7 @@ static void join_mark_token(struct join_job *j)
                edit_doc(j->token->body, "metadata.annotations", buf_str(&annotations)));
 }
 
-/* The keys are only sent once the token names its master. */
+/* The keys are sent only after the token records which master it has created. */
 static void join_answered(struct inbox_task *task)
 {
     struct join_job *j = container_of(task, struct join_job, task);
@@ -244,7 +249,8 @@ static struct object *find_secret(struct world *w, const char *prefix, struct st
     return o ? object_ref(o) : NULL;
 }
 
-/* Runs in a linearizable read, so this master's log has every committed entry. */
+/* Checks whether the joining machine's data belongs to this cluster's log. It runs in a linearizable read, so this
+ * master's log has every committed entry. */
 static enum join_data compare_data(struct core *core, const struct join_request *asked)
 {
     uint64_t term;

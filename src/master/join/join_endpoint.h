@@ -1,16 +1,24 @@
-/* How machines join, at masters with --manage-keys. On an edge's thread.
+/* The HTTP endpoints through which machines join the cluster, on masters with --manage-keys. The handlers run on an
+ * edge thread.
  *
- * /logship/join is open to everybody:
- *   GET    {"authority": PEM, "masters": [{"api", "node"}]}: the CA's certificates, that which signs first
- *   GET ?ranges=true   {"podRanges", "serviceRanges"}, which a machine compares with its own network
- *   POST   {"request": a signed request for the certificate of system:node:NAME, "node": whether it wants that,
- *           "token", "listedToken", "cluster", "seen", "peer", "id"}, as in join_rules.h. The answer has
- *          "certificate" for a node, and "id" for a master. Only for a master's token it has "cluster", "options",
- *          "keys" and "new". After 409 with the reason "Busy", 429 and 503, the request is worth repeating
+ * /logship/join is open to unauthenticated clients:
  *
- * /logship/join-tokens is for the group system:masters:
- *   POST ?role=node&seconds=N   {"token", "address"}: a new token, which lasts so long; 0: for ever
- * Tokens are listed and revoked as the Secrets that they are (proto/node/join_token.h). */
+ *   GET               Returns {"authority": PEM, "masters": [{"api", "node"}]}. "authority" holds the CA
+ *                     certificates, with the one that currently signs first.
+ *   GET ?ranges=true  Returns {"podRanges", "serviceRanges"}, which a machine checks against its own network.
+ *   POST              Takes {"request", "node", "token", "listedToken", "cluster", "seen", "peer", "id"}; see
+ *                     struct join_request in join_rules.h. "request" is a certificate signing request for
+ *                     system:node:NAME, and "node" says whether the machine wants that certificate.
+ *                     The response has "certificate" for a node and "id" for a master. Only for a master token
+ *                     does it also have "cluster", "options", "keys" and "new". The client should retry after
+ *                     429, 503, and 409 with the reason "Busy".
+ *
+ * /logship/join-tokens is restricted to the group system:masters:
+ *
+ *   POST ?role=node&seconds=N   Creates a token that is valid for N seconds, or forever if N is 0.
+ *                               Returns {"token", "address"}.
+ *
+ * Tokens are stored as Secrets, and are listed and revoked like other Secrets (proto/node/join_token.h). */
 #ifndef LOGSHIP_MASTER_JOIN_JOIN_ENDPOINT_H
 #define LOGSHIP_MASTER_JOIN_JOIN_ENDPOINT_H
 
@@ -18,7 +26,8 @@ struct request;
 
 enum { JOIN_MASTER_TOKEN_MAX_S = 3600 };
 
-/* Of each edge. Everybody may ask, and a signature takes time to check. */
+/* The rate limit for join requests on each edge. It is needed because anyone may send one, and checking its signature
+ * takes CPU time. */
 enum { JOINS_A_SECOND = 100, JOINS_AT_ONCE = 500 };
 
 void join_endpoint_serve(struct request *r);

@@ -101,7 +101,7 @@ static int decide_token(const struct join_request *q, const struct join_state *s
     return 0;
 }
 
-/* *heir: the machine takes the place of a master that is down. */
+/* Plans the membership change for a joining master. Sets *heir if the machine replaces a master that is down. */
 static int decide_master(const struct join_request *q, const struct join_state *s,
                          struct join_plan *plan, bool *heir, struct error *err)
 {
@@ -111,7 +111,8 @@ static int decide_master(const struct join_request *q, const struct join_state *
         if (p->id && p->id == q->id && s->data != JOIN_DATA_OTHER) own = p;
         if (p->id && str_is(q->peer, p->peer)) there = p;
     }
-    /* With a token, the machine takes another one's place only if its data are surely that master's. */
+    /* A machine with a token may move an existing master to its own address only if that master is down and the
+     * machine's data is certain to be that master's. */
     if (own && (own == there || !q->token || (!own->up && s->data == JOIN_DATA_OURS))) {
         plan->id = own->id;
         plan->verb = own == there ? 0 : MEMBER_MOVE;
@@ -133,7 +134,8 @@ static int decide_master(const struct join_request *q, const struct join_state *
     return 0;
 }
 
-/* The joining master has the address of this Node, so the Node cannot be running on another machine. */
+/* Returns whether the joining master has the address of this Node, in which case the Node cannot be running on another
+ * machine. */
 static bool node_is_at(const struct object *node, struct str peer)
 {
     if (!node || !peer.n) return false;

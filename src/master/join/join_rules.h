@@ -1,13 +1,15 @@
-/* Who may join as what. Pure.
+/* The rules that decide whether a machine may join as a node or as a master. This code does no I/O.
  *
- * A machine makes a key before it asks, and signs its request with it. By that key it is known again:
+ * A machine generates a key before it first asks to join, and signs its requests with it. The cluster recognizes the
+ * machine by that key:
  *
- *   - a master's token belongs to the first key that uses it. So it works once, and a join that was cut off can be
- *     repeated, until the master that it has made is removed;
- *   - a node's name belongs to the key with which it has joined, until the Node is deleted. So a token cannot take
- *     the place of another node, and a node gets new certificates without a token: also when its own has expired, or
- *     is of a CA that was retired while it was off;
- *   - a master that was set up anew has a new key. It gets the Node that was at its address, with labels and taints. */
+ *   - A master token is bound to the first key that uses it. The token therefore works for only one machine, but
+ *     that machine can repeat an interrupted join, until the master that the token created is removed.
+ *   - A node name is bound to the key with which the node joined, until the Node is deleted. A token therefore
+ *     cannot be used to take over another node. The node gets new certificates without a token, even if its
+ *     certificate has expired or its CA was retired while the node was off.
+ *   - A reinstalled master has a new key. It takes over the Node that was at its address, including its labels
+ *     and taints. */
 #ifndef LOGSHIP_MASTER_JOIN_JOIN_RULES_H
 #define LOGSHIP_MASTER_JOIN_JOIN_RULES_H
 
@@ -16,32 +18,41 @@
 #include "master/keys/addresses.h"
 #include "proto/node/join_token.h"
 
-/* The body of the Secret that stands for this token. Its digest covers role and end, and is made with the seal key:
- * who can write Secrets cannot make or change a token. expires_s 0: never. */
+/* Returns a new body for the Secret that represents this token. The Secret holds a digest that covers the token's role
+ * and expiry and is keyed with the seal key, so permission to write Secrets is not enough to forge or alter a token. If
+ * expires_s is 0, the token never expires. */
 struct doc *join_token_body(const struct join_token *token, int64_t expires_s,
                             const struct seal_keys *keys);
 
-/* An annotation of a master's Node: the IP address at which the other masters reach that machine. */
+/* The annotation on a master's Node that holds the IP address at which the other masters reach that machine. */
 #define JOIN_MASTER_ADDRESS "node.logship/master-address"
 
 struct join_request {
-    const struct join_token *token; /* or NULL */
-    bool administrator;             /* it comes from a member of system:masters */
-    bool has_listed_token; /* it knows a line of --join-tokens, which is good for any name */
-    bool is_that_node;     /* it shows a certificate for the name that it asks for */
-    struct str key;        /* the id of the machine's key */
-    struct str cluster;    /* of which its master has files; n == 0: none */
-    struct str seen; /* likewise of its node, which knows a cluster by the uid of kube-system */
-    struct str name; /* of the machine's node */
+    const struct join_token *token; /* The join token that the machine presented, or NULL. */
+    bool administrator;             /* The request comes from a member of system:masters. */
+    /* The machine presented a token from the --join-tokens file, which is valid for any node name. */
+    bool has_listed_token;
+    /* The machine authenticated with a certificate for the node name that it requests. */
+    bool is_that_node;
+    struct str key; /* The ID of the machine's key. */
+    /* The cluster to which the machine's existing master files belong. It is empty if there are none. */
+    struct str cluster;
+    /* The cluster to which the machine's existing node files belong, as the UID of its kube-system namespace. It is
+     * empty if there are none. */
+    struct str seen;
+    struct str name; /* The name of the machine's node. */
     bool wants_node;
-    struct str peer;      /* its address for other masters; n == 0: it is to be no master */
-    uint64_t id;          /* of the master whose data it has, or 0 */
-    uint64_t index, term; /* of a committed entry in these data; index 0: it does not say */
+    /* The address at which other masters reach the machine. It is empty unless the machine joins as a master. */
+    struct str peer;
+    uint64_t id; /* The ID of the master whose data the machine has, or 0. */
+    /* The index and term of a committed entry in the machine's data. The index is 0 if the machine sent none. */
+    uint64_t index, term;
 };
 
-/* Are the machine's data of this log? If they are from before a restore, their id may be another machine's by now. */
+/* Whether the machine's data belongs to this cluster's log. If the data predates a restore from backup, its master ID
+ * may since have been assigned to another machine. */
 enum join_data {
-    JOIN_DATA_UNKNOWN, /* it names no entry, or one that was dropped */
+    JOIN_DATA_UNKNOWN, /* The machine named no entry, or one that was dropped from the log. */
     JOIN_DATA_OURS,
     JOIN_DATA_OTHER,
 };
@@ -50,20 +61,25 @@ struct join_state {
     const char *cluster;
     int64_t now_s;
     const struct seal_keys *keys;
-    const struct object *token, *holder, *node; /* or NULL */
+    /* The token's Secret, the Secret that binds the node name to a key, and the Node. Each is NULL if it does not
+     * exist. */
+    const struct object *token, *holder, *node;
     const struct master_places *masters;
     const char *system_uid;
     enum join_data data;
 };
 
 struct join_plan {
-    bool uses_token;       /* the token is to be marked */
-    bool holds_name;       /* the name is to be given to the key */
-    enum member_verb verb; /* 0: the masters stay as they are */
-    uint64_t id;           /* of the master to replace or move, or that it is already */
+    bool uses_token;       /* The token must be marked as used by this machine. */
+    bool holds_name;       /* The node name must be bound to the machine's key. */
+    enum member_verb verb; /* The membership change to make, or 0 for none. */
+    /* The ID of the master to replace or move, or of the master that the machine already is. */
+    uint64_t id;
 };
-uint64_t join_token_member(const struct object *token); /* the id in JOIN_MEMBER, or 0 */
-/* E_DENIED, E_CONFLICT: the text says why not, and what to do. */
+/* Returns the master ID in the JOIN_MEMBER annotation of a token's Secret, or 0 if there is none. */
+uint64_t join_token_member(const struct object *token);
+/* Decides the request and stores the steps to take in *out. If the machine may not join, it returns E_DENIED or
+ * E_CONFLICT, and the error text says why and what to do. */
 int join_decide(const struct join_request *q, const struct join_state *s, struct join_plan *out,
                 struct error *err);
 

@@ -1,4 +1,5 @@
-/* Who the masters are now, and where they listen: from the log and from what each says of itself. Core's thread. */
+/* The current masters and the addresses on which they listen, collected from the Raft configuration and from each
+ * master's peer status. Use it only on the core thread. */
 #ifndef LOGSHIP_MASTER_KEYS_ADDRESSES_H
 #define LOGSHIP_MASTER_KEYS_ADDRESSES_H
 
@@ -8,20 +9,22 @@
 struct core;
 
 struct master_place {
-    uint64_t id; /* 0: nobody holds this slot */
+    uint64_t id; /* The ID of the master, or 0 if the slot is vacant. */
     bool votes, up;
     char peer[PEER_ADDRESS_MAX];
-    char api[PEER_ADDRESS_MAX], node[PEER_ADDRESS_MAX]; /* "": it has not said them yet */
+    /* The addresses for API clients and for nodes, or "" if the master has not reported them yet. */
+    char api[PEER_ADDRESS_MAX], node[PEER_ADDRESS_MAX];
 };
 struct master_places {
     struct master_place slots[GATE_MEMBERS_MAX];
 };
 void master_places_take(struct core *core, struct master_places *out);
-/* The text of the address cache, a line "ID API NODE" for each master. Without it, a master that starts while the
- * others are down could not give their addresses to nodes and clients. master_places_recall fills in missing ones. */
+/* Appends the text of the address cache, which has a line "ID API NODE" for each master. Without this cache, a master
+ * that starts while the others are down could not give their addresses to nodes and clients. master_places_recall fills
+ * in missing addresses from such a text. */
 void master_places_put(const struct master_places *places, struct buf *text);
 void master_places_recall(struct master_places *places, struct str text);
-/* Should clients know it? Also one that is down now. */
+/* Returns whether this master should be advertised to clients. A master that is currently down is still advertised. */
 static inline bool master_place_is_listed(const struct master_place *p)
 {
     return p->id && p->votes && p->api[0];

@@ -12,8 +12,8 @@ enum key_step { STEP_ADD, STEP_USE, STEP_RETIRE };
 
 struct key_edit {
     enum key_step step;
-    struct str text; /* to add */
-    /* In the list: of the key to use; after adding, of the new one. */
+    struct str text; /* The key to add. */
+    /* The position in the key list of the key to use. After STEP_ADD, it is the position of the new key. */
     unsigned place;
 };
 
@@ -32,7 +32,8 @@ void key_change_make(enum key_kind kind, struct buf *text)
     }
 }
 
-/* The place of the text's only key in the list, or -1. */
+/* Returns the position in the list of the single key in `text`, or -1 if it is not there or `text` does not hold
+ * exactly one key. */
 static int place_in(const struct key_list *l, struct str text)
 {
     key_list_auto struct key_list given = {0};
@@ -106,7 +107,8 @@ static int edit_seal(struct keyring *k, struct key_edit *e, struct error *err)
     return rc ? rc : seal_key_save(k->options->seal_key_file, &f, err);
 }
 
-/* The files are what counts: they are read before and after. */
+/* The key files are the source of truth, so the keyring is reloaded both before an edit (by the caller) and after
+ * it. */
 static int key_edit_make(struct keyring *k, enum key_kind kind, struct key_edit *e,
                          struct error *err)
 {

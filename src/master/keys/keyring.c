@@ -55,7 +55,7 @@ void keyring_put_status(const struct keyring *k, struct peer_status *f)
     f->account_key = f->keys[KEYS_ACCOUNT][0];
 }
 
-/* True: it differs from before. */
+/* Rebuilds the public information (CA certificates and addresses). Returns true if it has changed. */
 static bool keyring_publish(struct keyring *k)
 {
     buf_auto struct buf pem = BUF_INIT, json = BUF_INIT, packed = BUF_INIT;
@@ -97,7 +97,8 @@ void keyring_put_api_addresses(struct keyring *k, struct buf *packed)
 
 int keyring_open(struct keyring *k, const struct master_options *o, struct error *err)
 {
-    /* A master whose id is beyond the list replaces another one, and joins a cluster that exists. */
+    /* A master whose ID is beyond the configured server list replaces another master, so it joins an existing
+     * cluster. */
     mem_auto char *identity = mem_printf("%s/identity", o->dir);
     bool in_use = files_exists(identity) || o->core.id > o->core.server_count || o->core.joins;
     bool renewed;
@@ -148,7 +149,8 @@ static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
     return rc;
 }
 
-/* The other masters learn of a new first CA only when this one has a certificate of it. */
+/* The certificates are renewed before the peer status is updated, so that the other masters learn of a new active CA
+ * only once this master has a certificate from it. */
 int keyring_reload(struct keyring *k, struct error *err)
 {
     bool renewed;
@@ -162,7 +164,7 @@ int keyring_reload(struct keyring *k, struct error *err)
     return 0;
 }
 
-/* Pods are led to the masters that answer. */
+/* Updates the API addresses to which pods are directed, so that they include only masters that are serving. */
 static void keyring_note_serving(struct keyring *k, const struct master_places *heard)
 {
     uint32_t gone = members_gone(&k->core->members, core_now_ms(k->core));
@@ -176,7 +178,8 @@ static void keyring_note_serving(struct keyring *k, const struct master_places *
     if (differs) controllers_look_again(k->core->controllers);
 }
 
-/* Nodes hear of changes from the leader, but may ask another master, which changes later. */
+/* Increments the generation when another master switches to a different CA. Nodes learn of changes from the leader, but
+ * may then contact another master, which switches later. */
 static void keyring_note_signers(struct keyring *k)
 {
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
@@ -195,7 +198,8 @@ static void keyring_save_places(struct keyring *k)
     master_places_put(&k->places, &text);
     if (str_eq(buf_str(&text), buf_str(&k->saved_places))) return;
     mem_auto char *path = mem_printf("%s/" ADDRESSES_FILE, k->options->dir);
-    files_replace(path, text.data, text.len, 0600, false, NULL); /* only a hint */
+    /* The file is only a cache, so errors are ignored. */
+    files_replace(path, text.data, text.len, 0600, false, NULL);
     buf_clear(&k->saved_places);
     buf_append(&k->saved_places, text.data, text.len);
 }

@@ -1,10 +1,11 @@
-/* The keys of a master: the CA, the keys of service accounts' tokens, and those that seal Secrets.
+/* Holds a master's keys: the CA, the keys that sign service account tokens, and the seal keys that encrypt Secrets.
  *
- * Each kind is a list in a file, and never in the log, so a backup has no key. The first key of a list is in use, and
- * the others are still accepted. With --manage-keys the master changes these files when an administrator says so
- * (key_change.h), hands them to masters that join (master/join), and renews its certificates (renewal.h).
+ * Each kind of key is stored as a list in a file, and never in the log, so a backup contains no keys. The first key in
+ * a list is the active one, and the others are still accepted. With --manage-keys, the master changes these files at an
+ * administrator's request (key_change.h), gives the keys to joining masters (master/join), and renews its certificates
+ * (renewal.h).
  *
- * Core's thread, but for what says otherwise. */
+ * Use the keyring only on the core thread, unless a comment says otherwise. */
 #ifndef LOGSHIP_MASTER_KEYS_KEYRING_H
 #define LOGSHIP_MASTER_KEYS_KEYRING_H
 
@@ -17,37 +18,45 @@
 
 struct keyring {
     const struct master_options *options;
-    struct core *core; /* NULL while the master starts */
-    /* All threads use these two. */
+    struct core *core; /* The core, or NULL while the master is starting. */
+    /* The keys that encrypt Secrets. Any thread may use them. */
     struct seal_keys seal;
-    struct jwt_key *account; /* or NULL */
-    uint64_t sealed_since;   /* see seal_key.h */
+    /* The service account keys, or NULL if there are none. Any thread may use them. */
+    struct jwt_key *account;
+    /* States before this revision may contain Secrets that no current key decrypts (seal_key.h). */
+    uint64_t sealed_since;
 
-    /* The rest is of --manage-keys. */
+    /* The remaining fields are used only with --manage-keys. */
     struct authority authority;
-    void (*changed)(struct keyring *k); /* files were changed: their other users read them again */
+    /* Called after the key or certificate files have changed, so that their other users can reload them. */
+    void (*changed)(struct keyring *k);
     struct master_places places;
-    struct buf saved_places; /* the file `addresses` in the master's directory */
-    struct fingerprint signers[GATE_MEMBERS_MAX]; /* the CA that each other master signs with */
-    uint64_t due_ms;                              /* the next look at the certificates */
-    uint64_t files_due_ms;                        /* and at whether the files are there */
-    /* The API addresses of the masters that answer, by slot, and "" for others: for core_options. */
+    /* The contents of the `addresses` file in the master's data directory. */
+    struct buf saved_places;
+    /* The fingerprint of the CA key with which each other master signs. */
+    struct fingerprint signers[GATE_MEMBERS_MAX];
+    uint64_t due_ms;       /* When to check next whether certificates need renewal. */
+    uint64_t files_due_ms; /* When to check next whether the key files still exist. */
+    /* The API address of each master that is serving, by slot, and "" for the others. core_options points to them. */
     char serving_texts[GATE_MEMBERS_MAX][PEER_ADDRESS_MAX];
     const char *serving[GATE_MEMBERS_MAX];
-    /* What everybody may know: the CA's certificates, and the masters' addresses. All threads, with the lock. */
+    /* Protects the public information in public_json and api_addresses, which any thread may read while holding it. */
     pthread_mutex_t lock;
-    struct buf public_json, api_addresses; /* the second one is a msgpack array */
-    atomic_uint generation;                /* grows when these or the keys change */
+    /* The CA certificates and the masters' addresses as JSON, and the API addresses alone as a msgpack array. */
+    struct buf public_json, api_addresses;
+    /* Incremented whenever the public information or the keys change. */
+    atomic_uint generation;
 };
 
-/* Reads the keys, and renews what is due. */
+/* Loads the keys and, with --manage-keys, renews the certificates that are due. */
 int keyring_open(struct keyring *k, const struct master_options *options, struct error *err);
 void keyring_put_status(const struct keyring *k, struct peer_status *f);
-void keyring_tick(struct keyring *k); /* every heartbeat, once `core` is set */
-/* After one of the files was changed. */
+/* Refreshes the masters' addresses and renews certificates. Call it on every heartbeat once `core` is set. */
+void keyring_tick(struct keyring *k);
+/* Reloads the keys after one of their files has changed. */
 int keyring_reload(struct keyring *k, struct error *err);
 
-/* These append. Any thread. */
+/* These two functions append public_json and api_addresses, respectively. Any thread may call them. */
 void keyring_put_public(struct keyring *k, struct buf *json);
 void keyring_put_api_addresses(struct keyring *k, struct buf *packed);
 

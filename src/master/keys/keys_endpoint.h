@@ -1,12 +1,14 @@
-/* /logship/keys, for the group system:masters, at masters with --manage-keys.
+/* /logship/keys lists and rotates keys on masters with --manage-keys. It is restricted to the group system:masters, and
+ * its handler runs on an edge thread.
  *
- *   GET                           each master with its API address and the fingerprints of its keys
- *   GET ?secrets=old              also the first Secrets that are sealed with an old key
- *   POST ?add=KIND                the steps of key_change.h, on this master alone. The body is the new key, and `key`
- *   POST ?use=KIND&key=PRINT      in the answer its fingerprint. KIND is ca, account or seal. 409 with the reason
- *   POST ?retire=KIND             "Busy": not yet
+ *   GET                        Lists each master with its API address and the fingerprints of its keys.
+ *   GET ?secrets=old           Also lists the first Secrets that are encrypted with an old key.
+ *   POST ?add=KIND             Adds the key in the request body. `key` in the response is its fingerprint.
+ *   POST ?use=KIND&key=PRINT   Makes the key with this fingerprint the active one.
+ *   POST ?retire=KIND          Removes all keys except the active one.
  *
- * On an edge's thread. */
+ * Each POST performs one step of key_change.h, on this master only. KIND is ca, account or seal. A 409 with the reason
+ * "Busy" means that the step is not possible yet. */
 #ifndef LOGSHIP_MASTER_KEYS_KEYS_ENDPOINT_H
 #define LOGSHIP_MASTER_KEYS_KEYS_ENDPOINT_H
 
@@ -17,7 +19,7 @@ struct request;
 
 void keys_endpoint_serve(struct request *r);
 
-/* Answers with the JSON, which the audit log does not see; or with the error, if there is one. */
+/* Responds with the error if err->code is set, and otherwise with `json`, which is kept out of the audit log. */
 void keys_reply(struct request *r, const struct buf *json, const struct error *err);
 
 #endif

@@ -16,7 +16,8 @@ int holder_load(struct key_list *holder, const char *cert_file, const char *key_
     return rc;
 }
 
-/* After a crash between the two files the key does not fit, so the next start renews both. */
+/* A crash between writing the two files leaves a key that does not match the certificate, so the next start renews
+ * both. */
 int holder_save(const struct key_list *holder, const char *cert_file, const char *key_file,
                 struct error *err)
 {

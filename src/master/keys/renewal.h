@@ -1,5 +1,5 @@
 /* Renews the certificates on a master's machine when they are due (net/tls/authority.h), each with a new key. Every
- * master has the CA's key, so it needs nobody for that: also not after it was off for longer than they lasted. */
+ * master has the CA's private key, so it can renew them on its own, even if they expired while it was off. */
 #ifndef LOGSHIP_MASTER_KEYS_RENEWAL_H
 #define LOGSHIP_MASTER_KEYS_RENEWAL_H
 
@@ -7,16 +7,18 @@
 #include "master/master.h"
 #include "net/tls/authority.h"
 
-/* The CA's own certificate, and the master's. */
+/* Renews the CA's own certificate and the master's certificate if they are due. Sets *renewed if either was renewed. */
 int renewal_of_master(const struct master_options *o, struct authority *a, bool *renewed,
                       struct error *err);
-/* Writes a kubeconfig with a context for each master, of which that in `own_slot` is the current one. Its certificate
- * and key are also in KUBECONFIG.pem. */
+/* Renews the administrator's certificate if it is due, and writes a kubeconfig with a context for each master. The
+ * current context is the master in `own_slot`. The certificate and its key are also stored in the file
+ * KUBECONFIG.pem. */
 int renewal_of_administrator(const char *kubeconfig, const struct authority *a,
                              const struct master_places *places, unsigned own_slot,
                              struct error *err);
 
-/* Both files may be the same one. A key that cannot be read is left out, which makes the certificate due. */
+/* Loads a certificate and its private key, which may be in the same file. An unreadable key is skipped, which makes the
+ * certificate due for renewal. */
 int holder_load(struct key_list *holder, const char *cert_file, const char *key_file,
                 struct error *err);
 int holder_save(const struct key_list *holder, const char *cert_file, const char *key_file,

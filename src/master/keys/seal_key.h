@@ -1,13 +1,17 @@
-/* The file of the keys that encrypt Secrets. It has one of two forms:
+/* Reads and writes the file with the seal keys, which encrypt Secrets. The file has one of two formats:
  *
- *   - exactly SEAL_KEY_BYTES random bytes. Earlier builds took the first 32 bytes of a longer file, such as a text. A
- *     cluster that was made so keeps working: `in_use` says that this master, or the one that it replaces, has run;
- *   - a list, of which the first key encrypts:
+ *   - Exactly SEAL_KEY_BYTES random bytes. Older versions used the first 32 bytes of a longer file, such as a
+ *     text. A cluster that was created that way keeps working: a longer file is accepted if `in_use` is set,
+ *     which means that this master, or the one that it replaces, has run before.
+ *   - A list, in which the first key is the one that encrypts:
  *
  *         logship seal keys
  *         key BASE64
  *         key BASE64
- *         since REVISION      if keys were removed: earlier states may have Secrets that none of these opens */
+ *         since REVISION
+ *
+ * The `since` line is present if keys were removed. States before that revision may contain Secrets that none of the
+ * listed keys decrypts. */
 #ifndef LOGSHIP_MASTER_KEYS_SEAL_KEY_H
 #define LOGSHIP_MASTER_KEYS_SEAL_KEY_H
 
@@ -18,11 +22,13 @@ struct seal_file {
     uint64_t since;
 };
 
-/* E_INVALID: the file has another size; the text says how to make a key. */
+/* Reads a key file in either format. Returns E_INVALID if the list is malformed or the file has the wrong size; for a
+ * wrong size, the error text explains how to generate a key. */
 int seal_key_read(const char *file, bool in_use, struct seal_file *out, struct error *err);
 int seal_list_parse(struct str text, struct seal_file *out, struct error *err);
 void seal_list_put(const struct seal_file *f, struct buf *text);
-/* In the first form, as long as that can say it all. */
+/* Writes the key file. It uses the raw format if there is only one key and no `since` revision, and the list format
+ * otherwise. */
 int seal_key_save(const char *file, const struct seal_file *f, struct error *err);
 
 #endif

@@ -32,7 +32,8 @@ static int by_value(const void *a, const void *b)
     return *x < *y ? -1 : *x > *y;
 }
 
-/* The time on which a majority of the clocks agrees. False: there is none. */
+/* Finds the time on which a majority of the masters agrees, given their clocks in sorted order. Returns false if there
+ * is no such majority. */
 static bool find_majority(const int64_t *clocks, unsigned n, unsigned masters, int64_t *out)
 {
     unsigned majority = masters / 2 + 1;
@@ -62,7 +63,8 @@ static void judge(struct clock_check *c)
         c->right_wall_ms = time;
     } else if (!apart) {
         c->verdict = CLOCK_RIGHT;
-    } else if (c->verdict != CLOCK_WRONG || !confirmed) { /* else what was found before holds */
+    } else if (c->verdict != CLOCK_WRONG || !confirmed) {
+        /* An earlier CLOCK_WRONG verdict stands as long as some peer still confirms the majority's time. */
         c->verdict = CLOCK_UNKNOWN;
     }
 }

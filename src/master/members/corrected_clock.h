@@ -1,6 +1,6 @@
-/* The clock by which the core's state goes: this master's own, or that of the majority of the masters
- * if its own is wrong (clock_check.h). So the log has the right times even while a master with a
- * wrong clock leads, which it does only if no other can. */
+/* The clock that the core's state machine uses. It is this master's own clock, or the time of the majority of the
+ * masters if the local clock is wrong (clock_check.h). The log therefore has correct timestamps even while a master
+ * with a wrong clock is the leader, which happens only if no other master can lead. */
 #ifndef LOGSHIP_MASTER_MEMBERS_CORRECTED_CLOCK_H
 #define LOGSHIP_MASTER_MEMBERS_CORRECTED_CLOCK_H
 
@@ -8,12 +8,14 @@
 #include "master/members/clock_check.h"
 
 struct corrected_clock {
-    struct host host; /* as the real one, but with the corrected wall clock */
+    struct host host; /* Behaves like the real host, except that its wall clock is corrected. */
     struct host *real;
     struct clock_check check;
-    int64_t said_ms;      /* the deviation that the operator was told */
-    int64_t told_wall_ms; /* own_wall_ms of the check when the other masters were told last */
-    bool corrects;        /* false: the simulation shows what happens without it */
+    int64_t said_ms; /* The clock skew that was last reported to the operator. */
+    /* The value of check.own_wall_ms when the other masters were last notified of a clock change. */
+    int64_t told_wall_ms;
+    /* False only in the simulation, to show what happens without the correction. */
+    bool corrects;
 };
 
 void corrected_clock_init(struct corrected_clock *c, struct host *real, bool corrects);

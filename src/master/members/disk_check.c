@@ -9,7 +9,7 @@ static enum disk_level disk_level_of(const struct store_usage *u)
     return u->disk_free_bytes <= u->disk_bytes / 5 ? DISK_FIFTH_FREE : DISK_ROOMY;
 }
 
-/* Whether the disk would still be below the level with a quarter less free space. */
+/* Returns whether the disk would still be below this level if it had a quarter less free space. */
 static bool is_far_below(const struct store_usage *u, enum disk_level level)
 {
     struct store_usage less = {.disk_free_bytes = u->disk_free_bytes / 4 * 3,

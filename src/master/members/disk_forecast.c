@@ -7,7 +7,8 @@
 
 enum {
     EVERY_MS = 60 * 1000,
-    RARELY_MS = 128 * 60 * 1000, /* then the samples are of the last eight days */
+    /* The longest sampling interval, at which the samples cover the last eight days. */
+    RARELY_MS = 128 * 60 * 1000,
     EARLIEST_MS = 60 * 60 * 1000,
     YEARS_S = 10 * 365 * 24 * 3600,
 };
@@ -26,7 +27,7 @@ static void forecast_thin(struct disk_forecast *f)
 void disk_forecast_add(struct disk_forecast *f, uint64_t now_ms, uint64_t free_bytes)
 {
     if (!f->every_ms) f->every_ms = EVERY_MS;
-    /* The caller's clock ticks a little late, or early. */
+    /* Accept a sample that is slightly early, because the caller's timer is not exact. */
     if (f->count && now_ms - f->samples[f->count - 1].at_ms < f->every_ms * 9 / 10) return;
     if (f->count == FORECAST_SAMPLES) forecast_thin(f);
     f->samples[f->count++] = (struct disk_sample){now_ms, free_bytes};
@@ -38,7 +39,7 @@ static int compare_slopes(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-/* In bytes a second; negative: the disk fills. */
+/* Returns the median change of the free space in bytes per second. It is negative if the disk is filling up. */
 static double forecast_slope(const struct disk_forecast *f)
 {
     double *slopes = mem_alloc(FORECAST_SAMPLES * FORECAST_SAMPLES / 2 * sizeof *slopes);

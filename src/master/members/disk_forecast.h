@@ -1,8 +1,9 @@
-/* When will a disk be full, if it fills on as it did lately? Pure.
+/* Predicts when a disk will be full if it keeps filling at its recent rate. This code does no I/O.
  *
- * Keeps up to 96 samples of the free space, at first one a minute. Whenever they are too many, every other goes, and
- * new ones come half as often. So the growth of the last hours counts soon after the start, and later that of some
- * days. The median of all slopes between two samples decides: a file that was copied once changes it little. */
+ * It keeps up to 96 samples of the free space, initially one per minute. Whenever the array is full, every second
+ * sample is discarded and the sampling interval doubles. The forecast is therefore based on the last few hours soon
+ * after startup, and on several days later on. It uses the median of the slopes between all pairs of samples, so a
+ * one-time jump, such as a copied file, has little effect. */
 #ifndef LOGSHIP_MASTER_MEMBERS_DISK_FORECAST_H
 #define LOGSHIP_MASTER_MEMBERS_DISK_FORECAST_H
 
@@ -15,11 +16,12 @@ struct disk_forecast {
         uint64_t at_ms, free_bytes;
     } samples[FORECAST_SAMPLES];
     unsigned count;
-    uint64_t every_ms; /* between two samples; 0: there was none yet */
+    uint64_t every_ms; /* The current sampling interval, or 0 before the first sample. */
 };
 
 void disk_forecast_add(struct disk_forecast *f, uint64_t now_ms, uint64_t free_bytes);
-/* Seconds from the last sample on. 0: not within ten years, or it is too early to tell. */
+/* Returns the seconds from the last sample until the disk is full. Returns 0 if that is more than ten years away, or if
+ * it is too early to tell. */
 uint64_t disk_forecast_full_s(const struct disk_forecast *f);
 
 #endif

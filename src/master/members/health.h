@@ -1,6 +1,7 @@
-/* Why this master should not serve clients, or should leave leading to others. Each part of the
- * master has its own concern, so that none undoes another's. The log tells when one begins, changes
- * and ends; /readyz, /logship/status and refused requests show the text. Core's thread. */
+/* Tracks a master's health problems, some of which stop it from serving clients or make it leave leadership to others.
+ * Each component has its own entry, so that it cannot clear another component's problem. A message is logged when a
+ * problem starts, changes or ends, and its text appears in /readyz, /logship/status and the responses to rejected
+ * requests. Use it only on the core thread. */
 #ifndef LOGSHIP_MASTER_MEMBERS_HEALTH_H
 #define LOGSHIP_MASTER_MEMBERS_HEALTH_H
 
@@ -8,67 +9,76 @@
 
 #include <stdbool.h>
 
-struct advice; /* api/server/advice.h */
+struct advice; /* Defined in api/server/advice.h. */
 
 enum health_problem {
     HEALTH_SEAL_KEY,
     HEALTH_ACCOUNT_KEY,
-    HEALTH_STATE,             /* its state differs from the others' */
-    HEALTH_CLOCK,             /* its clock differs from the others' */
-    HEALTH_FOUNDING,          /* its directory is empty */
-    HEALTH_DISK,              /* its disk is nearly full */
-    HEALTH_DISK_GROWTH,       /* or will be soon */
-    HEALTH_FILES_GONE,        /* its directory was removed or moved */
-    HEALTH_BEHIND,            /* it lacks changes that the others have had for a while */
-    HEALTH_DAMAGE,            /* files on its disk are damaged */
-    HEALTH_CERTIFICATE,       /* its certificate expires soon */
-    HEALTH_CA,                /* or that of the authority that signed it */
-    HEALTH_CERTIFICATE_FILES, /* renewed ones cannot be used */
-    HEALTH_RENEWAL,           /* it cannot renew them itself */
-    HEALTH_KEY_FILES,         /* a file with keys is gone */
-    HEALTH_AUDIT_POLICY,      /* a changed audit policy cannot be used */
-    HEALTH_AUDIT_EVENTS,      /* audit events wait, or are lost */
-    HEALTH_ERASURE,           /* an erasure cannot be carried out on its files */
-    HEALTH_KEEP_PAST,         /* the past is not dropped as --keep-past says */
-    HEALTH_KEEP_PAST_DIFFERS, /* or masters differ in that option */
-    HEALTH_KEEP_PAST_KIND,    /* or it has a wrong name for a custom kind */
-    HEALTH_KEEP_PAST_SIZE,    /* or its size cuts the changes that are kept longer */
-    HEALTH_LOST_PAST,         /* it lacks some that the others keep */
-    HEALTH_KEEP_PAST_UNKNOWN, /* --keep-past names a custom resource that does not exist */
-    HEALTH_MASTER_PORTS,      /* it cannot reach the ports of masters for clients or nodes */
-    HEALTH_NODE_PORTS,        /* it leads, and cannot reach the servers of nodes */
-    HEALTH_AWAITED_NODES,     /* it leads, and nodes have not connected to it yet */
-    HEALTH_WEBHOOKS,          /* webhooks or aggregated APIs fail */
+    HEALTH_STATE,       /* This master's state differs from that of other masters. */
+    HEALTH_CLOCK,       /* This master's clock differs from those of other masters. */
+    HEALTH_FOUNDING,    /* The data directory is empty. */
+    HEALTH_DISK,        /* The disk is nearly full. */
+    HEALTH_DISK_GROWTH, /* The disk is predicted to be full soon. */
+    HEALTH_FILES_GONE,  /* The data directory was removed or moved. */
+    HEALTH_BEHIND,      /* This master lacks changes that the others have had for a while. */
+    HEALTH_DAMAGE,      /* Files on the disk are damaged. */
+    HEALTH_CERTIFICATE, /* This master's certificate expires soon. */
+    /* The certificate of the CA that signed this master's certificate expires soon. */
+    HEALTH_CA,
+    HEALTH_CERTIFICATE_FILES, /* The certificate files have changed and cannot be used. */
+    HEALTH_RENEWAL,           /* This master cannot renew its certificates. */
+    HEALTH_KEY_FILES,         /* A key file is missing. */
+    HEALTH_AUDIT_POLICY,      /* The audit policy has changed and cannot be used. */
+    HEALTH_AUDIT_EVENTS,      /* Audit events are delayed or lost. */
+    HEALTH_ERASURE,           /* An erasure cannot be applied to this master's files. */
+    HEALTH_KEEP_PAST,         /* History cannot be dropped as --keep-past requires. */
+    HEALTH_KEEP_PAST_DIFFERS, /* The masters disagree on --keep-past. */
+    HEALTH_KEEP_PAST_KIND,    /* --keep-past uses the wrong name for a custom resource. */
+    /* The --keep-past size limit drops changes that should be kept longer. */
+    HEALTH_KEEP_PAST_SIZE,
+    HEALTH_LOST_PAST,         /* This master lacks history that the others keep. */
+    HEALTH_KEEP_PAST_UNKNOWN, /* --keep-past names a custom resource that does not exist. */
+    /* A master's port for clients or for nodes is unreachable from here. */
+    HEALTH_MASTER_PORTS,
+    /* This master is the leader and cannot reach the servers of some nodes. */
+    HEALTH_NODE_PORTS,
+    /* This master is the leader and some nodes have not connected to it yet. */
+    HEALTH_AWAITED_NODES,
+    HEALTH_WEBHOOKS, /* Webhooks or aggregated APIs are failing. */
     HEALTH_COUNT
 };
 
 enum health_effect {
-    HEALTH_NOT_SERVING = 1,   /* API requests for objects get 503 with the text */
-    HEALTH_AVOID_LEADING = 2, /* while another master can (quorum_stand_back) */
+    HEALTH_NOT_SERVING = 1,   /* API requests for objects get a 503 with the problem's text. */
+    HEALTH_AVOID_LEADING = 2, /* This master leads only if no other can (quorum_stand_back). */
     HEALTH_NEVER_LEADING = 4,
-    HEALTH_TRANSIENT = 8, /* usual at a start: no warning */
-    HEALTH_NOTICE = 16,   /* only shown */
+    /* The problem is normal at startup, so it is not logged as a warning. */
+    HEALTH_TRANSIENT = 8,
+    HEALTH_NOTICE = 16, /* The problem is only reported, and has no other effect. */
 };
 
 struct health_problems {
     struct {
-        unsigned effects; /* 0: there is no concern */
-        char *text;       /* a line for each problem; NULL: there is no concern */
+        unsigned effects; /* A mask of enum health_effect, or 0 if there is no problem. */
+        char *text;       /* One line for each problem, or NULL if there is none. */
     } of[HEALTH_COUNT];
 };
 
-/* The format says what is wrong, and the advice what to do. It is NULL only if the operator has nothing to do here. */
+/* Sets or updates a problem. `format` describes what is wrong, and `advice` says what to do about it. `advice` may be
+ * NULL only if the operator has nothing to do on this master. */
 void health_problem_set(struct health_problems *c, enum health_problem which, unsigned effects,
                         const struct advice *advice, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
-/* For a concern that can have several problems at once, each written by advice_put_problem. Without lines it ends. */
+/* Sets an entry that can hold several problems at once, each a line written by advice_put_problem. If `lines` is empty,
+ * it clears the entry. */
 void health_problem_set_lines(struct health_problems *c, enum health_problem which,
                               unsigned effects, struct str lines);
 void health_problem_clear(struct health_problems *c, enum health_problem which);
-unsigned health_effects(const struct health_problems *c); /* of all together */
-/* Appends a line for each problem; those first because of which it does not serve. */
+/* Returns the combined effects of all current problems. */
+unsigned health_effects(const struct health_problems *c);
+/* Appends one line for each problem, starting with those that stop this master from serving clients. */
 void health_problems_put(const struct health_problems *c, struct buf *out);
-/* Why this master does not serve clients, or NULL. */
+/* Returns the reason why this master is not serving clients, or NULL if it is serving. */
 const char *health_not_serving_reason(const struct health_problems *c);
 
 #endif

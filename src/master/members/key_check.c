@@ -2,7 +2,8 @@
 
 #include "actors/objects/world/world.h"
 
-/* The majority of a sample decides, because earlier releases could leave a few Secrets encrypted with another key. */
+/* The key passes if it decrypts at least half of a sample, because older versions could leave a few Secrets encrypted
+ * with another key. */
 enum key_evidence key_check_secrets(struct world *w,
                                     bool (*opens)(void *key, struct object *secret), void *key)
 {
@@ -19,7 +20,8 @@ enum key_evidence key_check_secrets(struct world *w,
 }
 
 struct tally {
-    unsigned same, differ, silent; /* masters, this one among the same */
+    /* The numbers of masters with the same key (including this one), with a different key, and that send no status. */
+    unsigned same, differ, silent;
 };
 
 static const struct fingerprint *key_in_use(const struct peer_status *f, enum key_kind kind)
@@ -27,7 +29,7 @@ static const struct fingerprint *key_in_use(const struct peer_status *f, enum ke
     return kind == KEYS_SEAL ? &f->seal_key : &f->account_key;
 }
 
-/* While a key is changed, masters use different ones, and each accepts that of the other. */
+/* During a key rotation, two masters may use different keys. They still agree if each accepts the other's key. */
 static bool keys_agree(const struct peer_status *a, const struct peer_status *b, enum key_kind kind)
 {
     return fingerprint_equal(key_in_use(a, kind), key_in_use(b, kind)) ||

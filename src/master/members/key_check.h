@@ -1,15 +1,16 @@
-/* Do the masters have the same keys? Pure.
+/* Checks whether this master has the same keys as the other masters. This code does no I/O.
  *
- * A master with another seal key would show Secrets as unreadable and write new ones that nobody
- * else can read; with another account key it would refuse the tokens of the others. What decides:
+ * A master with a different seal key could not read existing Secrets, and would write new ones that no other master can
+ * read. With a different service account key, it would reject the tokens that the others issue. The verdict rests on
+ * the following, in this order:
  *
- *   1. for the seal key, the Secrets that the cluster has: a key that decrypts them is right, even
- *      if all other masters were started with a wrong one;
- *   2. the keys of a majority of the masters, by their fingerprints.
+ *   1. For the seal key, the cluster's existing Secrets. A key that decrypts them is right, even if all other
+ *      masters were started with a wrong one.
+ *   2. The keys of a majority of the masters, compared by fingerprint.
  *
- * Masters of builds that send no facts count as agreeing, so that a cluster can be upgraded one
- * master at a time. Once a majority has agreed with it, a master goes on while fewer than a
- * majority differ: it is not stopped by one that was started with a wrong key. */
+ * Masters of older versions that send no peer status count as agreeing, so that a cluster can be upgraded one master at
+ * a time. Once a majority has agreed with a master, it keeps serving unless a majority disagrees, so a single master
+ * that is started with a wrong key cannot stop it. */
 #ifndef LOGSHIP_MASTER_MEMBERS_KEY_CHECK_H
 #define LOGSHIP_MASTER_MEMBERS_KEY_CHECK_H
 
@@ -17,14 +18,15 @@
 
 enum key_verdict {
     KEY_RIGHT,
-    KEY_WAITS, /* too few masters are connected to know */
+    KEY_WAITS, /* Too few masters are connected to decide. */
     KEY_WRONG,
 };
 
-enum key_evidence { /* what the cluster's Secrets say */
-                    EVIDENCE_NONE,
-                    EVIDENCE_OPENS,
-                    EVIDENCE_STAYS_CLOSED,
+/* The result of trying to decrypt the cluster's Secrets with this master's seal key. */
+enum key_evidence {
+    EVIDENCE_NONE,
+    EVIDENCE_OPENS,
+    EVIDENCE_STAYS_CLOSED,
 };
 
 struct object;
@@ -33,20 +35,21 @@ enum key_evidence key_check_secrets(struct world *w,
                                     bool (*opens)(void *key, struct object *secret), void *key);
 
 struct key_check {
-    bool settled;    /* a majority has agreed with it before */
-    bool proved;     /* it has decrypted the cluster's Secrets */
-    unsigned others; /* slots of the masters that have another key: bit k-1 for slot k */
+    bool settled; /* A majority has agreed with this master's key at some point. */
+    bool proved;  /* This master's key has decrypted the cluster's Secrets. */
+    /* The masters that have a different key, as a mask in which bit k-1 stands for slot k. */
+    unsigned others;
 };
 
 enum key_verdict key_check_seal(struct key_check *k, const struct members *m,
                                 enum key_evidence evidence, uint64_t now_ms);
 enum key_verdict key_check_account(struct key_check *k, const struct members *m, uint64_t now_ms);
-/* The slot of another master that is not connected, does not accept the key or, with `first`, does not use it. 0: there
- * is none. */
+/* Returns the slot of another master that is disconnected or does not accept the key, or 0 if there is none. If `first`
+ * is set, it also returns a master for which the key is not the active one. */
 unsigned key_check_who_lacks(const struct members *m, enum key_kind kind,
                              const struct fingerprint *key, bool first);
 
-/* What a master says of itself with KEY_WAITS. */
+/* The text of the health problem that a master reports while the verdict is KEY_WAITS. */
 #define KEY_WAITS_TEXT "waits until a majority of the masters is connected, to compare --seal-key"
 
 #endif

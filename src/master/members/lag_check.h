@@ -1,14 +1,16 @@
-/* For how long has this master lacked a change that another one has? Pure. */
+/* Measures how long this master has been missing a change that another master already has. This code does no I/O. */
 #ifndef LOGSHIP_MASTER_MEMBERS_LAG_CHECK_H
 #define LOGSHIP_MASTER_MEMBERS_LAG_CHECK_H
 
 #include <stdint.h>
 
 struct lag_check {
-    uint64_t awaited, since_ms; /* a revision that another master had at that time */
+    /* `awaited` is a revision that another master had at the time `since_ms`. */
+    uint64_t awaited, since_ms;
 };
 
-/* `newest`: the highest revision that others have told. Returns 0 if it is not behind. */
+/* Returns the lag in milliseconds, or 0 if this master is not behind. `own` is this master's revision, and `newest` is
+ * the highest revision that the other masters have reported. */
 static inline uint64_t lag_check_update(struct lag_check *c, uint64_t own, uint64_t newest,
                                         uint64_t now_ms)
 {

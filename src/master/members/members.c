@@ -41,7 +41,8 @@ void members_connection(struct members *m, uint64_t slot, bool up, uint64_t now_
     if (!p || p->up == up) return;
     p->up = up;
     p->up_ms = now_ms;
-    if (!up) p->known = false; /* its facts may come before our own connection is ready */
+    /* Reset this only on a disconnect, because the peer's status may arrive before our own connection is ready. */
+    if (!up) p->known = false;
     p->told = false;
 }
 
@@ -75,7 +76,8 @@ bool members_receive(struct members *m, uint64_t slot, struct str message, uint6
     return true;
 }
 
-/* Facts come every second. Builds that send none have to be connected only. */
+/* A master normally proves that it is alive by sending its status every second. For older versions that send none,
+ * being connected is enough. */
 uint32_t members_gone(struct members *m, uint64_t now_ms)
 {
     uint32_t gone = 0;
@@ -112,8 +114,8 @@ uint64_t members_supported_level(const struct members *m)
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *p = &m->slots[i];
         if (!members_is_peer(m, i)) continue;
-        uint64_t format =
-            p->up && !p->known ? 0 : p->peer_status.format; /* it may be another build now */
+        /* A master that has reconnected may be running a different version. */
+        uint64_t format = p->up && !p->known ? 0 : p->peer_status.format;
         if (format < least) least = format;
     }
     return least ? least : 1;
@@ -126,7 +128,7 @@ static bool member_lacks_feature(const struct member *p, enum feature f, uint64_
         return !peer_status_has_feature(&p->peer_status, f);
     if (!p->up) return false;
     if (p->known) return !peer_status_has_feature(&p->peer_status, f);
-    /* Only versions of the first level send no status. At a higher level, silence is a fault of the network. */
+    /* Only versions of the first level send no status. At a higher level, silence means a network fault. */
     return level <= LEVEL_FIRST && member_is_silent(p, now_ms);
 }
 

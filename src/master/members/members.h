@@ -1,5 +1,6 @@
-/* What this master knows of the others: the facts that each has sent (facts.h), and when. Pure: the
- * core feeds it (core/member_exchange.c), and decisions are made from it. Core's thread. */
+/* This master's view of the other masters: the peer status that each one last sent (peer_status.h), and when. This code
+ * does no I/O. The core supplies its input (core/member_exchange.c) and bases decisions on it. Use it only on the core
+ * thread. */
 #ifndef LOGSHIP_MASTER_MEMBERS_MEMBERS_H
 #define LOGSHIP_MASTER_MEMBERS_MEMBERS_H
 
@@ -7,59 +8,68 @@
 #include "store/store.h"
 
 enum {
-    MEMBERS_PERIOD_MS = 1000, /* between two messages to a master */
-    MEMBERS_SILENT_MS = 3000, /* connected for so long without facts: a build that sends none */
-    MEMBERS_GONE_MS = 5000,   /* longer than a restart takes */
+    MEMBERS_PERIOD_MS = 1000, /* The interval between two status messages to a master. */
+    /* A master that is connected for this long without sending a status runs an older version that sends none. */
+    MEMBERS_SILENT_MS = 3000,
+    /* A master that has not served for this long counts as gone. This is longer than a restart takes. */
+    MEMBERS_GONE_MS = 5000,
 };
 
-/* A member slot. Facts stay when the connection is lost: they are what the master said last. */
+/* The master in one member slot. Its last peer status is kept when the connection is lost. */
 struct member {
-    bool up;        /* connected */
-    bool known;     /* has sent facts since it was connected */
-    uint64_t up_ms; /* monotonic time since which it is connected */
+    bool up;        /* The master is connected. */
+    bool known;     /* The master has sent its status since it last connected. */
+    uint64_t up_ms; /* The monotonic time at which `up` last changed. */
     struct peer_status peer_status;
-    char *health_problems; /* the bytes of facts.concerns, or NULL */
-    uint64_t heard_ms;     /* monotonic time of the last facts */
-    uint64_t seen_ms;      /* when it last answered; at first, when this master began to look */
-    uint64_t served_ms;    /* when it last did not refuse clients */
-    bool told;             /* it has our facts as they are now, but for the clock and the state */
+    /* The owned copy of the text that peer_status.health_problems points to, or NULL. */
+    char *health_problems;
+    uint64_t heard_ms; /* The monotonic time at which the master's last status arrived. */
+    /* When the master was last known to be alive. Initially, it is the time of the first check. */
+    uint64_t seen_ms;
+    uint64_t served_ms; /* When the master was last known to be serving clients. */
+    /* The master has been sent our current status, apart from the clock and state fields. */
+    bool told;
     uint64_t told_ms;
 };
 
 struct members {
-    uint64_t self;   /* our slot */
-    unsigned count;  /* of slots, from 1 on */
-    uint32_t vacant; /* bit k-1: nobody holds slot k */
-    unsigned voters; /* masters that vote */
+    uint64_t self;   /* This master's own slot. */
+    unsigned count;  /* The number of slots. They are numbered from 1. */
+    uint32_t vacant; /* A mask in which bit k-1 is set if slot k is vacant. */
+    unsigned voters; /* The number of voting masters. */
     struct peer_status own;
-    struct member slots[STORE_PEERS_MAX]; /* by slot - 1; our own is not used */
+    /* Indexed by slot minus 1. The entry for this master's own slot is unused. */
+    struct member slots[STORE_PEERS_MAX];
 };
 
 void members_init(struct members *m, uint64_t self, unsigned count);
-/* Masters were added or removed. */
+/* Updates the membership after masters were added or removed, and resets the slots that have become vacant. */
 void members_change(struct members *m, unsigned count, uint32_t vacant, unsigned voters);
 static inline unsigned members_majority(const struct members *m)
 {
     return m->voters / 2 + 1;
 }
-/* NULL: our own slot, or one that nobody holds. */
+/* Returns the master in `slot`, or NULL if the slot is our own, vacant or out of range. */
 struct member *members_get(struct members *m, uint64_t slot);
 void members_connection(struct members *m, uint64_t slot, bool up, uint64_t now_ms);
-/* True: our facts must be sent to this master now. Also records that they were sent. */
+/* Returns whether our status must be sent to the master in `slot` now. If so, it records the status as sent. */
 bool members_take_due(struct members *m, uint64_t slot, uint64_t now_ms);
-void members_changed(struct members *m); /* our own facts: everyone gets them at the next tick */
-/* False: the message holds no facts. */
+/* Marks our own status as changed, so that every master is sent it on the next tick. */
+void members_changed(struct members *m);
+/* Stores the peer status that the master in `slot` has sent. Returns false if the message is not a peer status. */
 bool members_receive(struct members *m, uint64_t slot, struct str message, uint64_t now_ms);
-/* The masters that have been silent, or have refused clients, for MEMBERS_GONE_MS, as a mask: bit k-1 is slot k.
- * Call it at each tick. */
+/* Returns the masters that have been silent or have rejected clients for MEMBERS_GONE_MS, as a mask in which bit k-1
+ * stands for slot k. Call it on every tick. */
 uint32_t members_gone(struct members *m, uint64_t now_ms);
-uint64_t members_newest_revision(const struct members *m); /* of those that are connected */
+/* Returns the highest revision that any other connected master has reported. */
+uint64_t members_newest_revision(const struct members *m);
 /* Returns the highest level (proto/log/features.h) that all masters support. A master that has not sent its status
  * since it last connected counts as LEVEL_FIRST, because it may have been restarted with an older version. */
 uint64_t members_supported_level(const struct members *m);
 /* Returns the set of features that a cluster at this level has, including those that its masters announce by name. */
 uint32_t members_features(const struct members *m, uint64_t level, uint64_t now_ms);
-/* Connected, but of a build that sends no facts: nothing is known about it, which is no error. */
+/* Returns whether the master is connected but runs an older version that sends no peer status. Nothing is known about
+ * such a master, and that is not an error. */
 bool member_is_silent(const struct member *p, uint64_t now_ms);
 
 #endif

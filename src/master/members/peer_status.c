@@ -66,6 +66,7 @@ bool peer_status_read(struct str message, struct peer_status *out)
         !mp_valid(message.p, message.n))
         return false;
     *out = (struct peer_status){0};
-    (void)record_read(&peer_status_layout, peer_status, out, NULL); /* any fact may be missing */
+    /* The result is ignored, because any field may be missing. */
+    (void)record_read(&peer_status_layout, peer_status, out, NULL);
     return true;
 }

@@ -1,9 +1,9 @@
-/* What a master tells every other one about itself: when they connect, when it changes, and once a
- * second. Pure.
+/* The status that each master sends to every other master when they connect, when it changes, and once a second. This
+ * code does no I/O.
  *
- * It goes as a message of the application (quorum_send): ["facts", {name: value, ...}]. Builds that
- * know no facts ignore it, and so do names that a reader does not know, so both builds can be in
- * one quorum. To add a fact: a field here, and a line in the table of facts.c. */
+ * The status travels as an application message (quorum_send) of the form ["facts", {name: value, ...}]. Older versions
+ * that do not know the message ignore it, and readers ignore unknown names, so different versions can share a quorum.
+ * To add a field, add it to struct peer_status and to the layout table in peer_status.c. */
 #ifndef LOGSHIP_MASTER_MEMBERS_PEER_STATUS_H
 #define LOGSHIP_MASTER_MEMBERS_PEER_STATUS_H
 
@@ -19,38 +19,43 @@ enum { PEER_HOST_MAX = 72, PEER_ADDRESS_MAX = 264 };
 enum key_kind { KEYS_AUTHORITY, KEYS_ACCOUNT, KEYS_SEAL, KEY_KINDS };
 enum { PEER_KEYS_MAX = 8 };
 
-/* A fact that the sender does not know, or that its build does not have, is 0. */
+/* A field is 0 if the sender does not know its value, or if the sender's version does not have it. */
 struct peer_status {
-    char build[64];  /* "0.9.0 (commit 1a2b3c4d)" */
-    uint64_t format; /* of the log and the state: the newest that this build can write */
+    char build[64]; /* The sender's version, such as "0.9.0 (commit 1a2b3c4d)". */
+    /* The newest format of the log and the state that the sender's version can write. */
+    uint64_t format;
     struct fingerprint seal_key, account_key;
-    int64_t clock_ms;      /* wall clock when this was sent */
-    uint64_t monotonic_ms; /* monotonic clock likewise */
-    bool blank;            /* its log has never had an entry of a leader */
-    uint64_t revision;     /* of its state when this was sent */
-    struct digest digest;  /* of that state */
-    uint64_t agreeing;     /* masters that have the same state, itself included (state_check.h) */
-    uint64_t erased;       /* the revision of the last erasure that it has carried out */
+    int64_t clock_ms;      /* The sender's wall clock at the time of sending. */
+    uint64_t monotonic_ms; /* The sender's monotonic clock at the time of sending. */
+    bool blank;            /* The sender's log has never contained an entry from a leader. */
+    uint64_t revision;     /* The revision of the sender's state at the time of sending. */
+    struct digest digest;  /* The digest of the sender's state at `revision`. */
+    /* The number of masters that have the sender's state, including the sender (state_check.h). */
+    uint64_t agreeing;
+    /* The revision of the last erasure that the sender has applied to its files. */
+    uint64_t erased;
     /* The features that the sender announces by name. Read this with peer_status_has_feature. */
     bool announced[FEATURE_COUNT];
-    bool not_serving;                     /* it does not serve clients now */
-    uint64_t disk_free_bytes, disk_bytes; /* where its data are */
-    uint64_t data_bytes;                  /* how much these are */
-    uint64_t
-        disk_full_s; /* when that disk is full, as it fills now (disk_forecast.h); 0: not foreseen */
-    /* When its certificate expires, and that of the authority that signed it: Unix times. */
+    bool not_serving; /* The sender is currently not serving clients. */
+    /* The free and total size of the disk that holds the sender's data. */
+    uint64_t disk_free_bytes, disk_bytes;
+    uint64_t data_bytes; /* The size of the sender's data. */
+    /* The predicted seconds until the disk is full (disk_forecast.h), or 0 if it is not expected to fill up. */
+    uint64_t disk_full_s;
+    /* The Unix times at which the sender's certificate and its CA certificate expire. */
     int64_t certificate_s, authority_s;
-    /* What is wrong with it: a line for each (health.h). peer_status_read points it into the message. */
+    /* The sender's health problems, one per line (health.h). peer_status_read makes this point into the message. */
     struct str health_problems;
-    char node_address[PEER_ADDRESS_MAX]; /* at which it accepts nodes */
+    /* The address at which the sender accepts connections from nodes. */
+    char node_address[PEER_ADDRESS_MAX];
     char api_address[PEER_ADDRESS_MAX];
-    /* All keys that it accepts, that which it uses first. The CA's only with --manage-keys. */
+    /* All keys that the sender accepts, with the active one first. CA keys are included only with --manage-keys. */
     struct fingerprint keys[KEY_KINDS][PEER_KEYS_MAX];
-    char keep_past[KEEP_PAST_TEXT]; /* its --keep-past */
-    uint64_t audit;                 /* its --audit (proto/log/audit_words.h) */
-    char host[PEER_HOST_MAX];       /* the name of its machine */
-    uint64_t
-        awaited_nodes; /* it leads, and has not yet heard of so many nodes that are stored as ready */
+    char keep_past[KEEP_PAST_TEXT]; /* The sender's --keep-past value. */
+    uint64_t audit;                 /* The sender's --audit value (proto/log/audit_words.h). */
+    char host[PEER_HOST_MAX];       /* The host name of the sender's machine. */
+    /* On the leader, the number of nodes that are stored as Ready but that it has not heard from yet. */
+    uint64_t awaited_nodes;
 };
 
 /* Returns whether the version that the sender runs has the feature. */
@@ -61,12 +66,12 @@ static inline bool peer_status_has_feature(const struct peer_status *s, enum fea
 
 /* Returns the set of all features for which peer_status_has_feature is true. */
 uint32_t peer_status_features(const struct peer_status *s);
-/* The place of the key in its list, or -1. */
+/* Returns the position of the key in f->keys[kind], or -1 if it is not there. */
 int peer_status_find_key(const struct peer_status *f, enum key_kind kind,
                          const struct fingerprint *key);
 
 void peer_status_write(const struct peer_status *f, struct buf *out);
-/* False: another message, or damaged. */
+/* Parses a peer status. Returns false if the message is of another type or is damaged. */
 bool peer_status_read(struct str message, struct peer_status *out);
 
 #endif

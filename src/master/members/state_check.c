@@ -10,7 +10,7 @@ static struct state_point *point_at(struct state_check *c, size_t i)
     return &c->own[(c->first + i) % STATE_CHECK_ENTRIES];
 }
 
-/* Our state at exactly this revision; NULL: it is too old, or lies within an entry. */
+/* Returns our state at exactly this revision, or NULL if the revision is too old or falls in the middle of an entry. */
 static const struct state_point *point_find(struct state_check *c, uint64_t revision)
 {
     size_t low = 0, high = c->count;
@@ -59,8 +59,9 @@ void state_check_folded(struct state_check *c, uint64_t revision, const struct d
 {
     if (revision < newest(c)) c->count = 0;
     if (!c->count || revision > newest(c)) {
+        /* Drop the oldest state. */
         if (c->count == STATE_CHECK_ENTRIES)
-            c->first = (c->first + 1) % STATE_CHECK_ENTRIES; /* the oldest goes */
+            c->first = (c->first + 1) % STATE_CHECK_ENTRIES;
         else
             c->count++;
     }
@@ -72,7 +73,8 @@ void state_check_told(struct state_check *c, uint64_t slot, uint64_t revision,
                       const struct digest *digest)
 {
     struct state_point *claim = &c->claims[slot - 1];
-    if (!revision || claim->revision) return; /* the earlier one is compared first */
+    /* Keep the peer's earlier report until it has been compared. */
+    if (!revision || claim->revision) return;
     *claim = (struct state_point){revision, *digest};
     compare_claims(c);
 }

@@ -1,15 +1,15 @@
-/* Do all masters make the same state of the log? Pure.
+/* Checks that all masters derive the same state from the log. This code does no I/O.
  *
- * Each master tells the others the digest of its state at its newest revision (facts.h). This one
- * remembers its own digests at the ends of the last entries and compares: at once, or when it gets
- * to a revision that another one has reached before. States differ only by a defect, or because
- * builds fold an entry differently.
+ * Each master sends the others the digest of its state at its newest revision (peer_status.h). This master remembers
+ * its own digest after each recent entry. It compares a peer's digest immediately, or, if the peer is ahead, once it
+ * reaches the peer's revision. States can differ only because of a defect, or because two versions fold an entry
+ * differently.
  *
- * Who is wrong? Each master also tells how many have its state, as far as it knows. A master whose
- * state differs from one that a majority has is the wrong one, unless a majority has its own: the
- * others' numbers may be a second old. It stays the wrong one until a majority has its state, also
- * when it is cut off from those who know better. A master that is away still counts for those with
- * whom it agreed last: so a wrong one that starts again is told by a single other one. */
+ * To determine which master is wrong, each one also reports how many masters it knows to have its state. A master is
+ * wrong if its state differs from a state that a majority has, unless a majority also has its own state; both can
+ * appear true, because the peers' counts may be a second old. It remains wrong until a majority has its state, even if
+ * it is cut off from the masters that proved it wrong. A disconnected master still counts for those with which it last
+ * agreed, so a single peer is enough to tell a restarted master that it is wrong. */
 #ifndef LOGSHIP_MASTER_MEMBERS_STATE_CHECK_H
 #define LOGSHIP_MASTER_MEMBERS_STATE_CHECK_H
 
@@ -23,29 +23,34 @@ struct state_point {
 };
 
 struct state_check {
-    struct state_point own[STATE_CHECK_ENTRIES]; /* a ring, by rising revision */
+    /* This master's recent states, as a ring buffer in ascending order of revision. */
+    struct state_point own[STATE_CHECK_ENTRIES];
     size_t first, count;
-    struct state_point claims[STORE_PEERS_MAX]; /* not compared yet; revision 0: none */
-    uint64_t next_claim;                        /* the lowest of their revisions, or UINT64_MAX */
-    unsigned same, differ;                      /* bit k-1 for slot k, as last compared */
-    bool wrong;                                 /* as last judged */
+    /* The state that each peer has reported and that has not been compared yet. The revision is 0 if there is none. */
+    struct state_point claims[STORE_PEERS_MAX];
+    uint64_t next_claim; /* The lowest revision in `claims`, or UINT64_MAX if there is none. */
+    /* The peers whose state matched or differed at the last comparison. Bit k-1 stands for slot k. */
+    unsigned same, differ;
+    bool wrong; /* The last verdict was STATE_IS_WRONG. */
 };
 
 enum state_verdict {
-    STATE_AGREES,        /* with all that could be compared */
-    STATE_OTHERS_DIFFER, /* from this master, and no majority says that this one is wrong */
+    STATE_AGREES, /* This master's state matches every state that could be compared. */
+    /* Some masters have a different state, but no majority shows this one to be wrong. */
+    STATE_OTHERS_DIFFER,
     STATE_IS_WRONG,
 };
 
 void state_check_init(struct state_check *c);
-/* This master has folded an entry, and is at this revision. */
+/* Records this master's revision and digest after it has folded an entry. */
 void state_check_folded(struct state_check *c, uint64_t revision, const struct digest *digest);
-/* Another master says what its state is. */
+/* Records the revision and digest that the master in `slot` has reported. */
 void state_check_told(struct state_check *c, uint64_t slot, uint64_t revision,
                       const struct digest *digest);
-/* It was disconnected: that it differed does not matter any more. */
+/* Forgets a disconnected master's pending report, and that its state differed. An earlier match still counts. */
 void state_check_forget(struct state_check *c, uint64_t slot);
-unsigned state_check_agreeing(const struct state_check *c); /* masters, this one included */
+/* Returns the number of masters that have this master's state, including itself. */
+unsigned state_check_agreeing(const struct state_check *c);
 enum state_verdict state_check_judge(struct state_check *c, const struct members *m);
 
 #endif

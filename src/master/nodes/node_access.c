@@ -1,11 +1,12 @@
-/* The nodes' access to the API: the masters' addresses, and a token that is valid for a short time. */
+/* Gives nodes access to the API by sending them the masters' addresses and a short-lived token. */
 #include "master/nodes/node_gateway_internal.h"
 
 #include "api/auth/credentials/node_claims.h"
 #include "net/tls/jwt.h"
 #include "proto/record/record.h"
 
-/* A node whose link is lost has this long to find the new leader before it loses access. */
+/* A token is renewed long before it expires, so that a node that loses its connection has time to find the new leader
+ * before it loses access. */
 enum { TOKEN_S = 30 * 60, RENEW_MS = 10 * 60 * 1000 };
 
 static void put_token(const struct node_link *nl, struct buf *out)

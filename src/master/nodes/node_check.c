@@ -22,7 +22,8 @@ static int check_valid(const struct kind *kind, struct mp doc, struct error *err
     return rc;
 }
 
-/* Takes an object with its name apart again after the checks. ns.p == NULL: cluster-scoped. */
+/* Adds the name and namespace to the document, prunes and validates it as a whole object, and splits it into its parts
+ * again. For a cluster-scoped object, ns.p is NULL. */
 static int check_object(const struct kind *kind, struct str ns, struct str name, struct mp given,
                         struct object_parts *out, struct error *err)
 {
@@ -38,8 +39,8 @@ static int check_object(const struct kind *kind, struct str ns, struct str name,
     return rc ? rc : object_split(kind, pruned, out, err);
 }
 
-/* A label below this domain promises that an administrator has set it: pods choose nodes by it that
- * nobody could take over by joining. */
+/* A node may not give itself a label in the node-restriction.kubernetes.io domain. Such a label guarantees that an
+ * administrator has set it, so pods can use it to select nodes that nobody could impersonate by joining. */
 static int check_labels(const struct doc *body, struct error *err)
 {
     struct mp labels = doc_path(body, "metadata.labels");
@@ -89,14 +90,15 @@ static int check_types(const struct type *type, struct mp given, struct doc **ou
     return rc;
 }
 
-/* Clients, too, are only held to the types of its fields. */
+/* Only the field types of a pod's status are checked, which is all that the API checks for its clients as well. */
 int node_check_pod_status(struct str status, struct doc **out, struct error *err)
 {
     const struct field *field = type_field(kind_pod->versions[0].type, STR("status"));
     return check_types(field->type, mp_read(status.p, status.n), out, err);
 }
 
-/* Agents send an Event for each step of a pod, all of this form: its rules hold at a glance. */
+/* Returns whether the Event has the form in which agents report each step of a pod. That form evidently satisfies the
+ * validation rules, so these frequent Events need only a type check. */
 static bool event_is_usual(struct str ns, struct mp body)
 {
     return mp_get(body, "metadata").type == MP_MAP && !mp_get(body, "metadata").count &&

@@ -1,14 +1,14 @@
-/* Checks what a node's agent reports, as the API checks a client's write, and brings it into the
- * stored form: every client must be able to read what is stored. Pure. */
+/* Validates the documents that a node agent reports, just as the API validates a client's write, and converts them to
+ * the stored form. This ensures that every client can read what is stored. This code does no I/O. */
 #ifndef LOGSHIP_MASTER_NODES_NODE_CHECK_H
 #define LOGSHIP_MASTER_NODES_NODE_CHECK_H
 
 #include "base/error.h"
 #include "proto/object/doc.h"
 
-/* Of its own Node object, of a pod's status, and of an Event. Each takes a msgpack document, which
- * may be empty, and returns a new reference in *out. E_INVALID: the text names the first wrong
- * field. */
+/* These functions check the body and the status of the agent's own Node, the status of a pod, and an Event. Each takes
+ * a msgpack document, which may be empty, and returns a new reference in *out. If the document is invalid, they return
+ * E_INVALID, and the error text names the first invalid field. */
 int node_check_body(struct str name, struct str body, struct doc **out, struct error *err);
 int node_check_status(struct str name, struct str status, struct doc **out, struct error *err);
 int node_check_pod_status(struct str status, struct doc **out, struct error *err);

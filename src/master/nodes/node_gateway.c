@@ -6,13 +6,16 @@
 
 enum {
     HELLO_MS = 10 * 1000,
-    SILENCE_MS = 60 * 1000, /* a link without frames for so long is closed */
+    SILENCE_MS = 60 * 1000, /* A link that has received no frame for this long is closed. */
     SWEEP_MS = 1000,
-    BATCHES_MAX = 4, /* batches of reports that the core has not taken yet */
-    /* The core handles a batch in one go, and must not be silent for long. */
+    /* The maximum number of report batches that may be waiting for the core. */
+    BATCHES_MAX = 4,
+    /* Batches are limited in size, because the core handles each one in a single step and must not be unresponsive for
+     * long. */
     BATCH_REPORTS = 1024,
     BATCH_BEATS = 4096,
-    SWEEP_LINKS = 4096, /* in one sweep, or an eighth of all */
+    /* Each sweep checks this many links, or an eighth of all links if that is more. */
+    SWEEP_LINKS = 4096,
 };
 
 /* --- Reports to the core --- */
@@ -129,8 +132,8 @@ void gateway_beat(struct node_link *nl, struct usage_report *usage)
     g->beats++;
 }
 
-/* The pods of a large workload go to thousands of nodes at once. Sending some of them at a time uses
- * the same few buffers again, instead of new memory for every link. */
+/* The pods of a large workload are sent to thousands of nodes at once. Flushing after every few messages reuses the
+ * same few buffers, instead of allocating memory for every link. */
 static void gateway_deliver(struct remote_edge *e, struct remote_batch *b)
 {
     enum { MESSAGES_AT_ONCE = 64 };
@@ -190,7 +193,8 @@ static void gateway_on_sweep(uv_timer_t *timer)
     if (due > g->by_id.count) due = g->by_id.count;
     for (struct list *it; due && (it = list_shift(&g->links)); due--) {
         struct node_link *nl = container_of(it, struct node_link, all);
-        list_push(&g->links, it); /* the others come before it next time */
+        /* Move the link to the end, so that the next sweep starts with the others. */
+        list_push(&g->links, it);
         uint64_t limit = nl->name ? SILENCE_MS : HELLO_MS;
         node_access_renew(nl, now);
         if (nl->closing || now - nl->heard_ms < limit) continue;

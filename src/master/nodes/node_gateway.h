@@ -1,11 +1,12 @@
-/* Accepts the connections of nodes on an edge thread.
+/* The node gateway accepts connections from nodes on an edge thread.
  *
- * It checks the join token or the certificate, turns frames into reports for the core, and the core's messages into
- * frames. It also does work that the core need not do: checking and copying documents, decrypting
- * Secrets. Reports go to the core in batches, when the loop's turn ends. If the core is slow, reports
- * wait here, and nodes that share connections are asked for fewer. A node with its own that sends
- * too many meanwhile is disconnected, and reports its whole state when it reconnects. All on the loop's
- * thread. Several gateways may share an address (reuse_port). */
+ * It checks each node's join token or certificate, turns incoming frames into reports for the core, and turns the
+ * core's messages into frames. It also takes work off the core by validating and copying documents and decrypting
+ * Secrets. Reports are sent to the core in batches at the end of each event loop iteration.
+ *
+ * If the core is slow, reports queue up here, and nodes that share a connection are asked to send fewer. A node with a
+ * dedicated connection that sends too many in that situation is disconnected, and reports its whole state when it
+ * reconnects. Everything runs on the loop's thread. Several gateways may listen on the same address (reuse_port). */
 #ifndef LOGSHIP_MASTER_NODES_NODE_GATEWAY_H
 #define LOGSHIP_MASTER_NODES_NODE_GATEWAY_H
 
@@ -19,31 +20,35 @@ struct uv_loop_s;
 
 struct node_gateway_options {
     struct uv_loop_s *loop;
-    struct inbox *home; /* of the loop's thread */
+    struct inbox *home; /* The inbox of the loop's thread. */
     struct gate *gate;
-    struct remotes *remotes; /* the core's; not used on this thread */
-    const char *address;     /* host:port */
+    /* The core's remote nodes. They are only accessed on the core thread. */
+    struct remotes *remotes;
+    const char *address; /* The address to listen on, as host:port. */
     bool reuse_port;
     struct tls_config *tls;
-    const char *tokens_file; /* or NULL */
-    /* Decrypts a Secret: *out is a new reference to its body. On an error the node does not get the
-     * Secret. NULL: Secrets are not encrypted. */
+    const char *tokens_file; /* The file of accepted join tokens (node_tokens.h), or NULL. */
+    /* Decrypts a Secret and returns a new reference to its body in *out. If it fails, the node is not sent the Secret.
+     * It is NULL if Secrets are not encrypted. */
     int (*unseal)(void *ctx, const struct object *secret, struct doc **out, struct error *err);
     void *unseal_ctx;
-    /* Signs the tokens with which nodes call the API; NULL: they get no access to it. */
+    /* The key that signs the tokens with which nodes call the API. If it is NULL, nodes get no API access. */
     const struct jwt_key *account_key;
-    const char *const *api_addresses; /* of the masters' API servers */
+    const char *const *api_addresses; /* The addresses of the masters' API servers. */
     unsigned api_count;
-    /* If they change: appends them as a msgpack array. Else NULL. */
+    /* Appends the current API addresses as a msgpack array, and takes precedence over api_addresses. It is NULL if the
+     * addresses never change. */
     void (*put_api_addresses)(void *ctx, struct buf *packed);
     void *addresses_ctx;
-    /* When it grows, addresses or keys have changed, and nodes get their access anew. May be NULL. */
+    /* A counter that is incremented when addresses or keys change, so that nodes are sent a new token and new
+     * addresses. It may be NULL. */
     const atomic_uint *generation;
-    bool takes_certificates; /* a node with a certificate for its name needs no token */
+    /* A node that has a certificate for its name may connect without a token. */
+    bool takes_certificates;
 };
 int node_gateway_start(struct node_gateway **out, const struct node_gateway_options *options,
                        struct error *err);
-/* Closes the listener and all links and detaches from the core; then `stopped` runs. */
+/* Closes the listener and all links, detaches from the core, and then calls `stopped`. */
 void node_gateway_stop(struct node_gateway *g, void (*stopped)(void *arg), void *arg);
 
 #endif

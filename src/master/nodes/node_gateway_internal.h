@@ -1,5 +1,5 @@
-/* Shared by node_gateway.c (listener, links, exchange with the core), node_link.c (the protocol with
- * one node) and node_access.c (the nodes' access to the API). */
+/* The internals of the node gateway, shared by node_gateway.c (the listener, the links and the exchange with the core),
+ * node_link.c (the protocol with one node) and node_access.c (the nodes' access to the API). */
 #ifndef LOGSHIP_MASTER_NODES_NODE_GATEWAY_INTERNAL_H
 #define LOGSHIP_MASTER_NODES_NODE_GATEWAY_INTERNAL_H
 
@@ -10,8 +10,9 @@
 
 #include <uv.h>
 
-/* Reports of all nodes that wait for the core, without heartbeats. Above the first figure, nodes that
- * share connections are asked for fewer; above the second, a node that sends more is disconnected. */
+/* Limits on the number of reports from all nodes that are waiting for the core, not counting heartbeats. Above
+ * REPORTS_HOLD, nodes that share a connection are asked to send fewer. Above REPORTS_MAX, a node that sends another
+ * report is disconnected. */
 enum { REPORTS_HOLD = 8 * 1024, REPORTS_MAX = 64 * 1024 };
 
 struct node_link {
@@ -19,19 +20,22 @@ struct node_link {
     struct node_gateway *gateway;
     struct link *link;
     uint64_t id, heard_ms;
-    istr name;                  /* NULL until its hello was accepted */
-    struct list beating;        /* in gateway->beating: its heartbeat waits for the core */
-    struct usage_report *usage; /* of that heartbeat, or NULL */
+    istr name; /* The node's name, or NULL until its hello has been accepted. */
+    /* Links the node into gateway->beating while its heartbeat is waiting for the core. */
+    struct list beating;
+    struct usage_report *usage; /* The usage report of the waiting heartbeat, or NULL. */
     bool wants_api, closing;
-    struct rate_limit refusals; /* of single reports, that both logs tell of */
-    uint64_t renew_ms;          /* when it needs a new token for the API; 0: it has none */
-    unsigned generation;        /* of its access */
+    /* Limits how often a rejected report is logged, here and on the node. */
+    struct rate_limit refusals;
+    uint64_t renew_ms; /* When the node needs a new API token, or 0 if it has none. */
+    /* The value of options.generation when the node was last granted API access. */
+    unsigned generation;
 };
 
-/* A Secret that was decrypted recently: many pods of one service account need the same one. Dropped
- * at the next sweep, so that no plaintext stays in memory for long. */
+/* A cache entry for a recently decrypted Secret, since many pods of one service account need the same Secret. The cache
+ * is cleared at every sweep, so that plaintext does not stay in memory for long. */
 struct opened {
-    struct object *secret; /* the exact version */
+    struct object *secret; /* The exact version of the Secret that was decrypted. */
     struct doc *clear;
 };
 enum { OPENED_SLOTS = 16 };
@@ -42,27 +46,33 @@ struct node_gateway {
     struct node_tokens *tokens;
     struct link_listener *listener;
     struct list links;
-    struct map by_id; /* id -> node_link */
+    struct map by_id; /* Maps a link ID to its struct node_link. */
     uint64_t last_id;
-    struct remote_report *reports; /* that wait, from the one at report_first on */
+    /* The reports that are waiting for the core, starting at index report_first. */
+    struct remote_report *reports;
     size_t report_first, report_count, report_cap;
-    struct list beating; /* nodes whose heartbeats wait: they may overtake reports */
-    size_t beats;        /* how many */
-    bool crowded;        /* the core has too many reports to handle */
-    unsigned batches;    /* that the core has not taken yet */
+    /* The nodes whose heartbeats are waiting for the core. Heartbeats may overtake other reports. */
+    struct list beating;
+    size_t beats; /* The length of `beating`. */
+    bool crowded; /* The core has signaled that it has too many reports to handle. */
+    /* The number of batches that were posted to the core and are not done yet. */
+    unsigned batches;
     uv_check_t check;
     uv_timer_t sweep;
-    unsigned handles; /* uv handles and listener that are not closed yet */
-    struct buf frame; /* reused for each frame */
+    /* The number of libuv handles, plus the listener, that are not closed yet. */
+    unsigned handles;
+    struct buf frame; /* A buffer that is reused for each outgoing frame. */
     struct opened opened[OPENED_SLOTS];
     bool stopping, detached;
     void (*stopped)(void *arg);
     void *stopped_arg;
 };
 
-/* Adds a report of this node, for the caller to fill in. It goes to the core after this turn. */
+/* Queues a report from this node and returns it for the caller to fill in. It is sent to the core after this event loop
+ * iteration. */
 struct remote_report *gateway_report(struct node_link *nl, int type);
-/* Replaces a heartbeat of the node that still waits. */
+/* Queues a heartbeat for the core, replacing any heartbeat of this node that is still waiting. Takes ownership of the
+ * reference to `usage`, which may be NULL. */
 void gateway_beat(struct node_link *nl, struct usage_report *usage);
 static inline size_t gateway_waiting(const struct node_gateway *g)
 {
@@ -74,9 +84,9 @@ void node_link_deliver(struct node_link *nl, const struct remote_message *messag
 void node_link_forget_opened(struct node_gateway *g);
 void node_link_say(struct node_link *nl, const struct node_message *m);
 
-/* Gives a node that was welcomed access to the API, if it wants it. */
+/* Sends a token and the API addresses to a node that has been welcomed, if the node has requested API access. */
 void node_access_grant(struct node_link *nl);
-/* Gives it a new token in time before the old one expires. */
+/* Sends the node a new token well before its old one expires, or when the addresses or keys have changed. */
 void node_access_renew(struct node_link *nl, uint64_t now_ms);
 
 #endif

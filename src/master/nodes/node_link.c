@@ -7,7 +7,8 @@
 #include "proto/record/record.h"
 #include "proto/scalar/names.h"
 
-enum { LINK_QUEUE_MAX = 32 * 1024 * 1024 }; /* bytes that a node has not read yet */
+/* A node with more unread bytes than this is disconnected. */
+enum { LINK_QUEUE_MAX = 32 * 1024 * 1024 };
 
 /* --- Frames from nodes --- */
 
@@ -29,7 +30,7 @@ static void link_refuse(struct node_link *nl, int code, const char *why)
     link_close(nl->link, code, why);
 }
 
-/* Drops one report. The node goes on: its other pods must not suffer. */
+/* Rejects a single report but keeps the node connected, so that its other pods are not affected. */
 static void link_refuse_report(struct node_link *nl, const struct node_message *m, const char *why)
 {
     if (!rate_limit_take(&nl->refusals, uv_now(nl->gateway->options.loop))) return;
@@ -39,7 +40,8 @@ static void link_refuse_report(struct node_link *nl, const struct node_message *
     node_link_say(nl, &(struct node_message){.type = NODE_MESSAGE_HEARTBEAT, .text = str_of(text)});
 }
 
-/* What a node reports of itself, or NULL. False: it is invalid, and the node was refused. */
+/* Validates the Node status in a message and stores it in *out, unless the message has none. Returns false if the
+ * status is invalid, after disconnecting the node. */
 static bool node_take_status(struct node_link *nl, struct str status, struct doc **out)
 {
     struct error err = {0};
@@ -48,7 +50,8 @@ static bool node_take_status(struct node_link *nl, struct str status, struct doc
     return false;
 }
 
-/* Only a new node is created from the body, so a flaw in it must not keep an old one out. */
+/* The body in the hello is used only to create a new Node, so an invalid body must not lock out a node that already
+ * exists. */
 static void node_joins(struct node_link *nl, const struct node_message *m)
 {
     struct doc *status = NULL;
@@ -98,8 +101,7 @@ static void node_hello(struct node_link *nl, const struct node_message *m)
     }
 }
 
-/* What a heartbeat says of the use of CPU and memory. False: it is malformed, and the node was
- * refused. */
+/* Parses the CPU and memory usage in a heartbeat. Returns false if it is malformed, after disconnecting the node. */
 static bool node_take_usage(struct node_link *nl, struct str usage, struct usage_report **out)
 {
     if (!usage.n) return true;
@@ -108,7 +110,7 @@ static bool node_take_usage(struct node_link *nl, struct str usage, struct usage
     return *out != NULL;
 }
 
-/* What the report says of a pod or in an Event. False: it is invalid and was refused. */
+/* Validates the pod status or the Event in a report. Returns false if it is invalid, after rejecting the report. */
 static bool node_take_documents(struct node_link *nl, const struct node_message *m,
                                 struct doc **body, struct doc **status)
 {
@@ -193,7 +195,7 @@ void node_link_forget_opened(struct node_gateway *g)
     }
 }
 
-/* The decrypted body, borrowed; NULL: it cannot be decrypted. */
+/* Returns a borrowed pointer to the Secret's decrypted body, or NULL if it cannot be decrypted. */
 static const struct doc *need_open(struct node_gateway *g, struct object *secret)
 {
     struct opened *slot = &g->opened[(uintptr_t)secret / sizeof *secret % OPENED_SLOTS];
@@ -211,7 +213,7 @@ static const struct doc *need_open(struct node_gateway *g, struct object *secret
     return clear;
 }
 
-/* False: it cannot be decrypted. */
+/* Adds one object that a pod references to the list. Returns false if it is a Secret that cannot be decrypted. */
 static bool need_put(struct node_gateway *g, const struct remote_reference *need,
                      struct record_list *out)
 {
@@ -226,8 +228,8 @@ static bool need_put(struct node_gateway *g, const struct remote_reference *need
     return true;
 }
 
-/* Nothing, if one of them cannot be decrypted: the node then keeps what it has, or waits. It must
- * not take such a Secret for one that does not exist. */
+/* Writes the objects that a pod references. If one of them cannot be decrypted, it writes nothing at all, and the node
+ * keeps what it has or waits. The node must not mistake such a Secret for one that does not exist. */
 static void needs_put(struct node_gateway *g, const struct remote_message *message, struct buf *out)
 {
     record_list_auto struct record_list needs = {0};

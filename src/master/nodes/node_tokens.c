@@ -15,7 +15,8 @@ struct node_tokens {
     struct buf text;
 };
 
-/* The time and size are those before reading: if the file changes meanwhile, it is read again. */
+/* The modification time and size are taken before reading, so that a file that changes during the read is read
+ * again. */
 static int tokens_read(struct node_tokens *t, struct error *err)
 {
     struct stat st;

@@ -1,4 +1,5 @@
-/* Uses renewed certificates without a restart of the master, and tells the core when they expire. Core's thread. */
+/* Reloads renewed certificates without a restart of the master, and reports their expiry times to the core. Use it only
+ * on the core thread. */
 #ifndef LOGSHIP_MASTER_PROCESS_CERTIFICATE_FILES_H
 #define LOGSHIP_MASTER_PROCESS_CERTIFICATE_FILES_H
 
@@ -9,11 +10,12 @@ struct tls_config;
 enum { CERTIFICATE_CONFIGS = 4, CERTIFICATE_LOOK_MS = 5000 };
 
 struct certificate_files {
-    struct tls_config
-        *configs[CERTIFICATE_CONFIGS]; /* all from the files of --cert, --key and --ca */
+    /* The TLS configurations to reload. All are built from the --cert, --key and --ca files. */
+    struct tls_config *configs[CERTIFICATE_CONFIGS];
     uint64_t due_ms;
 };
 
-void certificate_files_tick(struct certificate_files *f, struct core *core); /* every heartbeat */
+/* Call this on every heartbeat. */
+void certificate_files_tick(struct certificate_files *f, struct core *core);
 
 #endif

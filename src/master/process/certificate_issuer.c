@@ -8,7 +8,7 @@
 
 enum { YEAR_S = 365 * 24 * 3600, SHORTEST_S = 600 };
 
-/* --- what is asked for --- */
+/* --- validating a request --- */
 
 static bool in_group(const struct csr_info *f, const char *group)
 {
@@ -47,9 +47,11 @@ static const char *kubelet_serving_objection(const struct csr_info *f)
 }
 
 static const struct signer {
-    const char *name, *usage; /* of its certificates */
+    /* The signer's name, and the usage that its certificates must have. */
+    const char *name, *usage;
     bool server;
-    const char *(*objection)(const struct csr_info *f); /* to a request; NULL: there is none */
+    /* Returns the reason for rejecting a request, or NULL if it is acceptable. */
+    const char *(*objection)(const struct csr_info *f);
 } signers[] = {
     {.name = "kubernetes.io/kube-apiserver-client",
      .usage = "client auth",
@@ -68,7 +70,8 @@ static const struct signer *find_signer(struct str name)
     return NULL;
 }
 
-/* spec.usages: the signer's own, and what the key itself may do. */
+/* Checks spec.usages. It must contain the signer's own usage, and may otherwise contain only "digital signature" and
+ * "key encipherment". */
 static int read_usages(const struct signer *s, struct mp usages, struct csr_grant *out,
                        struct error *err)
 {
@@ -99,7 +102,8 @@ static bool has_signer(const struct certificate_issuer *i, struct str signer)
     return find_signer(signer) != NULL;
 }
 
-/* Reads the request of a spec, and checks it as its signer demands. The caller frees *csr, also after a failure. */
+/* Parses the request in a CertificateSigningRequest's spec and checks it against its signer's rules. The caller frees
+ * *csr, even after a failure. */
 static int read_request(struct mp spec, struct csr **csr, struct csr_grant *grant,
                         struct error *err)
 {
@@ -126,7 +130,8 @@ static int issue(const struct certificate_issuer *i, struct mp spec, struct buf 
     return rc;
 }
 
-/* The edge threads keep the compiled roles. Such requests are too rare for the core to keep them as well. */
+/* Compiles the cluster roles and their bindings for a single approval. Only the edge threads keep compiled roles, and
+ * approvals are too rare to justify another copy on the core. */
 static struct rbac *cluster_roles_read(struct world *w)
 {
     const struct kind *const kinds[] = {kind_clusterrole, kind_clusterbinding};

@@ -1,9 +1,8 @@
-/* Kubernetes' signers of certificates, with the key of the cluster's CA:
+/* Implements the built-in Kubernetes signers for CertificateSigningRequests, using the key of the cluster's CA:
  *
- *   kubernetes.io/kube-apiserver-client           clients of the API, but no system:masters
- *   kubernetes.io/kube-apiserver-client-kubelet   nodes as clients of the API
- *   kubernetes.io/kubelet-serving                 the servers of nodes
- */
+ *   kubernetes.io/kube-apiserver-client           Client certificates for the API, except for system:masters.
+ *   kubernetes.io/kube-apiserver-client-kubelet   Client certificates with which nodes call the API.
+ *   kubernetes.io/kubelet-serving                 Serving certificates for nodes. */
 #ifndef LOGSHIP_MASTER_PROCESS_CERTIFICATE_ISSUER_H
 #define LOGSHIP_MASTER_PROCESS_CERTIFICATE_ISSUER_H
 

@@ -1,5 +1,5 @@
-/* Measures once a minute, on a bulk thread, how large a master's directory is and when its disk will be full, and tells
- * the core. */
+/* Once a minute, measures the size of a master's data directory on a bulk thread, predicts when its disk will be full,
+ * and reports both to the core. */
 #ifndef LOGSHIP_MASTER_PROCESS_DATA_SIZE_H
 #define LOGSHIP_MASTER_PROCESS_DATA_SIZE_H
 
@@ -12,11 +12,11 @@ struct data_size {
     const char *dir;
     bool running;
     uint64_t due_ms;
-    /* The job's, while it runs. */
+    /* While the job is running, only its bulk thread may use the remaining fields. */
     uint64_t now_ms, bytes, full_s;
     struct disk_forecast forecast;
 };
 
-void data_size_tick(struct data_size *d, struct bulk *bulk); /* every heartbeat */
+void data_size_tick(struct data_size *d, struct bulk *bulk); /* Call this on every heartbeat. */
 
 #endif

@@ -1,6 +1,6 @@
 #include "master/process/directory_format.h"
 
-enum { RETRY_MS = 5000 }; /* on a full disk */
+enum { RETRY_MS = 5000 }; /* The delay before retrying when the disk is full. */
 
 void directory_format_tick(struct directory_format *d, struct core *core)
 {

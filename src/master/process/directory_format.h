@@ -1,5 +1,6 @@
-/* Marks the master's directory with the format of its log. An earlier build then refuses it before it starts,
- * instead of joining the quorum and ending at the first entry that it does not know. Core's thread. */
+/* Marks the master's data directory with the format of its log. An older version then rejects the directory at startup,
+ * instead of joining the quorum and exiting at the first entry that it does not understand. Use it only on the core
+ * thread. */
 #ifndef LOGSHIP_MASTER_PROCESS_DIRECTORY_FORMAT_H
 #define LOGSHIP_MASTER_PROCESS_DIRECTORY_FORMAT_H
 

@@ -1,4 +1,4 @@
-/* An edge: a thread with a loop of its own that serves the API and the nodes. */
+/* An edge is a thread with its own event loop that serves API clients and node connections. */
 #include "master/process/master_internal.h"
 
 #include "api/api.h"
@@ -28,8 +28,9 @@ struct edge {
     struct node_gateway *gateway;
     struct endpoints endpoints;
     struct rate_limit joining;
-    struct inbox_task
-        stop; /* goes to the edge when the master stops, and back when its requests have ended */
+    /* The task that is posted to the edge when the master stops, and back to the core once the edge's requests have
+     * finished. */
+    struct inbox_task stop;
     uv_timer_t stop_timer;
     uv_sem_t started;
     int status;
@@ -77,7 +78,7 @@ static int edge_open_api(struct edge *e)
     return api_start(&e->api, &options, &e->err);
 }
 
-/* Nodes get Secrets decrypted, over TLS. On the masters' disks they are always encrypted. */
+/* Nodes receive Secrets in decrypted form over TLS. On the masters' disks, Secrets are always encrypted. */
 static int edge_unseal(void *ctx, const struct object *secret, struct doc **out, struct error *err)
 {
     struct object *opened = seal_open(ctx, (struct object *)secret, err);
@@ -146,7 +147,7 @@ struct edge *edge_start(struct master *m, unsigned number, struct error *err)
     return NULL;
 }
 
-/* Runs on the core's thread. */
+/* Runs on the core thread. */
 static void edge_stopped(struct inbox_task *task)
 {
     struct master *m = container_of(task, struct edge, stop)->m;

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <uv.h>
 
-/* Only a real call shows whether a webhook that gave a wrong answer is repaired. Without one, its failure is forgotten
- * after FORGET_MS. */
+/* A probe only shows that a webhook is reachable; it takes a real call to show that one that sent a bad response has
+ * been fixed. Without such a call, the failure is forgotten after FORGET_MS. */
 enum { LOOK_MS = 1000, FORGET_MS = 5 * 60 * 1000, PROBE_MS = 3000 };
 
 struct webhook_probe {
@@ -23,7 +23,7 @@ struct webhook_probe {
 static void probe_done(struct webhook_request *call, const struct error *err)
 {
     struct webhook_probe *p = container_of(call, struct webhook_probe, call);
-    (void)err; /* an answer of any status shows that the server is back */
+    (void)err; /* A response with any status shows that the server is reachable again. */
     pthread_mutex_lock(&p->failures->lock);
     struct webhook_failure *f = map_get(&p->failures->by_key, p->key, strlen(p->key));
     if (f && call->status && f->is_unreachable) {
@@ -51,7 +51,7 @@ static void probe_start(struct extension_watch *w, struct webhook_failure *f)
     webhook_client_post(&w->webhook_clients, to, &p->call, STR(""), PROBE_MS);
 }
 
-/* A failure says nothing about a webhook that was changed or deleted since. */
+/* Returns false if the webhook has been changed or deleted since it failed, which makes the failure irrelevant. */
 static bool failure_is_current(const struct webhook_failure *f, struct world *world)
 {
     const struct object *o = world_get(world, f->kind, NULL, str_of(f->object));

@@ -1,4 +1,4 @@
-/* Reports webhooks that fail and aggregated APIs that are not available, as a concern. Core's thread. */
+/* Reports failing webhooks and unavailable aggregated APIs as a health problem. Use it only on the core thread. */
 #ifndef LOGSHIP_MASTER_PROCESS_EXTENSION_WATCH_H
 #define LOGSHIP_MASTER_PROCESS_EXTENSION_WATCH_H
 
@@ -9,7 +9,8 @@ struct core;
 
 struct extension_watch {
     struct webhook_failures failures;
-    struct webhook_clients webhook_clients; /* for trying whether a failed webhook is back */
+    /* The clients that probe whether a failed webhook is reachable again. */
+    struct webhook_clients webhook_clients;
     uint64_t due_ms;
 };
 void extension_watch_tick(struct extension_watch *w, struct core *core);

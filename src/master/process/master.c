@@ -1,7 +1,7 @@
-/* Runs a master: opens its parts from the disk upwards, then runs the core in one loop.
+/* Runs a master process. It opens the components from the disk upward, and then runs the core in a single event loop.
  *
- * In a turn of the loop the core first handles what came in (inbox, peers, timers), then proposes
- * the new events, and its subscribers act. The loop sleeps only when a turn left no work. */
+ * In each loop iteration, the core first handles its input (the inbox, peers and timers). It then proposes the new
+ * events and runs its subscribers. The loop sleeps only when an iteration has left no work. */
 #include "history/replay/catch_up.h"
 #include "master/process/master_internal.h"
 
@@ -33,7 +33,8 @@
 
 enum {
     SCRUB_BYTES_S = 8 << 20,
-    /* A webhook may take 30 s. The systemd unit and service_stop wait longer than this. */
+    /* How long a stopping master waits for running requests, which may spend 30 s in a webhook. The systemd unit and
+     * service_stop wait longer than this. */
     STOP_PATIENCE_MS = 35 * 1000,
 };
 
@@ -50,7 +51,7 @@ static void loop_drain(uv_async_t *async)
     inbox_drain(&m->inbox);
 }
 
-/* Only wakes the loop: loop_check then calls core_turn. */
+/* This timer only wakes the loop, after which loop_check calls core_turn. */
 static void loop_alarm(uv_timer_t *timer)
 {
     uv_async_send(&container_of(timer, struct master, alarm)->wake);
@@ -92,8 +93,9 @@ static void loop_give_up_requests(uv_timer_t *timer)
     uv_stop(timer->loop);
 }
 
-/* The master keeps its part in the quorum while its requests finish. A leader does not resign first: that would make
- * the next one call the webhooks of these requests again, and the others elect sooner when its connections close. */
+/* After SIGTERM, the master stays in the quorum while its requests finish. A leader does not resign first, because the
+ * next leader would then call the webhooks for those requests again, and because the other masters hold an election
+ * sooner when its connections close. */
 static void loop_signal(uv_signal_t *signal, int number)
 {
     struct master *m = signal->data;
@@ -106,7 +108,8 @@ static void loop_signal(uv_signal_t *signal, int number)
     }
 }
 
-/* Sent when a terminal closes, and by habit to make a daemon read its files again. */
+/* SIGHUP is only logged. It is sent when a terminal closes, and by operators who expect a daemon to reload its
+ * files. */
 static void loop_hangup(uv_signal_t *signal, int number)
 {
     (void)signal, (void)number;
@@ -134,7 +137,7 @@ static void loop_open_handles(struct master *m)
     uv_signal_start(&m->hangup, loop_hangup, SIGHUP);
 }
 
-/* --- Bulk jobs, on libuv's pool --- */
+/* --- Bulk jobs, on libuv's thread pool --- */
 
 struct pooled {
     uv_work_t work;
@@ -164,7 +167,7 @@ static void loop_bulk(struct bulk *b, struct bulk_job *job)
     uv_queue_work(m->loop, &p->work, pooled_work, pooled_done);
 }
 
-/* --- Opening --- */
+/* --- Startup --- */
 
 static int loop_open_store(struct master *m, struct error *err)
 {
@@ -194,7 +197,8 @@ static int loop_open_mint(struct master *m, struct error *err)
                                     err);
 }
 
-/* It follows the seal keys, so that a retired one is of no use at aggregated servers either. */
+/* Derives a front proxy CA from each seal key. The CAs are rotated together with the seal keys, so that a retired key
+ * cannot be used against aggregated API servers either. */
 static int loop_derive_front_proxy(struct master *m, struct error *err)
 {
     buf_clear(&m->front_proxy_authorities);
@@ -239,8 +243,8 @@ static int loop_open_tls(struct master *m, struct error *err)
     if (!rc)
         rc = tls_config_load(&m->node_tls, o->cert_file, o->key_file, o->ca_file, TLS_PEER_OPTIONAL,
                              err);
-    /* As a kubelet, a node's own listener has a self-signed certificate. The node checks the
-     * master's certificate. */
+    /* Like a kubelet, a node serves with a self-signed certificate, so the master does not verify it. The node does
+     * verify the master's certificate. */
     if (!rc)
         rc = tls_config_load(&m->node_client_tls, o->cert_file, o->key_file, o->ca_file,
                              TLS_PEER_NONE, err);
@@ -249,7 +253,7 @@ static int loop_open_tls(struct master *m, struct error *err)
     return rc ? rc : loop_open_mint(m, err);
 }
 
-/* The front proxy's authority follows from the key that all masters share already. */
+/* The front proxy CA is derived from the seal key, which all masters already share. */
 static int loop_open_extensions(struct master *m, struct error *err)
 {
     int rc = loop_derive_front_proxy(m, err);
@@ -278,7 +282,7 @@ static struct peer_status loop_info(const struct master *m)
     const struct master_options *o = &m->options;
     uint64_t place = quorum_slot_of(o->core.id, o->core.server_count) - 1;
     snprintf(f.node_address, sizeof f.node_address, "%s", o->core.node_addresses[place]);
-    /* One that listens on all addresses is reached at the same one as by nodes. */
+    /* If the API listens on all addresses, advertise it on the host at which nodes reach this master. */
     const char *port = strrchr(o->api.address, ':');
     bool anywhere =
         port && (!address_host(o->api.address).n || address_is_wildcard(o->api.address));
@@ -386,7 +390,7 @@ int master_run(const struct master_options *options, struct error *err)
     m->host = real_host();
     m->bulk.submit = loop_bulk;
     schema_init();
-    open_files_raise(); /* for connections of nodes and clients */
+    open_files_raise(); /* Each node and client connection needs a file descriptor. */
     int rc = loop_open(m, err);
     if (rc && master_was_removed(m)) return MASTER_REMOVED;
     if (rc) return rc;
@@ -399,9 +403,9 @@ int master_run(const struct master_options *options, struct error *err)
     trace_info("core", "%s serves the API at https://%s", options->core.name, options->api.address);
     uv_run(m->loop, UV_RUN_DEFAULT);
     m->core.stopping = true;
-    /* What was acknowledged is on a quorum of disks, so remaining requests can be dropped. The store
-     * stays open, because a job on the pool may still read it or write a keyframe; an unfinished
-     * keyframe is removed at the next start. */
+    /* Every acknowledged write is on a quorum of disks, so the remaining requests can be dropped. The store stays open,
+     * because a job on the thread pool may still be reading it or writing a keyframe. An unfinished keyframe is removed
+     * at the next start. */
     committer_stop(m->disk);
     master_audit_close(m->audit);
     fflush(NULL);

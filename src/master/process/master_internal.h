@@ -1,4 +1,5 @@
-/* The master process: its core, its loop, and what the edges use of it. */
+/* The state of the master process: its core, its event loop, and the components that it shares with the edge
+ * threads. */
 #ifndef LOGSHIP_MASTER_PROCESS_MASTER_INTERNAL_H
 #define LOGSHIP_MASTER_PROCESS_MASTER_INTERNAL_H
 
@@ -45,23 +46,26 @@ struct master {
     struct disk *disk;
     struct peers *peers;
     struct past_thread *past;
-    struct request_metrics *request_metrics; /* of all edges */
-    struct master_audit *audit;              /* or NULL */
+    struct request_metrics *request_metrics; /* The request metrics, shared by all edges. */
+    struct master_audit *audit; /* The audit log, or NULL if no audit policy is configured. */
     struct edge **edges;
     unsigned edge_count, edges_stopped;
     struct certificate_files certificates;
     struct tls_config *peer_tls, *api_tls, *node_tls, *node_client_tls;
     struct keyring keys;
-    struct derived_ca front_proxy;      /* of the first seal key */
-    struct buf front_proxy_authorities; /* of all, which aggregated servers trust */
+    /* The front proxy CA that is derived from the active seal key. */
+    struct derived_ca front_proxy;
+    /* The front proxy CA certificates for all seal keys, which aggregated API servers trust. */
+    struct buf front_proxy_authorities;
     struct reviewer *reviewer;
     struct master_token_issuer token_issuer;
     struct master_certificate_issuer certificate_issuer;
 };
 
-/* edge.c */
+/* Starts an edge thread (edge.c) and waits until it is listening. Returns NULL and sets `err` if that fails. */
 struct edge *edge_start(struct master *m, unsigned number, struct error *err);
-/* Lets the edge's running requests finish. The master's loop ends when those of all edges have. */
+/* Asks the edge to let its running requests finish. The master's loop exits once the requests of all edges have
+ * finished. */
 void edge_stop(struct edge *e);
 
 #endif

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-/* A single failure may be a restart, so a port is reported after FAILURES_REPORTED in a row. */
+/* A single failure may just be a restart, so a port is reported only after FAILURES_REPORTED consecutive failures. */
 enum { PROBE_MS = 2000, ROUND_MS = 5000, RETRY_MS = 1000, FAILURES_REPORTED = 3, AWAITED_MS = 500 };
 
 static void probe_on_open(struct conn *c)
@@ -53,7 +53,7 @@ static void watch_master(struct reach_watch *w, struct core *core, unsigned slot
     const char *const addresses[] = {f->api_address, f->node_address};
     for (size_t i = 0; i < COUNT_OF(users); i++) {
         struct port_probe *p = &w->masters[slot - 1][i];
-        /* A loopback address of another machine cannot be tried from here. */
+        /* A loopback address of another machine cannot be probed from here. */
         if (!runs || !addresses[i][0] ||
             (!is_own && is_loopback(addresses[i]) &&
              !is_loopback(quorum_seat(core->quorum, slot).address))) {
@@ -71,8 +71,9 @@ static void watch_master(struct reach_watch *w, struct core *core, unsigned slot
     }
 }
 
-/* False: the node has no server to try. A node on this machine may name the address of a device that does not exist
- * yet, and a connection to that would leave the machine. */
+/* Sets the address to probe, or returns false if the node has no server to probe. A node on this machine is probed only
+ * at a loopback address: it may advertise the address of a network device that does not exist yet, and a connection to
+ * that address would leave the machine. */
 static bool node_probe_aim(struct node_probe *n, struct core *core)
 {
     const char *agent = remotes_agent_address(core->remotes, n->name);
@@ -112,7 +113,8 @@ static void watch_nodes(struct reach_watch *w, struct core *core, struct buf *li
     *vacant = (struct node_probe){.name = w->last_node};
 }
 
-/* After a restore or an election, nodes stay ready for a grace period whether or not they find the leader. */
+/* Reports the nodes that have not connected to this leader yet. After a restore or an election, their Node status does
+ * not show this, because nodes stay Ready for a grace period whether or not they find the leader. */
 static void watch_awaited_nodes(struct reach_watch *w, struct core *core)
 {
     struct peer_status *own = &core->members.own;

@@ -1,6 +1,7 @@
-/* Reports what this master cannot reach: the ports of masters for clients and nodes, and on the leader the servers of
- * nodes and the nodes that have not connected yet. It opens at most one connection to a new node in each heartbeat, so
- * the cost does not grow with the cluster. Core's thread. */
+/* Reports the ports that this master cannot reach as health problems. Every master probes the masters' ports for
+ * clients and for nodes. The leader also probes the nodes' servers, and reports nodes that have not connected to it
+ * yet. At most one additional node is probed per heartbeat, so the cost does not grow with the cluster. Use it only on
+ * the core thread. */
 #ifndef LOGSHIP_MASTER_PROCESS_REACH_WATCH_H
 #define LOGSHIP_MASTER_PROCESS_REACH_WATCH_H
 
@@ -13,21 +14,22 @@ struct uv_loop_s;
 struct port_probe {
     char address[PEER_ADDRESS_MAX];
     bool is_running, has_opened;
-    unsigned failures; /* in a row */
+    unsigned failures; /* The number of consecutive failures. */
     uint64_t due_ms;
     struct error reason;
 };
 
-enum { REACH_NODES_MAX = 8 }; /* that are being tried, or are reported, at a time */
+/* The maximum number of nodes that are probed or reported at a time. */
+enum { REACH_NODES_MAX = 8 };
 struct reach_watch {
     struct uv_loop_s *loop;
-    struct port_probe masters[GATE_MEMBERS_MAX]
-                             [2]; /* by slot: the port for clients, and that for nodes */
+    /* For each member slot, the probes of the port for clients and of the port for nodes. */
+    struct port_probe masters[GATE_MEMBERS_MAX][2];
     struct node_probe {
-        istr name; /* NULL: this place is free */
+        istr name; /* The node's name, or NULL if this entry is free. */
         struct port_probe port;
     } nodes[REACH_NODES_MAX];
-    istr last_node; /* of the current round through all nodes */
+    istr last_node; /* The node that was picked last in the current round over all nodes. */
     uint64_t round_due_ms, awaited_due_ms;
 };
 void reach_watch_tick(struct reach_watch *w, struct core *core);

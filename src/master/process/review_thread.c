@@ -33,7 +33,8 @@ static void thread_wake(void *arg)
     uv_async_send(arg);
 }
 
-/* No erasure reaches this thread, so it keeps nothing of the objects that it has seen. */
+/* This thread is not notified of erasures, so it periodically wipes whatever remains of the objects that it has
+ * handled. */
 static void thread_tidy(uv_timer_t *timer)
 {
     (void)timer;
@@ -76,7 +77,7 @@ static void thread_start(struct review_thread *t)
     uv_thread_create(&t->thread, thread_main, t);
 }
 
-/* --- a question, and back --- */
+/* --- an admission review and its result --- */
 
 static void review_answer(struct inbox_task *task)
 {
@@ -114,7 +115,7 @@ static void thread_put_metrics(struct reviewer *v, struct buf *out)
     if (t->started) webhooks_put_metrics(t->webhooks, out);
 }
 
-/* --- a call of an aggregated API or a kubelet, and back --- */
+/* --- a call to an aggregated API or a kubelet, and its result --- */
 
 static void call_answer(struct inbox_task *task)
 {

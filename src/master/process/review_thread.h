@@ -1,5 +1,6 @@
-/* The thread that asks admission webhooks (actors/objects/command/review.h) and aggregated APIs (actors/system/api_call.h) for
- * the core. It starts with the first question, so that masters of clusters without either do not have it. */
+/* The thread that calls admission webhooks (actors/objects/command/review.h) and aggregated APIs
+ * (actors/system/api_call.h) on behalf of the core. It is started by the first call, so it does not exist in clusters
+ * that use neither. */
 #ifndef LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
 #define LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
 
@@ -16,12 +17,13 @@ struct review_thread_options {
     struct core *core;
     struct inbox *core_inbox;
     struct gate *gate;
-    struct tls_config *node_tls; /* for webhooks that run on nodes */
+    /* The TLS configuration for reaching webhooks that run on nodes. */
+    struct tls_config *node_tls;
     const struct seal_keys *seal_key;
     const struct derived_ca *front_proxy;
     struct webhook_failures *failures;
 };
-/* Never freed: it ends with the process. */
+/* Creates the reviewer without starting its thread. It is never freed, and lives until the process exits. */
 struct reviewer *review_thread_new(const struct review_thread_options *options);
 struct api_caller *review_thread_caller(struct reviewer *thread);
 

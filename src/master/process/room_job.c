@@ -3,7 +3,7 @@
 #include "base/trace.h"
 #include "history/retention/make_room.h"
 
-/* A run folds the whole state, so runs get a tenth of the time at most. */
+/* Each run folds the whole state, so the pauses limit runs to at most a tenth of the time. */
 enum { PAUSE_MS = 1000, PAUSE_RUNS = 10 };
 
 static void room_work(struct bulk_job *job)
@@ -21,7 +21,7 @@ static void room_done(struct bulk_job *job, int ran)
     if (!ran && r->status) trace_warn("keyframe", "cannot make room on the disk: %s", r->err.text);
 }
 
-/* The leader can have folded an entry before it is on its own disk. */
+/* A run waits for the local log, because the leader can fold an entry before that entry is on its own disk. */
 void room_job_tick(struct room_job *r, struct bulk *bulk)
 {
     struct core *core = r->core;

@@ -1,4 +1,5 @@
-/* Runs make_room (history/retention) on a bulk thread, again and again while the disk is nearly full. */
+/* Frees disk space by running make_room (history/retention/make_room.h) on a bulk thread, repeatedly for as long as the
+ * disk is nearly full. */
 #ifndef LOGSHIP_MASTER_PROCESS_ROOM_JOB_H
 #define LOGSHIP_MASTER_PROCESS_ROOM_JOB_H
 
@@ -8,11 +9,11 @@ struct room_job {
     struct bulk_job job;
     struct core *core;
     uint64_t began_ms, due_ms;
-    uint64_t revision, index; /* of the last run */
+    uint64_t revision, index; /* The revision and log index at which the last run started. */
     int status;
     struct error err;
 };
 
-void room_job_tick(struct room_job *r, struct bulk *bulk); /* every heartbeat */
+void room_job_tick(struct room_job *r, struct bulk *bulk); /* Call this on every heartbeat. */
 
 #endif

@@ -8,7 +8,7 @@
 
 enum { EVERY_MS = 2000, MIB = 1 << 20, GROWTH = 32 * MIB, STEADY = MIB };
 
-/* What is resident and belongs to no file. */
+/* Returns the resident memory of the process, excluding file-backed pages. */
 static size_t allocated_bytes(void)
 {
     unsigned long all = 0, resident = 0, of_files = 0;

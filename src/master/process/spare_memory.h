@@ -1,10 +1,10 @@
-/* Gives memory back to the system after a burst. The allocator keeps what was freed between blocks in
- * use: a third of a master's memory after 100,000 pods were created.
+/* Returns free memory to the operating system after a burst of activity. The allocator otherwise keeps freed memory
+ * that lies between blocks in use, which amounts to a third of a master's memory after creating 100,000 pods.
  *
- * It looks for that memory when the process has grown and then stopped growing, so that a burst is not
- * slowed down, and only once for each burst.
+ * The heap is trimmed only once the process has grown and then stopped growing, so that the burst is not slowed down,
+ * and only once per burst.
  *
- * The pages of the log that were read leave the process every few seconds (store_unmap_pages). */
+ * In addition, the log pages that were read are unmapped every few seconds (store_unmap_pages). */
 #ifndef LOGSHIP_MASTER_PROCESS_SPARE_MEMORY_H
 #define LOGSHIP_MASTER_PROCESS_SPARE_MEMORY_H
 
@@ -14,17 +14,19 @@
 
 struct spare_memory {
     struct bulk_job job;
-    struct store *store; /* or NULL */
+    struct store *store; /* The store whose pages are unmapped, or NULL. */
     bool running;
-    bool trims; /* this job also gives the allocator's free memory back */
+    bool trims; /* The current job also returns the allocator's free memory to the system. */
     uint64_t due_ms;
-    size_t last;             /* resident bytes, without pages of files, at the last look */
-    atomic_size_t remaining; /* the same after memory was given back last */
+    size_t last; /* The resident bytes at the last check, excluding file-backed pages. */
+    /* The resident bytes after the last trim, excluding file-backed pages. */
+    atomic_size_t remaining;
 };
 
-/* Every heartbeat. Finding the memory is a job for a bulk thread. */
+/* Call this on every heartbeat. The actual work runs on a bulk thread. */
 void spare_memory_tick(struct spare_memory *s, struct bulk *bulk, uint64_t now_ms);
-/* Whether to give memory back now that so much is resident. For spare_memory_tick, and tests. */
+/* Records the current resident size and returns whether the heap should be trimmed now. Only spare_memory_tick and
+ * tests call it. */
 bool spare_memory_due(struct spare_memory *s, size_t resident);
 
 #endif

@@ -32,7 +32,7 @@ static void put_token(const struct master_token_issuer *m, const struct object *
     add_data(data, "token", buf_str(&token));
 }
 
-/* What the Secret holds so far; NULL: it cannot be decrypted. */
+/* Returns a new reference to the decrypted body of the Secret, or NULL if it cannot be decrypted. */
 static struct doc *body_in_clear(const struct master_token_issuer *m, const struct object *account,
                                  struct str secret, const struct doc *body)
 {
@@ -77,7 +77,8 @@ static bool has_certificate(const struct token_issuer *base, struct object *secr
     buf_auto struct buf certificate = BUF_INIT, key = BUF_INIT;
     struct error err = {0};
     struct object *open = seal_open(m->seal_key, secret, &err);
-    if (!open) return true; /* sealed with another key */
+    /* The Secret is encrypted with another key, so it cannot be checked. */
+    if (!open) return true;
     struct mp data = doc_path(open->body, "data");
     bool good = base64_decode(mp_str(mp_get(data, "tls.crt")), &certificate) &&
                 base64_decode(mp_str(mp_get(data, "tls.key")), &key) &&
@@ -86,7 +87,7 @@ static bool has_certificate(const struct token_issuer *base, struct object *secr
     return good;
 }
 
-/* A token that names none of our keys was put there by somebody else, and stays. */
+/* A token that names none of our keys was put there by someone else, so it is never replaced. */
 static bool is_outdated(const struct token_issuer *base, struct object *secret)
 {
     const struct master_token_issuer *m = container_of(base, struct master_token_issuer, base);

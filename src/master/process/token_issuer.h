@@ -1,4 +1,4 @@
-/* Issues tokens of service accounts with the keys of this master, and looks into Secrets for the core
+/* Issues service account tokens with this master's keys, and inspects encrypted Secrets on behalf of the core
  * (actors/admission/issuers/account_tokens.h). */
 #ifndef LOGSHIP_MASTER_PROCESS_TOKEN_ISSUER_H
 #define LOGSHIP_MASTER_PROCESS_TOKEN_ISSUER_H
@@ -13,10 +13,10 @@ struct master_token_issuer {
     struct token_issuer base;
     const struct jwt_key *key;
     const struct seal_keys *seal_key;
-    struct buf ca; /* PEM */
+    struct buf ca; /* The CA certificates in PEM format. */
 };
 
-/* Reads the CA's certificate. The keys must outlive the issuer. */
+/* Initializes the issuer and reads the CA certificate from `ca_file`. The keys must outlive the issuer. */
 int master_token_issuer_open(struct master_token_issuer *m, const struct jwt_key *key,
                              const struct seal_keys *seal_key, const char *ca_file,
                              struct error *err);

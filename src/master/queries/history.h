@@ -1,21 +1,27 @@
-/* Queries about the past, answered on bulk threads from keyframes and the log. */
+/* Queries for earlier changes and earlier states of the cluster. They are served on bulk threads, by replaying the log
+ * from a keyframe. */
 #ifndef LOGSHIP_MASTER_QUERIES_HISTORY_H
 #define LOGSHIP_MASTER_QUERIES_HISTORY_H
 
 #include "master/core.h"
 
-/* history_query.c: changes before those that the edges still hold. start: any thread. */
+/* Starts a query for changes that are older than those that the edges still hold in memory (history_query.c). Any
+ * thread may call it. */
 void history_query_start(struct gate *gate, struct history_query *h);
-void history_tick(struct core *core, uint64_t now_ms); /* core's thread; frees idle replays */
-/* Traces an error. The client only learns that its query failed. */
+/* Frees the replays that have been idle for too long. Call it on the core thread. */
+void history_tick(struct core *core, uint64_t now_ms);
+/* Logs the error of a failed query, unless it is an expected one such as E_GONE. The client learns only that its query
+ * failed. */
 void history_report_error(int rc, const struct error *why);
 
-/* snapshot_query.c: all objects of a kind at an earlier revision. Any thread. */
+/* Starts a query for all objects of one kind at an earlier revision (snapshot_query.c). Any thread may call it. */
 void snapshot_query_start(struct gate *gate, struct snapshot_query *p);
 
-/* past_queries.c, replayed_states.c: the whole state at earlier moments, kept while clients read it. */
-void past_query_start(struct gate *gate, struct past_query *q);    /* any thread */
-void replayed_state_release(struct gate *gate, struct gate *past); /* any thread */
+/* Starts a query for the whole state at an earlier point in time (past_queries.c). The state is cached while clients
+ * read it (replayed_states.c). Any thread may call it. */
+void past_query_start(struct gate *gate, struct past_query *q);
+/* Releases the state `past` that a past_query returned. Any thread may call it. */
+void replayed_state_release(struct gate *gate, struct gate *past);
 void replayed_states_tick(struct core *core, uint64_t now_ms);
 
 #endif

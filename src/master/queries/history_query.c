@@ -1,12 +1,12 @@
-/* Changes before those that the edges still hold. Each query replays the log on bulk threads, with
- * a world of its own.
+/* Serves queries for changes that are older than those that the edges still hold in memory. Each query replays the log
+ * on bulk threads, into its own world.
  *
- * The replay runs in rounds: a bulk thread folds until it has a few batches, the client takes them,
- * and only then the next round begins. So no bulk thread ever waits, and a slow client holds one
- * round in memory. A client that stops soon asks for the rest: the last few replays are kept idle
- * for some seconds, so that a slow reader costs one replay and not one for each piece.
+ * A replay runs in rounds. A bulk thread folds entries until it has a few batches, the client consumes them, and only
+ * then does the next round start. A bulk thread therefore never blocks, and a slow client holds only one round in
+ * memory. A client that stops early is likely to request the rest soon, so the last few replays are kept idle for some
+ * seconds. A slow reader then costs one replay instead of one per request.
  *
- * Each replay holds a whole state, so only a few run at a time. Further queries wait in line. */
+ * Each replay holds a whole state, so only a few run at a time, and further queries are queued. */
 #include "master/queries/history.h"
 
 #include "base/mem.h"
@@ -25,24 +25,28 @@ struct history_job {
     struct bulk_job bulk;
     struct inbox_task task;
     struct core *core;
-    struct history_query *query; /* NULL: answered, the replay is idle or ending */
-    struct replay *replay;       /* used on bulk threads only */
-    uint64_t erased;             /* the last erasure that its log had been through */
-    uint64_t folded; /* last entry folded by this master when the round began: committed */
+    /* The query, or NULL once it is done and the replay is idle or being closed. */
+    struct history_query *query;
+    struct replay *replay; /* The replay, which only bulk threads may use. */
+    /* The last erasure that had been applied to the log when the replay started. */
+    uint64_t erased;
+    /* The last entry that this master had folded when the round started, which is therefore committed. */
+    uint64_t folded;
     struct subscriber subscriber;
-    struct feed_change *pending; /* of the entry being folded */
+    struct feed_change *pending; /* The changes of the entry that is being folded. */
     size_t count, cap;
     struct feed_batch *batches[ROUND_BATCHES];
     unsigned batch_count;
     size_t change_count;
     bool over;
-    bool beyond; /* it folded more than `to`, so no later query can continue from here */
+    /* The replay has folded past the query's `to`, so no later query can continue it. */
+    bool beyond;
     int status;
-    bool running; /* counts in running_replay_count */
-    struct list
-        link; /* in waiting_replays, or in idle_replays with the batches that were not taken */
+    bool running; /* This job is counted in core->running_replay_count. */
+    /* Links the job into waiting_replays, or into idle_replays while it keeps batches that its client did not take. */
+    struct list link;
     const struct kind *kind;
-    uint64_t taken; /* the client has all changes up to this revision */
+    uint64_t taken; /* The client has received all changes up to this revision. */
     uint64_t idle_since_ms;
 };
 
@@ -61,7 +65,7 @@ static void history_changed(struct subscriber *s, const struct change *c)
         (struct feed_change){c->type, c->revision, object_ref(c->before), object_ref(c->after)};
 }
 
-/* Makes a batch of the changes of the last entry. */
+/* Turns the pending changes of the entry that was just folded into a batch. */
 static void history_add_batch(struct history_job *job, int64_t time_ms)
 {
     if (!job->count) return;
@@ -100,7 +104,7 @@ static int history_round(struct history_job *job)
     if (!rc) replay_go_on_for(job->replay, &job->query->left);
     while (!rc && replay_world(job->replay)->revision < job->query->to) {
         if (job->batch_count == ROUND_BATCHES || job->change_count >= ROUND_CHANGES) return 0;
-        /* What a client has not taken serves the next one. */
+        /* Stop if the client has gone. The batches that it did not take can serve the next client. */
         if (job->batch_count && atomic_load(&job->query->left)) return 0;
         rc = replay_step(job->replay, job->query->from, &err);
         if (!rc) history_add_batch(job, replay_world(job->replay)->time_ms);
@@ -156,7 +160,8 @@ static void history_continue(struct inbox_task *n)
     history_submit(container_of(n, struct history_job, task));
 }
 
-/* On the core's thread, as everything that uses the list of idle replays. */
+/* Keeps the replay idle for a later query. Like all code that uses the list of idle replays, it runs on the core
+ * thread. */
 static void history_keep_replay(struct inbox_task *n)
 {
     struct history_job *job = container_of(n, struct history_job, task);
@@ -175,14 +180,16 @@ void history_tick(struct core *core, uint64_t now_ms)
     list_each_safe(it, &core->idle_replays)
     {
         struct history_job *job = container_of(it, struct history_job, link);
-        if (now_ms < job->idle_since_ms + IDLE_MS) return; /* the oldest is the first */
+        /* The list is ordered oldest first. */
+        if (now_ms < job->idle_since_ms + IDLE_MS) return;
         list_remove(it);
         core->idle_replay_count--;
         history_submit(job);
     }
 }
 
-/* Offers the batches to the client. Those that it does not take now stay in the job. */
+/* Offers the batches to the client, and keeps those that it does not take in the job. Returns true if the client wants
+ * no more. */
 static bool history_offer(struct history_job *job)
 {
     unsigned taken = 0;
@@ -201,8 +208,8 @@ static bool history_offer(struct history_job *job)
     return enough;
 }
 
-/* On the client's thread. Posts the job to the core before done(), so that the core has it when the
- * client asks for more. */
+/* Runs on the client's thread. It posts the job to the core before it calls done(), so that the core already has the
+ * job when the client requests more. */
 static void history_deliver(struct inbox_task *n)
 {
     struct history_job *job = container_of(n, struct history_job, task);
@@ -216,7 +223,7 @@ static void history_deliver(struct inbox_task *n)
     if (done) query->done(query, status);
 }
 
-/* An idle replay that can continue for this query, whichever client it was for. */
+/* Returns an idle replay that this query can continue, regardless of which client started it, or NULL. */
 static struct history_job *history_find(struct core *core, const struct history_query *h)
 {
     list_each(it, &core->idle_replays)

@@ -1,9 +1,10 @@
-/* Clients that wait for an earlier state. The moment that each one names is looked up first, which takes
- * milliseconds. Clients who mean the same moment then wait for one replay.
+/* Queues the clients that are waiting for an earlier state of the cluster. The point in time that each client names is
+ * first resolved to a revision, which takes milliseconds. All clients that want the same revision then share one
+ * replay.
  *
- * One bulk thread at a time looks up moments and one replays, so that curious clients cannot take them
- * all; the others wait in line. A client that has left is let go at the next heartbeat, and a replay ends
- * with its last client. */
+ * At most one bulk thread resolves points in time and at most one replays, so that these queries cannot occupy all bulk
+ * threads. Further queries are queued. A client that has disconnected is removed on the next heartbeat, and a replay is
+ * canceled when its last client is gone. */
 #include "base/mem.h"
 #include "history/replay/kept_past.h"
 #include "history/replay/replay.h"
@@ -17,36 +18,39 @@
 
 enum { WAITING_MAX = 100 };
 
-/* A client. */
+/* One waiting client. */
 struct past_job {
     struct list link;
     struct inbox_task task;
     struct bulk_job bulk;
     struct core *core;
     struct past_query *query;
-    uint64_t last; /* the last revision that this master has folded, so it is committed */
+    /* The last revision that this master has folded, which is therefore committed. */
+    uint64_t last;
     int64_t now_ms;
 };
 
-/* A moment that clients wait for. */
+/* A pending or running replay of one revision, shared by all clients that want that revision. */
 struct past_replay {
     struct list link;
-    struct list waiting; /* struct past_job */
+    /* The clients that wait for this replay, as a list of struct past_job. */
+    struct list waiting;
     struct bulk_job bulk;
     struct core *core;
     uint64_t revision;
-    uint64_t folded; /* the last entry that this master has folded */
+    uint64_t folded; /* The last entry that this master had folded when the replay started. */
     struct replayed_log log;
-    struct checkpoints checkpoints; /* while it runs */
+    /* The checkpoints that the replay has borrowed while it runs. */
+    struct checkpoints checkpoints;
     bool running;
-    atomic_bool left; /* all clients have left */
+    atomic_bool left; /* All clients have disconnected, which cancels the replay. */
     int status;
     struct error err;
     struct world *world;
     struct gate *gate;
 };
 
-/* --- answers --- */
+/* --- responses --- */
 
 static void answer_at_home(struct inbox_task *n)
 {
@@ -54,7 +58,7 @@ static void answer_at_home(struct inbox_task *n)
     q->done(q, q->status);
 }
 
-/* `err` may be that of the query. */
+/* Completes the query and frees the job. `err` may be NULL, or point to the query's own error. */
 static void job_answer(struct past_job *job, int status, const struct error *err)
 {
     struct past_query *q = job->query;
@@ -196,9 +200,10 @@ static void wait_for_replay(struct past_job *job)
     replay_next(core);
 }
 
-/* --- which moment is meant --- */
+/* --- resolving a point in time to a revision --- */
 
-/* "2026-12-20T03:12:00.000Z", the time of the first change; "" if it cannot be read. */
+/* Formats the time of the first change in the log, such as "2026-12-20T03:12:00.000Z". The result is "" if the log
+ * cannot be read. */
 static void log_begin(struct store *s, char out[TIME_TEXT])
 {
     struct store_cursor *cursor;
@@ -223,7 +228,7 @@ static int find_revision(struct past_job *job)
         return error_set(&q->err, E_NOTFOUND,
                          "revision %" PRIu64 " is in the future: the last one is %" PRIu64,
                          q->revision, job->last);
-    /* Without a quorum, the log may end with changes that never count. */
+    /* Without a quorum, the log may end with changes that will never be committed. */
     if (!rc && q->revision > job->last) q->revision = job->last;
     if (rc != E_NOTFOUND) return rc;
     if (kept_past_refuse(s, &q->err))

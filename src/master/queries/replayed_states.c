@@ -7,7 +7,8 @@
 
 enum {
     STATES_MAX = 11,
-    STATES_IDLE = 3, /* without readers, after the first seconds */
+    /* This many states without readers are kept for IDLE_MS. Any others are evicted after SOON_MS. */
+    STATES_IDLE = 3,
     SOON_MS = 10 * 1000,
     IDLE_MS = 60 * 1000,
 };
@@ -88,7 +89,7 @@ static void checkpoints_destroyed(struct bulk_job *bulk, int ran)
     mem_free(container_of(bulk, struct checkpoints_end, bulk));
 }
 
-/* They go when nobody has used them for a while, and when they may hold erased values. */
+/* Frees the checkpoints if they have not been used for a while, or if they may contain erased values. */
 static void checkpoints_expire(struct core *core, uint64_t now_ms)
 {
     struct replayed_states *all = core->replayed_states;
@@ -184,7 +185,7 @@ void replayed_state_give(struct replayed_state *s, struct past_query *q)
     if (!q->time_ms) q->time_ms = s->world->time_ms;
 }
 
-/* --- the end of reading --- */
+/* --- releasing a state --- */
 
 struct release_task {
     struct inbox_task task;

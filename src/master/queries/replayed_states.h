@@ -1,11 +1,12 @@
-/* The whole state at earlier moments, for /logship/at/. Internal to history.
+/* A cache of whole cluster states at earlier points in time, which serves /logship/at/. This header is internal to
+ * master/queries:
  *
- *   replayed_states.c    keeps the states, and counts who reads them
- *   past_queries.c   clients wait there until their moment is found and replayed
+ *   replayed_states.c   Caches the states and counts their readers.
+ *   past_queries.c      Queues clients until their point in time has been resolved and replayed.
  *
- * A client asks many questions about one moment, so a replayed state is kept for a while after its last
- * reader. Those without readers make room when other moments are asked for. Everything but the work on
- * bulk threads belongs to the core's thread. */
+ * A client usually sends many requests about the same point in time, so a state is kept for a while after its last
+ * reader has finished. States without readers are evicted when other states are needed. Everything runs on the core
+ * thread, except for the jobs on bulk threads. */
 #ifndef LOGSHIP_MASTER_QUERIES_REPLAYED_STATES_H
 #define LOGSHIP_MASTER_QUERIES_REPLAYED_STATES_H
 
@@ -13,42 +14,50 @@
 #include "master/core.h"
 
 struct replayed_states {
-    struct list states;     /* struct replayed_state; the one that was used last comes last */
-    unsigned state_count;   /* of these */
-    uint64_t opened;        /* states so far */
-    struct list questions;  /* struct past_job: clients whose moment is not found yet */
-    struct list replays;    /* struct past_replay, in the order in which they were asked for */
-    unsigned waiting_count; /* clients in both */
-    bool finds;             /* the first question's moment is being looked up */
-    struct checkpoints checkpoints; /* none while a replay has them */
-    uint64_t checkpoints_erased;    /* the last erasure that their log had been through */
+    /* The cached struct replayed_state objects, with the most recently used last. */
+    struct list states;
+    unsigned state_count; /* The length of `states`. */
+    uint64_t opened;      /* The number of states created so far, which is used to number them. */
+    /* The clients (struct past_job) whose point in time has not been resolved yet. */
+    struct list questions;
+    /* The pending and running struct past_replay objects, in the order in which they were requested. */
+    struct list replays;
+    /* The number of clients that are in `questions` or waiting for one of `replays`. */
+    unsigned waiting_count;
+    /* A bulk thread is resolving the point in time of the first client in `questions`. */
+    bool finds;
+    /* The checkpoints from which a replay can start. This is empty while a replay has borrowed them. */
+    struct checkpoints checkpoints;
+    /* The last erasure that had been applied to the log from which the checkpoints were made. */
+    uint64_t checkpoints_erased;
     uint64_t checkpoints_used_ms;
 };
 
 struct replayed_states *replayed_states_of(struct core *core);
 
-/* Records how far the log was erased and dropped, so that a state can tell when it is outdated. */
+/* Records how far the log had been erased and dropped, so that a cached state can be recognized as outdated. */
 struct replayed_log {
-    uint64_t erased; /* the last erasure that it has been through */
+    uint64_t erased; /* The revision of the last erasure that was applied to the log. */
     uint64_t first_index;
 };
 struct replayed_log replayed_log_of(struct core *core);
 
-/* NULL: no such state is kept. */
+/* Returns the cached state at this revision, or NULL if there is none or it is outdated. */
 struct replayed_state *replayed_state_find(struct core *core, uint64_t revision);
-/* Is there room for another one? Drops a state without readers if need be. */
+/* Returns whether another state can be cached. If necessary, it evicts a state that has no readers. */
 bool replayed_states_make_room(struct core *core);
-/* The new state owns `w` and `gate`. `log` is what replayed_log_of returned before the replay. */
+/* Adds a state to the cache. It takes ownership of `w` and `gate`. `log` is the value that replayed_log_of returned
+ * before the replay. */
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
                                           struct replayed_log log);
-/* Makes the client that asks a reader. */
+/* Hands the state to the query, and counts its client as a reader until replayed_state_release. */
 void replayed_state_give(struct replayed_state *s, struct past_query *q);
 
-/* A replay takes the checkpoints, and gives them back when it has ended. */
+/* Lends the checkpoints to a replay, which returns them with replayed_states_take_back when it has finished. */
 struct checkpoints replayed_states_lend(struct core *core);
 void replayed_states_take_back(struct core *core, struct checkpoints c, uint64_t erased);
 
-/* Lets those go who have left, and ends the replays that nobody waits for. */
+/* Completes the queries of disconnected clients, and cancels the replays for which nobody is waiting. */
 void past_queries_tick(struct core *core);
 
 #endif

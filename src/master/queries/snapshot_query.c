@@ -1,5 +1,5 @@
-/* All objects of a kind at a revision that the edges no longer hold. Each query replays the log on
- * a bulk thread, with a world of its own. */
+/* Serves queries for all objects of one kind at a revision that the edges no longer hold in memory. Each query replays
+ * the log on a bulk thread, into its own world. */
 #include "master/queries/history.h"
 
 #include "base/mem.h"
@@ -10,7 +10,8 @@ struct snapshot_job {
     struct inbox_task begin;
     struct core *core;
     struct snapshot_query *query;
-    uint64_t folded; /* last entry that this master has folded, so it is committed */
+    /* The last entry that this master has folded, which is therefore committed. */
+    uint64_t folded;
     int status;
 };
 
