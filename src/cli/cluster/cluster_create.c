@@ -48,10 +48,10 @@ static int make_master(const struct cluster_dir *d, unsigned long long id, struc
     unsigned count;
     if (*d->settings.service_range)
         service_ranges_parse(str_of(d->settings.service_range), services, &count);
-    char service[IP_TEXT]; /* of the Service `kubernetes` */
+    char service[IP_TEXT]; /* The cluster IP of the `kubernetes` Service. */
     ip_text(ip_range_at(services[0], SERVICE_PLACE_MASTERS), service);
-    mem_auto char *node =
-        pod_range_node_address(&d->settings, 1); /* through which pods reach the masters */
+    /* Pods reach the masters through this address of the first node. */
+    mem_auto char *node = pod_range_node_address(&d->settings, 1);
     const char *const names[] = {"localhost",
                                  "127.0.0.1",
                                  "::1",
@@ -119,8 +119,8 @@ static int put_base64(struct buf *out, const struct cluster_dir *d, const char *
     return 0;
 }
 
-/* Has a context for each master. Any master serves everything, so while m1 is down
- * `kubectl --context m2` works. */
+/* The kubeconfig has a context for each master. Any master serves every request, so `kubectl --context m2` works while
+ * m1 is down. */
 int cluster_create_kubeconfig(const struct cluster_dir *d, struct error *err)
 {
     buf_auto struct buf out = BUF_INIT, ca = BUF_INIT;
@@ -168,5 +168,6 @@ int cluster_create(struct cluster_dir *d, struct error *err)
     if (!rc) rc = make_certificates(d, err);
     if (!rc) rc = make_secrets(d, err);
     if (!rc) rc = cluster_create_kubeconfig(d, err);
-    return rc ? rc : cluster_dir_save(d, err); /* last: its presence means that all files exist */
+    /* The settings file is written last, because its presence means that all other files exist. */
+    return rc ? rc : cluster_dir_save(d, err);
 }

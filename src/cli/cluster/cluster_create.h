@@ -1,17 +1,19 @@
-/* Creating the files of a local cluster: CA and certificates, tokens, keys and kubeconfig. */
+/* Creates the files of a local cluster: the CA and certificates, tokens, keys and the kubeconfig. */
 #ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_MAKE_H
 #define LOGSHIP_CLI_CLUSTER_CLUSTER_MAKE_H
 
 #include "cli/cluster/cluster_dir.h"
 
 int cluster_create(struct cluster_dir *d, struct error *err);
-/* For a master that replaces another one. Does nothing if the certificate exists. */
+/* Issues the certificate for a master that is added or that replaces another one. Does nothing if the certificate
+ * exists. */
 int cluster_create_certificate(const struct cluster_dir *d, unsigned long long id,
                                struct error *err);
-/* The administrator's, with a context for each master that there is now. */
+/* Writes the administrator's kubeconfig, with a context for each current master. */
 int cluster_create_kubeconfig(const struct cluster_dir *d, struct error *err);
-/* The key that signs service accounts' tokens, unless it exists: older directories lack it. */
+/* Creates the key that signs service account tokens, unless it exists. Directories created by older versions lack this
+ * key. */
 int cluster_create_account_key(const struct cluster_dir *d, struct error *err);
-void cluster_make_id(char out[37]); /* a random UUID */
+void cluster_make_id(char out[37]); /* Generates a random UUID. */
 
 #endif

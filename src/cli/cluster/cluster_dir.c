@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PEER_PORTS = 100, NODE_PORTS = 200 }; /* added to the port of the API */
+/* These offsets are added to a master's API port. */
+enum { PEER_PORTS = 100, NODE_PORTS = 200 };
 
 char *cluster_file(const struct cluster_dir *d, const char *format, ...)
 {
@@ -65,10 +66,10 @@ char *cluster_node_port_address(const struct cluster_dir *d, unsigned k)
     .offset = offsetof(struct cluster_settings, member),                                           \
     .text_size = sizeof((struct cluster_settings *)0)->member
 
-/* The lines of the file, but for the masters' options and the successors. */
+/* The lines of the settings file, except for the saved master options and the IDs of replacement masters. */
 static const struct setting {
     const char *name;
-    size_t offset, text_size; /* 0: a number */
+    size_t offset, text_size; /* A text_size of 0 means that the setting is a number. */
 } settings[] = {
     {.name = "id", TEXT(id)},
     {.name = "masters", NUMBER(masters)},
@@ -86,7 +87,8 @@ static const struct setting {
     {.name = "founders", NUMBER(founders)},
     {.name = "last-founder", NUMBER(last_founder)},
 };
-enum { SETTINGS = COUNT_OF(settings), ALWAYS_WRITTEN = 6 }; /* the first ones */
+/* The first ALWAYS_WRITTEN settings are written even if they are 0 or empty. */
+enum { SETTINGS = COUNT_OF(settings), ALWAYS_WRITTEN = 6 };
 
 static void settings_line(struct cluster_settings *s, struct str name, struct str value)
 {

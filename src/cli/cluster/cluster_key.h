@@ -1,10 +1,10 @@
-/* Which key seals the Secrets of a cluster, as a fingerprint that backups hold. */
+/* Computes the fingerprint of the key that encrypts a cluster's Secrets. Backups record this fingerprint. */
 #ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_KEY_H
 #define LOGSHIP_CLI_CLUSTER_CLUSTER_KEY_H
 
 #include "master/members/peer_status.h"
 
-/* Of DIR/seal.key; all zero: there is none. `cluster`: the cluster's id. */
+/* Returns the fingerprint of DIR/seal.key, or all zeros if that file cannot be read. `cluster` is the cluster's ID. */
 struct fingerprint cluster_key_fingerprint(const char *dir, const char *cluster);
 
 #endif

@@ -16,7 +16,7 @@ static struct settings_in_use nodes_in_use(const struct processes *p)
     return used;
 }
 
-/* An existing cluster: applies the options, and checks the ports of what is to be started. */
+/* Applies the options to an existing cluster, and checks the ports of the masters that are about to be started. */
 static int open_existing(struct cluster_dir *d, const struct settings_given *given,
                          struct error *err)
 {
@@ -31,7 +31,7 @@ static int open_existing(struct cluster_dir *d, const struct settings_given *giv
     return rc;
 }
 
-/* The ports are checked first: a directory keeps the port that it was made with. */
+/* The ports are checked before the directory is created, because a cluster's port cannot be changed afterwards. */
 int cluster_open(struct cluster_dir *d, const char *path, const struct settings_given *given,
                  struct error *err)
 {

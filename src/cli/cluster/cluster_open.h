@@ -1,11 +1,11 @@
-/* Opening the directory of a local cluster to start it, with the options of 'logship up'. */
+/* Opens the directory of a local cluster in order to start it, and applies the options of `logship up`. */
 #ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_OPEN_H
 #define LOGSHIP_CLI_CLUSTER_CLUSTER_OPEN_H
 
 #include "cli/cluster/settings_change.h"
 
-/* Creates the cluster if there is none, else applies the options that it can. Nothing is created,
- * changed or started when an option is refused or a port is in use (E_CONFLICT). */
+/* Creates the cluster if it does not exist, and otherwise applies the options that can still be changed. Returns
+ * E_CONFLICT if an option is rejected or a port is in use. In that case, nothing is created, changed or started. */
 int cluster_open(struct cluster_dir *d, const char *path, const struct settings_given *given,
                  struct error *err);
 

@@ -16,8 +16,9 @@ void cluster_join_options(const struct cluster_dir *d, struct arg_list *a)
     arg_list_add(a, "--ca", cluster_file(d, "pki/ca.crt"));
 }
 
-/* Pods cannot reach the masters' loopback addresses, but a node leads them there. Certificates of earlier
- * releases do not name its address. */
+/* Pods cannot reach the masters' loopback addresses directly, so a node forwards their connections from its own
+ * address. This requires that address in the master's certificate, and certificates issued by older versions lack
+ * it. */
 static void advertise_node(const struct cluster_dir *d, const char *certificate, struct arg_list *a)
 {
     mem_auto char *address = pod_range_node_address(&d->settings, 1);
@@ -26,7 +27,8 @@ static void advertise_node(const struct cluster_dir *d, const char *certificate,
         arg_list_add(a, "--advertise-node", mem_strdup("n1"));
 }
 
-/* It was down at the first change of the masters, so its data still go by the list of before. */
+/* Returns whether the master was down when a master was first added or removed. Its data then still refers to the
+ * original list of masters. */
 static bool missed_first_change(const struct cluster_dir *d, unsigned long long id)
 {
     mem_auto char *identity = cluster_file(d, "m%llu/identity", id),
@@ -41,7 +43,8 @@ static void add_masters(const struct cluster_dir *d, unsigned k, struct arg_list
     if (joins) arg_list_add(a, "--join", NULL);
     for (unsigned i = 1; i <= s->masters; i++) {
         if (cluster_has_master(d, i)) arg_list_add(a, "--api-of", cluster_api_address(d, i));
-        if (joins ? i != k : s->changed && i > s->founders) continue; /* the log knows the others */
+        /* The addresses of the skipped masters come from the log. */
+        if (joins ? i != k : s->changed && i > s->founders) continue;
         arg_list_add(a, "--peer", cluster_peer_address(d, i));
         arg_list_add(a, "--node-port-of", cluster_node_port_address(d, i));
     }
@@ -73,7 +76,8 @@ static void master_argv(const struct cluster_dir *d, const struct passed_options
     arg_list_add(a, "--join-tokens", cluster_file(d, "join-token"));
     arg_list_add(a, "--seal-key", cluster_file(d, "seal.key"));
     arg_list_add(a, "--account-key", cluster_file(d, "pki/accounts.key"));
-    mem_auto char *ca_key = cluster_file(d, "pki/ca.key"); /* may have been put in a safe place */
+    /* The administrator may have moved the CA key to a safe place. */
+    mem_auto char *ca_key = cluster_file(d, "pki/ca.key");
     if (files_exists(ca_key)) arg_list_add(a, "--ca-key", mem_strdup(ca_key));
 }
 

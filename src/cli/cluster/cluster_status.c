@@ -38,7 +38,8 @@ static int master_get(struct cluster_client *c, unsigned k, const char *path, un
     return http_fetcher_call(*master, "GET", path, NULL, NULL, 0, timeout_ms, body, NULL);
 }
 
-/* Among those that run and have said it. */
+/* Sets out->builds if the masters run different versions. Only masters that are up and have reported a version
+ * count. */
 static void status_compare_builds(struct mp masters, struct cluster_status *out)
 {
     struct str first = {0};

@@ -1,4 +1,4 @@
-/* The state of a local cluster: GET /logship/status from the first master that answers. */
+/* Queries the state of a local cluster, by sending GET /logship/status to the first master that responds. */
 #ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_STATUS_H
 #define LOGSHIP_CLI_CLUSTER_CLUSTER_STATUS_H
 
@@ -8,7 +8,8 @@
 struct http_fetcher;
 struct tls_config;
 
-/* Keeps the administrator's connection to each master that it has asked. The caller sets `dir` and zeroes the rest. */
+/* A client that authenticates as the administrator and keeps its connection to each master that it has queried. The
+ * caller sets `dir` and zeroes the other fields. */
 struct cluster_client {
     const struct cluster_dir *dir;
     struct http_fetcher *masters[CLUSTER_MASTERS_MAX];
@@ -19,17 +20,21 @@ void cluster_client_free(struct cluster_client *c);
 struct cluster_status {
     char leader[64];
     unsigned long long term, revision;
-    bool ready;       /* a quorum answers, and the first objects exist */
-    char builds[512]; /* "m1: 0.1.0 (commit ...), m2: ..." when they differ, else "" */
+    bool ready; /* Whether a quorum responds and the cluster's initial objects exist. */
+    /* The masters' versions if they differ, as in "m1: 0.1.0 (commit ...), m2: ...", and otherwise "". */
+    char builds[512];
 };
 int cluster_status_get(struct cluster_client *c, struct cluster_status *out);
-/* Does the k-th master answer, whatever it says? */
+/* Returns whether the master in slot K responds at all, with any HTTP status. */
 bool cluster_master_answers(struct cluster_client *c, unsigned k);
-/* And has it compared its keys with the others? Until then it refuses requests. */
+/* Returns whether the master in slot K responds and has compared its keys with those of the other masters. Until it
+ * has, it rejects requests. */
 bool cluster_master_has_started(struct cluster_client *c, unsigned k);
-/* Appends the NodeList that is at this path of the API. E_TIMEOUT: no master answers. */
+/* Fetches the NodeList at this API path and appends it to `packed` as msgpack. Returns E_TIMEOUT if no master returns
+ * the list. */
 int cluster_nodes_list(struct cluster_client *c, const char *path, struct buf *packed);
-/* The TLS configuration with the administrator's certificate, made once. */
+/* Returns the TLS configuration with the administrator's certificate, or NULL on failure. It is loaded once per
+ * process. */
 struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *err);
 
 #endif

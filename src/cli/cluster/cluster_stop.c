@@ -23,11 +23,12 @@ static bool ends_in_time(pid_t pid, int patience_ms)
 
 static void stop_wait(const struct process *p)
 {
-    /* A master waits for its running requests, which may need the other masters that are being stopped with it. */
+    /* After SIGTERM, a master waits for its running requests. Those may need other masters that are also stopping, so
+     * SIGINT cuts the wait short. */
     if (p->name[0] == 'm' && !ends_in_time(p->pid, REQUESTS_PATIENCE_MS)) kill(p->pid, SIGINT);
     bool stopped = ends_in_time(p->pid, STOP_PATIENCE_MS);
-    if (!stopped && kill(p->pid, SIGKILL) == 0)
-        ends_in_time(p->pid, STOP_PATIENCE_MS); /* it holds its locks until then */
+    /* The killed process holds its locks until it has exited. */
+    if (!stopped && kill(p->pid, SIGKILL) == 0) ends_in_time(p->pid, STOP_PATIENCE_MS);
     printf("  %-4s %s\n", p->name, stopped ? "stopped" : "killed");
 }
 
@@ -57,8 +58,8 @@ static void stop_processes(const struct cluster_dir *d)
     processes_free(&p);
 }
 
-/* Containers keep running when their agent stops, but not when the whole cluster is stopped. A
- * cluster may have had more nodes than it has now. */
+/* Containers keep running when their agent stops, so they must be removed when the whole cluster is stopped. The loop
+ * continues past the current number of nodes, because the cluster may once have had more. */
 static void stop_containers(const struct cluster_dir *d)
 {
     for (unsigned k = 1;; k++) {

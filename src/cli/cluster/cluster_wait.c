@@ -17,7 +17,7 @@
 
 enum { DISK_FULL_BYTES = 1 << 20 };
 
-/* A master cannot even log that its disk is full. */
+/* Returns a hint for error messages if the disk is full, because a master cannot write that to its own log. */
 static const char *disk_note(const struct cluster_dir *d)
 {
     struct statvfs disk;
@@ -25,7 +25,7 @@ static const char *disk_note(const struct cluster_dir *d)
     return full ? " (the disk is full)" : "";
 }
 
-/* The last line of its log says why. */
+/* Reports that a master has exited, and quotes the last line of its log, which gives the reason. */
 static void tell_ended(const struct cluster_dir *d, const char *name)
 {
     buf_auto struct buf log = BUF_INIT;
@@ -40,7 +40,8 @@ static void tell_ended(const struct cluster_dir *d, const char *name)
            name, STR_ARGS(last), d->path, d->path, name);
 }
 
-/* The cluster works without a few masters, but a master that ends at its start needs help. */
+/* Reports masters that exit during startup. The cluster works without a minority of them, but they need the user's
+ * attention. */
 static void look_for_ended_masters(struct cluster_client *c, const struct processes *p)
 {
     enum { MOST_MS = 15000 };
@@ -49,7 +50,8 @@ static void look_for_ended_masters(struct cluster_client *c, const struct proces
     for (unsigned k = 1; k <= d->settings.masters; k++) {
         mem_auto char *name = mem_printf("m%llu", cluster_master(d, k));
         pid_t pid = processes_find(p, name);
-        if (!pid || !cluster_has_master(d, k)) continue; /* not started: that was said before */
+        /* If the master was not started, that has already been reported. */
+        if (!pid || !cluster_has_master(d, k)) continue;
         while (process_alive(pid) && !cluster_master_has_started(c, k) && clock_now_ms() < until_ms)
             nanosleep(&(struct timespec){0, 50000000}, NULL);
         if (!process_alive(pid)) tell_ended(d, name);
@@ -96,17 +98,19 @@ int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p,
 struct nodes_wait {
     const struct cluster_dir *d;
     const struct nodes_started *started;
-    struct map ready;   /* by name: the last heartbeat that the Node tells */
-    struct buf missing; /* the first of them */
-    unsigned count;     /* of the missing ones */
-    bool some_may_come; /* their processes run */
+    /* Maps the name of each ready Node to a struct node_seen with its last heartbeat. */
+    struct map ready;
+    struct buf missing; /* The names of the first few missing nodes. */
+    unsigned count;     /* The number of missing nodes. */
+    bool some_may_come; /* Whether the process of any missing node is still running. */
 };
 
 struct node_seen {
     int64_t heartbeat_us;
 };
 
-/* Nodes that have been ready before stay so for a while after they were stopped. */
+/* Records the last heartbeat of each ready Node. The Ready condition alone is not enough, because it stays true for a
+ * while after a node was stopped. */
 static void see_nodes(struct nodes_wait *w, struct mp list, struct arena *memory)
 {
     for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);) {

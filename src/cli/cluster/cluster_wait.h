@@ -1,19 +1,20 @@
-/* Waiting until a local cluster that was started serves its users. Both print how it went. */
+/* Waits until a newly started local cluster is ready for use. Both functions print their outcome for the user. */
 #ifndef LOGSHIP_CLI_CLUSTER_CLUSTER_WAIT_H
 #define LOGSHIP_CLI_CLUSTER_CLUSTER_WAIT_H
 
 #include "cli/cluster/processes.h"
 
-/* Until the masters have a leader; an error if too few run, or after 30 s. */
+/* Waits until the masters have elected a leader. Returns an error if too few masters are running, or after 30 s. */
 int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p, struct error *err);
-/* Which processes were started, and when: these from `first` on. */
+/* Describes which node processes have just been started, and when. They are the entries of `processes` from index
+ * `first` on. */
 struct nodes_started {
     const struct processes *processes;
     size_t first;
-    int64_t at_s; /* Unix time */
+    int64_t at_s; /* The start time, in Unix seconds. */
 };
-/* Until all nodes have joined and are ready: with containers a second or two, and 30 s at most. One that does not
- * come may still do so later; the cluster is up without it. */
+/* Waits for at most 30 s until the nodes have joined and are ready. Nodes that run containers need a second or two. A
+ * missing node is not an error, because it may still join later and the cluster works without it. */
 void cluster_wait_nodes(const struct cluster_dir *d, const struct nodes_started *started);
 
 #endif

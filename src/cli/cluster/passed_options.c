@@ -8,11 +8,14 @@
 
 static const struct passed_option {
     const char *name;
-    const char *meanings[PASSING_VERBS]; /* for --help; NULL: this verb does not take it */
-    const char *setting;                 /* its name among a cluster's settings; NULL: never kept */
-    const char *when;                    /* the setting is 1 for this value, and else absent */
-    bool is_file;                        /* kept as an absolute path */
-    bool inherited;                      /* by a fork */
+    /* The --help text for each command, or NULL if that command does not accept the option. */
+    const char *meanings[PASSING_VERBS];
+    /* The option's name in a cluster's settings file, or NULL if the option is never saved. */
+    const char *setting;
+    /* If this is set, the setting is saved as 1 when the option has this value, and is omitted otherwise. */
+    const char *when;
+    bool is_file;   /* The value is a file name, which is saved as an absolute path. */
+    bool inherited; /* A fork inherits the option from the original cluster. */
 } table[] = {
     {.name = "election-ms",
      .meanings = {"MS  Raft election timeout (default: 1000)", "MS  as in 'logship up'"}},

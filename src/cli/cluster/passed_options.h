@@ -1,6 +1,6 @@
-/* Options of `logship master` that other verbs take for the masters that they start. One table says which
- * verb takes which, and whether a local cluster keeps it for later starts; type and check of a value
- * are the master's own (cli/master/master_args.h). */
+/* The options of `logship master` that other commands accept and pass on to the masters that they start. One table
+ * defines which command accepts which option, and whether a local cluster saves the option for later starts. The type
+ * and validation of each value come from the master's own option table (cli/master/master_args.h). */
 #ifndef LOGSHIP_CLI_CLUSTER_PASSED_OPTIONS_H
 #define LOGSHIP_CLI_CLUSTER_PASSED_OPTIONS_H
 
@@ -16,27 +16,36 @@ enum passing_verb {
 };
 enum { PASSED_OPTIONS_MAX = 32 };
 
-struct passed_options { /* by row of the table; NULL: not given. The texts are never freed. */
+/* One value per row of the table in passed_options.c, or NULL if the option was not given. The strings are never
+ * freed. */
+struct passed_options {
     const char *values[PASSED_OPTIONS_MAX];
 };
 
-/* For a row of the type OPTION_ROWS. Valid until the next call. */
+/* Returns the options that this command accepts, for use in a row of type OPTION_ROWS. The result is valid until the
+ * next call. */
 struct option_rows *passed_options_rows(enum passing_verb verb);
-struct passed_options passed_options_given(void); /* after these rows were parsed */
-const char *passed_options_get(const struct passed_options *p, const char *name); /* NULL: none */
+/* Returns the values from the command line. Call it after the rows from passed_options_rows have been parsed. */
+struct passed_options passed_options_given(void);
+/* Returns NULL if the option is not set. */
+const char *passed_options_get(const struct passed_options *p, const char *name);
 void passed_options_put_args(const struct passed_options *p, struct arg_list *args);
 
-/* Takes what is given over into what a cluster keeps, and tells the user unless `quietly`. True: it changed. */
+/* Copies into `kept` those options in `given` that a cluster saves, and prints a note about each change unless
+ * `quietly` is set. Returns whether `kept` has changed. */
 bool passed_options_keep(struct passed_options *kept, const struct passed_options *given,
                          bool quietly);
-/* What a master is started with: what is kept, and of `given` what is never kept. */
+/* Returns the options with which to start a master: the saved options from `kept`, and from `given` the options that
+ * are never saved. */
 struct passed_options passed_options_of_start(const struct passed_options *kept,
                                               const struct passed_options *given);
+/* Returns those options of the original cluster that a fork inherits. */
 struct passed_options passed_options_of_fork(const struct passed_options *original);
-/* Appends "--a, --b": all that are never kept. True: one of them is given. */
+/* Appends the names of all options that are never saved, in the form "--a, --b". Returns whether any of them is set in
+ * `given`. */
 bool passed_options_name_unkept(const struct passed_options *given, struct buf *out);
 
-/* Lines name=value of a cluster's settings. */
+/* These two functions read and write the saved options as name=value lines of a cluster's settings file. */
 void passed_options_read_setting(struct passed_options *kept, struct str name, struct str value);
 void passed_options_put_settings(const struct passed_options *kept, struct buf *out);
 

@@ -29,7 +29,8 @@ unsigned pod_range_pick(unsigned long long api_port, const bool taken[POD_RANGES
     unsigned first = by_port(api_port);
     for (unsigned i = 0; i < POD_RANGES; i++)
         if (!taken[(first + i) % POD_RANGES]) return POD_RANGE_FIRST + (first + i) % POD_RANGES;
-    return POD_RANGE_FIRST + first; /* its nodes will say that the range is in use */
+    /* All ranges are taken. The cluster's nodes will report that theirs is in use. */
+    return POD_RANGE_FIRST + first;
 }
 
 static void take(bool taken[POD_RANGES], unsigned first, unsigned second)
@@ -38,7 +39,7 @@ static void take(bool taken[POD_RANGES], unsigned first, unsigned second)
         taken[second - POD_RANGE_FIRST] = true;
 }
 
-/* Also those of other networks that this machine is in. */
+/* Marks the ranges in which this machine has an address. This also covers networks that do not belong to Logship. */
 static void take_addresses(bool taken[POD_RANGES])
 {
     struct ifaddrs *all = NULL;
@@ -52,7 +53,7 @@ static void take_addresses(bool taken[POD_RANGES])
     freeifaddrs(all);
 }
 
-/* Nodes that have just been started have no address yet. */
+/* Marks the range in a process's --pod-cidr argument, because a node that has just started has no address yet. */
 static bool take_argument(void *ctx, pid_t pid, struct str command_line)
 {
     (void)pid;

@@ -13,9 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { TRIES = 20, PAUSE_MS = 50 }; /* a master that was killed may not be gone yet */
+/* A port is tried repeatedly, because a killed master may not have exited yet. */
+enum { TRIES = 20, PAUSE_MS = 50 };
 
-/* Binds as a master does. */
+/* Tests the port by binding it with the same socket options as a master. */
 static bool port_is_free(unsigned port)
 {
     struct sockaddr_in at = {.sin_family = AF_INET,
@@ -62,7 +63,7 @@ static bool find_owner(void *ctx, pid_t pid, struct str command_line)
     return !o->dir;
 }
 
-/* NULL: no master. */
+/* Returns the data directory of the master that uses this address, or NULL if no master does. */
 static char *address_owner(const char *address)
 {
     struct port_owner o = {address, NULL};
@@ -70,7 +71,7 @@ static char *address_owner(const char *address)
     return o.dir;
 }
 
-/* Of a master that 'logship up' started, the cluster's directory is one above. */
+/* Shortens a master's directory to its parent if that is the directory of a cluster started by `logship up`. */
 static void cut_to_cluster(char *dir)
 {
     char *end = strrchr(dir, '/');

@@ -15,9 +15,9 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Dead, but its parent has not waited for it. In a container whose first process never waits it
- * stays a zombie. It is shown as one as soon as its first thread has ended, but its files, locks and
- * ports are free only after the last. */
+/* Returns whether the process has exited but has not been reaped. In a container whose init process never reaps, it
+ * stays a zombie forever. The thread count matters because the state is Z as soon as the main thread exits, while
+ * files, locks and ports are released only after the last thread. */
 static bool process_is_zombie(pid_t pid)
 {
     char path[64];
@@ -29,11 +29,12 @@ static bool process_is_zombie(pid_t pid)
 
 bool process_alive(pid_t pid)
 {
-    waitpid(pid, NULL, WNOHANG); /* if it is a child of this process */
+    waitpid(pid, NULL, WNOHANG); /* This reaps the process if it is our child. */
     return pid > 0 && kill(pid, 0) == 0 && !process_is_zombie(pid);
 }
 
-/* The command line of a process. During exec it is empty for some milliseconds. */
+/* Reads the command line of a process. It retries because the command line is empty for a few milliseconds during
+ * exec. */
 static void process_command(pid_t pid, struct buf *line)
 {
     char path[64];
@@ -67,8 +68,8 @@ void processes_each_command(bool (*fn)(void *ctx, pid_t pid, struct str command_
     if (all) closedir(all);
 }
 
-/* The pid may belong to another program by now. Processes of this cluster have its directory on
- * their command line. */
+/* The PID may have been reused by another program. A process of this cluster has the cluster's directory on its command
+ * line. */
 static bool process_is_ours(const struct cluster_dir *d, pid_t pid)
 {
     buf_auto struct buf line = BUF_INIT;
@@ -122,7 +123,8 @@ void processes_free(struct processes *p)
     *p = (struct processes){0};
 }
 
-/* In the child: waits for a byte, which says that the process is in DIR/pids. */
+/* Runs in the child. Before the exec, it waits for a byte from the parent, which confirms that the process is in
+ * DIR/pids. */
 static void process_become(const char *dir, const char *const *argv, int go, int out)
 {
     char byte;

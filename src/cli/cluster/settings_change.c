@@ -31,7 +31,8 @@ static int check_masters(unsigned long long has, unsigned long long wanted, cons
         dir, has, dir);
 }
 
-/* The masters know each other by address. */
+/* Rejects a change of an option that is fixed at creation, such as the port: the masters identify each other by
+ * address. */
 static int check_fixed(const char *option, unsigned long long has, unsigned long long wanted,
                        const char *dir, struct error *err)
 {

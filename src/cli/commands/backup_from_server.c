@@ -13,8 +13,9 @@ enum { SILENCE_MS = 60 * 1000, REFUSAL_MAX = 4096 };
 struct backup_stream {
     struct backup_writer *to;
     int http;
-    struct buf refusal; /* the body of an answer that is no backup */
-    int status;         /* of the writer, or at the end of the call */
+    struct buf refusal; /* The response body, if the HTTP status is not 200. */
+    /* The backup writer's first error, or otherwise the result of the finished HTTP call. */
+    int status;
     struct error err;
 };
 

@@ -1,4 +1,4 @@
-/* `logship backup --server`: GET /logship/backup from a master. */
+/* Downloads a backup from a master with GET /logship/backup, for `logship backup --server`. */
 #ifndef LOGSHIP_CLI_COMMANDS_BACKUP_FROM_SERVER_H
 #define LOGSHIP_CLI_COMMANDS_BACKUP_FROM_SERVER_H
 
@@ -8,12 +8,15 @@ struct backup_writer;
 struct tls_config;
 
 struct backup_server {
-    const char *url;              /* as messages name it */
-    const char *address, *prefix; /* HOST:PORT, and what all paths begin with */
+    const char *url; /* The server's URL, as error messages show it. */
+    /* The server's HOST:PORT, and the prefix of all request paths. */
+    const char *address, *prefix;
     struct tls_config *tls;
-    const char *tls_name, *headers; /* or NULL */
+    /* The server name for TLS and additional HTTP headers. Either may be NULL. */
+    const char *tls_name, *headers;
 };
-/* since: a revision or a time, or NULL. */
+/* Streams the backup into `to`. `since` is the revision or time from which to include history, or NULL for all of
+ * it. */
 int backup_from_server(const struct backup_server *from, const char *since,
                        struct backup_writer *to, struct error *err);
 

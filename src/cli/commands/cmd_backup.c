@@ -1,4 +1,4 @@
-/* logship backup: a copy of a running cluster. */
+/* `logship backup` copies a cluster, which may be running. */
 #include "cli/commands/commands.h"
 
 #include "base/files.h"
@@ -57,7 +57,8 @@ static int backup_tls(const struct backup_args *w, struct tls_config **out, stru
     return rc;
 }
 
-/* Of a running cluster all that is known to be committed, of a stopped one all that there is. */
+/* Opens the files to back up. The backup of a running cluster includes the entries that are known to be committed, and
+ * that of a stopped cluster includes all entries. */
 static int backup_open_source(const struct backup_args *w, struct backup_source *out,
                               struct error *err)
 {
@@ -156,7 +157,7 @@ static int backup_run(const struct backup_args *w, struct error *err)
     return 0;
 }
 
-/* On a master of `logship init`, that one is asked. */
+/* If this machine has a master that `logship init` set up, selects that master as the server. */
 static void backup_find_master(struct backup_args *w)
 {
     static struct machine m;

@@ -1,4 +1,5 @@
-/* logship bench: how fast is it, with three masters and every write synced on a quorum. */
+/* `logship bench` measures the speed of a cluster with three masters, in which every write is synced to disk on a
+ * quorum. */
 #include "base/mem.h"
 #include "cli/bench/bench.h"
 #include "cli/bench/bench_compare.h"
@@ -193,7 +194,7 @@ static int check_failures(struct bench_request *b, const char *name, struct erro
     return 0;
 }
 
-/* Counts the nodes of the shapes, and refuses what does not fit together. */
+/* Derives the number of nodes from --node-shape, and rejects incompatible options. */
 static int check_request(struct bench_request *b, const char *name, struct error *err)
 {
     bool foreign = bench_is_foreign(b), updates = strcmp(name, "rollout") == 0;
@@ -237,7 +238,7 @@ static int check_request(struct bench_request *b, const char *name, struct error
     return check_failures(b, name, err);
 }
 
-/* What the user asks for. */
+/* The benchmark parameters from the command line, initialized with their defaults. */
 static struct bench_request asked = {.workload = "api",
                                      .nodes = 1000,
                                      .pods = 5000,
@@ -362,7 +363,8 @@ static int run_benchmark(const struct bench_request *b, const char *name)
 
 static int cmd_bench(int argc, char **argv)
 {
-    char **given = mem_alloc(((size_t)argc + 1) * sizeof *argv); /* parsing reorders argv */
+    /* This copy keeps the original order, because parsing reorders argv. */
+    char **given = mem_alloc(((size_t)argc + 1) * sizeof *argv);
     memcpy(given, argv, ((size_t)argc + 1) * sizeof *argv);
     passed_rows = *passed_options_rows(PASSED_BY_BENCH);
     int words = 0, rc = OPTIONS_PARSE("bench", about, rows, argc, argv, &words);

@@ -1,4 +1,5 @@
-/* logship capsule: one namespace over some time, as a file for other people. */
+/* `logship capsule` writes the history of one namespace over a period to a file that can be shared with other
+ * people. */
 #include "cli/commands/commands.h"
 
 #include "base/files.h"

@@ -1,4 +1,4 @@
-/* logship down: stops the processes of a local cluster. */
+/* `logship down` stops the processes of a local cluster. */
 #include "cli/cluster/cluster_stop.h"
 #include "cli/commands/commands.h"
 

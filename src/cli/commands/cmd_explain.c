@@ -1,4 +1,4 @@
-/* logship node explain: what happens to a connection on this node, and why. */
+/* `logship node explain` shows what happens to a connection on this node, and why. */
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"

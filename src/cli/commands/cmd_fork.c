@@ -1,4 +1,4 @@
-/* logship fork: a sandbox that begins as a cluster was at an earlier moment. */
+/* `logship fork` starts a sandbox cluster from the state that another cluster had at an earlier point in time. */
 #include "cli/commands/commands.h"
 
 #include "base/files.h"
@@ -48,17 +48,18 @@ struct fork_args {
     unsigned long long port;
 };
 
-/* What the fork has from the original. */
+/* A summary of what the fork took from the original cluster. */
 struct forked {
     uint64_t revision;
     int64_t time_ms;
     char cluster[37];
     unsigned nodes, absent, extensions;
     size_t pods;
-    struct capsule_head capsule; /* without a namespace: of a whole cluster */
+    /* The capsule's header. Its namespace is empty if a whole cluster was forked. */
+    struct capsule_head capsule;
 };
 
-/* The given port, or the first that is free. */
+/* Uses the port from --api-port, or otherwise the first free port from FIRST_PORT on. */
 static int fork_choose_port(const struct fork_args *w, struct cluster_dir *d, struct error *err)
 {
     static const struct processes none;
@@ -71,7 +72,8 @@ static int fork_choose_port(const struct fork_args *w, struct cluster_dir *d, st
     return rc;
 }
 
-/* A new local cluster without data. Masters run as in the original, if that is a local cluster, too. */
+/* Creates a local cluster without data. If the original is also a local cluster, the fork inherits its master
+ * options. */
 static int fork_make_cluster(const struct fork_args *w, const struct capsule *capsule,
                              struct cluster_dir *out, struct error *err)
 {
@@ -83,16 +85,16 @@ static int fork_make_cluster(const struct fork_args *w, const struct capsule *ca
     }
     const struct passed_options given = passed_options_given();
     passed_options_keep(&s->kept, &given, true);
-    /* Its log is the capsule's, and the uids in it follow from this id. */
+    /* A fork of a capsule continues the capsule's log, whose UIDs are derived from this cluster ID. */
     if (capsule) snprintf(s->id, sizeof s->id, "%s", capsule->state->cluster);
     s->masters = 1;
-    s->started = 1; /* without its data, its master must not begin an empty cluster */
+    s->started = 1; /* If the master's data is missing, it must not start an empty cluster. */
     snprintf(s->runtime, sizeof s->runtime, "sim");
     int rc = fork_choose_port(w, &planned, err);
     return rc ? rc : cluster_dir_open(out, w->dir, &planned.settings, err);
 }
 
-/* For 'logship simnodes --like'. */
+/* Writes the original cluster's Nodes to the file that `logship simnodes --like` reads. */
 static int fork_write_nodes(const struct cluster_dir *d, struct world *w, struct forked *f,
                             struct error *err)
 {
@@ -112,7 +114,8 @@ static int fork_write_nodes(const struct cluster_dir *d, struct world *w, struct
     return files_replace(path, json.data, json.len, 0600, true, err);
 }
 
-/* Long after the last change, if the user asks for such a time. */
+/* Returns the time that is forked and the current time. The forked time is that of the last change, or the requested
+ * time if that is later. */
 static struct fork_times fork_times_of(const struct fork_source *s, const struct world *world)
 {
     struct host host = real_host();

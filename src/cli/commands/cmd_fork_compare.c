@@ -1,4 +1,4 @@
-/* logship fork compare: where the pods of a sandbox are now, and where they were. */
+/* `logship fork compare` shows on which nodes the pods of a sandbox run now, and on which they ran before. */
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"

@@ -1,4 +1,4 @@
-/* logship fork --replay: what would other rules have done to the past? */
+/* `logship fork --replay` shows how different rules would have affected the requests in a cluster's history. */
 #include "cli/commands/commands.h"
 
 #include "base/files.h"
@@ -51,7 +51,9 @@ struct rule_reader {
     struct trial_rules *rules;
     const char *ns;
     const struct period *period;
-    struct world *last; /* for its definitions; made when a custom kind is met */
+    /* The state at the end of the period, which provides the CRDs. It is built when the first custom resource is
+     * read. */
+    struct world *last;
 };
 
 static int read_rule(void *ctx, const char *file, struct mp manifest, struct error *err)
@@ -125,7 +127,7 @@ static int replay_from(const struct replay_args *a, const char *copy, struct err
     return fork_source_close(&source, rc, err);
 }
 
-/* Before a long past is copied. */
+/* Checks the arguments up front, because copying a long history takes time. */
 static int replay_check_args(const struct replay_args *a, struct error *err)
 {
     if (a->output && strcmp(a->output, "json") != 0)
@@ -139,8 +141,9 @@ static int replay_check_args(const struct replay_args *a, struct error *err)
     return 0;
 }
 
-/* The copy holds the cluster's past, so it must not stay when this process is interrupted or killed. A child waits
- * for the end of a pipe that only this process holds open. */
+/* Removes `dir` when this process exits. The directory holds a copy of the cluster's history, so it must not be left
+ * behind even if the process is interrupted or killed. A child process therefore waits for EOF on a pipe that only this
+ * process holds open. */
 static void remove_at_end(const char *dir)
 {
     int ends[2];
@@ -150,7 +153,7 @@ static void remove_at_end(const char *dir)
         close(ends[0]);
         return;
     }
-    setsid(); /* Ctrl-C is for the parent */
+    setsid(); /* A separate session keeps Ctrl-C from killing the child too. */
     close(ends[1]);
     for (int fd = 0; fd <= STDERR_FILENO; fd++)
         if (fd != ends[0]) close(fd);

@@ -1,4 +1,4 @@
-/* logship init: this machine becomes the first master of a cluster. */
+/* `logship init` makes this machine the first master of a new cluster. */
 #include "cli/commands/commands.h"
 
 #include "base/files.h"
@@ -19,7 +19,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define UNFINISHED "init-unfinished" /* while this file is there, the command may be repeated */
+/* While this file exists, `logship init` may be run again. */
+#define UNFINISHED "init-unfinished"
 
 static const char about[] =
     "Begins a cluster on this machine: makes its keys, starts a master and a node, writes an\n"
@@ -44,7 +45,7 @@ struct init_args {
     bool adopts;
 };
 
-/* The first file that matches, or NULL. */
+/* Returns the first file in `dir` that matches the glob pattern, or NULL if none does. */
 static const char *find_file(const char *dir, const char *pattern)
 {
     mem_auto char *whole = mem_printf("%s/%s", dir, pattern);
@@ -105,7 +106,7 @@ static int init_start(struct init_args *w, struct error *err)
     int rc = master_setup_certify(m, true, err);
     if (!rc) rc = master_setup_start(m, true, err);
     if (rc) return rc;
-    /* For its next start: without this, it would begin a new cluster if its disk is not mounted. */
+    /* Later starts use --join. Without it, the master would start a new cluster if its disk were not mounted. */
     options_file_set(&m->master.options, "--join", NULL);
     rc = service_save(m, &m->master, err);
     if (!rc && !m->no_node) rc = joining_own_node(m, err);

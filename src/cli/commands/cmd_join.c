@@ -1,4 +1,5 @@
-/* logship join: this machine becomes a node or a master of a cluster. logship move: it has another address. */
+/* `logship join` makes this machine a node or a master of a cluster. `logship move` tells the cluster that the
+ * machine's address has changed. */
 #include "cli/commands/commands.h"
 
 #include "base/clock.h"
@@ -33,7 +34,8 @@ static const char about_move[] =
     "a certificate for that address, the other masters and the nodes learn it, and master and\n"
     "node agent of this machine are restarted. It can be repeated.";
 
-/* What is there is of a master that was removed, or from before a restore. */
+/* Moves existing data out of the new master's directory. Such data belongs to a removed master or predates a
+ * restore. */
 static int join_clear_dir(const struct machine *m, uint64_t id, struct error *err)
 {
     const char *dir = master_setup_dir(m, id), *old = master_setup_option(m, "--dir");
@@ -51,7 +53,9 @@ static int join_clear_dir(const struct machine *m, uint64_t id, struct error *er
 static void join_take_options(struct machine *m, struct mp answer, bool is_new)
 {
     struct option_list words = {0};
-    bool has_peers = false; /* it replaces one of masters that still go by their first list */
+    /* The response includes --peer options if this master replaces one in a cluster that still uses its original list
+     * of masters. */
+    bool has_peers = false;
     for (struct mp_iter it = mp_items(mp_get(answer, "options")); is_new && mp_iter_next(&it);) {
         option_list_add(&words, istr_get(mp_str(it.value)));
         has_peers = has_peers || mp_is(it.value, "--peer");
@@ -75,14 +79,14 @@ static int join_start_master(struct machine *m, struct mp answer, struct error *
     master_setup_address(m);
     master_setup_files(m);
     join_take_options(m, answer, is_new);
-    /* One that runs changes its keys itself. */
+    /* A running master updates its key files itself. */
     if (!service_runs(m, &m->master)) rc = master_setup_take_keys(m, mp_get(answer, "keys"), err);
     if (!rc) rc = master_setup_certify(m, is_new, err);
     return rc ? rc : master_setup_start(m, false, err);
 }
 
-/* Waits until `other` reports this master as serving, so that a `logship status` right afterwards shows no problem.
- * Masters exchange their status once a second. */
+/* Waits until the master `other` reports this master as serving, so that a `logship status` right afterwards shows no
+ * problem. Masters exchange their status once a second. */
 static void join_await_being_seen(const struct machine *m, const char *other)
 {
     enum { LOOKS = 20, LOOK_MS = 100, CALL_MS = 1000 };
@@ -102,7 +106,8 @@ static void join_await_being_seen(const struct machine *m, const char *other)
     tls_config_free(tls);
 }
 
-/* Before the token is used up, and the cluster waits for a master that cannot start. */
+/* Checks that the master could start with these options. This must happen before the token is consumed, or the cluster
+ * would wait for a master that never starts. */
 static int join_check_master(const struct machine *m, struct error *err)
 {
     struct machine trial = *m;
@@ -168,8 +173,8 @@ static int cmd_join(int argc, char **argv)
 
 /* --- logship move --- */
 
-/* True if an interrupted run has already recorded the new address. Needs no quorum, which two masters lack from
- * then until this one restarts. */
+/* Returns whether an interrupted run has already recorded the new address. The query needs no quorum, because a cluster
+ * of two masters has none from that point until this master restarts. */
 static bool move_is_known(const struct machine *m, const char *master, struct tls_config *tls)
 {
     enum { CALL_MS = 5000 };
@@ -194,7 +199,8 @@ static int move_announce(const struct machine *m, const char *master, struct err
     return rc;
 }
 
-/* Runs before the restart: a cluster of two needs this master to commit the change, and a refusal leaves it as is. */
+/* Announces the new address to the other masters. This runs before the restart, because a cluster of two needs this
+ * master to commit the change, and because a rejection then leaves the master unchanged. */
 static int move_tell_others(const struct machine *m, const struct option_list *others,
                             struct error *err)
 {

@@ -1,4 +1,5 @@
-/* logship keys: changes the keys of a running cluster, step by step on all masters (master/keys/key_change.h). */
+/* `logship keys` rotates the keys of a running cluster, performing each step on all masters
+ * (master/keys/key_change.h). */
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
@@ -81,7 +82,8 @@ static int keys_check_masters(const struct keys_command *c, struct error *err)
     return 0;
 }
 
-/* What a master knows of the others is a moment old, so it may ask to wait. */
+/* Sends the request, and retries while the master reports E_BUSY. That can happen because a master's view of the other
+ * masters lags slightly. */
 static int keys_ask(struct session *s, const struct session_call *call, struct session_answer *out,
                     struct error *err)
 {
@@ -93,7 +95,7 @@ static int keys_ask(struct session *s, const struct session_call *call, struct s
     return rc;
 }
 
-/* `last`: the answer of the last master. */
+/* Performs one step of a key change on every master. `last` receives the response of the last master. */
 static int keys_step(const struct keys_command *c, const char *step, struct str key,
                      struct str body, struct session_answer *last, struct error *err)
 {
@@ -131,7 +133,8 @@ static int keys_rewrite_secret(struct session *s, struct mp secret, struct error
                       STR_ARGS(name));
 }
 
-/* A write that changes nothing seals a Secret with the first key. */
+/* Re-encrypts the Secrets that use an old key. An empty patch is enough, because any write encrypts a Secret with the
+ * current key. */
 static int keys_reencrypt(const struct keys_command *c, struct error *err)
 {
     const struct session_call call = {.method = "GET", .path = "/logship/keys?secrets=old"};

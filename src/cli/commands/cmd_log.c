@@ -1,4 +1,4 @@
-/* logship log: prints events, one a line. */
+/* `logship log` prints the events in the log, one per line. */
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
@@ -37,11 +37,14 @@ struct log_reader {
     struct caller_finder callers;
     bool json;
     struct buf line;
-    uint64_t shown, skip; /* skip: so many events are not shown first (--last) */
-    bool counts;          /* and shows nothing */
-    uint64_t kept_since;  /* changes before the log are read from this revision on */
-    bool not_kept;        /* and some of them are not there */
-    bool damaged;         /* entries were left out */
+    /* The number of events shown so far, and the number still to be skipped for --last. */
+    uint64_t shown, skip;
+    bool counts; /* This pass only counts events and prints nothing. */
+    /* The revision from which to read the retained changes that precede the log. */
+    uint64_t kept_since;
+    /* The requested range starts before the log, where some changes have been dropped. */
+    bool not_kept;
+    bool damaged; /* Damaged entries were skipped. */
 };
 
 static int log_print(void *ctx, const struct entry_head *head, const struct txn *txn,
@@ -74,7 +77,7 @@ static int log_count(void *ctx, const struct entry_head *head, const struct txn 
     return 0;
 }
 
-/* An entry about the masters is no event of an object, but is shown and counted like one. */
+/* A membership entry is not an event of an object, but it is shown and counted like one. */
 static void log_masters(struct log_reader *r, entry_event_fn *t, const struct record *record)
 {
     buf_clear(&r->line);
@@ -95,7 +98,7 @@ static void log_left_out(void *ctx, const struct error *why)
     if (!r->counts) print_line(stderr, "logship log: left out: %s", why->text);
 }
 
-/* Reads from the cursor to the end of what is committed. */
+/* Reads from the cursor up to the last committed entry. */
 static int log_read(struct store *s, struct store_cursor *cursor, entry_event_fn *t,
                     struct log_reader *r, struct error *err)
 {
@@ -119,15 +122,15 @@ static int log_start(struct store *s, const struct log_args *w, struct log_reade
     if (w->since) rc = replay_moment(s, w->since, MOMENT_BEGIN, &r->filter.since, err);
     if (!rc && w->until) rc = replay_moment(s, w->until, MOMENT_END, &r->filter.until, err);
     r->kept_since = r->filter.since;
-    if (rc == E_NOTFOUND)
-        rc = 0, r->filter.since = UINT64_MAX; /* --until is before the first event: show none */
+    /* If --until is before the first event, no event is shown. */
+    if (rc == E_NOTFOUND) rc = 0, r->filter.since = UINT64_MAX;
     *index = store_bounds(s).first_index;
     if (!rc && r->filter.since) rc = store_find_revision(s, r->filter.since, index, err);
     if (rc == E_NOTFOUND) rc = 0, *index = store_bounds(s).last_index + 1;
     return rc;
 }
 
-/* What is older than the log. Moves *index behind it. */
+/* Reads the retained changes that are older than the log, and advances *index to the first entry after them. */
 static int log_kept(struct store *s, uint64_t *index, entry_event_fn *t, struct log_reader *r,
                     struct error *err)
 {
@@ -159,8 +162,8 @@ static int log_pass(struct store *s, uint64_t index, entry_event_fn *t, struct l
     return error_set(err, E_CORRUPT, "the log is damaged, and not all of it was shown");
 }
 
-/* Opens a new cursor behind the last shown entry every 100 ms, because the log grows meanwhile and
- * gets new segments. */
+/* Prints new events indefinitely. It opens a new cursor after the last shown entry every 100 ms, because the log grows
+ * and gets new segments in the meantime. */
 static int log_follow(struct store *s, uint64_t index, struct log_reader *r, struct error *err)
 {
     for (;;) {
@@ -194,7 +197,7 @@ static int log_local(const struct log_args *w, struct error *err)
     rc = log_start(s, w, &r, &index, err);
     if (!rc && w->last) {
         rc = log_pass(s, index, log_count, &r, err);
-        if (rc == E_CORRUPT) rc = 0; /* the second reading tells */
+        if (rc == E_CORRUPT) rc = 0; /* The second pass reports the damage. */
         r.skip = r.shown > w->last ? r.shown - w->last : 0;
     }
     if (!rc && w->follow) rc = log_kept(s, &index, log_print, &r, err);
@@ -211,7 +214,8 @@ static int log_local(const struct log_args *w, struct error *err)
     return rc;
 }
 
-/* With --dir the administrator's kubeconfig is there. */
+/* Reads the events from a running master. With --dir, the administrator's kubeconfig in that directory is the
+ * default. */
 static int log_ask(const struct log_args *w, struct error *err)
 {
     mem_auto char *own = w->dir ? mem_printf("%s/kubeconfig", w->dir) : NULL;

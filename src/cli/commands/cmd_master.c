@@ -1,4 +1,4 @@
-/* logship master: one master process. `logship up` starts several of them. */
+/* `logship master` runs one master process. `logship up` starts several of them. */
 #include "cli/commands/commands.h"
 
 #include "cli/commands/large_pages.h"
@@ -35,8 +35,8 @@ static int cmd_master(int argc, char **argv)
     struct error err = {0};
     rc = master_run(master_args(), &err);
     int status = rc ? cli_fail("master", &err) : 0;
-    return rc == MASTER_REMOVED ? EX_CONFIG
-                                : status; /* The systemd unit does not restart after this status. */
+    /* The systemd unit does not restart the master after EX_CONFIG. */
+    return rc == MASTER_REMOVED ? EX_CONFIG : status;
 }
 
 const struct verb verb_master = {"master", "runs one master process", cmd_master};

@@ -1,4 +1,4 @@
-/* logship master list, add, remove and move: who the masters of a running cluster are. */
+/* `logship master list`, `add`, `remove` and `move` show and change the masters of a running cluster. */
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
@@ -45,7 +45,7 @@ static const char about_move[] =
 struct masters_args {
     const char *dir;
     struct access_options access;
-    const char *name, *address; /* operands */
+    const char *name, *address; /* The command's positional arguments. */
 };
 
 static int masters_open(struct masters_args *w, struct session **out, struct error *err)
@@ -89,7 +89,7 @@ static int masters_list(struct masters_args *w, struct error *err)
     return rc;
 }
 
-/* POST: answers the id of the master that is new, or that has changed. */
+/* Sends POST /logship/masters with this query, and stores the ID of the new or changed master in *out_id. */
 static int masters_change(struct masters_args *w, const char *query, unsigned long long *out_id,
                           struct error *err)
 {
@@ -110,7 +110,7 @@ static bool masters_votes(const struct session_answer *a, const char *name)
     return false;
 }
 
-/* Until the new master has caught up and votes. */
+/* Waits until the new master has caught up and is a voting member. */
 static int masters_await(struct masters_args *w, const struct cluster_dir *d, pid_t pid,
                          unsigned long long id, struct error *err)
 {
@@ -145,13 +145,14 @@ static unsigned local_place(const struct cluster_dir *d, unsigned long long id)
     return 0;
 }
 
-/* The cluster knows the new master before the directory does: if this is interrupted in between, the next
- * run asks for the same address and gets the same id. */
+/* Adds the master to the cluster first, and then records it in the directory. If the command is interrupted in between,
+ * the next run requests the same address and gets the same ID. */
 static int local_admit(struct masters_args *w, struct cluster_dir *d, unsigned *out_place,
                        struct error *err)
 {
     struct cluster_settings *s = &d->settings;
-    unsigned k = local_place(d, s->joining); /* an earlier run was interrupted */
+    /* The slot is nonzero if an earlier run was interrupted. */
+    unsigned k = local_place(d, s->joining);
     unsigned long long id = s->joining;
     *out_place = k;
     if (k) return 0;
@@ -210,7 +211,7 @@ static int local_removed(const char *dir, unsigned long long id, struct error *e
     return rc ? rc : cluster_create_kubeconfig(&d, err);
 }
 
-/* One that answers, and not the one that is named: a removed master ends. */
+/* Selects a master that responds and is not the one named on the command line, because a removed master exits. */
 static int local_ask_another(struct masters_args *w, struct error *err)
 {
     struct cluster_dir d;
@@ -225,7 +226,7 @@ static int local_ask_another(struct masters_args *w, struct error *err)
     return rc;
 }
 
-/* --- The verbs --- */
+/* --- The subcommands --- */
 
 static int masters_add(struct masters_args *w, struct error *err)
 {
@@ -258,7 +259,8 @@ static bool remove_reaches_another(const struct access_options *access, const ch
     return other;
 }
 
-/* A removed master ends before it has answered, so another one of the kubeconfig is asked if there is one. */
+/* A removed master exits before it can respond, so the request goes to another master in the kubeconfig if there is
+ * one. */
 static void remove_ask_another(struct masters_args *w)
 {
     struct kubeconfig *files = kubeconfig_new();
@@ -276,7 +278,8 @@ static void remove_ask_another(struct masters_args *w)
     kubeconfig_free(files);
 }
 
-/* Removing a master that is gone succeeds, which must not be taken for the removal of a machine of that name. */
+/* Rejects a machine name that was given in place of a master's name. Removing a master that is already gone succeeds,
+ * so the user could otherwise believe that the machine's master was removed. */
 static int remove_check_name(struct session *s, struct mp members, const char *name,
                              struct error *err)
 {
@@ -329,7 +332,7 @@ static int masters_move(struct masters_args *w, struct error *err)
 
 static const struct masters_verb {
     const char *name, *about, *usage;
-    int least, most; /* operands */
+    int least, most; /* The minimum and maximum number of positional arguments. */
     int (*run)(struct masters_args *w, struct error *err);
 } verbs[] = {
     {.name = "list",

@@ -1,4 +1,4 @@
-/* logship node: an agent that runs pods. logship simnodes: agents that simulate them. */
+/* `logship node` runs a node agent, which runs pods. `logship simnodes` runs agents that only simulate their pods. */
 #include "cli/commands/commands.h"
 
 #include "node/node.h"

@@ -1,4 +1,4 @@
-/* logship past: questions about the past of a cluster (cli/past). */
+/* `logship past` queries the history of a cluster. It is implemented in cli/past. */
 #include "cli/commands/commands.h"
 #include "cli/past/past.h"
 

@@ -1,4 +1,4 @@
-/* logship preflight: what this build would refuse of a running cluster. */
+/* `logship preflight` lists the objects in a running cluster that this version would reject after an upgrade. */
 #include "cli/access/session.h"
 #include "cli/commands/commands.h"
 
@@ -39,7 +39,7 @@ struct preflight {
     unsigned long long objects, broken, bad_rules, pods, insecure, webhooks, dead, servers, missing;
 };
 
-/* Calls fn with each item of a list, and reads the list page by page. */
+/* Reads the list at `path` page by page, and calls `fn` for each item. */
 static int each_item(struct preflight *p, const char *path,
                      int (*fn)(struct preflight *p, struct mp item, const void *arg,
                                struct error *err),
@@ -57,7 +57,8 @@ static int each_item(struct preflight *p, const char *path,
         const struct session_call call = {.method = "GET", .path = target.data};
         int rc = session_ask(p->session, &call, &answer, err);
         if (rc) return rc;
-        if (answer.status == 404) return 0; /* an early build without this kind */
+        /* Status 404 means that the server is an older version without this kind. */
+        if (answer.status == 404) return 0;
         if (answer.status != 200) return session_refusal(p->session, &answer, NULL, err);
         struct mp list = mp_read(answer.packed.data, answer.packed.len);
         for (struct mp_iter it = mp_items(mp_get(list, "items")); !rc && mp_iter_next(&it);)
@@ -95,7 +96,7 @@ static int check_object(struct preflight *p, struct mp object, const void *versi
     return 0;
 }
 
-/* NULL: no object of this kind can be served. */
+/* Compiles a CRD. Returns NULL if it cannot be compiled, in which case none of its objects can be served. */
 static struct definition *compile(struct mp crd)
 {
     struct object_parts parts = {0};
@@ -108,7 +109,8 @@ static struct definition *compile(struct mp crd)
     return d;
 }
 
-/* Every version shows all objects, so the one that is stored is enough, if it is served. */
+/* Every served version lists all objects, so checking one version is enough. The storage version is preferred if it is
+ * served. */
 static const struct definition_version *choose_version(const struct definition *d)
 {
     const struct definition_version *chosen = NULL;
@@ -118,7 +120,7 @@ static const struct definition_version *choose_version(const struct definition *
     return chosen;
 }
 
-/* `resource`: "services" or "endpoints". */
+/* Fetches the Service or Endpoints that a service reference names. `resource` is "services" or "endpoints". */
 static int get_named(struct preflight *p, const char *resource, struct mp service,
                      struct session_answer *answer, struct error *err)
 {
@@ -129,7 +131,7 @@ static int get_named(struct preflight *p, const char *resource, struct mp servic
     return session_ask(p->session, &call, answer, err);
 }
 
-/* Whether a Service has ready endpoints, or an external name. */
+/* Sets *found if the Service has ready endpoints or is of type ExternalName. */
 static int find_endpoints(struct preflight *p, struct mp service, bool *found, struct error *err)
 {
     session_answer_auto struct session_answer own = {0}, endpoints = {0};
@@ -143,7 +145,8 @@ static int find_endpoints(struct preflight *p, struct mp service, bool *found, s
     return 0;
 }
 
-/* A server that earlier builds never called. `service`: MP_END if it has a URL. */
+/* Reports a conversion webhook or aggregated API server, which older versions never called. `service` has the type
+ * MP_END if the server is given by a URL. */
 static int check_server(struct preflight *p, const char *resource, struct mp object,
                         struct mp service, const char *effect, struct error *err)
 {

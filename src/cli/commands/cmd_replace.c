@@ -1,4 +1,4 @@
-/* logship master replace: replaces a master that has lost its disk by an empty one. */
+/* `logship master replace` replaces a master that has lost its disk with an empty one. */
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
@@ -44,7 +44,7 @@ static void pause_briefly(void)
     nanosleep(&(struct timespec){0, PAUSE_MS * 1000000L}, NULL);
 }
 
-/* Sends a request to the master in a member slot; false: it does not answer. */
+/* Sends a request to the master in a member slot. Returns false if the master does not respond with JSON. */
 static bool masters_call(const struct cluster_dir *d, unsigned slot, const char *method,
                          const char *target, struct masters_answer *out)
 {
@@ -62,7 +62,8 @@ static bool masters_call(const struct cluster_dir *d, unsigned slot, const char 
     return true;
 }
 
-/* The leader replaces the member. While there is none, this tries all masters again. */
+/* Requests the replacement, which only the leader can perform. While there is no leader, this keeps trying all
+ * masters. */
 static int replace_request(const struct cluster_dir *d, unsigned long long lost,
                            unsigned long long *out_id, struct error *err)
 {
@@ -100,7 +101,7 @@ static int replace_wait(const struct cluster_dir *d, unsigned slot, pid_t pid, s
                      d->path, id);
 }
 
-/* An id implies its slot, until masters are added or removed. */
+/* Returns the member slot of a master. The slot follows from the ID, unless masters have been added or removed. */
 static unsigned replace_slot(const struct cluster_dir *d, unsigned long long lost)
 {
     for (unsigned k = 1; d->settings.changed && k <= d->settings.masters; k++)
@@ -109,7 +110,7 @@ static unsigned replace_slot(const struct cluster_dir *d, unsigned long long los
     return (unsigned)((lost - 1) % d->settings.masters) + 1;
 }
 
-/* Each step is saved before the next one, so that after an interruption the next run continues. */
+/* Each step is saved before the next one starts, so that another run can resume after an interruption. */
 static int replace_run(struct cluster_dir *d, unsigned long long lost,
                        const struct passed_options *given, struct processes *p, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* logship replay: shows or serves the state of the cluster at an earlier revision. */
+/* `logship replay` shows or serves the state of the cluster at an earlier revision. */
 #include "cli/commands/commands.h"
 
 #include "base/digest.h"
@@ -53,8 +53,8 @@ static int replay_show(struct replay *r, struct store *s, const struct replay_ar
 static int replay_run(const struct replay_args *w, struct error *err)
 {
     struct store *s;
-    static struct replay
-        *r; /* not closed: the process ends, and freeing a large state takes time */
+    /* The replay is never closed, because the process is about to exit and freeing a large state takes time. */
+    static struct replay *r;
     int rc = w->serve.address ? replay_serving_check(&w->serve, err) : 0;
     if (!rc) rc = log_source_open_replay(w->dir, w->master, w->until, &s, err);
     if (rc) return rc;

@@ -1,4 +1,5 @@
-/* logship restore: new masters from a backup, or from what is left of a lost quorum. */
+/* `logship restore` creates new masters from a backup, or from the remaining data of a cluster that has lost its
+ * quorum. */
 #include "cli/commands/commands.h"
 
 #include "base/files.h"
@@ -32,7 +33,8 @@ struct restore_args {
     const char *from, *dir;
 };
 
-/* Of a cluster that 'logship up' made. E_NOTFOUND: it is not one. */
+/* Opens a cluster that `logship up` created, and fails if one of its masters is running. Returns E_NOTFOUND if `dir` is
+ * not such a cluster. */
 static int restore_open_cluster(const char *dir, struct cluster_dir *d, struct error *err)
 {
     mem_auto char *settings = mem_printf("%s/cluster", dir);
@@ -78,8 +80,8 @@ static uint64_t restore_last_master(const struct cluster_dir *d)
     return last;
 }
 
-/* Without the CA's key, which may be in a safe place, the new master takes over the certificate of
- * the one before it. */
+/* Provides the certificate for a restored master. If the CA key is absent (it may have been moved to a safe place), the
+ * master reuses the certificate of its predecessor. */
 static int restore_certificate(const struct cluster_dir *d, unsigned long long old,
                                unsigned long long new, struct error *err)
 {
@@ -97,7 +99,7 @@ static int restore_certificate(const struct cluster_dir *d, unsigned long long o
     return rc;
 }
 
-/* From now on 'logship up' starts the new masters. */
+/* Updates the cluster's settings so that `logship up` starts the restored masters. */
 static int restore_adopt(struct cluster_dir *d, const struct restore_result *r, struct error *err)
 {
     int rc = 0;
@@ -105,7 +107,7 @@ static int restore_adopt(struct cluster_dir *d, const struct restore_result *r, 
         rc = restore_certificate(d, cluster_master(d, k), r->ids[k - 1], err);
         d->settings.successors[k - 1] = r->ids[k - 1];
     }
-    /* A restored cluster begins with fixed masters again, whatever was changed before. */
+    /* A restored cluster starts with a fixed list of masters again, even if masters were added or removed before. */
     bool changed = d->settings.changed;
     d->settings.masters = r->masters;
     d->settings.changed = d->settings.vacant = 0;
@@ -147,8 +149,8 @@ static void restore_say_next(const struct restore_args *w, const struct restore_
                r->ids[k - 1], k, r->ids[k - 1], r->info.cluster);
 }
 
-/* The most likely reason without a backup: the files were copied one after the other while they
- * changed. */
+/* Adds advice to an error about damaged data. If the source is not a backup, the most likely cause is that its files
+ * were copied one by one while the master was writing them. */
 static int restore_explain_damage(const struct restore_args *w, struct error *err)
 {
     struct error why = *err;

@@ -1,4 +1,4 @@
-/* logship status: whether all is well, what is wrong, and what to do about it. */
+/* `logship status` reports whether the cluster is healthy, what is wrong, and how to fix it. */
 #include "cli/commands/commands.h"
 
 #include "base/files.h"
@@ -41,7 +41,7 @@ static int timeout_parse(const char *text, unsigned *out_ms, struct error *err)
     return 0;
 }
 
-/* Checks what the options say together, and finds the kubeconfig of a local cluster. */
+/* Validates the combination of options, and finds the kubeconfig of a local cluster. */
 static int args_check(struct status_args *a, char **kubeconfig, struct error *err)
 {
     if (a->output && strcmp(a->output, "json") != 0)

@@ -1,4 +1,4 @@
-/* logship token: makes, lists and revokes the tokens with which machines join. */
+/* `logship token` creates, lists and revokes the tokens with which machines join a cluster. */
 #include "cli/commands/commands.h"
 
 #include "cli/machine/tokens.h"

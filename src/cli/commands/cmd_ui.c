@@ -1,4 +1,4 @@
-/* logship ui: the page that shows the cluster, now and at any moment of its past. */
+/* `logship ui` serves the web UI, which shows the cluster now or at any point in its history. */
 #include "cli/commands/commands.h"
 
 #include "api/page/page.h"
@@ -17,8 +17,8 @@ static const char about[] =
     "token.\n"
     "'logship ui LINK' opens a link that somebody copied from the page, with your own kubeconfig.";
 
-/* The part behind '#', if it has only what the page writes there; else NULL. It goes into a file that the browser
- * opens. */
+/* Returns the part of the link after '#', or NULL if there is none or it has characters that the web UI never writes
+ * there. The check is needed because this text is copied into a file that the browser opens. */
 static const char *view_of(const char *link)
 {
     static const char plain[] =

@@ -1,4 +1,4 @@
-/* logship up: starts a local cluster of real processes. */
+/* `logship up` starts a local cluster, in which masters and nodes are separate processes on this machine. */
 #include "cli/commands/commands.h"
 
 #include "base/buf.h"
@@ -39,7 +39,8 @@ struct up_args {
     unsigned sim_delay;
     struct passed_options passed;
     bool detach;
-    bool nodes_missing; /* nodes that cannot run here: the rest of the cluster runs */
+    /* The nodes cannot run on this machine, so the rest of the cluster was started without them. */
+    bool nodes_missing;
 };
 
 static void node_argv(const struct cluster_dir *d, unsigned k, struct arg_list *a)
@@ -49,7 +50,7 @@ static void node_argv(const struct cluster_dir *d, unsigned k, struct arg_list *
     arg_list_add(a, "--name", mem_printf("n%u", k));
     arg_list_add(a, "--driver", d->settings.runtime);
     arg_list_add(a, "--images", cluster_file(d, "images"));
-    /* Pods have IPv6 addresses if Services can have them. */
+    /* Pods get IPv6 addresses if the Service range includes IPv6. */
     unsigned second = pod_range_of(&d->settings);
     bool six = strchr(d->settings.service_range, ':') != NULL;
     arg_list_add(a, "--pod-cidr",
@@ -58,7 +59,7 @@ static void node_argv(const struct cluster_dir *d, unsigned k, struct arg_list *
     cluster_join_options(d, a);
 }
 
-/* Does it have simulated nodes that take the places of real ones? */
+/* Returns whether the cluster is a fork in which simulated nodes replace the original's nodes. */
 static bool up_is_fork_with_nodes(const struct cluster_dir *d)
 {
     mem_auto char *nodes = cluster_file(d, CLUSTER_FORKED_NODES);
@@ -74,7 +75,8 @@ static void sim_argv(const struct cluster_dir *d, const struct up_args *w, struc
     cluster_join_options(d, a);
 }
 
-/* Does not start a master that has lost its data, since the others would refuse it. */
+/* Starts the masters. A master that has lost its data is skipped and counted in *lost, because the others would reject
+ * it. */
 static int up_masters(const struct cluster_dir *d, const struct up_args *w, struct processes *p,
                       unsigned *lost, struct error *err)
 {
@@ -94,7 +96,8 @@ static int up_masters(const struct cluster_dir *d, const struct up_args *w, stru
     return rc;
 }
 
-/* Nodes that are not running and cannot, with the reason and the way to simulated ones. */
+/* Returns false if nodes need to be started but this machine cannot run containers. It then prints the reason, and how
+ * to get simulated nodes instead. */
 static bool up_nodes_can_run(const struct cluster_dir *d, const struct processes *p)
 {
     buf_auto struct buf names = BUF_INIT;
@@ -147,7 +150,7 @@ static void up_wait_for_signal(const struct cluster_dir *d)
     cluster_stop(d, false);
 }
 
-/* The settings of masters that run are those of their start. */
+/* Tells the user that new options do not affect running masters, which keep the options they were started with. */
 static void up_note_tuning(const struct up_args *w, const struct processes *p)
 {
     buf_auto struct buf names = BUF_INIT;
@@ -196,7 +199,7 @@ static int up_run(struct up_args *w, struct cluster_dir *d, struct error *err)
     return rc;
 }
 
-/* Prints the mistake. */
+/* Prints an error message if the arguments are invalid. */
 static bool up_args_are_valid(const struct up_args *w)
 {
     const struct cluster_settings wanted = settings_new(&w->given);
@@ -273,7 +276,8 @@ static int cmd_up(int argc, char **argv)
         return cli_fail("up", &err);
     fflush(stdout);
     if (!w.detach) up_wait_for_signal(&d);
-    /* Scripts that want only the API start a cluster without naming its nodes. */
+    /* Missing nodes are a failure only if the user asked for nodes. Scripts that need only the API give no node
+     * options. */
     bool asked = given->nodes != SETTING_NOT_GIVEN || given->runtime;
     return w.nodes_missing && asked ? 1 : 0;
 }

@@ -1,4 +1,4 @@
-/* logship verify: looks for damage and changes in the data of masters. */
+/* `logship verify` checks the data of masters for damage and tampering. */
 #include "cli/commands/commands.h"
 
 #include "base/mem.h"
@@ -31,7 +31,8 @@ struct verify_args {
     struct access_options access;
 };
 
-/* The directories of DIR that hold a master's data, or DIR itself. */
+/* Verifies DIR if it is a master's data directory, and otherwise each master's directory in it. Returns how many
+ * directories were verified. */
 static size_t verify_all(const struct verify_args *w, FILE *to, struct verified found[MASTER_IDS])
 {
     size_t n = 0;
@@ -59,7 +60,7 @@ static struct verified *furthest(struct verified *found, size_t n)
     return best;
 }
 
-/* out: gets the object that --sign signs. */
+/* Verifies the files in --dir. `out` receives the JSON object that --sign signs. */
 static int verify_files(const struct verify_args *w, const struct anchors *anchors, FILE *to,
                         struct buf *out, struct error *err)
 {

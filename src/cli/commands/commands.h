@@ -1,4 +1,4 @@
-/* The verbs of the command line, one file each. */
+/* The subcommands of the `logship` program. They are implemented in the cmd_*.c files of this directory. */
 #ifndef LOGSHIP_CLI_COMMANDS_COMMANDS_H
 #define LOGSHIP_CLI_COMMANDS_COMMANDS_H
 
@@ -6,8 +6,9 @@
 
 struct verb {
     const char *name;
-    const char *summary;               /* one line for `logship --help` */
-    int (*run)(int argc, char **argv); /* argv[0] is the verb; returns the exit status */
+    const char *summary; /* The one-line description for `logship --help`. */
+    /* Runs the command and returns the exit status. argv[0] is the command's name. */
+    int (*run)(int argc, char **argv);
 };
 
 extern const struct verb verb_up, verb_down, verb_status, verb_master, verb_node, verb_simnodes,
@@ -17,11 +18,13 @@ extern const struct verb verb_up, verb_down, verb_status, verb_master, verb_node
 extern const struct verb verb_init, verb_join, verb_token, verb_keys, verb_move;
 extern const struct verb verb_capsule;
 
-int cmd_master_replace(int argc, char **argv); /* logship master replace */
-int cmd_masters(int argc, char **argv);        /* logship master list, add, remove, move */
+int cmd_master_replace(int argc, char **argv); /* Runs `logship master replace`. */
+/* Runs `logship master list`, `add`, `remove` or `move`. */
+int cmd_masters(int argc, char **argv);
+/* Returns whether cmd_masters implements this subcommand of `logship master`. */
 bool cmd_masters_knows(const char *verb);
-int cmd_node_explain(int argc, char **argv); /* logship node explain */
-int cmd_fork_compare(int argc, char **argv); /* logship fork compare */
-int cmd_fork_replay(int argc, char **argv);  /* logship fork --replay */
+int cmd_node_explain(int argc, char **argv); /* Runs `logship node explain`. */
+int cmd_fork_compare(int argc, char **argv); /* Runs `logship fork compare`. */
+int cmd_fork_replay(int argc, char **argv);  /* Runs `logship fork --replay`. */
 
 #endif

@@ -29,9 +29,8 @@ static int load_capsule(const char *path, struct capsule **out, struct error *er
     struct stat st;
     buf_auto struct buf file = BUF_INIT;
     bool regular = stat(path, &st) == 0 && S_ISREG(st.st_mode);
-    size_t max =
-        (regular ? 4 : 1) *
-        (size_t)CAPSULE_BYTES_MAX; /* a pipe is read up to the limit before it is refused */
+    /* A pipe has a lower limit, because it must be read up to the limit before it can be rejected. */
+    size_t max = (regular ? 4 : 1) * (size_t)CAPSULE_BYTES_MAX;
     if (regular && (uint64_t)st.st_size > max)
         return error_set(err, E_TOOBIG, "%s is too large for a capsule", path);
     int rc = text_file_read_bytes(path, max, &file, err);
@@ -58,7 +57,8 @@ static int source_get_capsule(struct fork_source *s, const struct fork_request *
                               struct error *err)
 {
     if (!is_file(w->from)) {
-        s->since = w->since ? "1" : NULL; /* all of it */
+        /* The extracted capsule covers exactly the requested period, so all of it is used. */
+        s->since = w->since ? "1" : NULL;
         s->until = NULL;
         return fork_source_extract(w, &s->capsule, err);
     }

@@ -1,5 +1,5 @@
-/* The past that a fork, a trial or a capsule is made of: a whole cluster or one namespace, from files or from a
- * master. */
+/* Obtains the history from which `logship fork`, `logship fork --replay` and `logship capsule` work. It covers a whole
+ * cluster or one namespace, and comes from files or from a running master. */
 #ifndef LOGSHIP_CLI_COMMANDS_FORK_SOURCE_H
 #define LOGSHIP_CLI_COMMANDS_FORK_SOURCE_H
 
@@ -8,30 +8,36 @@
 #include "history/sandbox/capsule/capsule.h"
 
 struct fork_request {
-    const char *from; /* a directory or a capsule; NULL: the cluster of `access` */
+    /* The path of a directory or a capsule file, or NULL to query the cluster that `access` names. */
+    const char *from;
     struct access_options access;
-    const char *ns;            /* NULL: all that there is */
-    const char *since, *until; /* moments, as for period_find */
-    bool secret_names;         /* see struct extract_options */
+    const char *ns; /* The namespace to copy, or NULL for everything in the source. */
+    /* The start and end of the period, in the syntax that period_find accepts. */
+    const char *since, *until;
+    /* Whether a copy of a namespace includes Secrets without their data (see struct extract_options). */
+    bool secret_names;
 };
 
 struct fork_source {
     struct store *store;
-    struct capsule *capsule;   /* what the store was made of, or NULL */
-    char *copy;                /* the store's directory, if it was made for this */
-    const char *since, *until; /* the moments of the wish, as they are called in this store */
+    struct capsule *capsule; /* The capsule from which the store was unpacked, or NULL. */
+    char *copy; /* The store's directory if it is a temporary copy, and otherwise NULL. */
+    /* The start and end of the requested period, expressed in terms of this store. */
+    const char *since, *until;
 };
-/* `copy`: a path that is free, in case the past has to be written somewhere. */
+/* Opens the requested history as a store. `copy` is an unused path, where a temporary copy is written if one is
+ * needed. */
 int fork_source_open(struct fork_source *out, const struct fork_request *wanted, const char *copy,
                      struct error *err);
-/* Removes the copy. Returns `rc`, unless that is 0 and the copy stays. */
+/* Closes the source and removes the temporary copy. Returns `rc` if it is nonzero, and otherwise the result of the
+ * removal. */
 int fork_source_close(struct fork_source *s, int rc, struct error *err);
 int fork_source_period(const struct fork_source *s, struct period *out, struct error *err);
 
-/* The namespace of the wish, from a directory or a master. */
+/* Extracts the requested namespace from a directory or from a master, and returns it as a capsule in *out. */
 int fork_source_extract(const struct fork_request *wanted, struct capsule **out, struct error *err);
 
-/* For the options of these commands; `w` is a struct fork_request. */
+/* Option definitions that the fork and capsule commands share. `w` is a struct fork_request. */
 #define FORK_FROM_MEANING                                                                          \
     "PATH  a local cluster, the directory of a master, a backup, or a capsule (default: ask the "  \
     "cluster of the kubeconfig)"

@@ -17,5 +17,6 @@ void large_pages_use(int argc, char **argv)
     mem_auto char **again = mem_zalloc((size_t)(argc + 2) * sizeof *again);
     again[0] = program_invocation_name;
     memcpy(again + 1, argv, (size_t)argc * sizeof *argv);
-    execv("/proc/self/exe", again); /* if that fails, the process goes on with small pages */
+    /* If this fails, the process continues with normal pages. */
+    execv("/proc/self/exe", again);
 }

@@ -1,12 +1,14 @@
-/* Large pages (2 MiB) for a process with much memory: a master then spends about a tenth less processor time
- * on a pod. */
+/* Enables huge pages (2 MiB) for a process that uses a lot of memory. With them, a master needs about 10% less CPU time
+ * per pod. */
 #ifndef LOGSHIP_CLI_COMMANDS_LARGE_PAGES_H
 #define LOGSHIP_CLI_COMMANDS_LARGE_PAGES_H
 
-/* The allocator takes this setting only from the environment, when a process starts. So this starts the
- * program again with the same arguments, once, and does not return then. Call it before anything else.
- * `argv` begins with the verb. An administrator's own setting counts: GLIBC_TUNABLES with
- * glibc.malloc.hugetlb=0 leaves the pages small. */
+/* Re-executes the program once, with the same arguments and with huge pages enabled, and does not return in that case.
+ * This is necessary because the allocator reads the setting only from the environment at startup. Call it before
+ * anything else. `argv` starts with the subcommand.
+ *
+ * An administrator's own setting takes precedence: with glibc.malloc.hugetlb=0 in GLIBC_TUNABLES, normal pages are
+ * used. */
 void large_pages_use(int argc, char **argv);
 
 #endif

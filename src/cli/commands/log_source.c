@@ -19,8 +19,8 @@ static int source_open(const char *dir, bool check_later, struct store **out, st
     return store_open(out, &options, err);
 }
 
-/* A cluster that was restored goes on in a later term, from an earlier entry than its lost masters
- * may have had. */
+/* Compares the terms before the indexes. A restored cluster continues in a later term, but possibly from an earlier
+ * entry than its lost masters had. */
 static bool source_is_further(struct store *a, struct store *b)
 {
     uint64_t x = store_committed_get(a), y = store_committed_get(b), term_x = 0, term_y = 0;
@@ -28,7 +28,7 @@ static bool source_is_further(struct store *a, struct store *b)
     return term_x != term_y ? term_x > term_y : x > y;
 }
 
-/* The master whose committed log goes furthest. Skips those that cannot be read. */
+/* Opens the master whose committed log is the most advanced. Masters whose data cannot be read are skipped. */
 static int source_open_furthest(const char *dir, struct store **out, struct error *err)
 {
     struct store *best = NULL;
@@ -74,7 +74,8 @@ int log_source_open_replay(const char *dir, const char *master, const char *unti
     return source_open_any(dir, master, !until, out, err);
 }
 
-/* Completes the check that log_source_open_replay put off. What it finds says more than a failed replay. */
+/* Completes the check that log_source_open_replay deferred. Its error takes precedence over `rc`, because it is more
+ * informative than that of a failed replay. */
 static int source_check(struct store *s, uint64_t first, uint64_t last, int rc, struct error *err)
 {
     struct error found = {0};

@@ -1,21 +1,23 @@
-/* Opens the log that --dir and --master name. dir is the data directory of a master, or the
- * directory of a cluster: then of the master `master`, or if that is NULL of the one whose log goes
- * furthest. Read-only: a running master is not disturbed. */
+/* Opens the log that the options --dir and --master select. `dir` is a master's data directory or a cluster's
+ * directory. In a cluster's directory, the log of `master` is opened, or the most advanced log if `master` is NULL. The
+ * log is opened read-only, so a running master is not disturbed. */
 #ifndef LOGSHIP_CLI_COMMANDS_OPEN_LOG_H
 #define LOGSHIP_CLI_COMMANDS_OPEN_LOG_H
 
 #include "store/store.h"
 
-enum { MASTER_IDS = 64 }; /* in a cluster's directory, m1 to m64 are tried */
+/* In a cluster's directory, the subdirectories m1 to m64 are tried. */
+enum { MASTER_IDS = 64 };
 
 int log_source_open(const char *dir, const char *master, struct store **out, struct error *err);
-/* The same before log_source_replay, which completes the check of the log if it reads all of it. */
+/* Opens the log as log_source_open does, for a following log_source_replay. If `until` is NULL, part of the integrity
+ * check may be deferred, and log_source_replay completes it. */
 int log_source_open_replay(const char *dir, const char *master, const char *until,
                            struct store **out, struct error *err);
 
 struct replay;
-/* The state at a moment that a user enters (proto/scalar/moment.h); NULL: at the end of the log. Starts from
- * the newest keyframe before it. */
+/* Rebuilds the state at `until`, a point in time as a user enters it (proto/scalar/moment.h), or at the end of the log
+ * if `until` is NULL. The replay starts from the newest keyframe before that point. */
 int log_source_replay(struct replay **out, struct store *s, const char *until, struct error *err);
 
 #endif

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <uv.h>
 
-/* "127.0.0.1:8001", "[::1]:8001" or "localhost:8001" */
+/* Returns whether the address is on loopback, such as "127.0.0.1:8001", "[::1]:8001" or "localhost:8001". */
 static bool is_loopback(const char *address)
 {
     const char *colon = strrchr(address, ':');
@@ -57,7 +57,7 @@ static void server_drain(uv_async_t *async)
     inbox_drain(&container_of(async, struct replay_server, wake)->inbox);
 }
 
-/* The state at the end of the log, in *out. */
+/* Rebuilds the state at the end of the log and stores it in *out. */
 static int replay_present(struct store *s, struct world **out, struct error *err)
 {
     struct replay *r;
@@ -68,7 +68,7 @@ static int replay_present(struct store *s, struct world **out, struct error *err
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-/* What the masters know their clients by. */
+/* Loads the certificates and keys with which the masters authenticate their clients. */
 static int load_keys(const struct replay_serving *how, struct api_options *options,
                      struct error *err)
 {

@@ -1,4 +1,5 @@
-/* What the parts of `logship verify` share: the directories that were checked. */
+/* The declarations that the source files of `logship verify` share. A struct verified is the result of checking one
+ * directory. */
 #ifndef LOGSHIP_CLI_COMMANDS_VERIFY_H
 #define LOGSHIP_CLI_COMMANDS_VERIFY_H
 
@@ -9,43 +10,49 @@
 
 struct verified {
     char *dir;
-    const char *name;    /* the end of dir, such as m1 */
-    struct store *store; /* NULL: it cannot be opened */
+    const char *name;    /* The last component of `dir`, such as m1. */
+    struct store *store; /* The open store, or NULL if it cannot be opened. */
     bool damaged;
-    bool running;           /* a master writes it */
-    uint64_t id;            /* of the master */
-    struct chain_head head; /* of the last committed entry; entry 0: none */
-    struct digest state;    /* at head.revision; all zero: the log could not be folded */
+    bool running; /* Whether a running master is writing to the directory. */
+    uint64_t id;  /* The ID of the master that owns the directory. */
+    /* The head of the hash chain at the last committed entry. head.entry is 0 if there is none. */
+    struct chain_head head;
+    /* The digest of the state at head.revision, or all zeros if the log could not be folded. */
+    struct digest state;
 };
 
-/* Checks all files of one directory, and leaves its store open. Prints what it finds to `to`. */
+/* Checks all files in one directory and prints the results to `to`. The store stays open until verify_close. */
 void verify_directory(const char *dir, FILE *to, struct verified *out);
 void verify_close(struct verified *v);
-/* Folds the log from the newest keyframe at or before the revision `from` up to `to`. E_NOTFOUND: the
- * log ends before `to`; *out and *out_revision are those of its end. */
+/* Folds the log up to revision `to`, starting from the newest keyframe at or before revision `from`. Stores the digest
+ * and revision of the resulting state in *out and *out_revision. Returns E_NOTFOUND if the log ends before `to`; the
+ * outputs then describe the end of the log. */
 int verify_fold(struct store *s, uint64_t from, uint64_t to, struct digest *out,
                 uint64_t *out_revision, struct error *err);
-/* Appends what these entries hold, as ": revisions 5 to 9, TIME to TIME". Nothing if there are no events,
- * or the log is damaged there. */
+/* Appends the range of events in the entries from `first` to `last`, as ": revisions 5 to 9, TIME to TIME". Appends
+ * nothing if these entries have no events or are damaged. */
 void verify_put_entries(struct store *s, uint64_t first, uint64_t last, struct buf *out);
 
-/* Compares the logs and states of masters. Returns how many differences it has reported. */
+/* Compares the logs and states of the masters with each other. Returns the number of differences that it reported as
+ * damage. */
 unsigned verify_masters(struct verified *masters, size_t n, FILE *to);
 
-/* A file with heads that `logship verify --sign` has printed, one a line. */
+/* The signed heads of the hash chain, loaded from a file with one line of `logship verify --sign` output per head. */
 struct anchors {
     struct chain_head *heads;
     size_t count;
 };
 int anchors_load(struct anchors *out, const char *file, const char *public_key, struct error *err);
-/* Compares them with the logs of these masters. False: something was changed. */
+/* Compares the signed heads with the logs of these masters. Returns false if a log was altered or cannot be
+ * compared. */
 bool verify_anchors(const struct anchors *a, struct verified *masters, size_t n, FILE *to);
-/* The same with a running master, whose head goes to *out. a: may be empty. */
+/* Fetches the current head of a running master into *out, and compares that master's log with the signed heads in `a`,
+ * which may be empty. */
 int verify_server(const struct access_options *access, const struct anchors *a, FILE *to,
                   struct chain_head *out, struct error *err);
 
-/* Prints the events between two moments (NULL: all), up to the head, to the standard output. Appends the
- * object that is to be signed and printed as the last line. */
+/* Prints the events between `since` and `until` to standard output, but none after `head`. A NULL bound means no limit.
+ * Appends to `out` the JSON object that the caller must sign and print as the last line. */
 int verify_export(struct store *s, const char *since, const char *until,
                   const struct chain_head *head, struct buf *out, struct error *err);
 

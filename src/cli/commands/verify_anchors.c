@@ -1,4 +1,4 @@
-/* logship verify: logs against signed heads that were kept elsewhere. */
+/* The part of `logship verify` that compares logs with signed heads that were stored elsewhere. */
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "cli/access/session.h"
@@ -63,9 +63,9 @@ static void tell_missing(const char *name, const struct anchors_result *r,
     buf_putc(line, '\n');
 }
 
-/* Prints what the signed heads say of a log that ends with `end`. behind: other masters have what is
- * missing. damaged: the chain is whole, but entries are not. False: something was changed, or nothing could be
- * compared. */
+/* Prints the result of comparing the signed heads with a log that ends at `end`. `behind` means that other masters have
+ * the entries that this log lacks. `damaged` means that some entries are damaged although the hash chain is intact.
+ * Returns false if the log was altered, or if nothing could be compared. */
 static bool tell_result(const char *name, const struct anchors_result *r,
                         const struct chain_head *end, bool behind, bool damaged, FILE *to)
 {

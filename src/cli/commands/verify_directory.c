@@ -1,4 +1,4 @@
-/* logship verify: one directory. */
+/* The part of `logship verify` that checks a single directory. */
 #include "base/mem.h"
 #include "cli/commands/verify.h"
 #include "history/backup/backup_info.h"
@@ -29,7 +29,7 @@ int verify_fold(struct store *s, uint64_t from, uint64_t to, struct digest *out,
     return rc;
 }
 
-/* Revision and digest of the newest keyframe at or before `at_most`. */
+/* Reads the revision and state digest of the newest keyframe at or before revision `at_most`. */
 static int verify_keyframe(struct store *s, uint64_t at_most, uint64_t *out_revision,
                            struct digest *out, struct error *err)
 {
@@ -42,8 +42,8 @@ static int verify_keyframe(struct store *s, uint64_t at_most, uint64_t *out_revi
     return 0;
 }
 
-/* Folds the log from each keyframe to the next: the result must have the digest in that keyframe.
- * Begins with the newest. The oldest one is not checked if the log begins behind it. */
+/* Checks each keyframe, newest first: folding the log from the previous keyframe must produce the digest that the
+ * keyframe records. The oldest keyframe is not checked if the log starts after it. */
 static int verify_keyframes(struct store *s, struct error *err)
 {
     uint64_t revision, folded;
@@ -61,7 +61,7 @@ static int verify_keyframes(struct store *s, struct error *err)
     return rc == E_NOTFOUND || rc == E_GONE ? 0 : rc;
 }
 
-/* A backup says which state it has. */
+/* If the directory is a backup, checks its state against the one that the backup's description records. */
 static int verify_backup(const struct verified *v, uint64_t revision, FILE *to, struct error *err)
 {
     struct backup_info info;
@@ -77,7 +77,8 @@ static int verify_backup(const struct verified *v, uint64_t revision, FILE *to, 
     return 0;
 }
 
-/* Entries without events are rare: about one at each change of leader. */
+/* The linear search for the first event is short, because entries without events are rare: there is about one per
+ * leader change. */
 void verify_put_entries(struct store *s, uint64_t first, uint64_t last, struct buf *out)
 {
     struct chain_head before = {0}, from = {0}, until;
@@ -96,7 +97,8 @@ void verify_put_entries(struct store *s, uint64_t first, uint64_t last, struct b
                    until.revision, begin, end);
 }
 
-/* Cluster, range and head: what an auditor writes down. */
+/* Prints the cluster ID, the range of revisions and the head of the hash chain, which are the values that an auditor
+ * records. */
 static int verify_head(struct verified *v, FILE *to, struct error *err)
 {
     struct store_identity identity;
@@ -142,8 +144,8 @@ static int verify_erasures(const struct verified *v, FILE *to, struct error *err
     return erasures_check(v->store, is_copy, verify_report, to, err);
 }
 
-/* Checks the files first, also in a directory that can no longer be opened normally. Then opens it
- * normally, which still works if the end of the log is good, and folds the log. */
+/* Checks the files first, which works even if the directory can no longer be opened normally. Then opens the store
+ * normally, which still works if the end of the log is intact, and folds the log. */
 static int verify_open(struct verified *v, FILE *to, struct error *err)
 {
     struct store *s;
@@ -166,7 +168,7 @@ static int verify_open(struct verified *v, FILE *to, struct error *err)
     return opened;
 }
 
-/* Changes whenever a master replaces or removes files of its log. */
+/* Returns the modification time of the log directory, which changes whenever a master replaces or removes log files. */
 static struct timespec log_changed(const char *dir)
 {
     struct stat st = {0};
@@ -174,7 +176,8 @@ static struct timespec log_changed(const char *dir)
     return stat(path, &st) ? (struct timespec){0} : st.st_mtim;
 }
 
-/* A master that runs may drop files while they are read, which is no damage. */
+/* Repeats a failed check if the log files changed during it. A running master may delete files while they are being
+ * read, and that is not damage. */
 static int verify_until_still(struct verified *v, FILE *to, struct error *err)
 {
     enum { TRIES = 5 };

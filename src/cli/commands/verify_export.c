@@ -1,11 +1,13 @@
-/* logship verify --export: the events of a log, for people who do not trust this program.
+/* `logship verify --export` prints the events of a log in a form that can be verified without trusting this program.
  *
- * A line holds an event in two parts: who did what to which object ("event"), and the object's new content
- * ("content"). A part is {"salt","text"}, or {"hash"} after somebody has blacked it out:
+ * Each line holds one event in two parts: who did what to which object ("event"), and the object's new content
+ * ("content"). A part is {"salt","text"}, or {"hash"} after someone has redacted it:
+ *
  *   hash  = BLAKE2b-256(salt, text)
- *   chain = BLAKE2b-256(chain before, "REVISION TIME\n", hash of event, hash of content); 32 zero bytes first
- * The last line is the signed head of the log with the number of events and their last chain value. The
- * salts keep anybody from guessing what was blacked out. */
+ *   chain = BLAKE2b-256(previous chain, "REVISION TIME\n", hash of event, hash of content)
+ *
+ * The chain starts as 32 zero bytes. The last line is the signed head of the log, together with the number of events
+ * and the final chain value. The salts prevent anyone from guessing redacted text. */
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/commands/verify.h"
@@ -23,14 +25,15 @@ enum { SALT = 16 };
 
 struct export
 {
-    uint64_t since, until; /* revisions; until 0: no end */
+    /* The first and last revision to export. An `until` of 0 means no limit. */
+    uint64_t since, until;
     struct caller_finder callers;
     uint64_t count;
     struct digest chain;
     struct buf info, content, line;
 };
 
-/* Gives the text a salt, in hexadecimal. */
+/* Generates a random salt, stores it in `hex`, and returns the hash of the salt and the text. */
 static struct digest export_part(const struct buf *text, char hex[2 * SALT + 1])
 {
     unsigned char salt[SALT];
@@ -84,7 +87,8 @@ static int export_entries(struct export *x, struct store *s, uint64_t end, struc
     return rc;
 }
 
-/* An export has the events that the chain proves. One that was asked to begin earlier would pass for complete. */
+/* An export contains only events that the hash chain proves. If --since reaches into dropped history, the export is
+ * rejected, because it would be mistaken for complete. Without --since, a warning is printed. */
 static int export_check_begin(struct store *s, const struct export *x, struct error *err)
 {
     struct keyframe_place base;
@@ -116,6 +120,6 @@ int verify_export(struct store *s, const char *since, const char *until,
     head_write(head, out);
     size_t brace = --out->len;
     record_write_json(out, RECORD(FIELD_UINT("events", x.count), FIELD_TEXT("eventsChain", chain)));
-    out->data[brace] = ','; /* one object of both */
+    out->data[brace] = ','; /* This merges the two JSON objects into one. */
     return 0;
 }

@@ -1,4 +1,4 @@
-/* logship verify: the masters of one cluster against each other. */
+/* The part of `logship verify` that compares the masters of one cluster with each other. */
 #include "base/mem.h"
 #include "cli/commands/verify.h"
 
@@ -9,7 +9,7 @@ struct comparison {
     size_t n;
     FILE *to;
     unsigned found;
-    bool behind; /* a master lacks the last entries of another one */
+    bool behind; /* Whether some master lacks the last entries of another master. */
 };
 
 static void tell(struct comparison *c, bool damage, const char *format, ...)
@@ -37,8 +37,9 @@ static bool is_further(const struct verified *a, const struct verified *b)
                                         : a->head.entry > b->head.entry;
 }
 
-/* The master with whose log most others agree; of these the furthest. *agree: how many do. A log that
- * another one continues is left out: a short one agrees with all, also with two that differ later. */
+/* Returns the master whose log agrees with the most other logs, and stores their number in *agree. The most advanced
+ * log wins a tie. A log that is a prefix of another is not eligible, because a short log agrees with all others, even
+ * with two that diverge later. */
 static struct verified *pick_reference(struct comparison *c, size_t *agree)
 {
     struct verified *best = NULL;
@@ -60,7 +61,8 @@ static struct verified *pick_reference(struct comparison *c, size_t *agree)
     return best;
 }
 
-/* True: both have the same history, as far as they go. */
+/* Returns whether both logs have the same history in the range that both cover. Reports the difference if they do
+ * not. */
 static bool compare_logs(struct comparison *c, struct verified *v, struct verified *with,
                          size_t agree)
 {
@@ -86,8 +88,8 @@ static bool compare_logs(struct comparison *c, struct verified *v, struct verifi
     return false;
 }
 
-/* The others remember how often a master has started: a copy from before the last start knows less. True:
- * it is such a copy. */
+/* Reports the data of `v` if it is an outdated copy, and returns true in that case. The other masters remember how
+ * often a master has started, and a copy from before the last start has a lower count. */
 static bool tell_older_copy(struct comparison *c, const struct verified *v)
 {
     struct stale_disk_evidence own = {0}, seen;
@@ -107,7 +109,8 @@ static bool tell_older_copy(struct comparison *c, const struct verified *v)
     return false;
 }
 
-/* A master that was down is behind. One that has had the entries before has lost them. */
+/* Reports a log that is shorter than the others. A master that was down is merely behind. If another master knows that
+ * it once had the missing entries, it has lost them, which is damage. */
 static void compare_ends(struct comparison *c, struct verified *v, struct verified *furthest)
 {
     const struct log_bounds end = store_bounds(v->store);

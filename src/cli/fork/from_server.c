@@ -6,7 +6,8 @@
 
 #include <inttypes.h>
 
-/* A session's stream has no context: there is one at a time. */
+/* The state of the current download. It is static because a session's stream callback has no context argument, so only
+ * one download can run at a time. */
 static struct {
     struct backup_writer *to;
     struct buf capsule;

@@ -9,9 +9,11 @@
 
 #include <stdlib.h>
 
-enum { OWNERS_MAX = 8 }; /* a Job of a CronJob has two above its pods */
+/* The limit on the length of an ownership chain. For comparison, the pod of a CronJob has two owners above it. */
+enum { OWNERS_MAX = 8 };
 
-/* "Deployment/web": what the user has made, above replica sets and the like. */
+/* Returns the pod's top-level controller, such as "Deployment/web". That is the object that the user created, as
+ * opposed to an intermediate one such as a ReplicaSet. */
 static char *workload_of(struct world *w, const struct object *pod)
 {
     const struct object *o = pod;
@@ -81,7 +83,7 @@ void placements_sum(struct placements *p)
     p->count = kept;
 }
 
-/* Of a workload with more pods than before, the additional ones have not moved. */
+/* If a workload has more pods than before, the additional pods do not count as moved. */
 size_t placements_moved(const struct placements *p)
 {
     size_t moved = 0;

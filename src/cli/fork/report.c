@@ -26,7 +26,7 @@ void capsule_put_hidden(const struct capsule_head *head, struct buf *out)
                head->made_up_nodes ? "; of nodes only the names are true" : "");
 }
 
-/* What the reader has to know to judge the findings, a line each. */
+/* Appends the caveats that the reader needs in order to interpret the results, one per line. */
 static void put_notes(const struct trial_report *r, struct buf *out)
 {
     const struct trial_result *t = r->result;

@@ -1,4 +1,5 @@
-/* What a trial has found, and what a capsule holds, for people and for programs. Pure. */
+/* Formats the results of a trial (`logship fork --replay`) as text or JSON, and describes what a capsule omits. This
+ * module does no I/O. */
 #ifndef LOGSHIP_CLI_FORK_REPORT_H
 #define LOGSHIP_CLI_FORK_REPORT_H
 
@@ -8,16 +9,18 @@
 struct trial_report {
     const struct trial_result *result;
     int64_t from_ms, until_ms;
-    bool cut;                           /* the older past is not kept */
-    bool places;                        /* bindings were decided again */
-    bool changes;                       /* any rule or setting */
-    const struct capsule_head *capsule; /* NULL: the whole cluster was played */
+    bool cut;     /* The period starts later than requested, because older history was dropped. */
+    bool places;  /* The trial repeated the scheduling decisions. */
+    bool changes; /* The trial changed at least one rule or setting. */
+    /* The header of the capsule that was replayed, or NULL if the whole cluster was replayed. */
+    const struct capsule_head *capsule;
 };
-/* Lists `limit` findings at most. */
+/* Appends the report as text. Its table lists at most `limit` differences. */
 void trial_report_text(const struct trial_report *r, size_t limit, struct buf *out);
 void trial_report_json(const struct trial_report *r, struct buf *out);
 
-/* Appends a line about what was hidden from the maker, if anything was. */
+/* Appends a line that says how many objects and changes the capsule's creator was not allowed to list. Appends nothing
+ * if there were none. */
 void capsule_put_hidden(const struct capsule_head *head, struct buf *out);
 
 #endif

@@ -52,7 +52,8 @@ static int trust_named(const struct join_token *token, struct str pem, struct st
         out, &(struct tls_client_texts){.ca = buf_str(&named), .cert = own, .key = own}, err);
 }
 
-/* own: a client certificate and its key, in PEM form; p == NULL: none. */
+/* Implements joining_trust. `own` is a client certificate and its key in PEM format, or has p == NULL if there is
+ * none. */
 static int trust_as(const struct join_token *token, struct str own, struct tls_config **out,
                     struct error *err)
 {
@@ -117,8 +118,8 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
     mem_auto char *user = mem_printf(NODE_USER_PREFIX "%s", m->name),
                   *seen_file = mem_printf("%s/masters", node_dir(m));
     struct masters_seen seen = {0};
-    struct node_token listed = {
-        0}; /* with which a node that was set up by hand has joined so far */
+    /* The static token with which a manually configured node has joined so far. */
+    struct node_token listed = {0};
     const char *cluster = master_setup_option(m, "--cluster");
     struct master_data data = j->as_master ? master_setup_data(m) : (struct master_data){0};
     int rc = load_key(m, &own, err);
@@ -161,8 +162,9 @@ static int ask_until_answered(const struct machine *m, const struct joining *j, 
     return rc;
 }
 
-/* After a restore the cluster may have this node but not its key. So a refused request is repeated with the node's
- * certificate as proof. The first try goes without it, because one from a retired CA would fail the TLS handshake. */
+/* After a restore, the cluster may know this node but not its key. A rejected request is therefore repeated with the
+ * node's certificate as proof of identity. The first attempt omits the certificate, because one from a retired CA would
+ * fail the TLS handshake. */
 int joining_ask(const struct machine *m, const struct joining *j, struct buf *answer,
                 struct error *err)
 {
@@ -179,8 +181,9 @@ int joining_ask(const struct machine *m, const struct joining *j, struct buf *an
     return rc;
 }
 
-static const char *ready_master; /* that node_is_ready asks */
-/* The time in the Ready condition as the last agent wrote it, and as node_is_ready saw it last; 0: none. */
+static const char *ready_master; /* The address of the master that node_is_ready queries. */
+/* Heartbeat times from the Node's Ready condition, or 0 if unknown: the last one that the previous agent wrote, and the
+ * last one that node_is_ready saw. */
 static int64_t old_report_s, last_report_s;
 
 static bool node_is_ready(const struct machine *m, struct error *why)
@@ -216,7 +219,7 @@ static void set_node_options(struct machine *m)
     if (m->address_is_given || (m->master.exists && !m->node.exists))
         options_file_set(o, "--address", m->address);
     options_file_set(o, "--certificate", node_certificate(m));
-    /* Not the master's ca.crt: each of the two keeps its own up to date. */
+    /* The node does not share the master's ca.crt, because each of the two processes keeps its own file up to date. */
     options_file_set(o, "--ca", machine_file(m, "node-ca.crt"));
     options_file_set(o, "--masters-file", machine_file(m, "masters"));
     options_file_merge(o, &m->node_words);
@@ -227,7 +230,8 @@ static bool runs_managed_master(const struct machine *m)
     return master_setup_option(m, "--admin-kubeconfig") && service_runs(m, &m->master);
 }
 
-/* The Node may still say that it is ready. So this notes the last agent's report, to tell the new one's from it. */
+/* Restarts the node agent. The Node may still be marked as ready, so this records the previous agent's last heartbeat
+ * in order to recognize the new agent's first one. */
 static int start_new_agent(struct machine *m, struct error *err)
 {
     struct error why;

@@ -1,4 +1,5 @@
-/* This machine asks a master to let it in (master/join/join_endpoint.h), and sets its node up. */
+/* The client side of joining a cluster: this machine sends a join request to a master (master/join/join_endpoint.h),
+ * and then sets up its node. */
 #ifndef LOGSHIP_CLI_MACHINE_JOINING_H
 #define LOGSHIP_CLI_MACHINE_JOINING_H
 
@@ -7,22 +8,26 @@
 #include "proto/codec/mp.h"
 #include "proto/node/join_token.h"
 
-/* A configuration that trusts only the CA that the token names. Nothing secret is sent for it. */
+/* Creates a TLS configuration that trusts only the CA that the join token names. The CA certificate is fetched from the
+ * master without sending any secret. */
 int joining_trust(const struct join_token *token, struct tls_config **out, struct error *err);
 
 struct joining {
-    const char *master; /* its API address */
+    const char *master; /* The API address of the master that receives the request. */
     struct tls_config *tls;
-    const struct join_token *token; /* NULL: `tls` has an administrator's certificate */
+    /* The join token, or NULL if `tls` has an administrator's certificate. */
+    const struct join_token *token;
     bool as_master, as_node;
 };
-/* Makes the machine's key unless it has one, and repeats the request while the masters say so. */
+/* Sends the join request and stores the response in `answer`. Creates the machine's key first if it has none. Retries
+ * for up to a minute while the master reports that it is busy. */
 int joining_ask(const struct machine *m, const struct joining *j, struct buf *answer,
                 struct error *err);
-/* With that answer: writes the node's files, starts its agent, and waits until the node is ready. */
+/* Writes the node's files from the response of joining_ask, starts the node agent, and waits until the node is
+ * ready. */
 int joining_start_node(struct machine *m, const struct joining *j, struct mp answer,
                        struct error *err);
-/* Both, for the node beside this machine's master. */
+/* Calls joining_ask and joining_start_node for the node that runs next to this machine's own master. */
 int joining_own_node(struct machine *m, struct error *err);
 
 #endif

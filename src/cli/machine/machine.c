@@ -96,7 +96,7 @@ int machine_lock(const struct machine *m, struct error *err)
                      m->config_dir);
 }
 
-/* 0, or errno. As a master binds. */
+/* Binds the address with the same socket options as a master. Returns 0 on success, and otherwise the errno. */
 static int try_to_bind(struct ip ip, unsigned port)
 {
     struct sockaddr_storage at = ip_to_socket(ip, (uint16_t)port);
@@ -119,7 +119,8 @@ int machine_check_port(const struct machine *m, unsigned port, struct error *err
                      m->address, strerror(number));
 }
 
-/* Connecting a datagram socket sends nothing. */
+/* Returns the source address that the kernel picks for reaching `other`. Connecting a datagram socket sends no
+ * packets. */
 static struct ip address_towards(const char *other)
 {
     struct str host = address_host(other);
@@ -149,7 +150,8 @@ static void find_default_interface(char name[IF_NAMESIZE])
     name[0] = '\0';
 }
 
-/* Without a default route, the first address that others could reach; IPv4 before IPv6. */
+/* Returns an address of the interface with the default route, or of any interface if there is no such route. Only
+ * addresses that other machines could reach count, and IPv4 is preferred. */
 static struct ip address_by_default(void)
 {
     char name[IF_NAMESIZE];

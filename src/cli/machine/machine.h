@@ -1,5 +1,5 @@
-/* This machine as a member of a cluster: what `logship init`, `join` and `move` have in common. docs/operations/install.md lists
- * its files. Its texts live until the program ends. */
+/* The configuration of this machine as a member of a cluster, shared by `logship init`, `join` and `move`.
+ * docs/operations/install.md lists the machine's files. All strings stay valid until the program exits. */
 #ifndef LOGSHIP_CLI_MACHINE_MACHINE_H
 #define LOGSHIP_CLI_MACHINE_MACHINE_H
 
@@ -13,13 +13,14 @@ enum { MACHINE_API_PORT = 6443, MACHINE_PEER_PORT = 7000, MACHINE_NODE_PORT = 71
 
 /* The master or the node agent of a machine. */
 struct service {
-    const char *verb; /* "master" */
-    bool exists;      /* the machine has its file of options */
+    const char *verb; /* The subcommand that runs the service, "master" or "node". */
+    bool exists;      /* Whether the service's options file exists on this machine. */
     struct options_file options;
 };
 
 struct machine {
-    /* As the command line says; machine_open and machine_find_address fill in the rest. */
+    /* The fields up to `node_words` come from the command line. machine_open and machine_find_address fill in what is
+     * missing. */
     const char *config_dir, *data_dir, *name, *address;
     unsigned api_port;
     bool no_node, allows_range_overlap;
@@ -28,7 +29,8 @@ struct machine {
     bool address_is_given;
     bool keeps_proxy; /* The shell's proxy variables are not copied to the node. */
     struct service master, node;
-    struct cluster_ranges ranges; /* see range_check.h */
+    /* The cluster's pod and Service ranges, which range_check.h fills in. */
+    struct cluster_ranges ranges;
 };
 
 #define MACHINE_DIR_OPTIONS(m)                                                                     \
@@ -69,18 +71,20 @@ struct machine {
          .help = "OPTION  for 'logship node', as in --node-arg=--label=zone=a; may be repeated"},  \
         MACHINE_DIR_OPTIONS(m)
 
-/* Reads the files of options that there are, and writes nothing. */
+/* Fills in defaults and reads the options files that exist. It writes nothing to disk. */
 int machine_open(struct machine *m, struct error *err);
-/* Makes its directories, and keeps other commands out of them until this program ends. */
+/* Creates the machine's config and data directories, and locks out other commands until this program exits. */
 int machine_lock(const struct machine *m, struct error *err);
-/* Unless it is given: the address that the master has, if the machine still has it; else that from which it reaches
- * `other` (host:port), or, without one, that of its default route. */
+/* Sets m->address, unless it was given, in which case it is only validated. The master's configured address is used if
+ * the machine still has it. Otherwise the result is the address from which the machine reaches `other` (host:port), or
+ * that of its default route if `other` is NULL. */
 int machine_find_address(struct machine *m, const char *other, struct error *err);
-/* E_LOCKED: another program listens there. */
+/* Returns E_LOCKED if the port cannot be bound, usually because another program listens on it. */
 int machine_check_port(const struct machine *m, unsigned port, struct error *err);
-const char *machine_file(const struct machine *m,
-                         const char *name); /* in the directory of options */
-/* What this option of the service says, or else the usual file of that name. */
+/* Returns the path of a file in the config directory. */
+const char *machine_file(const struct machine *m, const char *name);
+/* Returns the path that the service's `option` specifies. If the option is not set, returns the path of the file `name`
+ * in the config directory. */
 const char *machine_file_of(const struct machine *m, const struct service *s, const char *option,
                             const char *name);
 

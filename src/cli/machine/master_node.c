@@ -47,7 +47,7 @@ int master_node_mark(const struct machine *m, struct error *err)
 
 void master_node_release(const struct machine *m)
 {
-    struct error ignored; /* The agent then only has to wait longer. */
+    struct error ignored; /* A failure only makes the agent wait longer. */
     own_node_patch(m, "/status",
                    RECORD(FIELD_MAP("status", FIELD_MAP("nodeInfo", FIELD_TEXT("systemUUID", ""),
                                                         FIELD_TEXT("bootID", "")))),
@@ -77,7 +77,8 @@ struct str master_node_find_master(struct session *s, struct mp members, const c
         if (host.n && (str_is(host, machine) || str_is(first, machine)))
             return mp_str(mp_get(it.value, "name"));
     }
-    /* A master that is down, or of an earlier build, has not told its host. */
+    /* A master that is down or runs an older version has not reported its host name, so the Nodes are searched as
+     * well. */
     session_ask(s, &(struct session_call){.method = "GET", .path = ROLE_NODES}, &a, &ignored);
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&a.packed), "items")); mp_iter_next(&it);)
         if (mp_is(mp_path(it.value, "metadata.name"), machine))

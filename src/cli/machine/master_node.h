@@ -1,4 +1,5 @@
-/* The Node of a machine that is also a master. Nodes may not give themselves a role, so an administrator does. */
+/* Manages the Node object of a machine that also runs a master. Nodes may not assign themselves a role, so these
+ * functions act as an administrator. */
 #ifndef LOGSHIP_CLI_MACHINE_MASTER_NODE_H
 #define LOGSHIP_CLI_MACHINE_MASTER_NODE_H
 
@@ -6,16 +7,18 @@
 #include "cli/machine/machine.h"
 #include "proto/codec/mp.h"
 
-/* Gives this machine's Node the label node-role.kubernetes.io/control-plane, and notes its master's address. */
+/* Adds the label node-role.kubernetes.io/control-plane to this machine's Node, and an annotation with its master's
+ * address. */
 int master_node_mark(const struct machine *m, struct error *err);
-/* Lets an agent with a new directory take this machine's Node at once, instead of after the grace period of the last
- * agent. One that is still connected keeps the Node. */
+/* Lets an agent with a new data directory take over this machine's Node immediately, instead of after the previous
+ * agent's grace period. An agent that is still connected keeps the Node. */
 void master_node_release(const struct machine *m);
 
-/* In these two, `members` is that list of /logship/masters. */
-/* Returns the name of the master on the machine with this host or node name; n == 0: there is none. */
+/* In the next two functions, `members` is the "members" list from the response of /logship/masters. */
+/* Returns the name of the master on the machine with this host name or node name, or an empty string if there is
+ * none. */
 struct str master_node_find_master(struct session *s, struct mp members, const char *machine);
-/* Removes the label from the Nodes at whose address no member but `removed` is. */
+/* Removes the control-plane label from each Node whose master address belongs to no member other than `removed`. */
 int master_node_unmark_former(struct session *s, struct mp members, const char *removed,
                               struct error *err);
 

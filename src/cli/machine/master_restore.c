@@ -39,7 +39,7 @@ static int check_backup(const struct machine *m, const struct backup_info *info,
     return refuse_seal_key(file, err);
 }
 
-/* Only connects over TCP, so that a hung master counts as running: it may resume. */
+/* Tests only the TCP connection. A hung master must count as running, because it may resume. */
 static bool master_listens(const char *address)
 {
     enum { DIAL_MS = 3000 };
@@ -50,7 +50,8 @@ static bool master_listens(const char *address)
     return true;
 }
 
-/* The new master refuses the old ones, but a majority of these would go on as a second cluster. */
+/* Fails if a majority of the old masters is running. The new master rejects them, but they would continue as a second
+ * cluster. */
 static int check_old_masters(const struct machine *m, const char *const *all, size_t count,
                              struct error *err)
 {
@@ -85,7 +86,8 @@ static int check_restored(void *machine, const struct restore_preview *p, struct
     return rc ? rc : check_secrets(machine, p->world, err);
 }
 
-/* A backup is checked before the master stops; the master's own directory can only be read after that. */
+/* A backup is checked while the master is still running. A master's data directory can be read only after the master
+ * has stopped. */
 static int restore_data(struct machine *m, const char *path, uint64_t last_master,
                         struct restore_result *out, struct error *err)
 {
@@ -114,7 +116,8 @@ int master_restore_data(struct machine *m, const char *path, struct restore_resu
                         struct error *err)
 {
     static struct master_list known;
-    master_setup_list_masters(m, true, &known, NULL); /* a copy of the options may lack the file */
+    /* Errors are ignored, because a restored config directory may lack admin.conf. */
+    master_setup_list_masters(m, true, &known, NULL);
     int rc = check_old_masters(m, known.apis.items, known.apis.count, err);
     return rc ? rc : restore_data(m, path, known.last_id, out, err);
 }

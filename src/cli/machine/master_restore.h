@@ -1,12 +1,13 @@
-/* For `logship init --restore`: makes the directory of a single new master on this machine, unless that would harm. */
+/* Implements `logship init --restore`: creates the data directory of a single new master on this machine, after
+ * checking that this is safe. */
 #ifndef LOGSHIP_CLI_MACHINE_MASTER_RESTORE_H
 #define LOGSHIP_CLI_MACHINE_MASTER_RESTORE_H
 
 #include "cli/machine/machine.h"
 #include "history/backup/restore.h"
 
-/* path: a backup, or the directory of a master. E_CONFLICT: it is of another cluster, the machine lacks its seal key,
- * or a majority of the old masters runs. */
+/* Restores from `path`, which is a backup or a master's data directory. Returns E_CONFLICT if the data belongs to
+ * another cluster, if this machine lacks the matching seal key, or if a majority of the old masters is running. */
 int master_restore_data(struct machine *m, const char *path, struct restore_result *out,
                         struct error *err);
 

@@ -121,7 +121,8 @@ void master_setup_files(struct machine *m)
         options_file_set(&m->master.options, files[i][0],
                          machine_file_of(m, &m->master, files[i][0], files[i][1]));
     options_file_set(&m->master.options, "--manage-keys", NULL);
-    options_file_remove(&m->master.options, "--api-of"); /* the masters tell each other */
+    /* The masters exchange their API addresses themselves. */
+    options_file_remove(&m->master.options, "--api-of");
 }
 
 void master_setup_member(struct machine *m, const char *cluster, uint64_t id)
@@ -155,7 +156,8 @@ void master_setup_address(struct machine *m)
 
 int master_setup_check(const struct machine *m, struct error *err)
 {
-    static struct option_list words; /* the master's options point into it */
+    /* The list is static because the parsed master options point into it. */
+    static struct option_list words;
     buf_auto struct buf text = BUF_INIT;
     int rc = options_file_put(&m->master.options, &text, err);
     if (rc) return rc;
@@ -294,7 +296,7 @@ int master_setup_certify(const struct machine *m, bool again, struct error *err)
     return rc ? rc : holder_save(&own, cert, key, err);
 }
 
-/* --- The start --- */
+/* --- Starting the master --- */
 
 int master_setup_tls(const struct machine *m, struct tls_config **out, struct error *err)
 {
@@ -312,7 +314,7 @@ static bool master_is_ready(const struct machine *m, struct error *why)
         rc = join_call(api, tls, "/logship/masters", (struct str){0}, MASTER_CALL_MS, &answer, why);
     if (!rc && !mp_bool(mp_get(mp_read_buf(&answer), "votes"), false))
         rc = error_set(why, E_BUSY, "it does not have the data of the other masters yet");
-    /* Answered only by a master that serves, has a leader, and is in its state up to now. */
+    /* This request succeeds only if the master is serving, has a leader, and its state is up to date. */
     if (!rc)
         rc = join_call(api, tls, "/api/v1/namespaces/" JOIN_NAMESPACE, (struct str){0},
                        MASTER_CALL_MS, &answer, why);
@@ -320,7 +322,8 @@ static bool master_is_ready(const struct machine *m, struct error *why)
     return !rc && files_exists(master_setup_option(m, "--admin-kubeconfig"));
 }
 
-/* A link, so that kubectl gets the renewed certificates, too. */
+/* Points kubectl to the cluster. ~/.kube/config becomes a symlink instead of a copy, so that kubectl also gets renewed
+ * certificates. */
 static void show_kubeconfig(const struct machine *m)
 {
     const char *file = master_setup_option(m, "--admin-kubeconfig"), *home = getenv("HOME");

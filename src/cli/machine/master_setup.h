@@ -1,4 +1,4 @@
-/* The options, keys and certificate of this machine's master. Each step can be repeated. */
+/* Sets up the options, keys and certificate of this machine's master. Each step is safe to repeat. */
 #ifndef LOGSHIP_CLI_MACHINE_MASTER_SETUP_H
 #define LOGSHIP_CLI_MACHINE_MASTER_SETUP_H
 
@@ -8,18 +8,22 @@
 
 #include <stdint.h>
 
-const char *master_setup_option(const struct machine *m, const char *name); /* or NULL */
+/* Returns the value of one of the master's options, or NULL if it is not set. */
+const char *master_setup_option(const struct machine *m, const char *name);
 const char *master_setup_dir(const struct machine *m, uint64_t id);
-const char *master_setup_peer(const struct machine *m); /* its own address for the other masters */
+/* Returns the address at which the other masters reach this master. */
+const char *master_setup_peer(const struct machine *m);
 
 struct master_data {
-    uint64_t id;          /* of the master whose data it has; 0: none */
-    uint64_t index, term; /* of an entry in them that is committed; index 0: none is known */
-    bool stale;           /* the others have refused them as an older copy */
+    /* The ID of the master whose data is on this machine, or 0 if there is no data. */
+    uint64_t id;
+    /* The index and term of a committed entry in that data. The index is 0 if no such entry is known. */
+    uint64_t index, term;
+    bool stale; /* Whether the other masters have rejected the data as an outdated copy. */
 };
 struct master_data master_setup_data(const struct machine *m);
 
-/* The masters that admin.conf lists: their API addresses, and the highest id among them. */
+/* The API addresses of the masters that admin.conf lists, and the highest of their IDs. */
 struct master_list {
     struct option_list apis;
     uint64_t last_id;
@@ -27,26 +31,34 @@ struct master_list {
 int master_setup_list_masters(const struct machine *m, bool with_own, struct master_list *out,
                               struct error *err);
 
-/* These change the options, and no file. */
+/* Sets the options that name the master's key and certificate files. Like the next two functions, it changes only the
+ * options in memory and writes no file. */
 void master_setup_files(struct machine *m);
-void master_setup_member(struct machine *m, const char *cluster, uint64_t id); /* a new one */
-void master_setup_address(struct machine *m); /* of one that exists: it has moved to m->address */
-/* Prints what `logship master` would refuse. Once in a process. */
+/* Sets the identity, directory and addresses of a new master. */
+void master_setup_member(struct machine *m, const char *cluster, uint64_t id);
+/* Updates the addresses of an existing master that has moved to m->address. */
+void master_setup_address(struct machine *m);
+/* Validates the master's options, and prints the error that `logship master` would report. Call it at most once per
+ * process. */
 int master_setup_check(const struct machine *m, struct error *err);
 int master_setup_check_ports(const struct machine *m, struct error *err);
-int master_setup_check_new_address(const struct machine *m,
-                                   struct error *err); /* before it moves */
+/* Checks that the master's ports are free at m->address. Call it before the master moves there. */
+int master_setup_check_new_address(const struct machine *m, struct error *err);
 
-int master_setup_make_keys(const struct machine *m, struct error *err); /* those that are missing */
+/* Creates the keys that do not exist yet. */
+int master_setup_make_keys(const struct machine *m, struct error *err);
+/* Saves the cluster's keys from the response to a join request. */
 int master_setup_take_keys(const struct machine *m, struct mp keys, struct error *err);
-/* A new certificate for its id; or, unless `again`, one that also names its address if that is missing. Names from
- * --tls-san of earlier commands stay. */
+/* Writes the master's certificate. If `again` is set or there is no certificate, a new one is issued for the master's
+ * ID. Otherwise the existing one is extended with the machine's address and names, and keeps the names from earlier
+ * --tls-san options. */
 int master_setup_certify(const struct machine *m, bool again, struct error *err);
 
-/* For calls as this master, which is an administrator. */
+/* Loads a TLS configuration for making requests as this master, which has administrator permissions. */
 int master_setup_tls(const struct machine *m, struct tls_config **out, struct error *err);
 const char *master_setup_api(const struct machine *m);
-/* Starts it, waits until it serves and votes, and shows kubectl the way. */
+/* Starts the master, waits until it serves requests and is a voting member, and points kubectl to the cluster. If
+ * `again` is set, a running master is restarted. */
 int master_setup_start(struct machine *m, bool again, struct error *err);
 
 #endif

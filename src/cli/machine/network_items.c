@@ -70,8 +70,8 @@ static int visit_route(const struct nlmsghdr *message, void *data)
     char device[IF_NAMESIZE] = "";
     if (header->rtm_type != RTN_UNICAST || header->rtm_protocol == ROUTE_PROTOCOL) return MNL_CB_OK;
     mnl_attr_parse(message, sizeof *header, read_route_attribute, &route);
-    if (route.interface && !if_indextoname(route.interface, device))
-        return MNL_CB_OK; /* It is gone by now. */
+    /* A route is skipped if its interface has been removed in the meantime. */
+    if (route.interface && !if_indextoname(route.interface, device)) return MNL_CB_OK;
     if (route.gateway.size)
         v->visit(v->ctx, &(struct network_item){HOST_GATEWAY, route.gateway, 0, device});
     if (route.destination.size)
@@ -108,7 +108,7 @@ int network_items_each(network_item_fn *visit, void *ctx, struct error *err)
     struct visitor v = {visit, ctx};
     int rc = visit_addresses(&v, err);
     visit_name_servers(&v, "/etc/resolv.conf");
-    visit_name_servers(
-        &v, "/run/systemd/resolve/resolv.conf"); /* These stand behind systemd's local resolver. */
+    /* This file lists the upstream servers of systemd's local resolver. */
+    visit_name_servers(&v, "/run/systemd/resolve/resolv.conf");
     return rc ? rc : visit_routes(&v, err);
 }

@@ -1,4 +1,4 @@
-/* Reads this machine's addresses, routes of all tables, gateways and name servers. */
+/* Reads this machine's addresses, gateways, name servers, and the routes of all routing tables. */
 #ifndef LOGSHIP_CLI_MACHINE_NETWORK_ITEMS_H
 #define LOGSHIP_CLI_MACHINE_NETWORK_ITEMS_H
 
@@ -6,7 +6,8 @@
 #include "cli/machine/range_conflict.h"
 
 typedef void network_item_fn(void *ctx, const struct network_item *item);
-/* Leaves out the routes that node agents have made. After an error, `visit` has seen a part of the facts. */
+/* Calls `visit` for each address, gateway, name server and route, except for the routes that node agents have created.
+ * After an error, `visit` has seen only some of the items. */
 int network_items_each(network_item_fn *visit, void *ctx, struct error *err);
 
 #endif

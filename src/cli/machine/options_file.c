@@ -17,7 +17,8 @@ static void add_split(struct option_list *words, struct str word)
     if (equals) option_list_add(words, mem_strndup(equals + 1, word.n - n - 1));
 }
 
-/* Where the value of the last assignment begins, or NULL. *line: where its line does. */
+/* Returns the start of the value in the last assignment to `variable`, or NULL if there is none. Sets *line to the
+ * start of that line. */
 static const char *find_value(const char *variable, struct str text, const char **line)
 {
     const char *found = NULL;
@@ -121,7 +122,8 @@ void options_file_set(struct options_file *f, const char *name, const char *valu
     const char *now = options_file_get(f, name);
     size_t times = 0;
     for (size_t i = 0; i < f->words.count; i++) times += strcmp(f->words.items[i], name) == 0;
-    if (times == 1 && strcmp(now, value ? value : "") == 0) return; /* it keeps its place */
+    /* An unchanged option keeps its position in the file. */
+    if (times == 1 && strcmp(now, value ? value : "") == 0) return;
     char *copy = value ? mem_strdup(value) : NULL;
     options_file_remove(f, name);
     option_list_add(&f->words, mem_strdup(name));

@@ -11,7 +11,7 @@ enum { PROXY_HTTP, PROXY_HTTPS, PROXY_EXCEPTIONS, PROXY_VARIABLES };
 static const char *const names[PROXY_VARIABLES][2] = {
     {"HTTP_PROXY", "http_proxy"}, {"HTTPS_PROXY", "https_proxy"}, {"NO_PROXY", "no_proxy"}};
 
-/* As in containerd, the name in upper case comes first. */
+/* As in containerd, the uppercase variable takes precedence over the lowercase one. */
 static const char *shell_value(unsigned variable)
 {
     for (unsigned i = 0; i < 2; i++) {
@@ -54,7 +54,8 @@ int proxy_variables_take(struct machine *m, struct mp masters, struct error *err
         if (!value) continue;
         int rc = options_file_set_variable(&m->node.options, names[i][0], value, err);
         if (rc) return rc;
-        setenv(names[i][0], value, 1); /* An agent that runs without systemd inherits it. */
+        /* An agent that runs without systemd inherits this variable. */
+        setenv(names[i][0], value, 1);
     }
     printf("  the node pulls images through this shell's proxy; to change that, edit %s\n",
            machine_file(m, "node"));

@@ -5,8 +5,9 @@
 #include "cli/machine/machine.h"
 #include "proto/codec/mp.h"
 
-/* Changes m->node.options and this process's environment, unless the shell names no proxy. NO_PROXY is extended by
- * this machine, the cluster's ranges and domains, and `masters`, which is that list of /logship/join. */
+/* Copies the proxy variables into m->node.options and this process's environment. Does nothing if the shell sets no
+ * proxy. NO_PROXY is extended with this machine, the cluster's ranges and domains, and the addresses in `masters`,
+ * which is the "masters" list from /logship/join. */
 int proxy_variables_take(struct machine *m, struct mp masters, struct error *err);
 
 #endif

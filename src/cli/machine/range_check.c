@@ -39,7 +39,8 @@ int range_check_ask(struct machine *m, const char *master, struct tls_config *tl
     return 0;
 }
 
-/* Of each use, only the first of the worst conflicts is reported. */
+/* The most severe conflict found for the pod ranges and for the Service ranges. Among equally severe conflicts, only
+ * the first is reported. */
 struct findings {
     const struct cluster_ranges *ranges;
     enum range_conflict worst[RANGE_USES];

@@ -1,6 +1,6 @@
 #include "cli/machine/range_conflict.h"
 
-/* Wider routes, such as a VPN's 0.0.0.0/1 or 2000::/3, stand for a default route. */
+/* A route with a shorter prefix, such as a VPN's 0.0.0.0/1 or 2000::/3, is treated as a default route. */
 enum { ROUTE_BITS_MIN = 4 };
 
 static const struct {
@@ -14,8 +14,8 @@ const char *range_option(enum range_use use)
     return uses[use].option;
 }
 
-/* An agent's bridge and tunnel are called ls or lv with eight hexadecimal digits. Each of its pods has a veth device
- * with a single address and a route to a single address. */
+/* A node agent's bridge and tunnel are named "ls" or "lv" followed by eight hexadecimal digits. Each of its pods has a
+ * veth device with a single address and a route to a single address. */
 static bool belongs_to_an_agent(const struct network_item *item)
 {
     struct str device = str_of(item->device);

@@ -1,4 +1,4 @@
-/* Whether the address ranges of a cluster collide with the network that a machine is in. Pure. */
+/* Decides whether a cluster's pod and Service ranges conflict with a machine's network. This module does no I/O. */
 #ifndef LOGSHIP_CLI_MACHINE_RANGE_CONFLICT_H
 #define LOGSHIP_CLI_MACHINE_RANGE_CONFLICT_H
 
@@ -6,31 +6,33 @@
 
 enum range_use { RANGE_PODS, RANGE_SERVICES, RANGE_USES };
 
-/* Each use has one range, or one of each IP family. A count of 0 means that the ranges are not known. */
+/* The address ranges of a cluster. Pods and Services each have either one range, or one per IP family. A count of 0
+ * means that the ranges are unknown. */
 struct cluster_ranges {
     struct ip_range of[RANGE_USES][2];
     unsigned count[RANGE_USES];
 };
 
-/* Something that the machine has, or has to reach. */
+/* An address that the machine has, or a gateway, name server or network that it must be able to reach. */
 struct network_item {
     enum { HOST_ADDRESS, HOST_GATEWAY, HOST_NAME_SERVER, HOST_ROUTE } kind;
     struct ip ip;
-    uint8_t bits;       /* the prefix length of an address's network, or of a route */
-    const char *device; /* "" if it has none */
+    uint8_t bits;       /* The prefix length of an address's network, or of a route. */
+    const char *device; /* The network interface, or "" if the item has none. */
 };
 
 enum range_conflict {
     RANGE_FREE,
-    RANGE_SHARED, /* Hosts behind a route may have addresses of the range. */
-    RANGE_TAKEN,  /* An address that the machine needs is in the range. */
+    /* The range overlaps a route, so hosts on that route may have addresses in the range. */
+    RANGE_SHARED,
+    RANGE_TAKEN, /* An address that the machine needs is in the range. */
 };
 
-/* Unless the result is RANGE_FREE, appends the cause to `why`, as a sentence without its full stop. What node agents
- * have set up themselves is no conflict. */
+/* Returns how the item conflicts with the ranges for this use. Unless the result is RANGE_FREE, appends the cause to
+ * `why`, as a sentence without the final period. Interfaces and routes that node agents have created never conflict. */
 enum range_conflict range_conflict_find(const struct cluster_ranges *ranges, enum range_use use,
                                         const struct network_item *item, struct buf *why);
-/* The option that chooses the ranges of this use. */
+/* Returns the name of the command-line option that sets the ranges for this use. */
 const char *range_option(enum range_use use);
 
 #endif

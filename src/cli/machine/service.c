@@ -28,7 +28,8 @@ static const char *own_program(void)
     return readlink("/proc/self/exe", path, sizeof path - 1) > 0 ? istr_of(path) : "logship";
 }
 
-/* What `systemctl enable` takes: the unit's name, or its file beside a program in a folder of one's own. NULL: none. */
+/* Returns the argument for `systemctl enable`, or NULL if systemd cannot be used. The argument is the unit's name if
+ * the unit is installed. For a program under a custom prefix, it is the path of the unit file there. */
 static const char *unit_to_enable(const struct machine *m, const struct service *s)
 {
     if (strcmp(m->config_dir, MACHINE_CONFIG_DIR) != 0 || !files_exists("/run/systemd/system"))
@@ -53,7 +54,8 @@ static const char *data_file(const struct machine *m, const struct service *s, c
     return istr_of(path);
 }
 
-/* 0: it does not run. After a restart of the machine the number may be that of another process. */
+/* Returns the PID of the background process, or 0 if it is not running. The command line is checked because the PID may
+ * belong to another process after a reboot. */
 static pid_t background_pid(const struct machine *m, const struct service *s)
 {
     buf_auto struct buf text = BUF_INIT, command = BUF_INIT;
@@ -61,10 +63,11 @@ static pid_t background_pid(const struct machine *m, const struct service *s)
     if (files_read_all(data_file(m, s, "pid"), &text, NULL) ||
         !str_to_u64(text_trim(buf_str(&text)), &pid) || pid > INT_MAX || !pid)
         return 0;
-    waitpid((pid_t)pid, NULL, WNOHANG); /* if it is our own child */
+    waitpid((pid_t)pid, NULL, WNOHANG); /* This reaps the process if it is our child. */
     mem_auto char *path = mem_printf("/proc/%d/cmdline", (int)pid);
     if (files_read_all(path, &command, NULL) || !process_alive((pid_t)pid)) return 0;
-    if (!command.len) return (pid_t)pid; /* for a moment, while it starts a program or ends */
+    /* The command line is briefly empty during exec and exit. */
+    if (!command.len) return (pid_t)pid;
     struct str rest = buf_str(&command), program = {0}, verb = {0};
     str_split(&rest, '\0', &program);
     str_split(&rest, '\0', &verb);
@@ -81,7 +84,7 @@ static int background_start(const struct machine *m, const struct service *s, st
     for (size_t i = 0; i < s->options.words.count; i++)
         option_list_add(&words, s->options.words.items[i]);
     int log = open(data_file(m, s, "log"), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    int started[2]; /* ends with the exec */
+    int started[2]; /* The parent reads EOF from this pipe once the child has called exec. */
     if (log < 0 || pipe2(started, O_CLOEXEC)) {
         mem_free((void *)words.items);
         return files_errno(err, "open", data_file(m, s, "log"));
@@ -103,7 +106,8 @@ static int background_start(const struct machine *m, const struct service *s, st
     if (failed) return files_errno(err, "start", own_program());
     mem_auto char *text = mem_printf("%d\n", (int)pid);
     int rc = files_update(data_file(m, s, "pid"), str_of(text), 0644, err);
-    if (rc) kill(pid, SIGKILL); /* nobody would find it again */
+    /* Without a PID file, no later command could find the process. */
+    if (rc) kill(pid, SIGKILL);
     if (!rc)
         printf("  the %s runs without systemd, so nothing starts it again; its log: %s\n", s->verb,
                data_file(m, s, "log"));
@@ -154,7 +158,8 @@ bool service_is_current(const struct machine *m, const struct service *s)
 
 int service_start(const struct machine *m, struct service *s, bool again, struct error *err)
 {
-    /* Stopped first: after an interruption, nothing runs with other options than the file has. */
+    /* The service is stopped before the file is saved, so that an interruption never leaves it running with options
+     * that differ from the file. */
     int rc = again || options_have_changed(m, s) ? service_stop(m, s, err) : 0;
     if (!rc) rc = service_save(m, s, err);
     if (rc || service_runs(m, s)) return rc;

@@ -1,4 +1,4 @@
-/* Join tokens, as an administrator makes, lists and revokes them. These print their results. */
+/* Creates, lists and revokes join tokens on behalf of an administrator. The tokens_* functions print their results. */
 #ifndef LOGSHIP_CLI_MACHINE_TOKENS_H
 #define LOGSHIP_CLI_MACHINE_TOKENS_H
 
@@ -6,13 +6,14 @@
 
 enum { NODE_TOKEN_S = 24 * 3600, MASTER_TOKEN_S = 15 * 60 };
 
-/* The whole command for the other machine, behind `indent`. seconds 0: for ever. */
+/* Creates a token and prints `indent`, followed by the complete `logship join` command for the other machine. `seconds`
+ * is the token's lifetime, or 0 if it never expires. */
 int tokens_create(struct session *s, bool master, uint64_t seconds, const char *indent,
                   struct error *err);
 int tokens_list(struct session *s, struct error *err);
 int tokens_revoke(struct session *s, const char *id_or_token, struct error *err);
 
-/* A call that only masters with --manage-keys answer. E_BUSY: it is worth repeating. */
+/* Sends a request that only masters with --manage-keys serve. Returns E_BUSY if the request is worth retrying. */
 int managed_ask(struct session *s, const struct session_call *call, struct session_answer *out,
                 struct error *err);
 

@@ -35,7 +35,8 @@ static size_t count_lines(const char *from, const char *to)
 int manifests_parse(const char *file, struct str text, manifest_fn *fn, void *ctx,
                     struct error *err)
 {
-    struct yaml_source source = {.size_max = TEXT_FILE_MAX}; /* a List holds many objects */
+    /* The size limit is high because a List can hold many objects. */
+    struct yaml_source source = {.size_max = TEXT_FILE_MAX};
     const char *counted = text.p;
     int rc = 0;
     for (unsigned n = 1; !rc && yaml_documents_next(&text, &source.text); n++) {

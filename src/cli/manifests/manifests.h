@@ -1,18 +1,19 @@
-/* Manifests as `kubectl apply -f` reads them: files and folders, with several documents and lists. */
+/* Reads manifests as `kubectl apply -f` does: from files and directories, with multiple documents per file and with
+ * Lists. */
 #ifndef LOGSHIP_CLI_MANIFESTS_MANIFESTS_H
 #define LOGSHIP_CLI_MANIFESTS_MANIFESTS_H
 
 #include "base/error.h"
 #include "proto/codec/mp.h"
 
-/* One object of a manifest. Returns 0 to go on. */
+/* A callback that receives one object of a manifest. It returns 0 to continue. */
 typedef int manifest_fn(void *ctx, const char *file, struct mp object, struct error *err);
 
-/* Calls fn for each object in the text, and for each item of a List. Pure. */
+/* Calls `fn` for each object in the text, and for each item of a List. It does no I/O. */
 int manifests_parse(const char *file, struct str text, manifest_fn *fn, void *ctx,
                     struct error *err);
-/* path: a file, a folder (its .yaml, .yml and .json files; with `recursive` also those below), or "-"
- * for standard input. */
+/* Calls `fn` for each object in `path`, which is a file, a directory, or "-" for standard input. In a directory, the
+ * .yaml, .yml and .json files are read, including those in subdirectories if `recursive` is set. */
 int manifests_read(const char *path, bool recursive, manifest_fn *fn, void *ctx, struct error *err);
 
 #endif

@@ -31,7 +31,8 @@ bool audit_policy_is_valid(const char *verb, const char *file)
     return false;
 }
 
-/* The server and its credentials stay for as long as the master runs. */
+/* Reads the webhook's kubeconfig. The URL and credentials are never freed, because the master uses them for as long as
+ * it runs. */
 static int find_webhook(const char *path, struct audit_webhook_options *out, struct error *err)
 {
     const struct access_options options = {.kubeconfig = path};

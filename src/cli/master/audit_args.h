@@ -1,4 +1,4 @@
-/* The options of `logship master` for Kubernetes' audit log, with the names that kube-apiserver has for them. */
+/* The options of `logship master` for the Kubernetes audit log. They have the same names as in kube-apiserver. */
 #ifndef LOGSHIP_CLI_MASTER_AUDIT_ARGS_H
 #define LOGSHIP_CLI_MASTER_AUDIT_ARGS_H
 
@@ -6,15 +6,16 @@
 
 #include <stdbool.h>
 
-struct audit_args { /* NULL and 0: not given */
+struct audit_args { /* The raw option values. An option that was not given is NULL or 0. */
     const char *policy_file, *log_path, *log_format, *webhook_config, *webhook_wait;
     unsigned log_maxsize, log_maxage, log_maxbackup;
     unsigned long long webhook_batch, webhook_buffer;
 };
 
-/* Reads the kubeconfig. False: the mistake was printed. */
+/* Validates the options and converts them into *out, which includes reading the webhook's kubeconfig. Prints an error
+ * and returns false if they are invalid. */
 bool audit_args_read(const struct audit_args *a, struct audit_options *out);
-/* Is this policy one? NULL and "" are fine. False: the mistake was printed. */
+/* Returns whether `file` holds a valid audit policy, and prints an error if it does not. NULL and "" are accepted. */
 bool audit_policy_is_valid(const char *verb, const char *file);
 
 #endif

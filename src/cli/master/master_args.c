@@ -14,7 +14,8 @@
 #include <string.h>
 
 static struct master_options o;
-static struct { /* what a master does not get as it is given */
+/* The option values that must be converted before they go into struct master_options. */
+static struct {
     struct option_list peers, node_addresses, api_addresses;
     const char *cluster_cidr;
     struct ip_range pod_ranges[2], service_ranges[2];
@@ -23,7 +24,8 @@ static struct { /* what a master does not get as it is given */
     bool debug;
 } w;
 
-/* Of an option with two values. */
+/* Parses an option that has two possible values, of which `usual` is the default. Prints an error and returns false for
+ * any other value. */
 static bool read_choice(const char *verb, const char *option, const char *text, const char *usual,
                         const char *other, bool *is_other)
 {
@@ -287,7 +289,7 @@ static bool overlaps_with_services(struct ip_range pods)
     return false;
 }
 
-/* Nodes get a /24 or /64 each. */
+/* Parses --cluster-cidr. Each range must be large enough to give a node a /24, or a /64 for IPv6. */
 static bool read_pod_ranges(void)
 {
     const char *text = w.cluster_cidr ? w.cluster_cidr : DEFAULT_POD_RANGE;
@@ -309,7 +311,7 @@ static bool id_is_valid(void)
 {
     mem_auto char *identity = mem_printf("%s/identity", o.dir);
     uint64_t id = o.core.id;
-    /* A single master has a higher id only when it was restored. */
+    /* With a single --peer, a higher ID is valid only if the master was restored or is joining. */
     bool replaces =
         id > w.peers.count && (w.peers.count > 1 || files_exists(identity) || o.core.joins);
     if (id >= 1 && (id <= w.peers.count || replaces) && w.node_addresses.count == w.peers.count)
@@ -335,7 +337,8 @@ static bool key_options_are_valid(void)
     return false;
 }
 
-/* What should be the same on all masters, and names no file. */
+/* Returns the options that a joining master inherits: those that should be the same on all masters and do not name a
+ * file. */
 static const char *const *shared_options(void)
 {
     static const char *const names[] = {

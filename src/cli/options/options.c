@@ -52,7 +52,7 @@ void option_list_add(struct option_list *list, const char *item)
     list->items[list->count] = NULL;
 }
 
-/* Returns what is wrong with the value, or NULL. */
+/* Stores the value in the row's variable. Returns an error message if the value is invalid, and NULL otherwise. */
 static const char *options_store(const struct option_row *row, const char *value)
 {
     uint64_t number;
@@ -95,10 +95,11 @@ static int options_mistake(const char *verb, const char *text, const char *word)
 
 struct option_word {
     struct str name;
-    const char *value; /* in the same word, or NULL */
+    const char *value; /* The value if it is part of the same argument, and otherwise NULL. */
 };
 
-/* "--name", "--name=VALUE", and as in kubectl "-o", "-oVALUE" and "-o=VALUE". False: no option. */
+/* Splits an argument of the form "--name" or "--name=VALUE", or as in kubectl "-o", "-oVALUE" or "-o=VALUE". Returns
+ * false if the argument is not an option. */
 static bool options_split(const char *word, struct option_word *out)
 {
     bool is_long = strncmp(word, "--", 2) == 0;

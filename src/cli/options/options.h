@@ -1,4 +1,4 @@
-/* Options of a verb, as a table: parsing and --help both come from it. */
+/* Parses the command-line options of a subcommand. One table of options drives both the parser and the --help text. */
 #ifndef LOGSHIP_CLI_OPTIONS_OPTIONS_H
 #define LOGSHIP_CLI_OPTIONS_OPTIONS_H
 
@@ -8,35 +8,37 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Values are given as "--name VALUE" or "--name=VALUE", of names with one letter also as "-oVALUE". */
-enum option_type {                  /* and what a row's value points to */
-                   OPTION_TEXT,     /* const char * */
-                   OPTION_NUMBER,   /* a number of 64 bits */
-                   OPTION_UNSIGNED, /* unsigned */
-                   OPTION_FLAG,     /* bool */
-                   OPTION_LIST,     /* struct option_list */
-                   OPTION_READER,   /* struct option_reader */
-                   OPTION_ROWS, /* struct option_rows: no option, but rows that stand in this place */
+/* The type of an option, which determines what a row's `value` points to. Values are given as "--name VALUE" or
+ * "--name=VALUE", and for one-letter names also as "-oVALUE". */
+enum option_type {
+    OPTION_TEXT,     /* Stored in a const char *. */
+    OPTION_NUMBER,   /* Stored in a 64-bit unsigned integer. */
+    OPTION_UNSIGNED, /* Stored in an unsigned int. */
+    OPTION_FLAG,     /* Stored in a bool. */
+    OPTION_LIST,     /* Appended to a struct option_list. */
+    OPTION_READER,   /* Stored in a struct option_reader. */
+    /* This row is not an option. It points to a struct option_rows, whose rows are inserted in its place. */
+    OPTION_ROWS,
 };
 
 struct option_list {
-    const char **items; /* NULL-terminated */
+    const char **items; /* The array is NULL-terminated. */
     size_t count;
 };
 
-/* A text that has to be understood. `read` is called when all options are known, with NULL if this one
- * was not given. False: it has printed the mistake. */
+/* An option whose text needs its own parser. `read` is called after all options have been parsed, with NULL if this
+ * option was not given. If the text is invalid, `read` prints an error and returns false. */
 struct option_reader {
     bool (*read)(const char *verb, const char *text);
     const char *text;
 };
 
 struct option_row {
-    const char *name; /* "dir" */
+    const char *name; /* The name without dashes, such as "dir". */
     enum option_type type;
     void *value;
-    /* For --help, as "DIR  where everything is kept": the first word stands for the value. Flags have
-     * no such word. */
+    /* The --help text. It starts with a placeholder for the value and two spaces, except for flags, which have no
+     * placeholder. */
     const char *help;
     bool required;
 };
@@ -46,7 +48,8 @@ struct option_rows {
     size_t count;
 };
 
-/* Type and value of a row: a variable or member, whose type the compiler tells; or a function that reads it. */
+/* These macros set a row's `type` and `value`. OPTION_IN takes a variable or field and derives the option type from its
+ * C type. OPTION_READ_BY takes a function that parses the text. */
 #define OPTION_IN(v)                                                                               \
     .type = _Generic((v), const char *: OPTION_TEXT, unsigned long: OPTION_NUMBER, unsigned long long: OPTION_NUMBER, \
         unsigned: OPTION_UNSIGNED, bool: OPTION_FLAG, struct option_list: OPTION_LIST), .value = &(v)
@@ -57,30 +60,34 @@ struct option_rows {
     }
 
 void option_list_add(struct option_list *list, const char *item);
-const struct option_row *options_find(struct option_rows rows, struct str name); /* or NULL */
-/* The value of a text or number as it is written on a command line; NULL: not given, or 0. It stays. */
+/* Returns the row with this name, or NULL if there is none. */
+const struct option_row *options_find(struct option_rows rows, struct str name);
+/* Returns the value of a text or number option as it would be written on a command line, or NULL if it was not given or
+ * is 0. The result stays valid until the program exits. */
 const char *option_text(const struct option_row *row);
 
-/* The command line of another process. Its texts live until this program ends. */
+/* The command line for another process. Its strings must stay valid until this program exits. */
 struct arg_list {
     struct option_list words;
 };
-void arg_list_add(struct arg_list *a, const char *name, const char *value); /* value may be NULL */
-void arg_list_add_number(struct arg_list *a, const char *name,
-                         unsigned long long value); /* unless 0 */
+/* Appends `name`, and then `value` unless it is NULL. */
+void arg_list_add(struct arg_list *a, const char *name, const char *value);
+/* Appends the option and its value, unless the value is 0. */
+void arg_list_add_number(struct arg_list *a, const char *name, unsigned long long value);
 
-/* What users call this program, for --help and messages: "logship", or "kubectl" in its plugin. */
+/* The program name for --help and messages. It is "logship", or "kubectl" when running as the kubectl plugin. */
 extern const char *cli_program;
 
-/* 0: go on. 1: help was printed, exit with 0. Negative: the mistake was printed, exit with 2.
- * Arguments that are no options are moved to argv[1..*operands]; with operands NULL there may be
- * none. */
+/* Parses the command line. Returns 0 if the command should run, 1 if help was printed (exit with status 0), and a
+ * negative value if an error was printed (exit with status 2).
+ *
+ * Positional arguments are moved to argv[1..*operands]. If `operands` is NULL, a positional argument is an error. */
 int options_parse(const char *verb, const char *about, const struct option_row *rows, size_t count,
                   int argc, char **argv, int *operands);
 #define OPTIONS_PARSE(verb, about, rows, argc, argv, operands)                                     \
     options_parse(verb, about, rows, sizeof(rows) / sizeof(rows)[0], argc, argv, operands)
 
-/* Prints "PROGRAM VERB: text" to stderr and returns 1. */
+/* Prints "PROGRAM VERB: text" to stderr and returns 1, for use as the exit status. */
 int cli_fail(const char *verb, const struct error *err);
 
 #endif

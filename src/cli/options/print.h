@@ -1,10 +1,10 @@
-/* Printing of lines that hold texts which users of the cluster have chosen. */
+/* Safely prints lines that contain text chosen by users of the cluster. */
 #ifndef LOGSHIP_CLI_OPTIONS_PRINT_H
 #define LOGSHIP_CLI_OPTIONS_PRINT_H
 
 #include <stdio.h>
 
-/* Prints exactly one line, with the escapes of base/printable.h, and its line break. */
+/* Prints exactly one line, including its line break. Control characters are escaped as in base/printable.h. */
 void print_line(FILE *to, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

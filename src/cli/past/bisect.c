@@ -1,4 +1,4 @@
-/* logship past bisect: the change since which a condition no longer holds, and its cause. */
+/* `logship past bisect` finds the change after which a condition no longer holds, and the cause of that change. */
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/ask/catalog.h"
@@ -29,12 +29,12 @@ struct bisect_args {
     struct past_cli past;
     struct bisect_question q;
     const char *wait_for;
-    bool every;           /* --all, as for kubectl wait */
-    struct buf text;      /* all words, as the user typed them */
-    struct buf condition; /* the same without the objects */
+    bool every;           /* The --all flag, as in `kubectl wait`. */
+    struct buf text;      /* The objects and the condition, as the user typed them. */
+    struct buf condition; /* The condition alone, without the objects. */
 };
 
-/* ---- what is asked */
+/* ---- Parsing the query */
 
 static struct str take_word(struct str *text)
 {
@@ -43,7 +43,7 @@ static struct str take_word(struct str *text)
     return word;
 }
 
-/* Words may come as one argument, or as several. */
+/* Parses the objects and the condition, which may be given as one argument or as several. */
 static int read_question(struct bisect_args *w, char **words, int count, struct error *err)
 {
     buf_puts(&w->text, "");
@@ -70,7 +70,7 @@ static int read_question(struct bisect_args *w, char **words, int count, struct 
     return rc;
 }
 
-/* A Service does not say which of its pods are ready: its Endpoints do. */
+/* Redirects a readiness condition from a Service to its Endpoints, because only they record which pods are ready. */
 static void follow_service(struct bisect_args *w)
 {
     struct past_target *t = &w->q.target;
@@ -82,11 +82,12 @@ static void follow_service(struct bisect_args *w)
     t->key = mem_strdup("endpoints");
 }
 
-/* ---- the change and its cause */
+/* ---- The change and its cause */
 
 struct culprit {
     struct session_answer changes, causes;
-    struct mp change, chain; /* MP_END: the user may not read its object */
+    /* The change and its chain of causes. They have the type MP_END if the user may not read the changed object. */
+    struct mp change, chain;
 };
 
 static int find_culprit(struct past_cli *p, struct mp turn, struct culprit *c, struct error *err)
@@ -110,7 +111,7 @@ static int find_culprit(struct past_cli *p, struct mp turn, struct culprit *c, s
     return rc;
 }
 
-/* "revision 1042 of TIME (3)" */
+/* Appends the point in time and the value found there, such as "revision 1042 of TIME (3)". */
 static void put_state(const struct past_cli *p, struct mp moment, struct buf *out)
 {
     struct str time = mp_str(mp_get(moment, "time"));
@@ -148,7 +149,8 @@ static void put_earlier_turns(const struct past_cli *p, struct mp answer, struct
     }
 }
 
-/* A probe that fails has no cause in the log, although a change may be behind it. */
+/* Suggests `past what-broke` if the chain of causes does not start with a person's request. For example, a failing
+ * probe has no cause in the log, although a change may be responsible for it. */
 static void put_further_step(const struct culprit *c, struct buf *out)
 {
     struct mp first = mp_at(c->chain, c->chain.count - 1);
@@ -242,7 +244,8 @@ static int tell_turn(struct bisect_args *w, struct mp answer, struct error *err)
 static int bisect_run(struct bisect_args *w, char **words, int count, struct error *err)
 {
     buf_auto struct buf answer = BUF_INIT;
-    if (w->q.bad && strcmp(w->q.bad, "now") == 0) w->q.bad = NULL; /* by the masters' clock */
+    /* The master resolves "now" with its own clock. */
+    if (w->q.bad && strcmp(w->q.bad, "now") == 0) w->q.bad = NULL;
     int rc = read_question(w, words, count, err);
     if (!rc) rc = past_cli_open(&w->past, err);
     if (!rc) rc = past_cli_resolve(&w->past, &w->q.target, err);

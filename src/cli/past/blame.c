@@ -1,4 +1,4 @@
-/* logship past blame: a manifest with author, time and request at each line. */
+/* `logship past blame` prints a manifest with the author, time and request of each line's last change. */
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/ask/past_list.h"
@@ -17,10 +17,12 @@ static const char about[] =
     "    kubectl past blame deploy/web\n"
     "    kubectl past blame cm/nginx --as-of 00:05";
 
-/* "patch scale 0012c4"; a controller has no request, but a change that it reacted to. */
+/* Appends the request that made the change, such as "patch scale 0012c4". A controller's change has no request, so the
+ * revision that it reacted to is shown instead. */
 static void put_request(struct mp change, bool wide, struct buf *out)
 {
-    enum { NUMBER_AT = 24, NUMBER_DIGITS = 6 }; /* the ids of one master differ only here */
+    /* The request IDs from one master differ only in these digits. */
+    enum { NUMBER_AT = 24, NUMBER_DIGITS = 6 };
     struct mp caller = mp_get(change, "caller");
     struct str id = mp_str(mp_get(change, "auditID")), agent = mp_str(mp_get(caller, "agent")),
                program = {0};

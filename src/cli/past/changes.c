@@ -1,4 +1,4 @@
-/* logship past changes and logship past audit: what was changed, field by field. */
+/* `logship past changes` and `logship past audit` show what was changed, field by field. */
 #include "base/mem.h"
 #include "cli/options/print.h"
 #include "cli/past/ask/past_list.h"
@@ -53,7 +53,8 @@ static int ask(struct changes_args *w, const char *user, struct buf *out, struct
     return rc ? rc : past_cli_list(&w->past, target.data, w->limit, out, err);
 }
 
-/* Controllers can be named as they are shown. */
+/* If --user matches nothing, retries with the controller account of that name, so that controllers can be given by the
+ * short names shown in the output. */
 static int ask_by_shown_name(struct changes_args *w, struct buf *packed, struct error *err)
 {
     buf_auto struct buf account = BUF_INIT;
@@ -79,7 +80,7 @@ static void changes_show(const struct changes_args *w, struct mp list)
     grid_free(&g);
 }
 
-/* With what was asked, since a wrong namespace or user is easily typed. */
+/* The message repeats the namespace and user, because they are easy to mistype. */
 static void say_nothing_found(const struct changes_args *w, struct mp list)
 {
     const char *ns = past_cli_namespace(&w->past, &w->target);
@@ -89,7 +90,7 @@ static void say_nothing_found(const struct changes_args *w, struct mp list)
                mp_get(list, "notKept").type == MP_STR ? ", in the past that is kept" : "");
 }
 
-/* One edit of a Deployment has dozens. */
+/* Suggests --no-consequences if many changes were caused by others. A single edit of a Deployment causes dozens. */
 static void mention_consequences(struct mp items)
 {
     enum { MANY = 10 };

@@ -1,4 +1,4 @@
-/* logship past diff: what differs between two times, and who changed it. */
+/* `logship past diff` shows what differs between two points in time, and who changed it. */
 #include "base/mem.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/changes_text.h"
@@ -14,7 +14,8 @@ static const char about[] =
     "    kubectl past diff --since 00:05 --until 00:10\n"
     "    kubectl past diff deployments --since 1d -A";
 
-/* Who changed the object. Masters that do not tell who used their names only have "who". */
+/* Returns the users who changed the object. Masters that do not report impersonation send only "who", without
+ * "actors". */
 static struct mp actors_of(struct mp item)
 {
     struct mp actors = mp_get(item, "actors");
@@ -67,8 +68,9 @@ static struct str what_happened(struct mp item)
     return mp_str(mp_get(item, "change"));
 }
 
-/* Times and counts in the status tell little about what was changed: only -o wide shows them. If nothing
- * else is left, a user's change was undone, or there was none. */
+/* Adds the rows for one object. Status fields are shown only with -o wide, because their timestamps and counts say
+ * little about what was changed. If no field remains, the object is shown as reverted if a user touched it, and is
+ * omitted otherwise. */
 static void put_item(const struct past_cli *p, struct grid *g, struct mp item)
 {
     struct str change = what_happened(item);

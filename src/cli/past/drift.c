@@ -1,4 +1,4 @@
-/* logship past drift: the live objects against their manifests. */
+/* `logship past drift` compares live objects with their manifests. */
 #include "base/mem.h"
 #include "cli/manifests/manifests.h"
 #include "cli/past/ask/catalog.h"
@@ -27,8 +27,8 @@ struct drift_args {
     struct option_list files;
     bool recursive;
     struct catalog types;
-    struct record_list items; /* the objects that differ */
-    unsigned seen;            /* objects in the files */
+    struct record_list items; /* The objects that differ from their manifests. */
+    unsigned seen;            /* The number of objects read from the files so far. */
 };
 
 static int ask(struct drift_args *w, const char *path, struct session_answer *out,
@@ -37,7 +37,7 @@ static int ask(struct drift_args *w, const char *path, struct session_answer *ou
     return past_cli_ask(&w->past, path, out, err);
 }
 
-/* What applying the manifest would make of the live object; the master changes nothing. */
+/* Requests a dry run of server-side apply, which returns the object that applying the manifest would produce. */
 static int ask_applied(struct drift_args *w, const char *path, struct mp object,
                        struct session_answer *out, struct error *err)
 {
@@ -73,7 +73,7 @@ static void put_item(struct drift_args *w, const struct api_type *t, const char 
                                       FIELD_VALUE("fields", fields)));
 }
 
-/* The object is not there: says who deleted it, if it ever was. */
+/* Records an object that does not exist. If it once did, the record says who deleted it. */
 static void put_missing(struct drift_args *w, const struct api_type *t, const char *ns,
                         const char *name, struct mp changes)
 {

@@ -1,4 +1,4 @@
-/* logship past erase: erases old values of an object for good. */
+/* `logship past erase` permanently erases old values of an object from the log. */
 #include "base/mem.h"
 #include "cli/options/print.h"
 #include "cli/past/past.h"
@@ -61,7 +61,8 @@ static void erase_show(const struct erase_args *w, struct mp answer)
     print_line(stdout, "%s", line.data);
 }
 
-/* The names of masters that have not carried out the erasure; false: the status cannot be read. */
+/* Lists the masters that have not completed the erasure, in `up` or `down` depending on whether they are connected.
+ * Returns false if the status cannot be read. */
 static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, struct buf *down)
 {
     const struct session_call call = {.method = "GET", .path = "/logship/status"};
@@ -79,7 +80,8 @@ static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, s
     return true;
 }
 
-/* Most files are small, and masters work at the same time. */
+/* Waits up to a minute for the masters to complete the erasure. It is usually quick, because most files are small and
+ * the masters work in parallel. */
 static void erase_wait(struct past_cli *p, int64_t revision)
 {
     enum { TRIES = 300, PAUSE_NS = 200 * 1000 * 1000 };

@@ -1,4 +1,4 @@
-/* logship past get and logship past describe: kubectl itself, on the cluster as it was. */
+/* `logship past get` and `logship past describe` run kubectl itself against an earlier state of the cluster. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cli/past/past.h"
@@ -13,7 +13,7 @@
 struct get_args {
     struct access_options access;
     const char *as_of;
-    const char **words; /* for kubectl, NULL-terminated */
+    const char **words; /* The NULL-terminated arguments for kubectl. */
     size_t count;
 };
 
@@ -31,7 +31,8 @@ static int get_help(const char *verb)
     return 0;
 }
 
-/* Is the word this option? Its value is in the same word or in the next one, which *i then passes. */
+/* Returns whether argv[*i] is the option `name`, and stores its value. If the value is in the next argument, *i is
+ * advanced to that argument. */
 static bool take(const char *name, int argc, char **argv, int *i, const char **value)
 {
     size_t n = strlen(name);
@@ -46,8 +47,8 @@ static bool take(const char *name, int argc, char **argv, int *i, const char **v
     return true;
 }
 
-/* kubectl gets all but the time and the server, which are put together. What chooses the cluster is
- * also read here. */
+/* Passes all arguments to kubectl except --as-of and --server, which are later combined into one URL. The options that
+ * select the cluster are both passed on and recorded here. */
 static void sort_words(int argc, char **argv, struct get_args *w)
 {
     for (int i = 1; i < argc; i++) {
@@ -92,7 +93,7 @@ static int get_run(struct get_args *w, struct error *err)
     int rc = put_server(w, &server, err);
     if (rc) return rc;
     w->words[w->count++] = server.data;
-    /* kubectl would keep the API's description for each moment. */
+    /* The cache is disabled, because kubectl would otherwise store the discovery documents for every point in time. */
     w->words[w->count++] = "--cache-dir=/dev/null/none";
     fflush(stdout);
     execv(kubectl, (char *const *)w->words);

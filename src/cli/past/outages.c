@@ -1,4 +1,4 @@
-/* logship past outages: when Services had no endpoints or too few, what happened, and why. */
+/* `logship past outages` shows when Services had no endpoints or too few, what happened, and why. */
 #include "base/mem.h"
 #include "cli/past/ask/catalog.h"
 #include "cli/past/ask/past_list.h"
@@ -34,7 +34,7 @@ static void put_time(const struct past_cli *p, struct grid *g, struct mp moment)
 struct outage_table {
     const struct past_cli *cli;
     struct grid grid;
-    bool of_all; /* Services: they have a column */
+    bool of_all; /* The table covers all Services, so it has a SERVICE column. */
 };
 
 static void put_below(struct outage_table *t, enum grid_style style, struct str text)
@@ -45,7 +45,8 @@ static void put_below(struct outage_table *t, enum grid_style style, struct str 
     grid_end_row(&t->grid);
 }
 
-/* "  16 s before: Deployment web was changed by erin: ...", below what happened, and below that what it means */
+/* Adds a row below the outage for each change in the list `key`, such as "16 s before: Deployment web was changed by
+ * erin: ...". A further row gives the evidence, labeled with `meaning`. */
 static void put_changes(struct outage_table *t, struct mp outage, const char *key,
                         const char *meaning)
 {
@@ -65,7 +66,8 @@ static void put_changes(struct outage_table *t, struct mp outage, const char *ke
     }
 }
 
-/* Outages that are too old for a verdict, and those of older masters, have only what was changed before. */
+/* Adds the causes of an outage. An outage has no verdict if it is too old or the master runs an older version, and then
+ * only the preceding changes are shown. */
 static void put_causes(struct outage_table *t, struct mp outage)
 {
     struct mp verdict = mp_get(outage, "verdict");
@@ -82,7 +84,7 @@ static void put_outage(struct outage_table *t, struct mp outage)
     const struct past_cli *p = t->cli;
     struct grid *g = &t->grid;
     buf_auto struct buf seconds = BUF_INIT, what = BUF_INIT;
-    struct str told = mp_str(mp_get(outage, "text")), /* older masters do not tell */
+    struct str told = mp_str(mp_get(outage, "text")), /* Older masters omit the text. */
         ns = mp_str(mp_get(outage, "namespace")), name = mp_str(mp_get(outage, "name"));
     value_text(mp_get(outage, "seconds"), &seconds);
     put_local_sentence(p->zone, told.n ? told : STR("unknown"), &what);
@@ -102,7 +104,7 @@ static int64_t beginning(const struct mp_iter *it, bool has_one)
     return has_one ? mp_i64(mp_path(it->value, "from.revision"), 0) : INT64_MAX;
 }
 
-/* Whole and partial ones together, in the order of time. */
+/* Prints total and partial outages together, in chronological order. */
 static void outages_show(struct past_cli *p, struct mp root, bool of_all)
 {
     static const char *const titles[] = {"SERVICE", "FROM", "TO", "SECONDS", "WHAT HAPPENED"};
@@ -121,7 +123,8 @@ static void outages_show(struct past_cli *p, struct mp root, bool of_all)
     grid_free(&t.grid);
 }
 
-/* An answer has the newest ones, as many as can be told in some seconds. */
+/* Tells the user how to see older outages. A response holds only as many of the newest ones as the master can analyze
+ * in a few seconds. */
 static void mention_older(struct str before)
 {
     if (before.n)
@@ -161,7 +164,7 @@ static int outages_run(struct past_cli *p, const struct past_target *service, co
     return rc;
 }
 
-/* "web", "svc/web" or "svc web"; for all, nothing or "svc" */
+/* Parses "web", "svc/web" or "svc web" as one Service. No argument, or just "svc", selects all Services. */
 static int read_service(char *const *words, int count, struct past_target *out, struct error *err)
 {
     int rc = past_target_parse(words, count, out, err);

@@ -1,11 +1,13 @@
-/* logship past (kubectl past): questions about the past of a cluster, and getting it back. Asks any
- * master, with a kubeconfig (cli/access); the answers come from /logship/past and /logship/at. */
+/* The subcommands of `logship past` (also `kubectl past`), which query the history of a cluster and restore objects
+ * from it. They connect to any master with a kubeconfig (cli/access), and use the endpoints /logship/past and
+ * /logship/at. */
 #ifndef LOGSHIP_CLI_PAST_PAST_H
 #define LOGSHIP_CLI_PAST_PAST_H
 
 #include "cli/past/ask/past_cli.h"
 
-int past_cli_main(int argc, char **argv); /* argv[0] is "past" */
+/* Runs a subcommand and returns the exit status. argv[0] is "past". */
+int past_cli_main(int argc, char **argv);
 
 int past_verb_changes(int argc, char **argv);
 int past_verb_audit(int argc, char **argv);

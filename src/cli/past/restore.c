@@ -1,4 +1,4 @@
-/* logship past restore: objects as they were, back in the cluster. */
+/* `logship past restore` brings objects back to the state that they had at an earlier time. */
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/options/print.h"
@@ -24,7 +24,8 @@ struct restore_args {
     const char *as_of;
     bool dry_run, remove_added;
     unsigned done, failed, left, added;
-    struct buf refused; /* objects that were named, and are left out */
+    /* The objects that the user named but that are not restored, each with the reason. */
+    struct buf refused;
 };
 
 static void put_line(struct restore_args *w, const struct restore_item *i, const char *what,
@@ -85,7 +86,7 @@ static void carry_out(struct restore_args *w, struct restore_run *r, struct rest
     put_line(w, i, rc ? "NOT restored" : done[i->action], rc ? err.text : note);
 }
 
-/* What was not there then: listed, and deleted if that is wanted. */
+/* Lists an object that was added after the restore point, and deletes it if --remove-added is set. */
 static void take_added(struct restore_args *w, struct restore_run *r, const struct restore_item *i)
 {
     struct error err = {0};
@@ -103,7 +104,7 @@ static void take_added(struct restore_args *w, struct restore_run *r, const stru
              rc ? err.text : NULL);
 }
 
-/* With --dry-run -o yaml or json: a List for kubectl. */
+/* Prints the objects as a List that kubectl can apply, for --dry-run with -o yaml or -o json. */
 static void print_manifests(struct restore_args *w, struct restore_run *r,
                             struct restore_plan *plan)
 {
@@ -142,7 +143,8 @@ static int run_plan(struct restore_args *w, struct restore_from *from, struct re
         restore_run_free(&run);
         return 0;
     }
-    /* What runs goes first, and a quota or an address that was taken is free for what comes back. */
+    /* Added objects are deleted before anything is restored, which frees their quota and addresses. The reverse order
+     * deletes workloads first. */
     for (size_t i = plan->count; w->remove_added && i; i--)
         take_added(w, &run, &plan->items[i - 1]);
     for (size_t i = 0; i < plan->count; i++) carry_out(w, &run, &plan->items[i]);

@@ -1,4 +1,4 @@
-/* logship past search: where a value stands, and where it stood. */
+/* `logship past search` finds the objects and fields that contain a text, or once contained it. */
 #include "history/query/search/search.h"
 
 #include "cli/past/ask/past_list.h"

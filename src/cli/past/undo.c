@@ -1,4 +1,4 @@
-/* logship past undo: takes back what was changed since a moment, after one preview. */
+/* `logship past undo` reverts the changes made since a point in time, after showing a preview. */
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/ask/past_list.h"
@@ -30,13 +30,14 @@ struct undo_args {
     struct option_list users, spared;
     bool dry_run, yes;
 
-    struct buf names, spared_names; /* of the users, as the master takes them */
+    /* The names from --user and --not-user, as the comma-separated lists that the master expects. */
+    struct buf names, spared_names;
     struct session_answer plan;
     struct undo_steps steps;
     struct undo_style style;
 };
 
-/* ---- the plan */
+/* ---- The plan */
 
 static int ask_plan(struct undo_args *w, const char *since, const char *until,
                     struct session_answer *out, struct error *err)
@@ -61,7 +62,8 @@ static int join_names(const struct option_list *users, struct buf *out, struct e
     return 0;
 }
 
-/* Controllers can be named as they are shown. */
+/* If a single --user matches nothing, retries with the controller account of that name, so that controllers can be
+ * given by the short names shown in the output. */
 static int ask_first_plan(struct undo_args *w, struct error *err)
 {
     int rc = join_names(&w->users, &w->names, err);
@@ -91,7 +93,8 @@ static bool still_goes(struct mp plan, const struct undo_step *step)
     return false;
 }
 
-/* A namespace does not change when somebody puts something into it, so the master is asked again. */
+/* Requests the plan again before a namespace or CRD is deleted. Objects may have been added to it since the preview,
+ * and that does not change the namespace or CRD itself. */
 static int check_containers(struct undo_args *w, struct error *err)
 {
     session_answer_auto struct session_answer again = {0};
@@ -109,7 +112,7 @@ static int check_containers(struct undo_args *w, struct error *err)
     return 0;
 }
 
-/* ---- commands to type next */
+/* ---- Suggested follow-up commands */
 
 static void add_option(struct record_list *words, const char *name, const char *value)
 {
@@ -118,7 +121,8 @@ static void add_option(struct record_list *words, const char *name, const char *
     record_list_add(words, FIELD_TEXT(NULL, value));
 }
 
-/* Revisions mean something else in another cluster. */
+/* Adds the options that select the namespace and the cluster, because revision numbers are meaningful only in this
+ * cluster. */
 static void add_place(const struct undo_args *w, struct record_list *words)
 {
     const struct access_options *a = &w->past.access;
@@ -150,7 +154,8 @@ static void print_command(const char *purpose, struct mp words)
     printf("%s:\n  %s past undo%s\n", purpose, cli_program, shown.data);
 }
 
-/* With --until, whatever is changed after the preview counts as the work of others. */
+/* Prints the command that performs the previewed undo. It includes --until, so that changes made after the preview
+ * count as other people's and are left alone. */
 static void print_same_command(const struct undo_args *w)
 {
     record_list_auto struct record_list words = {0};
@@ -182,7 +187,7 @@ static void add_take_back(struct undo_args *w, uint64_t before, struct record_li
     add_place(w, words);
 }
 
-/* ---- the verb */
+/* ---- The command */
 
 static bool is_for_people(const struct undo_args *w)
 {
@@ -264,15 +269,17 @@ static int undo_run(struct undo_args *w, struct error *err)
 {
     struct past_target *t = &w->target;
     mem_auto char *whole = NULL;
+    /* An unset shell variable must not widen an undo. */
     if (!*w->since || (w->until && !*w->until) || (w->request && !*w->request) ||
-        (w->past.ns && !*w->past.ns)) /* an unset variable of the shell must not widen an undo */
+        (w->past.ns && !*w->past.ns))
         return error_set(err, E_INVALID, "--since, --until, --request or -n is empty");
     if (w->past.all && w->past.ns) return error_set(err, E_INVALID, "say -n or -A, not both");
     int rc = past_cli_open(&w->past, err);
     if (!rc && !is_for_people(w) && !w->yes && !w->dry_run)
         return error_set(err, E_INVALID, "with -o %s, say --yes or --dry-run", w->past.output);
     if (!rc) rc = past_cli_resolve(&w->past, t, err);
-    if (!rc && t->name && strcmp(t->key, "namespaces") == 0) { /* with all in it, as for restore */
+    if (!rc && t->name && strcmp(t->key, "namespaces") == 0) {
+        /* As in `past restore`, a namespace includes its contents. */
         whole = mem_strdup(t->name);
         w->past.ns = whole;
         w->past.all = false;

@@ -1,4 +1,5 @@
-/* logship past access and logship past trail: what people did beside changes, and under other names. */
+/* `logship past access` shows who opened shells, forwarded ports and read Secrets. `logship past trail` shows
+ * everything that one person did, including under other identities. */
 #include "cli/options/print.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/ask/unrecorded.h"
@@ -76,7 +77,7 @@ static int access_run(struct user_actions_args *w, char **words, int count, stru
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed);
     const char *key = w->target.key, *ns = past_cli_namespace(&w->past, &w->target);
-    /* Lists would be shown for any name, also a mistyped one. */
+    /* The object must have existed, because recorded list requests would match any name, even a mistyped one. */
     if (w->target.name && mp_get(answer, "notKept").type == MP_END)
         rc = past_cli_check_existed(&w->past, &w->target, err);
     if (rc) return rc;

@@ -1,4 +1,4 @@
-/* logship past what-broke: what is in trouble, and which change did it. */
+/* `logship past what-broke` shows which objects have problems, and which change caused them. */
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/pager.h"
 #include "cli/past/text/symptoms_text.h"

@@ -1,4 +1,4 @@
-/* logship past why: the chain of causes in sentences. */
+/* `logship past why` explains the chain of causes that led to an object's state. */
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"

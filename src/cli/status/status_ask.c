@@ -5,7 +5,8 @@
 
 #include <stdio.h>
 
-/* The first line of an error: the others are the advice for commands that ask only one master. */
+/* Expands to the printf arguments for the first line of an error. The other lines are advice for commands that query
+ * only one master. */
 #define FIRST_LINE(err) (int)strcspn((err).text, "\n"), (err).text
 
 static int ask_one(const struct access_options *o, unsigned timeout_ms, struct status_answer *out,
@@ -31,7 +32,7 @@ static bool has_leader(const struct status_answer *a)
     return mp_str(mp_get(mp_read_buf(&a->document.packed), "leader")).n > 0;
 }
 
-/* The master runs, but one side does not accept the certificate or token of the other. */
+/* Returns whether the master is running but one side rejects the other's certificate or token. */
 static bool is_distrust(const struct status_answer *a, const struct error *err)
 {
     return a->document.status == 401 ||
@@ -42,9 +43,11 @@ static bool is_distrust(const struct status_answer *a, const struct error *err)
 
 struct other_masters {
     unsigned asked;
-    struct status_answer
-        best; /* of a master that knows a leader, else of any; status 0: none has answered */
-    struct error distrust; /* code 0: no master has failed for that reason */
+    /* The best response so far, preferably from a master that knows a leader. Its HTTP status is 0 if no master has
+     * responded. */
+    struct status_answer best;
+    /* The last certificate or token error. Its code is 0 if there was none. */
+    struct error distrust;
 };
 
 static void ask_others(const struct access_options *o, unsigned timeout_ms,
@@ -109,7 +112,8 @@ int status_ask(const struct access_options *o, unsigned timeout_ms, struct statu
     struct error err = {0};
     *out = (struct status_answer){0};
     int rc = ask_one(o, timeout_ms, out, &err);
-    /* Others would repeat a refusal. But a master that does not reach them cannot tell whether they are gone. */
+    /* After an HTTP error, the other masters are not asked, because they would return the same error. They are asked if
+     * this master knows no leader, because it cannot tell whether they are down or it is cut off. */
     if (rc ? !out->document.status : !has_leader(out)) ask_others(o, timeout_ms, &others);
     bool is_better =
         rc ? others.best.document.status != 0

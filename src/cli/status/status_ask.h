@@ -1,5 +1,5 @@
-/* Asks a master for /logship/status. If the one of the kubeconfig does not answer, any other master of the same
- * cluster that the kubeconfig knows is as good. */
+/* Requests /logship/status from a master. If the kubeconfig's master does not respond, the other masters of the same
+ * cluster in the kubeconfig are tried. */
 #ifndef LOGSHIP_CLI_STATUS_STATUS_ASK_H
 #define LOGSHIP_CLI_STATUS_STATUS_ASK_H
 
@@ -7,10 +7,11 @@
 
 struct status_answer {
     struct session_answer document;
-    char server[300]; /* that answered */
+    char server[300]; /* The URL of the master that responded. */
 };
-/* Waits up to timeout_ms for each master. `message` gets the reason for a failure, or else a warning if another master
- * than that of the kubeconfig gave the answer. Both end with a line break. */
+/* Fetches the status, waiting up to `timeout_ms` for each master. On failure, `message` receives the reason. On
+ * success, it receives a warning if the response came from a master other than the kubeconfig's. The message ends with
+ * a line break. */
 int status_ask(const struct access_options *o, unsigned timeout_ms, struct status_answer *out,
                struct buf *message);
 void status_answer_free(struct status_answer *a);

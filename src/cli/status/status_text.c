@@ -13,7 +13,7 @@ static double number_at(struct mp map, const char *path)
     return v.type == MP_DOUBLE ? v.d : (double)mp_i64(v, 0);
 }
 
-/* Masters of earlier builds only say who is connected. */
+/* Older masters report only whether a master is connected ("up"), and not whether it responds ("answers"). */
 static bool is_up(struct mp master)
 {
     return mp_bool(mp_get(master, "answers"), mp_bool(mp_get(master, "up"), false));
@@ -28,21 +28,21 @@ static void put_problem(struct str sentence, const struct time_zone *zone, struc
     buf_putc(out, '\n');
 }
 
-/* Takes the line that advice_put_problem has written. */
+/* Appends a problem from a line that advice_put_problem has written, and frees the line. */
 static void put_own_problem(struct buf *line, const struct time_zone *zone, struct buf *out)
 {
     put_problem((struct str){line->data, line->len - 1}, zone, out);
     buf_free(line);
 }
 
-/* An older master does not report problems of other masters. The caller then has to look for them, because an upgrade
- * must not continue while a master is down. */
+/* Returns false for an older master, which does not report the problems of other masters. The caller must then look for
+ * them itself, because an upgrade must not continue while a master is down. */
 static bool reports_health(struct mp status)
 {
     return mp_get(status, "nodes").type != MP_END;
 }
 
-/* Returns their number. */
+/* Appends a line for each problem, and returns the number of problems. */
 static unsigned put_problems(struct mp status, const struct time_zone *zone, struct buf *out)
 {
     unsigned count = 0;
@@ -87,7 +87,7 @@ static void put_state(struct grid *g, struct mp master)
         grid_cell(g, GRID_PLAIN, STR("Ready"));
 }
 
-/* An empty master has revision 0. */
+/* A master without data has revision 0. */
 static void put_revision(struct grid *g, struct mp master)
 {
     int64_t revision = mp_i64(mp_get(master, "revision"), 0);
@@ -110,7 +110,7 @@ static void put_clock(struct grid *g, struct mp master)
 
 static void put_disk(struct grid *g, struct mp master)
 {
-    enum { LITTLE = 20 }; /* percent, as the master warns */
+    enum { LITTLE = 20 }; /* The percentage of free space at which the master itself warns. */
     double free = number_at(master, "disk.freeBytes"), size = number_at(master, "disk.sizeBytes");
     if (size <= 0) {
         grid_cell(g, GRID_PLAIN, STR("<unknown>"));
@@ -132,7 +132,7 @@ static void put_forecast(struct grid *g, struct mp master)
     grid_cell(g, full_s && full_s < SOON_S ? GRID_RED : GRID_PLAIN, buf_str(&text));
 }
 
-/* How long its certificate and that of its authority are good for. */
+/* Adds the time until the master's certificate or its CA's certificate expires, whichever is sooner. */
 static void put_certificate(struct grid *g, struct mp status, struct mp master)
 {
     enum { SOON_S = 30 * 24 * 3600 };

@@ -1,4 +1,4 @@
-/* The answer of /logship/status as one screen. Pure. */
+/* Formats the response of /logship/status as one screen of text. This module does no I/O. */
 #ifndef LOGSHIP_CLI_STATUS_STATUS_TEXT_H
 #define LOGSHIP_CLI_STATUS_STATUS_TEXT_H
 
@@ -9,9 +9,9 @@ struct time_zone;
 
 void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
                        struct buf *out);
-/* The master that gave this answer reaches at most half of all masters. */
+/* Returns whether the responding master reaches at most half of all masters. */
 bool status_lacks_majority(struct mp status);
-/* Nothing is wrong. */
+/* Returns whether the status reports no problem. */
 bool status_is_good(struct mp status);
 
 #endif

@@ -21,13 +21,13 @@ static void browser_remove_file(uv_timer_t *timer)
     unlink(container_of(timer, struct browser, timer)->file);
 }
 
-/* Browsers installed by Snap or Flatpak can read only the home directory, so they cannot open this
- * file. In the home directory it would remain if this program is killed, with the secret in it. */
+/* Browsers installed with Snap or Flatpak can read only the home directory, so they cannot open this file. It is still
+ * not put there, because it contains the secret and would be left behind if this program were killed. */
 static bool browser_write_file(struct browser *b, const char *link)
 {
     const char *dir = getenv("XDG_RUNTIME_DIR");
     snprintf(b->file, sizeof b->file, "%s/logship-ui-XXXXXX.html", dir && *dir ? dir : "/tmp");
-    int fd = mkstemps(b->file, 5); /* mode 0600 */
+    int fd = mkstemps(b->file, 5); /* The file is created with mode 0600. */
     if (fd < 0) return false;
     dprintf(fd, "<!doctype html><meta http-equiv=\"refresh\" content=\"0;url=%s\">\n", link);
     return close(fd) == 0;
@@ -43,7 +43,8 @@ bool browser_open(struct uv_loop_s *loop, const char *link)
         return false;
     }
     char *args[] = {"xdg-open", b->file, NULL};
-    uv_stdio_container_t output[3] = {0}; /* browsers write much */
+    /* The browser's output is discarded, because browsers are noisy. */
+    uv_stdio_container_t output[3] = {0};
     uv_timer_init(loop, &b->timer);
     uv_timer_start(&b->timer, browser_remove_file, BROWSER_START_MS, 0);
     int rc = uv_spawn(loop, &b->process,

@@ -1,4 +1,4 @@
-/* Opens an address in the user's browser, where there is one. */
+/* Opens a URL in the user's browser, if there is one. */
 #ifndef LOGSHIP_CLI_UI_BROWSER_H
 #define LOGSHIP_CLI_UI_BROWSER_H
 
@@ -6,8 +6,10 @@
 
 struct uv_loop_s;
 
-/* False: this session has no screen. Other users see the arguments of programs, so the browser gets a file
- * that only this user can read, and that leads to `link`; it is removed after some seconds. */
+/* Returns false if there is no graphical session or the browser cannot be launched.
+ *
+ * `link` is not passed as an argument, because other users can see process arguments. Instead, the browser opens a file
+ * that only this user can read and that redirects to `link`. The file is removed after 20 seconds. */
 bool browser_open(struct uv_loop_s *loop, const char *link);
 
 #endif

@@ -4,7 +4,8 @@
 
 #include <sodium.h>
 
-/* "127.0.0.1:8001", "localhost" or "[::1]:8001": the port may be that of a tunnel. */
+/* Accepts hosts such as "127.0.0.1:8001", "localhost" and "[::1]:8001". Any port is allowed, because the browser may
+ * connect through a tunnel. */
 static bool is_loopback(struct str host)
 {
     static const char *const names[] = {"127.0.0.1", "localhost", "[::1]"};
@@ -18,7 +19,8 @@ static bool is_loopback(struct str host)
 static bool is_same_site(const struct ui_caller *c)
 {
     static const struct str scheme = STR("http://");
-    if (!c->origin.p) return true; /* no site has sent it */
+    /* Without an Origin header, the request does not come from a site. */
+    if (!c->origin.p) return true;
     return str_starts(c->origin, scheme.p) &&
            str_eq((struct str){c->origin.p + scheme.n, c->origin.n - scheme.n}, c->host);
 }
@@ -48,7 +50,7 @@ const char *ui_guard_api(const struct ui_caller *c, const char *secret)
                  "lets this page in.";
 }
 
-/* /api/v1/namespaces/NAMESPACE/pods/NAME/exec */
+/* Returns whether the path has the form /api/v1/namespaces/NAMESPACE/pods/NAME/exec. */
 static bool is_shell(struct str path)
 {
     static const char *const parts[] = {"", "api", "v1", "namespaces", NULL, "pods", NULL, "exec"};

@@ -1,9 +1,9 @@
-/* Who may use the cluster through `logship ui`: only the page, opened with the secret that the command
- * printed. Pure.
+/* Access control for the server of `logship ui`. Only the web UI may use the cluster through it, and only if it was
+ * opened with the secret that the command printed. This module does no I/O.
  *
- * The server listens on loopback, where other users of the machine and every web site that the browser
- * shows could reach it. Neither knows the secret. A site whose name leads to 127.0.0.1 is recognized by the
- * Host header, and one that sends requests elsewhere by Origin. */
+ * The server listens on loopback, where other users of the machine and any website open in the browser can reach it.
+ * Neither knows the secret. The Host header exposes a site whose name resolves to 127.0.0.1, and the Origin header
+ * exposes a site that sends cross-origin requests. */
 #ifndef LOGSHIP_CLI_UI_UI_GUARD_H
 #define LOGSHIP_CLI_UI_UI_GUARD_H
 
@@ -11,15 +11,19 @@
 
 enum { UI_SECRET_TEXT = 65 };
 
-struct ui_caller { /* headers; p == NULL: not given */
+/* The request headers that identify the caller. A missing header has p == NULL. */
+struct ui_caller {
     struct str host, origin, authorization;
 };
 
-/* Why the request is refused, as a text for the user; NULL: it may pass. */
-const char *ui_guard_page(const struct ui_caller *c);                    /* the page's own files */
-const char *ui_guard_api(const struct ui_caller *c, const char *secret); /* UI_SECRET_TEXT */
-/* A request for another protocol, which has passed ui_guard_api: only the page's own WebSocket to a shell may. Browsers
- * let every site open WebSockets to any address, but always name that site. */
+/* Each of these functions returns the reason for rejecting the request as text for the user, or NULL if it is allowed.
+ * ui_guard_page checks a request for the web UI's own files. */
+const char *ui_guard_page(const struct ui_caller *c);
+/* Checks a request for the cluster's API. `secret` has UI_SECRET_TEXT bytes, including the NUL. */
+const char *ui_guard_api(const struct ui_caller *c, const char *secret);
+/* Checks a protocol upgrade request that has already passed ui_guard_api. Only the web UI's own WebSocket to a pod's
+ * shell is allowed. Browsers let any site open a WebSocket to any address, but always name that site in the Origin
+ * header. */
 const char *ui_guard_upgrade(const struct ui_caller *c, struct str path, bool websocket);
 
 #endif

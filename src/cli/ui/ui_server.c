@@ -25,10 +25,11 @@ struct ui_server {
     char *link;
 };
 
-/* One request on its way to the master. */
+/* The state of one request that is being forwarded to the master. */
 struct ui_forwarding {
     struct ui_server *server;
-    bool renewed; /* it was refused, and is sent again with new credentials */
+    /* The request was rejected with status 401, and this is the retry with reloaded credentials. */
+    bool renewed;
     struct http_exchange *again;
 };
 
@@ -39,12 +40,13 @@ static void ui_refuse(struct http_exchange *x, int status, const char *why)
     http_reply(x, status, "application/json", NULL, json.data, json.len);
 }
 
-/* --- passing requests on --- */
+/* --- Forwarding requests --- */
 
 static enum http_forward_way ui_response(void *ctx, int status, struct buf *headers)
 {
     const struct ui_forwarding *p = ctx;
-    /* For links that are sent to others, to whom this machine's address is of no use. */
+    /* The web UI needs the master's URL for shareable links, because this machine's address is useless to other
+     * people. */
     buf_printf(headers, "Logship-Server: https://%s%s\r\n", p->server->url.address,
                p->server->url.prefix);
     return status == 401 ? FORWARD_REFUSE : FORWARD_PASS;
@@ -70,7 +72,8 @@ static void ui_refused(void *ctx, struct http_exchange *x, int status, struct st
 
 static void ui_pass(struct ui_server *s, struct http_exchange *x, bool renewed);
 
-/* Programs make tokens that last for minutes. */
+/* After status 401, reloads the credentials and retries the request. Tokens from credential plugins may last only
+ * minutes. */
 static void ui_ended(void *ctx)
 {
     struct ui_forwarding *p = ctx;
@@ -85,7 +88,8 @@ static void ui_ended(void *ctx)
         ui_refuse(x, 403, err.text);
         return;
     }
-    s->credentials = fresh; /* other requests still use the old ones, so they stay */
+    /* The old credentials are not freed, because other requests may still use them. */
+    s->credentials = fresh;
     ui_pass(s, x, true);
 }
 
@@ -116,7 +120,7 @@ static void ui_pass(struct ui_server *s, struct http_exchange *x, bool renewed)
                                           .ended = ui_ended});
 }
 
-/* --- requests of the browser --- */
+/* --- Handling browser requests --- */
 
 static bool ui_passes_method(struct str method)
 {
@@ -126,7 +130,8 @@ static bool ui_passes_method(struct str method)
 static void ui_handle(void *ctx, struct http_exchange *x)
 {
     struct ui_server *s = ctx;
-    const char *why = websocket_token_move(x); /* which has the secret */
+    /* A WebSocket request carries the secret in its subprotocols. */
+    const char *why = websocket_token_move(x);
     const struct ui_caller caller = {http_header(x, "Host"), http_header(x, "Origin"),
                                      http_header(x, "Authorization")};
     struct str path = http_path(x), protocol;

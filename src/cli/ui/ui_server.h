@@ -1,4 +1,4 @@
-/* The server of `logship ui`: gives the page to the browser of this user, and passes its requests on to a
+/* The local server of `logship ui`. It serves the web UI to the user's browser, and forwards the UI's requests to a
  * master with the user's credentials. */
 #ifndef LOGSHIP_CLI_UI_UI_SERVER_H
 #define LOGSHIP_CLI_UI_UI_SERVER_H
@@ -11,13 +11,15 @@ struct ui_server;
 struct ui_server_options {
     struct uv_loop_s *loop;
     const struct access_options *access;
-    unsigned port;    /* on 127.0.0.1; 0: any free one */
-    const char *view; /* what the page shows at first: the part of a link behind '#'; or NULL */
+    unsigned port; /* The port on 127.0.0.1, or 0 for any free port. */
+    /* The view that the web UI shows first, as the part of a link after '#', or NULL for the default. */
+    const char *view;
 };
 
 int ui_server_start(struct ui_server **out, const struct ui_server_options *options,
                     struct error *err);
-const char *ui_server_link(const struct ui_server *s);    /* with the secret */
-const char *ui_server_cluster(const struct ui_server *s); /* the master's URL */
+/* Returns the URL to open in the browser, which includes the secret. */
+const char *ui_server_link(const struct ui_server *s);
+const char *ui_server_cluster(const struct ui_server *s); /* Returns the URL of the master. */
 
 #endif

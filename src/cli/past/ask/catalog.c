@@ -49,7 +49,8 @@ void catalog_add(struct catalog *c, struct mp list)
     }
 }
 
-/* "deployments", "deployments.apps" or "deployments.v1.apps" */
+/* Returns whether `word` names the type, in a form such as "deployments", "deployments.apps" or
+ * "deployments.v1.apps". */
 static bool is_called(const struct api_type *t, const char *word)
 {
     const char *dot = strchr(word, '.');

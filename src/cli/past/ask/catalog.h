@@ -1,5 +1,6 @@
-/* The types of objects that a cluster serves, from its discovery documents: how users call them, and
- * the paths of their objects. Definitions of custom types come and go, so the past has its own. */
+/* The resource types that a cluster serves, according to its discovery documents. The catalog resolves the type names
+ * that users enter, and builds API paths. Each point in history has its own catalog, because CRDs are created and
+ * deleted over time. */
 #ifndef LOGSHIP_CLI_PAST_ASK_CATALOG_H
 #define LOGSHIP_CLI_PAST_ASK_CATALOG_H
 
@@ -11,11 +12,12 @@
 struct session;
 
 struct api_type {
-    const char *key;         /* "pods", "deployments.apps" */
-    const char *group;       /* "" or "apps" */
-    const char *api_version; /* "v1", "apps/v1" */
+    /* The resource name qualified by its group, such as "pods" or "deployments.apps". */
+    const char *key;
+    const char *group;       /* The API group, such as "apps", or "" for the core group. */
+    const char *api_version; /* The apiVersion, such as "v1" or "apps/v1". */
     const char *resource, *kind, *singular;
-    const char *short_names; /* " po ", each between spaces */
+    const char *short_names; /* The short names, each surrounded by spaces, such as " po ". */
     bool namespaced, listed, created;
 };
 
@@ -25,22 +27,25 @@ struct catalog {
     size_t count, cap;
 };
 
-/* Adds the types of an APIResourceList, without subresources. Pure. */
+/* Adds the types in an APIResourceList, except for subresources. It does no I/O. */
 void catalog_add(struct catalog *c, struct mp list);
-/* By what users type: "po", "Pod", "pods", "deployments.apps", "deployments.v1.apps". NULL: unknown. */
+/* Finds a type by a name that a user enters, such as "po", "Pod", "pods", "deployments.apps" or "deployments.v1.apps".
+ * Returns NULL if the name is unknown. */
 const struct api_type *catalog_called(const struct catalog *c, const char *word);
-/* By what manifests say. */
+/* Finds a type by a manifest's apiVersion and kind. Returns NULL if there is none. */
 const struct api_type *catalog_kind(const struct catalog *c, struct str api_version,
                                     struct str kind);
 void catalog_free(struct catalog *c);
 
-/* Asks for the documents. prefix: "" for now, or "/logship/at/MOMENT". */
+/* Fetches the discovery documents and adds their types. `prefix` is "" for the current state, or "/logship/at/MOMENT"
+ * for an earlier one. */
 int catalog_load(struct catalog *c, struct session *s, const char *prefix, struct error *err);
 
-/* A copy of a text in an object, such as "metadata.name"; "" if there is none. */
+/* Returns a copy of the string at `path`, such as "metadata.name", or of "" if there is none. The caller frees it with
+ * mem_free. */
 char *object_text(struct mp object, const char *path);
 
-/* Appends the path of an object, or with name NULL of the list. ns may be NULL or "". */
+/* Appends the API path of an object, or of the collection if `name` is NULL. `ns` may be NULL or "". */
 void type_path(const struct api_type *t, const char *ns, const char *name, struct buf *out);
 
 #endif

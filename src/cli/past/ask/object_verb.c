@@ -1,4 +1,4 @@
-/* The command line of verbs that ask about one object at one moment. */
+/* Parses the command line of the subcommands that query one object at one point in time. */
 #include "cli/past/ask/past_cli.h"
 
 int past_cli_object_verb(const char *verb, const char *about, past_object_fn *run, int argc,

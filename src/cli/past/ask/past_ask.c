@@ -1,4 +1,5 @@
-/* What all verbs share: the cluster, requests and documents. */
+/* The code that all `logship past` subcommands share for connecting to the cluster, sending requests and printing JSON
+ * or YAML. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/printable.h"
@@ -54,7 +55,7 @@ int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *er
     int rc = catalog_load(&now, p->session, "", err);
     const struct api_type *type = rc ? NULL : catalog_called(&now, t->type);
     if (type) t->cluster_wide = !type->namespaced;
-    if (type || kind) /* the definition of a custom kind may be gone */
+    if (type || kind) /* A custom resource's CRD may have been deleted. */
         t->key = mem_strdup(type ? type->key : kind->key);
     else if (!rc)
         rc = error_set(err, E_INVALID,
@@ -97,7 +98,8 @@ int past_cli_moment_param(const struct past_cli *p, struct buf *target, const ch
     return 0;
 }
 
-/* How to get the right that the refusal names; NULL: that of an ordinary request. */
+/* Returns advice on how to grant the history permission that the rejection names, or NULL if an ordinary permission is
+ * missing. */
 static const char *missing_right(const struct session_answer *a)
 {
     struct mp status = mp_read_buf(&a->packed);

@@ -1,4 +1,5 @@
-/* What all verbs of `logship past` share: options, the cluster, requests, and how users name objects. */
+/* The code that all subcommands of `logship past` share: common options, the connection to the cluster, requests, and
+ * the parsing of object names. */
 #ifndef LOGSHIP_CLI_PAST_ASK_PAST_CLI_H
 #define LOGSHIP_CLI_PAST_ASK_PAST_CLI_H
 
@@ -6,18 +7,19 @@
 
 struct time_zone;
 
-/* What all verbs have: their common options, and after past_cli_open the cluster. */
+/* The state that every subcommand has: the common options and, after past_cli_open, the connection to the cluster. */
 struct past_cli {
-    const char *verb; /* "past changes" */
+    const char *verb; /* The command's name, such as "past changes". */
     struct access_options access;
     const char *ns, *output;
     bool all, utc;
 
     struct session *session;
-    struct time_zone *zone; /* the user's */
+    struct time_zone *zone; /* The user's time zone, or NULL for UTC. */
     int64_t now_ms;
     bool json, yaml, wide;
-    const char *resume; /* the `continue` with which a list begins, or NULL */
+    /* The `continue` token at which past_cli_list starts, or NULL to start at the beginning. */
+    const char *resume;
 };
 
 #define PAST_OPTIONS(p)                                                                            \
@@ -36,42 +38,51 @@ struct past_cli {
          .help = "show times in UTC, not in this machine's zone"},                                 \
         ACCESS_OPTIONS((p).access)
 
-/* Before the options are parsed: people type --dry-run=client and --dry-run=server, as for kubectl. */
+/* Rewrites --dry-run=client and --dry-run=server, which people know from kubectl, to --dry-run. Call it before parsing
+ * the options. */
 void past_cli_accept_dry_run(int argc, char **argv);
-/* 0, or E_*: the options do not fit, or the cluster cannot be found. */
+/* Opens the session with the cluster. Returns an error if the options are invalid or the cluster cannot be found. */
 int past_cli_open(struct past_cli *p, struct error *err);
 void past_cli_close(struct past_cli *p);
-/* For a question about this (NULL: anything): NULL with --all-namespaces, and for types without
- * namespaces. */
 struct past_target;
+/* Returns the namespace for a query about `t`, which may be NULL for all types. Returns NULL with --all-namespaces, and
+ * for cluster-scoped types. */
 const char *past_cli_namespace(const struct past_cli *p, const struct past_target *t);
 
-/* A request's path with its query. Parameters with the value NULL are left out. */
+/* Appends a query parameter to the request path in `target`. Does nothing if `value` is NULL. */
 void past_cli_param(struct buf *target, const char *name, const char *value);
+/* Appends a query parameter for a point in time that the user entered, converted to a revision or to UTC. Does nothing
+ * if `moment` is NULL. */
 int past_cli_moment_param(const struct past_cli *p, struct buf *target, const char *name,
                           const char *moment, struct error *err);
 
-/* GET below /logship/past or /logship/at. Any answer but 200 is an error that names cause and cure. */
+/* Sends a GET request, usually to a path under /logship/past or /logship/at. Any status other than 200 becomes an error
+ * that names the cause and the remedy. */
 int past_cli_ask(struct past_cli *p, const char *target, struct session_answer *out,
                  struct error *err);
-/* Prints the document if the user wants JSON or YAML; false: it is to be shown as text. */
+/* Prints the document and returns true if the user asked for JSON or YAML. Returns false if the caller must show it as
+ * text. */
 bool past_cli_print_document(const struct past_cli *p, struct str packed);
 
-/* One object, or all of a type, or everything: TYPE/NAME, TYPE NAME, TYPE, or nothing. */
+/* The objects that a command applies to: one object (TYPE/NAME or TYPE NAME), all objects of a type (TYPE), or
+ * everything (no argument). */
 struct past_target {
-    char *type, *name; /* as typed, or NULL */
-    char *key;         /* of the type, after past_cli_resolve: "deployments.apps" */
-    bool cluster_wide; /* the type has no namespaces */
+    char *type, *name; /* The type and name as the user typed them, or NULL if omitted. */
+    /* The full resource name, such as "deployments.apps". It is set by past_cli_resolve. */
+    char *key;
+    bool cluster_wide; /* Whether the type is cluster-scoped. */
 };
 int past_target_parse(char *const *words, int count, struct past_target *out, struct error *err);
 void past_target_free(struct past_target *t);
-/* Finds the type; custom ones in the cluster. E_INVALID: there is none. */
+/* Resolves the target's type, and queries the cluster if it is not built in. Returns E_INVALID if there is no such
+ * type. */
 int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *err);
-/* Parameters of a question: resource, name and namespace. */
+/* Appends the query parameters that identify the target: resource, name and namespace. */
 void past_cli_target_params(const struct past_cli *p, const struct past_target *t,
                             struct buf *target);
 
-/* A whole verb of the form `VERB TYPE/NAME [--as-of TIME]`; returns the exit status. as_of is NULL for now. */
+/* past_cli_object_verb runs a subcommand of the form `COMMAND TYPE/NAME [--as-of TIME]` and returns the exit status.
+ * This callback does the work. Its `as_of` is NULL for the current state. */
 typedef int past_object_fn(struct past_cli *p, struct past_target *t, const char *as_of,
                            struct error *err);
 int past_cli_object_verb(const char *verb, const char *about, past_object_fn *run, int argc,

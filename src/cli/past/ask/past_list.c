@@ -1,4 +1,3 @@
-/* Lists that come in several answers. */
 #include "cli/past/ask/past_list.h"
 
 #include "base/mem.h"
@@ -8,7 +7,7 @@
 
 enum { PART = 500 };
 
-/* What each answer counts for itself. */
+/* These counters cover only one page each, so they are summed over all pages. */
 static const char *const counted[] = {"hidden", "hiddenSecrets", "searched"};
 enum { COUNTED = COUNT_OF(counted) };
 

@@ -1,4 +1,4 @@
-/* How users name objects. Pure. */
+/* Parses the TYPE and NAME arguments with which users select objects. It does no I/O. */
 #include "base/mem.h"
 #include "cli/past/ask/past_cli.h"
 
@@ -9,7 +9,7 @@ int past_target_parse(char *const *words, int count, struct past_target *out, st
         return error_set(err, E_INVALID, "name one object, as TYPE/NAME or TYPE NAME");
     if (slash && (slash == words[0] || !slash[1] || strchr(slash + 1, '/')))
         return error_set(err, E_INVALID, "'%s' is no TYPE/NAME", words[0]);
-    for (int i = 0; i < count; i++) /* an unset variable of the shell */
+    for (int i = 0; i < count; i++) /* An empty argument may be an unset shell variable. */
         if (!*words[i]) return error_set(err, E_INVALID, "a TYPE or NAME is empty");
     *out = (struct past_target){0};
     if (slash) {

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* A newer master may have words that this program does not know. */
+/* The --audit words are parsed one by one, because a newer master may have some that this program does not know. */
 static unsigned words_of(struct mp master)
 {
     unsigned all = 0, one;
@@ -29,7 +29,8 @@ void past_cli_say_unrecorded(struct past_cli *p, unsigned words)
     struct mp masters = known ? mp_get(mp_read_buf(&answer.packed), "masters") : (struct mp){0};
     for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
         unsigned lacks = words & ~words_of(it.value);
-        if (!lacks || !mp_str(mp_get(it.value, "build")).n) continue; /* or was never heard */
+        /* A master without a version has never reported its status. */
+        if (!lacks || !mp_str(mp_get(it.value, "build")).n) continue;
         lacked |= lacks;
         if (names.len) buf_puts(&names, ", ");
         printable_put(mp_str(mp_get(it.value, "name")), &names);

@@ -1,12 +1,15 @@
-/* "Nobody did it" must not be read into an answer when masters do not record it. */
+/* Warnings that a result may be incomplete. Without them, a user could conclude that nobody performed an action when
+ * the masters just did not record it. */
 #ifndef LOGSHIP_CLI_PAST_ASK_UNRECORDED_H
 #define LOGSHIP_CLI_PAST_ASK_UNRECORDED_H
 
 #include "cli/past/ask/past_cli.h"
 
-/* Says on the standard error output which masters lack which of these words (proto/log/audit_words.h) now. */
+/* Prints a warning to stderr that names the masters whose current --audit option lacks any of these `words`
+ * (proto/log/audit_words.h). */
 void past_cli_say_unrecorded(struct past_cli *p, unsigned words);
-/* The same for what the answer has counted, and not named; `things`: "Records of objects". */
+/* Prints to stderr how many items the response omits because the user may not read them. `count` is the name of the
+ * field with that number, and `things` starts the message, such as "Records of objects". */
 void past_cli_say_hidden(struct mp answer, const char *count, const char *things);
 
 #endif

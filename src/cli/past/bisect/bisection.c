@@ -12,7 +12,8 @@
 #include <stdio.h>
 #include <time.h>
 
-enum { EXIT_SKIP = 125 }; /* as for git bisect run */
+/* As in `git bisect run`, this exit code means that the state cannot be judged. */
+enum { EXIT_SKIP = 125 };
 
 struct bisecting {
     const struct bisect_question *q;
@@ -20,9 +21,9 @@ struct bisecting {
     const struct api_type *type;
 };
 
-/* What a moment turned out to be. */
+/* The result of testing one point in time. */
 struct trial {
-    struct buf moment; /* with "holds" and "found" */
+    struct buf moment; /* The revision and time, with the fields "holds" and "found" added. */
     bool holds, skipped;
 };
 
@@ -47,9 +48,9 @@ static uint64_t revision_of(struct mp moment)
     return (uint64_t)mp_i64(mp_get(moment, "revision"), 0);
 }
 
-/* ---- one moment */
+/* ---- Testing one point in time */
 
-/* A master holds few earlier states at a time. */
+/* Retries on status 429, because a master keeps only a few earlier states in memory at a time. */
 static int ask_patiently(struct past_cli *p, const char *path, struct session_answer *out,
                          struct error *err)
 {
@@ -76,7 +77,7 @@ static int judge_objects(const struct bisecting *b, uint64_t revision, struct ve
         past_cli_param(&path, "limit", "500");
         past_cli_param(&path, "continue", *next ? next : NULL);
         int rc = ask_patiently(q->past, path.data, &answer, err);
-        if (rc) return answer.status == 404 ? 0 : rc; /* its definition came later */
+        if (rc) return answer.status == 404 ? 0 : rc; /* The type's CRD was created later. */
         struct mp list = mp_read_buf(&answer.packed);
         for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);)
             predicate_add(b->predicate, it.value, verdict);
@@ -122,9 +123,10 @@ static int try_moment(const struct bisecting *b, struct mp moment, struct trial 
     return rc;
 }
 
-/* ---- halving */
+/* ---- The binary search */
 
-/* `turn`: the first moment so far that is like the bad one. */
+/* Tests the middle of one interval. `turn` is the earliest point found so far that has the same result as the bad
+ * end. */
 static int halve(const struct bisecting *b, struct search *s, size_t stretch, struct trial *turn,
                  struct error *err)
 {

@@ -1,22 +1,25 @@
-/* Finds the revision at which a condition turned, between a good and a bad moment. */
+/* Finds the revision between a good and a bad point in time at which a condition changed its value. */
 #ifndef LOGSHIP_CLI_PAST_BISECT_BISECTION_H
 #define LOGSHIP_CLI_PAST_BISECT_BISECTION_H
 
 #include "cli/past/ask/past_cli.h"
 
-/* Either a command, or a condition (history/versions/predicate.h) about the target: one object, or those of a type that the
- * selector selects. */
+/* The test is either a command, or a condition (history/versions/predicate.h) on the target. The target is one object,
+ * or the objects of a type that match the selector. */
 struct bisect_question {
     struct past_cli *past;
     const char *good, *bad;
-    char *const *command; /* ended by NULL */
+    /* The command's NULL-terminated argv, or NULL if a condition is used. */
+    char *const *command;
     struct past_target target;
     const char *selector, *condition;
 };
 
-/* Appends a Bisection, as GET /logship/past/bisect has it. "turns" is empty if both moments are alike, and its last
- * item is what was looked for. Where the command could not judge the states before that one, the item has "after": the
- * last revision that it could judge. */
+/* Runs the bisection and appends a Bisection document, in the format of GET /logship/past/bisect. The last item of its
+ * "turns" is the revision that was sought. "turns" is empty if the condition has the same value at both ends.
+ *
+ * If the command could not judge the states just before that revision, the item has an "after" field with the last
+ * revision that it could judge. */
 int bisect_find(const struct bisect_question *q, struct buf *out, struct error *err);
 
 #endif

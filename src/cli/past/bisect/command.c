@@ -14,9 +14,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* ---- the kubeconfig */
+/* ---- The kubeconfig */
 
-/* kubectl would look for a relative path beside the kubeconfig. */
+/* Paths must be absolute, because kubectl resolves a relative path against the kubeconfig's directory. */
 static const char *absolute(struct arena *memory, const char *path)
 {
     mem_auto char *whole = path ? realpath(path, NULL) : NULL;
@@ -99,9 +99,10 @@ static int open_kubeconfig(const struct past_cli *p, int64_t revision, int *out,
     return rc;
 }
 
-/* ---- the command */
+/* ---- The command */
 
-/* This program's own environment still leads to the present. The caller frees the array. */
+/* Returns a copy of the environment in which the variables in `own` are overridden. This program's own environment must
+ * keep pointing to the live cluster. The caller frees the array. */
 static char **environment_with(char *const *own, size_t count)
 {
     size_t n = 0, kept = count;
@@ -155,7 +156,7 @@ int bisect_run_command(struct past_cli *p, char *const *argv, struct mp moment, 
                   *config = mem_printf("KUBECONFIG=/proc/%d/fd/%d", (int)getpid(), fd),
                   *number = mem_printf("PAST_REVISION=%" PRId64, revision),
                   *time = mem_printf("PAST_TIME=%s", when);
-    /* kubectl would keep the API's description for each moment. */
+    /* The cache is disabled, because kubectl would otherwise store the discovery documents for every point in time. */
     char *const own[] = {config, number, time, "KUBECACHEDIR=/dev/null/none"};
     mem_auto char **env = environment_with(own, COUNT_OF(own));
     rc = spawn_and_wait(argv, env, exit_code, err);

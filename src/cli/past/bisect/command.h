@@ -1,13 +1,14 @@
-/* Runs a user's command on the cluster as it was, as `git bisect run` does on an earlier commit.
+/* Runs a user's command against an earlier state of the cluster, as `git bisect run` does with an earlier commit.
  *
- * The command finds a kubeconfig in $KUBECONFIG that leads to that state, with the user's credentials; it is in memory
- * only. $PAST_REVISION and $PAST_TIME name the moment. What it prints goes to the standard error output. */
+ * $KUBECONFIG names a kubeconfig that points to that state and has the user's credentials. It exists only in memory.
+ * $PAST_REVISION and $PAST_TIME identify the point in time. The command's output goes to stderr. */
 #ifndef LOGSHIP_CLI_PAST_BISECT_COMMAND_H
 #define LOGSHIP_CLI_PAST_BISECT_COMMAND_H
 
 #include "cli/past/ask/past_cli.h"
 
-/* moment: with the keys "revision" and "time". An error: it could not be run, or a signal ended it. */
+/* Runs the command at `moment`, a map with the keys "revision" and "time", and stores its exit code. Returns an error
+ * if the command could not be started or was killed by a signal. */
 int bisect_run_command(struct past_cli *p, char *const *argv, struct mp moment, int *exit_code,
                        struct error *err);
 

@@ -1,4 +1,5 @@
-/* Which stretch of revisions a bisection tries next, where some states cannot be judged. Pure. */
+/* Chooses the interval of revisions that a bisection tries next, allowing for states that cannot be judged and are
+ * skipped. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_BISECT_SEARCH_H
 #define LOGSHIP_CLI_PAST_BISECT_SEARCH_H
 
@@ -9,20 +10,22 @@
 enum { SEARCH_SKIPS_MAX = 32 };
 enum search_result { SEARCH_GOOD, SEARCH_BAD, SEARCH_SKIP };
 
-/* The last good revision, the skipped ones behind it, and the first bad one. */
+/* The state of the search. `marks` holds the last good revision, the skipped revisions after it, and the first bad
+ * revision, in that order. */
 struct search {
     struct {
         uint64_t revision;
-        bool adjoins; /* no revision lies between it and the next one */
+        bool adjoins; /* No revision is left to try between this mark and the next. */
     } marks[SEARCH_SKIPS_MAX + 2];
     size_t count;
 };
 
 struct search search_begin(uint64_t good, uint64_t bad);
-/* The widest stretch between two marks, by the index of the first. False: there is nothing more to try, or too many
- * were skipped. */
+/* Finds the widest interval between two adjacent marks, and stores the index of its first mark in *stretch. Returns
+ * false if nothing is left to try, or if too many revisions were skipped. */
 bool search_next(const struct search *s, size_t *stretch);
-/* What a revision within the stretch turned out to be. Revision 0: there is none in it. */
+/* Records the result for a revision inside the interval `stretch`. A revision of 0 means that the interval contains
+ * none. */
 void search_tell(struct search *s, size_t stretch, uint64_t revision, enum search_result result);
 
 #endif

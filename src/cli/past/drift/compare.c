@@ -8,10 +8,10 @@
 struct comparing {
     const struct drift_question *q;
     struct record_list fields;
-    bool unnamed; /* looks for what the manifest does not name */
+    bool unnamed; /* This pass looks for fields that the manifest does not mention. */
 };
 
-/* Do both paths lead to the same field, or one to a part of the other? */
+/* Returns whether both paths name the same field, or one names a part of the other. */
 static bool overlap(struct str a, struct str b)
 {
     struct str shorter = a.n < b.n ? a : b, longer = a.n < b.n ? b : a;
@@ -19,7 +19,7 @@ static bool overlap(struct str a, struct str b)
     return shorter.n == longer.n || longer.p[shorter.n] == '.' || longer.p[shorter.n] == '[';
 }
 
-/* The newest change of the field, or MP_END. */
+/* Returns the newest change of the field, or MP_END if there is none. */
 static struct mp find_change(struct mp changes, struct str path)
 {
     for (struct mp_iter it = mp_items(changes); mp_iter_next(&it);)
@@ -34,7 +34,7 @@ static void take(void *ctx, const struct difference *d)
     struct mp change = find_change(c->q->changes, d->path);
     if (field_is_noise(d)) return;
     if (c->unnamed) {
-        /* Defaults and what controllers add are no drift. */
+        /* Defaults and fields added by controllers are not drift. */
         struct str who = mp_str(mp_get(change, "who"));
         bool added = !mp_is(mp_get(change, "change"), "Created") && who.n && !who_is_cluster(who);
         if (d->before.type != MP_END || !added) return;
@@ -46,7 +46,8 @@ static void take(void *ctx, const struct difference *d)
                            FIELD_COPY("revision", change)));
 }
 
-/* Secrets may say in plain text (stringData) what the cluster keeps in base64. */
+/* Writes the manifest as the cluster would store it: a Secret's plain-text stringData is merged into its base64
+ * data. */
 static void put_as_kept(struct mp file, struct buf *out)
 {
     struct mp plain = mp_get(file, "stringData"), coded = mp_get(file, "data");

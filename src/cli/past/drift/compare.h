@@ -1,4 +1,4 @@
-/* Where an object differs from its manifest, and who changed it there. Pure. */
+/* Finds the fields in which an object differs from its manifest, and who changed them. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_DRIFT_COMPARE_H
 #define LOGSHIP_CLI_PAST_DRIFT_COMPARE_H
 
@@ -7,16 +7,17 @@
 struct type;
 
 struct drift_question {
-    const struct type *type; /* or NULL */
-    struct mp file;          /* the manifest */
-    struct mp applied;       /* what applying it would make of the live object */
+    const struct type *type; /* The object's schema, or NULL if it is unknown. */
+    struct mp file;          /* The manifest from the user's file. */
+    /* The object that applying the manifest to the live object would produce. */
+    struct mp applied;
     struct mp live;
-    struct mp changes; /* of the object, the newest first */
+    struct mp changes; /* The object's changes, newest first. */
 };
 
-/* Appends a list of fields with the keys path, old (the manifest's value), new (the live one), who, time
- * and revision. What the manifest does not name counts if a person added it after the creation. Returns
- * the number. */
+/* Appends a list of the differing fields and returns their number. Each has the keys path, old (the manifest's value),
+ * new (the live value), who, time and revision. A field that the manifest does not mention counts only if a person
+ * added it after the object was created. */
 uint32_t drift_compare(const struct drift_question *q, struct buf *out);
 
 #endif

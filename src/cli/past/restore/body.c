@@ -4,10 +4,11 @@
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
 
-/* ---- fields that belong to one object of a name, not to the next */
+/* ---- Fields that a recreated object does not inherit */
 
 struct given_field {
-    const char *key, *path; /* of the type; "": every type */
+    /* `key` is the resource that has the field, or "" for all resources. */
+    const char *key, *path;
 };
 
 static const struct given_field given[] = {
@@ -21,10 +22,12 @@ static const struct given_field given[] = {
     {.key = "", .path = "metadata.managedFields"},
     {.key = "pods", .path = "spec.nodeName"},
     {.key = "persistentvolumeclaims", .path = "spec.volumeName"},
-    {.key = "serviceaccounts", .path = "secrets"}, /* their tokens, which are made anew */
+    /* These are token Secrets, which the cluster recreates. */
+    {.key = "serviceaccounts", .path = "secrets"},
 };
 
-/* What a live object keeps, although the past one had another value: it cannot be changed. */
+/* The fields that keep their live values even if the earlier version had others, because a restore cannot change
+ * them. */
 static const struct given_field kept[] = {
     {.key = "", .path = "metadata.uid"},
     {.key = "", .path = "metadata.resourceVersion"},
@@ -44,7 +47,7 @@ static const struct given_field kept[] = {
     {.key = "jobs.batch", .path = "spec.template.metadata.labels"},
 };
 
-/* Labels and annotations by which the cluster ties an object to another one. */
+/* The labels and annotations with which the cluster ties an object to another one. */
 static const char *const ties[] = {
     "controller-uid",
     "batch.kubernetes.io/controller-uid",
@@ -61,7 +64,7 @@ static bool is_tie(struct str key)
     return false;
 }
 
-/* Replaces the document in `out` by itself with the field set; value.p NULL removes it. */
+/* Sets the field at `path` in the document in `out`. A value with p == NULL removes the field. */
 static void set_field(struct buf *out, const char *path, struct str value)
 {
     buf_auto struct buf before = *out;
@@ -69,14 +72,15 @@ static void set_field(struct buf *out, const char *path, struct str value)
     edit_put(out, mp_read_buf(&before), path, value);
 }
 
-/* The pairs of the map that are ties, or the others. */
+/* Adds the map's pairs whose keys are in the `ties` table, or all the other pairs if the `ties` argument is false. */
 static void list_ties(struct mp map, bool ties, struct record_list *out)
 {
     for (struct mp_iter it = mp_items(map); it.map && mp_iter_next(&it);)
         if (is_tie(it.key) == ties) record_list_add_pair(out, it.key, FIELD_VALUE(NULL, it.value));
 }
 
-/* Puts the ties of the live object, if any, in the place of the old ones. */
+/* In the label or annotation map at `path`, replaces the old keys from the `ties` table with those of the live object,
+ * if any. */
 static void keep_ties(struct buf *out, struct mp live, const char *path)
 {
     buf_auto struct buf map = BUF_INIT;
@@ -102,8 +106,8 @@ static void set_owners(struct buf *out, owner_uid_fn *owner, void *ctx)
               list.count ? record_list_end(&list).raw : (struct str){0});
 }
 
-/* Status is what the cluster says of an object. For custom types without a subresource it may be
- * data, and the master drops it where it is not. */
+/* Returns whether the type's status is written by the cluster. In a custom resource without a status subresource, the
+ * status may be user data. It is therefore sent, and the master drops it if the subresource exists. */
 static bool has_own_status(const struct api_type *t)
 {
     return !strchr(t->group, '.') || str_ends(str_of(t->group), ".k8s.io");
@@ -130,7 +134,7 @@ void restore_new_body(const struct api_type *t, struct mp past, owner_uid_fn *ow
     if (has_own_status(t)) set_field(out, "status", (struct str){0});
     untie(t, out);
     set_owners(out, owner, ctx);
-    /* The token of a service account names its uid: the cluster makes a new one. */
+    /* A service account token contains the account's UID, so the cluster must issue a new token. */
     if (mp_is(mp_get(past, "type"), "kubernetes.io/service-account-token"))
         set_field(out, "data", (struct str){0});
 }

@@ -1,22 +1,23 @@
-/* From an object as it was to the body of the request that brings it back: without what the cluster
- * gives each object anew. Pure. */
+/* Converts an earlier version of an object into the body of the request that restores it, by removing the fields that
+ * the cluster assigns to each object. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_RESTORE_BODY_H
 #define LOGSHIP_CLI_PAST_RESTORE_BODY_H
 
 #include "cli/past/ask/catalog.h"
 
-/* Of the live objects with these uids, and of restored ones: what an owner's old uid is now. NULL:
- * there is no such object any more. */
+/* A callback that maps an owner's old UID to its current one, whether the owner still exists or has been restored. It
+ * returns NULL if the owner no longer exists. */
 typedef const char *owner_uid_fn(void *ctx, struct str old_uid);
 
-/* Puts the body for POST into `out`, which is empty. References to owners that are gone are left out,
- * because the cluster would delete the object for their sake. */
+/* Writes the body for a POST into `out`, which must be empty. References to deleted owners are omitted, because the
+ * garbage collector would otherwise delete the object. */
 void restore_new_body(const struct api_type *t, struct mp past, owner_uid_fn *owner, void *ctx,
                       struct buf *out);
-/* The same for PUT, over the live object: what the cluster gave that one stays. */
+/* Writes the body for a PUT over the live object into `out`, which must be empty. The fields that the cluster assigned
+ * to the live object are preserved. */
 void restore_changed_body(const struct api_type *t, struct mp past, struct mp live,
                           struct buf *out);
-/* Appends the manifest for 'kubectl apply'. live: MP_END if there is no such object now. */
+/* Appends a manifest for `kubectl apply`. `live` has the type MP_END if the object does not currently exist. */
 void restore_manifest(const struct api_type *t, struct mp past, struct mp live, owner_uid_fn *owner,
                       void *ctx, struct buf *out);
 

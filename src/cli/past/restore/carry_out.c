@@ -62,14 +62,14 @@ static void object_path(const struct restore_item *i, bool named, struct buf *ou
     type_path(i->type, ns, named ? name : NULL, out);
 }
 
-/* ---- what a new object may not get back */
+/* ---- Addresses and volumes that may no longer be available */
 
 static bool says(const struct session_answer *a, const char *text)
 {
     return a->text.len && strstr(a->text.data, text);
 }
 
-/* Another Service has the address or port by now. */
+/* Removes the cluster IPs and node ports from a Service's body, for when another Service has taken one of them. */
 static void release_addresses(struct buf *body)
 {
     buf_auto struct buf before = *body;
@@ -85,7 +85,8 @@ static void release_addresses(struct buf *body)
                               FIELD_REMOVED("healthCheckNodePort"), FIELD_LIST("ports", &ports))));
 }
 
-/* A claim gets its volume back, with the data, if that was kept and nobody else has it. */
+/* Binds a restored PersistentVolumeClaim to its old volume and data, if the volume was retained and no other claim has
+ * it. Returns a note for the user, or NULL. */
 static const char *claim_volume(struct restore_run *r, const struct restore_item *i,
                                 struct buf *body)
 {
@@ -114,7 +115,7 @@ static const char *claim_volume(struct restore_run *r, const struct restore_item
     return "with its volume and data";
 }
 
-/* ---- requests */
+/* ---- Requests */
 
 static int refused(struct restore_run *r, const struct session_answer *a, struct error *err)
 {
@@ -131,7 +132,8 @@ static int change(struct restore_run *r, struct restore_item *i, struct session_
     return rc || answer->status == 200 ? rc : refused(r, answer, err);
 }
 
-/* A controller was faster, as with the account "default" of a new namespace. */
+/* Updates the object after its creation failed because a controller created it first, as happens with the "default"
+ * ServiceAccount of a new namespace. */
 static int change_after_all(struct restore_run *r, struct restore_item *i,
                             struct session_answer *answer, struct error *err)
 {

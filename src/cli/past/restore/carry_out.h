@@ -1,4 +1,4 @@
-/* Carries out one step of a restore. */
+/* Sends the API requests that perform the individual steps of a restore. */
 #ifndef LOGSHIP_CLI_PAST_RESTORE_CARRY_OUT_H
 #define LOGSHIP_CLI_PAST_RESTORE_CARRY_OUT_H
 
@@ -6,23 +6,26 @@
 
 struct restore_run {
     struct restore_from *from;
-    struct map uids; /* old uid of an owner -> struct new_uid */
+    /* Maps the old UID of each restored object to a struct new_uid, for updating owner references. */
+    struct map uids;
     struct arena *memory;
-    bool made_types; /* a definition was created: its type may be served a little later */
-    bool
-        keeps_existing; /* an object that somebody has created meanwhile is not changed: E_EXISTS */
+    /* A CRD was created during this run, and its type may not be served immediately. */
+    bool made_types;
+    /* If this is set, an object that someone else has created in the meantime is left unchanged, and the step returns
+     * E_EXISTS. */
+    bool keeps_existing;
 };
 
-/* The body of the request, into an empty buffer: also for --dry-run. */
+/* Writes the request body for the item into `out`, which must be empty. --dry-run uses it too. */
 void restore_body(struct restore_run *r, const struct restore_item *i, struct buf *out);
-/* Appends the object as a manifest for 'kubectl apply'. */
+/* Appends the object as a manifest for `kubectl apply`. */
 void restore_item_manifest(struct restore_run *r, const struct restore_item *i, struct buf *out);
-/* Creates or changes the object. *note: what differs from before, or NULL. */
+/* Creates or updates the object. Sets *note to a remark on how the result compares with the original, or to NULL. */
 int restore_carry_out(struct restore_run *r, struct restore_item *i, const char **note,
                       struct error *err);
-/* Deletes an object that was added, unless another one has its name by now. */
+/* Deletes an object that was added later, unless a different object has taken its name since. */
 int restore_remove(struct restore_run *r, const struct restore_item *i, struct error *err);
-/* One request with this document as JSON. 0: there is an answer, of whatever status. */
+/* Sends one request with `body` encoded as JSON. Returns 0 if there is a response, whatever its HTTP status. */
 int restore_send(struct restore_run *r, const char *method, const char *path, struct mp body,
                  const char *type, struct session_answer *out, struct error *err);
 void restore_run_free(struct restore_run *r);

@@ -12,12 +12,12 @@
 #include <stdio.h>
 #include <time.h>
 
-/* ---- the moment */
+/* ---- The restore point */
 
 static int find_deletion(struct past_cli *p, const struct past_target *t, struct buf *out,
                          struct error *err)
 {
-    enum { MOST = 5000 }; /* changes since then */
+    enum { MOST = 5000 }; /* The number of recent changes that are searched for the deletion. */
     buf_auto struct buf target = BUF_INIT, list = BUF_INIT;
     buf_puts(&target, "/logship/past/changes?order=newest");
     past_cli_target_params(p, t, &target);
@@ -62,7 +62,7 @@ void restore_from_close(struct restore_from *f)
     buf_free(&f->denied);
 }
 
-/* ---- objects */
+/* ---- Objects */
 
 int restore_fetch(struct past_cli *past, const char *prefix, const struct api_type *t,
                   const char *ns, const char *name, struct session_answer *out, struct error *err)
@@ -87,7 +87,7 @@ static int add_object(struct restore_from *f, const struct api_type *t, const ch
     return 0;
 }
 
-/* Some objects are served in two groups, such as events: the first one counts. */
+/* Adds the object unless its UID is already in the plan. Some objects, such as Events, are served in two API groups. */
 static void add_once(struct restore_from *f, const struct api_type *t, struct mp past,
                      struct mp live, struct restore_plan *plan)
 {
@@ -98,7 +98,7 @@ static void add_once(struct restore_from *f, const struct api_type *t, struct mp
     map_put(&f->uids, uid.p, uid.n, f);
 }
 
-/* A definition that is gone by now must come back before its objects. */
+/* Adds the type's CRD if it has been deleted, because it must be restored before its objects. */
 static int add_definition(struct restore_from *f, const struct api_type *t,
                           struct restore_plan *plan, struct error *err)
 {
@@ -108,7 +108,7 @@ static int add_definition(struct restore_from *f, const struct api_type *t,
     return definitions ? add_object(f, definitions, NULL, t->key, plan, err) : 0;
 }
 
-/* What the namespace has now, and did not have then. */
+/* Adds the objects that the namespace has now but did not have at the restore point. */
 static void add_added(struct restore_from *f, const struct api_type *t, const struct listing *then,
                       const struct listing *now, struct restore_plan *plan)
 {
@@ -141,7 +141,7 @@ static int add_type(struct restore_from *f, const struct api_type *t, const char
     return rc;
 }
 
-/* Only the first version of each group: the others have the same objects. */
+/* Only the first version of each resource is restored, because the other versions serve the same objects. */
 static bool is_first_version(const struct catalog *c, size_t i)
 {
     for (size_t k = 0; k < i; k++)
@@ -149,8 +149,8 @@ static bool is_first_version(const struct catalog *c, size_t i)
     return true;
 }
 
-/* The rest of a namespace comes back without a type that the user may not read. Nobody misses what only
- * controllers write. */
+/* Records a type that the user may not read, so that the rest of the namespace can still be restored. Types that only
+ * controllers write are skipped silently, because nothing is lost without them. */
 static int go_on_without(struct restore_from *f, const struct api_type *t)
 {
     static const char *const made[] = {"endpoints", "endpointslices", "controllerrevisions",
@@ -164,12 +164,13 @@ static int go_on_without(struct restore_from *f, const struct api_type *t)
 static bool is_wanted(const struct catalog *c, size_t i)
 {
     const struct api_type *t = &c->types[i];
-    /* What "extensions" has is in newer groups, too. */
+    /* The resources in the "extensions" group are also served in newer groups. */
     bool unwanted = strcmp(t->resource, "events") == 0 || strcmp(t->group, "extensions") == 0;
     return t->namespaced && t->listed && t->created && !unwanted && is_first_version(c, i);
 }
 
-/* Types that did not exist then. Who may not read them misses nothing that was there. */
+/* Adds the objects of types that did not exist at the restore point. Permission errors are ignored, because these types
+ * have nothing to restore. */
 static int add_new_types(struct restore_from *f, const char *ns, struct restore_plan *plan,
                          struct error *err)
 {

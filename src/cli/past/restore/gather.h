@@ -1,4 +1,4 @@
-/* What a restore is about: the objects as they were and as they are now. */
+/* Fetches the objects that a restore covers, both as they were at the restore point and as they are now. */
 #ifndef LOGSHIP_CLI_PAST_RESTORE_GATHER_H
 #define LOGSHIP_CLI_PAST_RESTORE_GATHER_H
 
@@ -8,23 +8,25 @@
 
 struct restore_from {
     struct past_cli *past;
-    char *prefix; /* "/logship/at/MOMENT" */
+    char *prefix; /* The path prefix of the earlier state, "/logship/at/MOMENT". */
     struct catalog then, now;
-    struct map uids;   /* of the objects in the plan */
-    struct buf denied; /* "secrets, jobs.batch": types that the user may not read */
+    struct map uids; /* The set of UIDs of the objects in the plan. */
+    /* The types that the user may not read, as text such as "secrets, jobs.batch". */
+    struct buf denied;
 };
 
-/* as_of NULL: just before the object was deleted. E_INVALID: it was not. */
+/* Determines the restore point, and loads the resource types of that time and of now. If `as_of` is NULL, the restore
+ * point is just before the object was deleted, and E_INVALID is returned if it never was. */
 int restore_from_open(struct restore_from *f, struct past_cli *past, const struct past_target *t,
                       const char *as_of, struct error *err);
 void restore_from_close(struct restore_from *f);
-/* While the object is still being deleted, it cannot be created again: waits for the end of that. */
+/* Waits until a pending deletion of the object has finished, because the object cannot be recreated before that. */
 int restore_wait(struct restore_from *f, const struct past_target *t, struct error *err);
-/* Adds the object to the plan; of a namespace, all that was in it. */
+/* Adds the object to the plan. For a namespace, also adds everything that was in it. */
 int restore_gather(struct restore_from *f, const struct past_target *t, struct restore_plan *plan,
                    struct error *err);
 
-/* GET of an object: E_NOTFOUND if there is none. */
+/* Fetches one object with GET. Returns E_NOTFOUND if it does not exist. */
 int restore_fetch(struct past_cli *past, const char *prefix, const struct api_type *t,
                   const char *ns, const char *name, struct session_answer *out, struct error *err);
 

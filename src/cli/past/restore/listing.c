@@ -7,7 +7,7 @@ struct listed_object {
     struct mp value;
 };
 
-/* Lists leave out what their elements are. */
+/* Writes the item with its apiVersion and kind, which the items of a list omit. */
 static void put_whole(const struct api_type *t, struct mp item, struct buf *out)
 {
     record_write(out, RECORD(FIELD_TEXT("apiVersion", t->api_version), FIELD_TEXT("kind", t->kind),

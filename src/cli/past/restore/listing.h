@@ -1,4 +1,4 @@
-/* All objects of a type in a namespace, by name. */
+/* Fetches all objects of one type in a namespace, and indexes them by name. */
 #ifndef LOGSHIP_CLI_PAST_RESTORE_LISTING_H
 #define LOGSHIP_CLI_PAST_RESTORE_LISTING_H
 
@@ -11,11 +11,12 @@ struct listing {
     struct arena *memory;
 };
 
-/* prefix: "" for now, or "/logship/at/MOMENT". */
+/* Fetches all pages of the list. `prefix` is "" for the current state, or "/logship/at/MOMENT" for an earlier one. */
 int listing_fetch(struct listing *l, struct past_cli *past, const char *prefix,
                   const struct api_type *t, const char *ns, struct error *err);
-struct mp listing_get(const struct listing *l, struct str name); /* MP_END: there is none */
-/* for (size_t i = 0; listing_next(&l, &i, &object);) ..., in any order. */
+/* Returns MP_END if there is no object with this name. */
+struct mp listing_get(const struct listing *l, struct str name);
+/* Iterates over the objects in no particular order, as in `for (size_t i = 0; listing_next(&l, &i, &object);)`. */
 bool listing_next(const struct listing *l, size_t *i, struct mp *out);
 void listing_free(struct listing *l);
 

@@ -1,4 +1,3 @@
-/* Just before an object was deleted. */
 #include "cli/past/restore/moment.h"
 
 static bool begins_deletion(struct mp change)

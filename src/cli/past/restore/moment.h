@@ -1,12 +1,15 @@
-/* Just before an object was deleted. Pure. */
+/* Finds the point at which an object's deletion started, so that the state just before it can be restored. This module
+ * does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_RESTORE_MOMENT_H
 #define LOGSHIP_CLI_PAST_RESTORE_MOMENT_H
 
 #include "proto/codec/mp.h"
 
-/* changes: of one name, the newest first (GET /logship/past/changes). Returns the change that began the
- * last deletion, or MP_END if there was none. Deletion of a namespace, and of what has finalizers or a
- * grace period, begins long before its end. */
+/* Returns the change that started the most recent deletion, or MP_END if there was none. `changes` lists the changes
+ * for one object name, newest first (GET /logship/past/changes).
+ *
+ * The start matters because deleting a namespace, or an object with finalizers or a grace period, can take a long
+ * time. */
 struct mp find_last_deletion(struct mp changes);
 
 #endif

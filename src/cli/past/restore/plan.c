@@ -8,7 +8,8 @@
 #include "proto/record/record.h"
 #include "proto/schema/schema.h"
 
-/* The order of the steps. Custom objects come after what is named here: their operator should run. */
+/* The order in which types are restored. Custom resources come after all of these, so that their operator is already
+ * running. */
 static const char *const order[] = {
     "namespaces",
     "customresourcedefinitions.apiextensions.k8s.io",
@@ -74,7 +75,7 @@ static const char *text(struct restore_plan *p, const char *format, struct str a
     return arena_text(p->memory, str_of(s));
 }
 
-/* "made anew by ReplicaSet web-1" */
+/* Returns a reason such as "ReplicaSet web-1 makes it", or NULL if the object has no controller. */
 static const char *controller_of(struct restore_plan *p, struct mp object)
 {
     struct mp owners = mp_path(object, "metadata.ownerReferences");
@@ -104,7 +105,8 @@ static bool has_ended(const struct restore_item *i)
     return false;
 }
 
-/* The token that each service account gets by itself: "default-token-x7k2p". */
+/* Returns whether this is the token Secret that each service account gets automatically, such as
+ * "default-token-x7k2p". */
 static bool is_own_token(struct mp secret)
 {
     struct mp notes = mp_path(secret, "metadata.annotations");
@@ -115,7 +117,7 @@ static bool is_own_token(struct mp secret)
            str_starts((struct str){name.p + account.n, name.n - account.n}, "-token-");
 }
 
-/* Who makes such an object without a user's doing; NULL: nobody. */
+/* Returns a phrase that says what creates this object automatically, or NULL if nothing does. */
 static const char *maker_of(struct restore_plan *p, const struct map *services,
                             const struct restore_item *i)
 {
@@ -131,7 +133,7 @@ static const char *maker_of(struct restore_plan *p, const struct map *services,
     return NULL;
 }
 
-/* NULL: it is to be restored. */
+/* Returns the reason for skipping the object, or NULL if it should be restored. */
 static const char *reason_to_leave(struct restore_plan *p, const struct map *services,
                                    const struct restore_item *i)
 {
@@ -156,7 +158,7 @@ bool restore_differs(const struct restore_item *i)
     return fields > 0;
 }
 
-/* False: nobody added it, or it is on its way out. */
+/* Returns false if the cluster created the object automatically, or if it is already being deleted. */
 static bool was_added(struct restore_plan *p, const struct map *services, struct restore_item *i)
 {
     bool by_cluster =
@@ -189,7 +191,8 @@ static int compare(const void *a, const void *b)
 
 void restore_plan_make(struct restore_plan *p)
 {
-    struct map services = {0}; /* with a selector: their endpoints are made for them */
+    /* The Services that have a selector, whose Endpoints are created automatically. */
+    struct map services = {0};
     for (size_t i = 0; i < p->count; i++) {
         struct str name = mp_str(mp_path(p->items[i].past, "metadata.name"));
         if (strcmp(p->items[i].type->key, "services") == 0 &&
@@ -217,7 +220,7 @@ void restore_plan_free(struct restore_plan *p)
     *p = (struct restore_plan){0};
 }
 
-/* ---- fields */
+/* ---- Fields */
 
 struct field_visitor {
     void (*fn)(void *ctx, struct mp field);

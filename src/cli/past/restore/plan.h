@@ -1,5 +1,5 @@
-/* The plan of a restore: what to create, what to change, what to leave to the cluster's controllers,
- * and in which order. Pure. */
+/* Plans a restore: which objects to create, which to update, which to leave to the cluster's controllers, and in which
+ * order. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_RESTORE_PLAN_H
 #define LOGSHIP_CLI_PAST_RESTORE_PLAN_H
 
@@ -8,15 +8,19 @@
 enum restore_action {
     RESTORE_CREATE,
     RESTORE_CHANGE,
-    RESTORE_SAME,  /* it is as it was */
-    RESTORE_LEAVE, /* others make it anew, or it must not come back; `reason` says which */
-    RESTORE_ADDED, /* it was not there then; `reason`, if any, says why it must not be removed */
+    RESTORE_SAME, /* The live object already matches its earlier version. */
+    /* The object is skipped, because something else recreates it or because it must not come back. `reason` says
+     * which. */
+    RESTORE_LEAVE,
+    /* The object did not exist at the restore point. If `reason` is set, it says why the object must not be deleted. */
+    RESTORE_ADDED,
 };
 
 struct restore_item {
     const struct api_type *type;
-    struct mp past; /* the object as it was; one that was added: as it is */
-    struct mp live; /* as it is now; MP_END: there is none */
+    /* The object at the restore point. For RESTORE_ADDED, this is the live object. */
+    struct mp past;
+    struct mp live; /* The object as it is now, or MP_END if it does not exist. */
     enum restore_action action;
     const char *reason;
 };
@@ -24,24 +28,26 @@ struct restore_item {
 struct restore_plan {
     struct restore_item *items;
     size_t count, cap;
-    struct arena *memory; /* of the documents and reasons */
+    struct arena *memory; /* The arena that holds the documents and reasons. */
 };
 
-/* Adds an object; copies the documents. */
+/* Adds an object to the plan, and copies both documents. */
 void restore_plan_add(struct restore_plan *p, const struct api_type *t, struct mp past,
                       struct mp live);
-/* Adds an object that was not there then. What the cluster makes by itself is dropped when the plan is made. */
+/* Adds an object that did not exist at the restore point. restore_plan_make drops it again if the cluster created it
+ * automatically. */
 void restore_plan_add_new(struct restore_plan *p, const struct api_type *t, struct mp live);
-/* Decides on each object and sorts them: namespaces and definitions first, then accounts and roles,
- * policies, configuration, volumes, Services, and last what runs. */
+/* Chooses the action for each object and sorts the items: namespaces and CRDs first, then service accounts and roles,
+ * policies, configuration, volumes, Services, and finally workloads. */
 void restore_plan_make(struct restore_plan *p);
-size_t restore_rank(const struct api_type *t); /* its place in that order */
-bool restore_differs(
-    const struct restore_item *i); /* from the live object, in what a user can change */
+/* Returns the type's position in the restore order. */
+size_t restore_rank(const struct api_type *t);
+/* Returns whether the earlier version differs from the live object in any field that a user can change. */
+bool restore_differs(const struct restore_item *i);
 void restore_plan_free(struct restore_plan *p);
 
-/* Calls fn for each field that the step changes, with the keys "path", "old" and "new" (a document as in
- * GET /logship/past/changes). */
+/* Calls `fn` for each field that differs between the live object and `body`. Each field is a map with the keys "path",
+ * "old" and "new", as in GET /logship/past/changes. */
 void restore_fields(const struct restore_item *item, struct mp body,
                     void (*fn)(void *ctx, struct mp field), void *ctx);
 

@@ -71,7 +71,7 @@ static void put_start(struct grid *g, struct mp item, const struct changes_style
     grid_cell(g, GRID_PLAIN, buf_str(&object));
 }
 
-/* The event itself: "created", "deleted". */
+/* Adds a row for the change as a whole, such as "(created)" or "(deleted)". */
 static void put_event(struct grid *g, struct mp item, const struct changes_style *style)
 {
     struct str change = text_at(item, "change");
@@ -99,7 +99,7 @@ static void put_item(struct grid *g, struct mp item, const struct changes_style 
     bool whole =
         str_is(change, "Created") || str_is(change, "Deleted") || str_is(change, "Removed");
     if (whole || !fields.count || fields.type != MP_ARRAY) put_event(g, item, style);
-    if (whole && !style->wide) return; /* its fields are the whole object */
+    if (whole && !style->wide) return; /* The fields would list the entire object. */
     for (struct mp_iter it = mp_items(fields); mp_iter_next(&it);) {
         put_start(g, item, style);
         field_put(g, text_at(item, "resource"), it.value, style->wide);

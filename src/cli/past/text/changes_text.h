@@ -1,4 +1,5 @@
-/* Changes as rows: a row for each field, with time, user, old and new value. Pure. */
+/* Formats changes as a table with one row per field, showing the time, the user, and the old and new value. This module
+ * does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_TEXT_CHANGES_TEXT_H
 #define LOGSHIP_CLI_PAST_TEXT_CHANGES_TEXT_H
 
@@ -9,20 +10,22 @@ struct time_zone;
 
 struct changes_style {
     const struct time_zone *zone;
-    bool wide;       /* values in full length */
-    bool one_object; /* no columns for its name; recreated objects are told apart */
-    bool namespaces; /* a column for the namespace */
+    bool wide; /* Show values at full length. */
+    /* The table is about a single object name. It has no OBJECT column, and a separator row marks where the object was
+     * recreated. */
+    bool one_object;
+    bool namespaces; /* Show a NAMESPACE column. */
 };
 
 void changes_put_header(struct grid *g, const struct changes_style *style);
-/* items: the list of GET /logship/past/changes. */
+/* Adds the rows for `items`, which is the list from GET /logship/past/changes. */
 void changes_put(struct grid *g, struct mp items, const struct changes_style *style);
-/* The cells for a field's path, old and new value (keys "path", "old", "new"). resource: of its object.
- * Values of Secrets are "***", as in `kubectl diff`; JSON has them. */
+/* Adds three cells for a changed field, from its keys "path", "old" and "new". `resource` is the type of the field's
+ * object. Values of Secrets are shown as "***", as in `kubectl diff`, although the JSON output includes them. */
 void field_put(struct grid *g, struct str resource, struct mp field, bool wide);
-/* chain: the causes of GET /logship/past/why, a row for each. */
+/* Adds a row for each cause in `chain`, which comes from GET /logship/past/why. */
 void chain_put(struct grid *g, struct mp chain, const struct time_zone *zone);
-/* Appends "configmap/web-config"; kinds of groups as "deployment.apps/web". */
+/* Appends the object's resource and name, such as "configmaps/web-config" or "deployments.apps/web". */
 void put_object_name(struct mp object, struct buf *out);
 
 #endif

@@ -37,7 +37,7 @@ void grid_titles(struct grid *g, const char *const *titles, size_t count)
     grid_end_row(g);
 }
 
-/* Code points; wide characters count as one. */
+/* Returns the width in code points. A double-width character counts as one. */
 static size_t cell_width(const struct grid *g, const struct grid_cell *c)
 {
     size_t n = 0;

@@ -1,4 +1,4 @@
-/* Rows of aligned columns, as kubectl prints them. Pure. */
+/* Formats a table with aligned columns, as kubectl prints them. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_TEXT_GRID_H
 #define LOGSHIP_CLI_PAST_TEXT_GRID_H
 
@@ -8,7 +8,7 @@
 enum grid_style { GRID_PLAIN, GRID_DIM, GRID_BOLD, GRID_RED, GRID_GREEN, GRID_YELLOW };
 
 struct grid_cell {
-    uint32_t at, length; /* in `text` */
+    uint32_t at, length; /* The offset and length of the cell's content in the grid's `text`. */
     enum grid_style style;
     bool ends_row;
 };
@@ -19,15 +19,16 @@ struct grid {
     size_t count, cap;
 };
 
-/* Adds a cell to the current row. Control characters are written as escapes (\n, \x1b), so that
- * nothing that users store can control the terminal. */
+/* Adds a cell to the current row. Control characters are escaped (\n, \x1b), so that data stored by users cannot
+ * control the terminal. */
 void grid_cell(struct grid *g, enum grid_style style, struct str text);
 void grid_printf(struct grid *g, enum grid_style style, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 void grid_end_row(struct grid *g);
-/* Adds these titles to the current row, and ends it. */
+/* Adds these column titles to the current row, and ends the row. */
 void grid_titles(struct grid *g, const char *const *titles, size_t count);
-/* The last column of a row is not padded, so a row with a single cell may be of any length. */
+/* Appends the formatted table. The last cell of a row is not padded, so a row with a single cell may be of any
+ * length. */
 void grid_write(const struct grid *g, bool colours, struct buf *out);
 void grid_free(struct grid *g);
 

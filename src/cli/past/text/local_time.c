@@ -11,14 +11,14 @@
 #include <stdlib.h>
 #include <time.h>
 
-/* "CET-1CEST,M3.5.0,M10.5.0/3": a rule instead of a name. The reader of zones knows such rules at
- * the end of a zone's file, so this is one without anything else. */
+/* Loads a POSIX TZ rule such as "CET-1CEST,M3.5.0,M10.5.0/3". The time zone parser accepts such rules only at the end
+ * of a TZif file, so this builds a minimal file around the rule. */
 static bool zone_of_rule(const char *rule, struct time_zone **out)
 {
     enum { HEADER = 44, TYPE = 6 };
     char head[HEADER] = "TZif2";
-    head[39] = 1; /* types */
-    head[43] = 1; /* bytes of names */
+    head[39] = 1; /* The number of local time types. */
+    head[43] = 1; /* The number of bytes of zone abbreviations. */
     static const char type_and_name[TYPE + 1];
     buf_auto struct buf file = BUF_INIT;
     for (int i = 0; i < 2; i++) {
@@ -74,7 +74,7 @@ void put_local_text(const struct time_zone *zone, struct str time, struct buf *o
     put_local_time(zone, (us - (us % 1000000 + 1000000) % 1000000) / 1000000, out);
 }
 
-/* Times may stand in quotation marks, and before a comma. */
+/* A time may be enclosed in single quotes, and followed by a comma or colon. */
 void put_local_sentence(const struct time_zone *zone, struct str text, struct buf *out)
 {
     struct str word;
@@ -105,10 +105,10 @@ int put_moment(const struct time_zone *zone, int64_t now_ms, const char *text, s
         buf_printf(out, "%" PRIu64, m.revision);
         return 0;
     }
-    if (m.last_ms == m.first_ms)
-        time_format_ms(m.first_ms, time);
+    if (m.last_ms == m.first_ms) time_format_ms(m.first_ms, time);
+    /* A time without a fraction stands for the whole second. */
     else
-        time_format_s(m.first_ms / 1000, time); /* that whole second */
+        time_format_s(m.first_ms / 1000, time);
     buf_puts(out, time);
     return 0;
 }

@@ -1,4 +1,4 @@
-/* Times in the user's zone, and moments as the user types them. */
+/* Formats times in the user's time zone, and converts the points in time that the user enters. */
 #ifndef LOGSHIP_CLI_PAST_TEXT_LOCAL_TIME_H
 #define LOGSHIP_CLI_PAST_TEXT_LOCAL_TIME_H
 
@@ -8,26 +8,29 @@
 
 struct time_zone;
 
-/* The zone of this machine or of $TZ; NULL: UTC. The caller frees it. */
+/* Returns the time zone that $TZ names, or otherwise that of this machine. NULL means UTC. The caller frees the result
+ * with time_zone_free. */
 struct time_zone *local_zone(void);
-/* The zone that a value of TZ names; false: there is no such zone. Pure but for the database. */
+/* Loads the time zone for a value of $TZ. Returns false if there is no such zone. Its only I/O is reading the time zone
+ * database. */
 bool zone_of_variable(const char *value, struct time_zone **out);
 
-/* Appends "2026-12-20T04:12:00+01:00", which --as-of and the like accept again; "Z" for UTC. */
+/* Appends a time such as "2026-12-20T04:12:00+01:00", with the suffix "Z" for UTC. Options such as --as-of accept this
+ * format. */
 void put_local_time(const struct time_zone *zone, int64_t unix_s, struct buf *out);
-/* The same for an RFC 3339 time of the server; another text is appended as it is. */
+/* Appends an RFC 3339 time from the server in the format of put_local_time. Any other text is appended unchanged. */
 void put_local_text(const struct time_zone *zone, struct str time, struct buf *out);
 
-/* The same for each time in a sentence of the server. */
+/* Appends a sentence from the server, with each RFC 3339 time in it converted as by put_local_text. */
 void put_local_sentence(const struct time_zone *zone, struct str text, struct buf *out);
 
-/* Appends the moment (proto/scalar/moment.h) as masters everywhere understand it: a revision, or a
- * time in UTC. */
+/* Parses a point in time (proto/scalar/moment.h), and appends it in a form that does not depend on the master's time
+ * zone: a revision, or a time in UTC. */
 int put_moment(const struct time_zone *zone, int64_t now_ms, const char *text, struct buf *out,
                struct error *err);
 
-/* For verbs that read times without a zone as UTC: says so on the standard error output if the user's clock
- * would mean another time. moment: NULL is fine. */
+/* Prints a note to stderr if `moment` would mean a different time in the user's time zone than in UTC. It is for
+ * commands that interpret times without a zone as UTC. `moment` may be NULL. */
 void note_utc(const char *verb, const char *option, const char *moment);
 
 #endif

@@ -10,7 +10,8 @@
 #include <ctype.h>
 #include <inttypes.h>
 
-/* An occurrence that pages of the answer have cut into pieces. */
+/* One continuous occurrence of the text in a field. Pagination may have split it into several items, from `first` to
+ * `last`. */
 struct stretch {
     struct mp first, last;
     int64_t versions;
@@ -18,12 +19,12 @@ struct stretch {
 };
 
 struct found_object {
-    struct buf key; /* as a command names it: "configmaps/a -n shop" */
+    struct buf key; /* The object as a command line names it, such as "configmaps/a -n shop". */
     struct stretch *stretches;
     struct found_object *next;
 };
 
-/* For a shell. */
+/* Appends the word, quoted for a shell if necessary. */
 static void put_word(struct str word, struct buf *out)
 {
     buf_auto struct buf printable = BUF_INIT;
@@ -65,7 +66,7 @@ static void add_stretch(struct found_object *o, struct mp item)
     (*at)->versions += mp_i64(mp_get(item, "versions"), 0);
 }
 
-/* In the order in which they were first found. */
+/* Groups the items by object, in the order in which the objects first appear. */
 static struct found_object *gather_objects(struct mp items)
 {
     struct found_object *first = NULL, **tail = &first;

@@ -1,5 +1,5 @@
-/* The items of /logship/past/search as text: a row for each field and stretch of time, and the commands that erase
- * them. Pure. */
+/* Formats the results of /logship/past/search as text: one row for each field and period in which the text occurred,
+ * followed by the commands that erase it. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_TEXT_OCCURRENCES_TEXT_H
 #define LOGSHIP_CLI_PAST_TEXT_OCCURRENCES_TEXT_H
 
@@ -8,7 +8,7 @@
 
 struct time_zone;
 
-/* `program`: "kubectl" or "logship". */
+/* `program` is the name to use in the printed commands, "kubectl" or "logship". */
 void occurrences_put(struct mp items, const struct time_zone *zone, const char *program,
                      bool colours, struct buf *out);
 

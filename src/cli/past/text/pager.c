@@ -22,7 +22,8 @@ static FILE *pager_start(void)
     mem_auto char *less = pager ? NULL : exec_find("less");
     if (!pager) pager = less ? "less" : "";
     if (!*pager || strcmp(pager, "cat") == 0) return NULL;
-    setenv("LESS", "FRX", 0); /* ends by itself after one page, shows colours, leaves the text */
+    /* These flags make less exit if the text fits on one screen, show colors, and leave the text on the screen. */
+    setenv("LESS", "FRX", 0);
     setenv("LV", "-c", 0);
     return popen(pager, "w"); // NOLINT(cert-env33-c): the user's own command
 }
@@ -31,7 +32,8 @@ void output_show(struct str text)
 {
     fflush(stdout);
     FILE *pager = pager_start();
-    void (*before)(int) = pager ? signal(SIGINT, SIG_IGN) : NULL; /* Ctrl-C is for the pager */
+    /* The pager handles Ctrl-C. */
+    void (*before)(int) = pager ? signal(SIGINT, SIG_IGN) : NULL;
     size_t written = fwrite(text.p, 1, text.n, pager ? pager : stdout);
     if (!pager) {
         fflush(stdout);

@@ -1,12 +1,12 @@
-/* Long output, as git shows it: through $PAGER (default: less) if it goes to a terminal. */
+/* Shows long output as git does: through $PAGER (by default less) if stdout is a terminal. */
 #ifndef LOGSHIP_CLI_PAST_TEXT_PAGER_H
 #define LOGSHIP_CLI_PAST_TEXT_PAGER_H
 
 #include "base/str.h"
 
-/* On a terminal, unless NO_COLOR is set. */
+/* Returns whether to use colors, which is the case if stdout is a capable terminal and NO_COLOR is not set. */
 bool output_has_colours(void);
-/* Writes all of it to stdout, and returns when the user has left the pager. */
+/* Writes the text to the pager or to stdout. With a pager, it returns after the user has quit the pager. */
 void output_show(struct str text);
 
 #endif

@@ -100,7 +100,7 @@ static void put_others(struct symptom_page *p, struct mp symptom, const char *ke
     }
 }
 
-/* --- troubles --- */
+/* --- symptoms --- */
 
 static void put_pods(struct mp symptom, struct buf *out)
 {
@@ -136,13 +136,14 @@ static void put_symptom(struct symptom_page *p, struct mp symptom)
     if (text.len) put_line(p, GRID_PLAIN, &text);
 }
 
-/* The revision of its likely cause; 0: there is none. */
+/* Returns the revision of the symptom's likely cause, or 0 if it has none. */
 static int64_t cause_of(struct mp symptom)
 {
     return mp_i64(mp_get(mp_at(mp_get(symptom, "likely"), 0), "revision"), 0);
 }
 
-/* `rest` stands at the first trouble of the paragraph, `told` at its mark. */
+/* Adds the paragraph for one cause. `rest` is positioned at its first symptom, and `told` points to that symptom's flag
+ * in an array. Later symptoms with the same cause are included, and their flags are set. */
 static void put_paragraph(struct symptom_page *p, struct mp_iter rest, bool *told)
 {
     buf_auto struct buf text = BUF_INIT;

@@ -1,4 +1,4 @@
-/* The answers about incidents, for people to read. */
+/* Formats the symptoms and causes that `past what-broke` and `past outages` report as human-readable text. */
 #ifndef LOGSHIP_CLI_PAST_TEXT_SYMPTOMS_TEXT_H
 #define LOGSHIP_CLI_PAST_TEXT_SYMPTOMS_TEXT_H
 
@@ -7,12 +7,12 @@
 
 struct time_zone;
 
-/* A paragraph for each cause, which is its first line, with the troubles that it has made. */
+/* Adds a paragraph for each cause. The cause is on the first line, followed by the symptoms that it produced. */
 void put_symptoms(const struct time_zone *zone, struct mp symptoms, bool with_namespaces,
                   struct grid *out);
-/* "16 s before" */
+/* Appends the time of the change relative to the start of the symptom, such as "16 s before". */
 void put_time_before(struct mp symptom, struct mp change, struct buf *out);
-/* Says on the standard error output what the answer leaves out. `things`: "troubles". */
+/* Prints to stderr what the response omits. `things` is the plural noun for its items, such as "outages". */
 void mention_limits(const struct time_zone *zone, struct mp answer, const char *things);
 
 #endif

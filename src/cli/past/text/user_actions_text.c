@@ -21,7 +21,7 @@ static void number_cell(struct grid *g, struct mp number)
         grid_cell(g, GRID_PLAIN, STR(""));
 }
 
-/* A record may be written later than what it tells of. */
+/* The cell prefers firstTimestamp, because a record may be written later than the action that it describes. */
 static void time_cell(struct grid *g, const struct user_actions_style *style, struct mp item)
 {
     buf_auto struct buf time = BUF_INIT;
@@ -91,7 +91,8 @@ static bool any_has(struct mp list, const char *key, int64_t number)
     return false;
 }
 
-/* Every service account gets a token Secret, which mostly nobody uses. */
+/* Hides the creation of a service account unless its token was used. Every service account gets a token Secret, and
+ * most are never used. */
 static bool step_matters(struct mp answer, struct mp step)
 {
     int64_t number = mp_i64(mp_get(step, "step"), 0);

@@ -1,4 +1,4 @@
-/* The answers of /logship/past/access and /logship/past/trail as text. Pure. */
+/* Formats the responses of /logship/past/access and /logship/past/trail as text. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_TEXT_USER_ACTIONS_TEXT_H
 #define LOGSHIP_CLI_PAST_TEXT_USER_ACTIONS_TEXT_H
 
@@ -9,12 +9,13 @@ struct time_zone;
 
 struct user_actions_style {
     const struct time_zone *zone;
-    bool wide; /* with address and credential */
+    bool wide; /* Also show the client's address and credential. */
     bool colours;
 };
 
 void accesses_put(struct mp answer, const struct user_actions_style *style, struct buf *out);
-/* The steps, then what is certain, then what somebody else may have done. */
+/* Appends three tables: the steps by which the person obtained other identities, the actions that are certainly theirs,
+ * and the actions that someone else may have performed. */
 void trail_put(struct mp answer, const struct user_actions_style *style, struct buf *out);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "proto/codec/json.h"
 
-enum { BEFORE = 16 }; /* bytes shown before the difference, at most */
+enum { BEFORE = 16 }; /* The maximum number of bytes shown before the first difference. */
 
 void value_text(struct mp value, struct buf *out)
 {
@@ -39,7 +39,7 @@ void values_shorten(struct buf *old, struct buf *new, size_t width)
     while (same < old->len && same < new->len && old->data[same] == new->data[same]) same++;
     for (begin = same; begin && same - begin < BEFORE && old->data[begin - 1] != '\n';) begin--;
     while (begin && (is_inside_character(old, begin) || is_inside_character(new, begin))) begin--;
-    if (same < width / 2) begin = 0; /* the difference can be seen from the start */
+    if (same < width / 2) begin = 0; /* The difference is visible without cutting the start. */
     cut(old, begin < old->len ? begin : old->len, width);
     cut(new, begin < new->len ? begin : new->len, width);
 }

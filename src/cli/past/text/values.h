@@ -1,15 +1,14 @@
-/* How a field's old and new value are shown in one line. Pure. */
+/* Formats the old and new value of a field so that they fit on one line. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_TEXT_VALUES_H
 #define LOGSHIP_CLI_PAST_TEXT_VALUES_H
 
 #include "base/buf.h"
 #include "proto/codec/mp.h"
 
-/* Texts as they are, all else as JSON, and "<none>" for a missing value. */
+/* Appends a string as it is, any other value as JSON, and "<none>" for a missing value. */
 void value_text(struct mp value, struct buf *out);
-/* Cuts both texts down to `width` bytes or a little more, around the place where they begin to
- * differ: of two long configuration files it shows the changed line. "..." stands for what is left
- * out. */
+/* Shortens both texts to about `width` bytes around the point where they first differ. For two long configuration
+ * files, this shows the changed line. "..." marks the omitted parts. */
 void values_shorten(struct buf *old, struct buf *new, size_t width);
 
 #endif

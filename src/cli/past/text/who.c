@@ -17,7 +17,7 @@ struct str who_short(struct str who)
 void who_put(struct mp change, bool wide, struct buf *out)
 {
     struct str who = mp_str(mp_get(change, "who")), caller = mp_str(mp_path(change, "caller.user"));
-    /* What is recorded about clients names them as callers, too. */
+    /* Audit records also name a client as their caller, but that is not impersonation. */
     bool borrowed = caller.n && !str_eq(caller, who) && !str_is(who, "system:audit");
     if (borrowed) buf_printf(out, "%.*s as ", STR_ARGS(caller));
     if (!wide) who = who_short(who);

@@ -1,4 +1,4 @@
-/* The names of users, nodes and controllers in the log. Pure. */
+/* Classifies and formats the names of the users, nodes and controllers in the log. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_TEXT_WHO_H
 #define LOGSHIP_CLI_PAST_TEXT_WHO_H
 
@@ -6,14 +6,15 @@
 #include "base/str.h"
 #include "proto/codec/mp.h"
 
-/* Part of the cluster itself, no person or program that uses it? */
+/* Returns whether the name belongs to a component of the cluster, as opposed to a person or program that uses the
+ * cluster. */
 bool who_is_cluster(struct str who);
-/* For people to read: controllers without the namespace of their account. */
+/* Returns the name for display. A controller's name loses the prefix "system:serviceaccount:kube-system:". */
 struct str who_short(struct str who);
-/* Who made a change, by its keys "who" and "caller": "admin as carol" if the admin used her name. wide: names in
- * full. */
+/* Appends the author of a change, from its keys "who" and "caller". If admin impersonated carol, this is "admin as
+ * carol". If `wide` is set, names are not shortened. */
 void who_put(struct mp change, bool wide, struct buf *out);
-/* The account that is shown so. */
+/* Appends the full service account name of the controller that who_short displays as `shown`. */
 void who_put_controller(const char *shown, struct buf *out);
 
 #endif

@@ -26,7 +26,7 @@ static void put_name(const struct undo_step *step, const struct undo_style *styl
     printable_put(buf_str(&name), out);
 }
 
-/* ---- what is to be done */
+/* ---- The planned steps */
 
 struct step_rows {
     struct grid *grid;
@@ -78,7 +78,7 @@ static void put_table(const struct undo_steps *s, const struct undo_style *style
     grid_free(&g);
 }
 
-/* ---- what is left out */
+/* ---- Skipped objects and fields */
 
 static bool is_worth_telling(struct mp stay)
 {
@@ -155,7 +155,7 @@ void undo_put_result(const struct undo_step *step, const struct undo_style *styl
     buf_putc(out, '\n');
 }
 
-/* ---- for programs */
+/* ---- Machine-readable output */
 
 struct field_list {
     struct record_list fields;

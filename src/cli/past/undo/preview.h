@@ -1,4 +1,5 @@
-/* The steps of an undo for people, and for programs. Values of Secrets are in neither. Pure. */
+/* Formats the steps of an undo as text for people, and as a document for programs. Neither includes the values of
+ * Secrets. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_UNDO_PREVIEW_H
 #define LOGSHIP_CLI_PAST_UNDO_PREVIEW_H
 
@@ -9,14 +10,15 @@ struct time_zone;
 struct undo_style {
     const struct time_zone *zone;
     bool wide, colours;
-    bool namespaces; /* objects are of several */
+    bool namespaces; /* The objects may be in several namespaces, so the namespace is shown. */
 };
 
-/* A table of what is to be done, and a list of what is left out, and why. */
+/* Appends a table of the planned steps, and a list of what is skipped, with the reasons. */
 void undo_put_preview(const struct undo_steps *s, const struct undo_style *style, struct buf *out);
-/* The line that says what came of a step. */
+/* Appends the line that reports the outcome of a step. */
 void undo_put_result(const struct undo_step *step, const struct undo_style *style, struct buf *out);
-/* Both as a document. `take_back`: the options of the undo of this undo, a list; MP_END: nothing was done. */
+/* Writes the planned steps and their outcomes as one msgpack document. `take_back` is the list of options that would
+ * revert this undo, or MP_END if nothing was changed. */
 void undo_put_report(const struct undo_steps *s, struct mp take_back, struct buf *packed);
 
 #endif

@@ -20,7 +20,7 @@ static int post_review(struct past_cli *p, const char *path, struct record_field
     return session_ask(p->session, &call, out, err);
 }
 
-/* Leaves the step out unless the user may do this to its object. */
+/* Skips the step unless the user is permitted to perform `action` on its object. */
 static int check_right(struct past_cli *p, struct undo_step *step, enum undo_action action,
                        struct error *err)
 {
@@ -31,7 +31,7 @@ static int check_right(struct past_cli *p, struct undo_step *step, enum undo_act
                  [UNDO_DELETE] = {.verb = "delete", .refusal = "you may not delete it"}};
     session_answer_auto struct session_answer answer = {0};
     bool named = action != UNDO_CREATE;
-    /* Roles in a namespace count for the namespace itself. */
+    /* Roles in a namespace also apply to the Namespace object itself. */
     bool itself = named && strcmp(step->type->key, "namespaces") == 0;
     int rc = post_review(
         p, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
@@ -65,7 +65,8 @@ uint64_t undo_revision_now(struct past_cli *p, const struct undo_steps *s)
         session_answer_auto struct session_answer answer = {0};
         buf_auto struct buf path = BUF_INIT;
         type_path(s->items[i].type, s->items[i].ns, NULL, &path);
-        past_cli_param(&path, "fieldSelector", "metadata.name=-"); /* no object is needed */
+        /* Only the list's resourceVersion is needed, so this selects no object. */
+        past_cli_param(&path, "fieldSelector", "metadata.name=-");
         if (!past_cli_ask(p, path.data, &answer, NULL))
             str_to_u64(mp_str(mp_path(mp_read_buf(&answer.packed), "metadata.resourceVersion")),
                        &revision);
@@ -73,12 +74,13 @@ uint64_t undo_revision_now(struct past_cli *p, const struct undo_steps *s)
     return revision;
 }
 
-/* ---- the steps */
+/* ---- The steps */
 
 struct undoing {
     struct restore_from from;
     struct restore_run run;
-    unsigned waits; /* for deletions to end, of all steps together */
+    /* How often the undo has paused for a deletion to finish. The limit applies to all steps together. */
+    unsigned waits;
     bool dry_run;
 };
 
@@ -107,8 +109,8 @@ static int create_object(struct undoing *u, struct undo_step *step, struct error
             print_line(stderr, "Waiting until %s/%s is deleted...", step->type->key, step->name);
         nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
     }
-    bool is_claim =
-        strcmp(step->type->key, "persistentvolumeclaims") == 0; /* it needs its volume */
+    /* Restoring a claim needs the catalog, to look up its volume. */
+    bool is_claim = strcmp(step->type->key, "persistentvolumeclaims") == 0;
     int rc = is_claim && !u->from.now.count
                  ? catalog_load(&u->from.now, u->from.past->session, "", err)
                  : 0;
@@ -125,8 +127,8 @@ static void put_delete_options(struct mp live, struct buf *out)
                                        FIELD_COPY("resourceVersion", metadata))));
 }
 
-/* The request names the version that was checked, so nothing can come in between. E_UNSUPPORTED: a dry
- * run finds the change invalid. */
+/* The request includes the resourceVersion that was checked, so no other write can slip in between. Returns
+ * E_UNSUPPORTED if a dry run finds the change invalid. */
 static int change_or_delete(struct undoing *u, const struct undo_step *step, struct error *err)
 {
     session_answer_auto struct session_answer answer = {0};

@@ -16,7 +16,8 @@ static const char *text_in(struct undo_steps *s, struct mp item, const char *key
     return arena_text(s->memory, text.p ? text : STR(""));
 }
 
-/* Discovery would not know a custom kind whose definition is to come back. */
+/* Builds the type from the plan's item, because discovery would not list a custom resource whose CRD has yet to be
+ * restored. */
 static const struct api_type *type_of(struct undo_steps *s, struct mp item)
 {
     struct api_type *t = arena_new_of(s->memory, struct api_type);
@@ -60,7 +61,7 @@ static void read_step(struct undo_steps *s, struct mp item, struct undo_step *st
                                .impossible = mp_bool(mp_get(item, "impossible"), false)};
 }
 
-/* ---- what is not done */
+/* ---- Deciding which steps to skip */
 
 static void count_field(void *ctx, struct mp field)
 {
@@ -68,7 +69,8 @@ static void count_field(void *ctx, struct mp field)
     ++*(unsigned *)ctx;
 }
 
-/* These hold more than their manifests, or would do their work again. */
+/* Returns whether the object may be deleted and created again. That is unsafe for objects that hold more than their
+ * manifest, and for those that would repeat their work. */
 static bool may_be_replaced(const struct undo_step *step)
 {
     static const char *const kept[] = {
@@ -85,7 +87,8 @@ static void set_wanted(struct undo_steps *s, struct undo_step *step, const struc
     step->wanted = mp_read(arena_text(s->memory, buf_str(body)), body->len);
 }
 
-/* An object that was made again keeps what the cluster gave the new one, such as its address. */
+/* Adapts the step to an object that was deleted and recreated. The new object keeps what the cluster assigned to it,
+ * such as its address. */
 static void fit_to_successor(struct undo_steps *s, struct undo_step *step)
 {
     buf_auto struct buf body = BUF_INIT;
@@ -126,7 +129,8 @@ static const struct undo_step *service_of(const struct undo_steps *s, const stru
     return NULL;
 }
 
-/* A restore knows what others make, what must not run again, and what must not be lost. */
+/* Applies the rules of `past restore`, which skip objects that are created automatically, must not run again, or hold
+ * data that must not be lost. */
 static void ask_restore(struct undo_steps *s, struct undo_step *step)
 {
     struct restore_plan plan = {0};
@@ -158,10 +162,10 @@ static void decide(struct undo_steps *s, struct undo_step *step)
         ask_restore(s, step);
 }
 
-/* ---- the order */
+/* ---- The order of the steps */
 
-/* What was added goes last, when nothing refers to it any more. Only a Service goes first: it may have the address or
- * the port of one that comes back. */
+/* Returns the step's sort key. Added objects are deleted last, when nothing refers to them anymore. Only Services are
+ * deleted first, because one may hold the address or port of a Service that is restored. */
 static long place_of(const struct undo_step *step)
 {
     enum { FAR = 1000 };
@@ -210,7 +214,7 @@ void undo_step_fields(const struct undo_step *step, void (*fn)(void *ctx, struct
         restore_fields(&item, step->wanted, fn, ctx);
 }
 
-/* ---- between the preview and its confirmation */
+/* ---- Detecting changes made after the preview */
 
 static void note_path(void *ctx, struct str path, uint64_t revision)
 {
@@ -220,7 +224,7 @@ static void note_path(void *ctx, struct str path, uint64_t revision)
         buf_printf(paths, "%s%.*s", paths->len ? ", " : "", STR_ARGS(path));
 }
 
-/* Controllers put finalizers on what they see, and the scheduler gives a pod its node. */
+/* Finalizers and spec.nodeName are not conflicts, because controllers and the scheduler set them on their own. */
 static void note_field(void *ctx, struct mp field)
 {
     struct str path = mp_str(mp_get(field, "path"));

@@ -1,5 +1,5 @@
-/* The steps of an undo, made from the plan of a master (GET /logship/past/undo): one for each object, in the order in
- * which they are carried out. Pure. */
+/* Builds the steps of an undo from a master's plan (GET /logship/past/undo). There is one step per object, in execution
+ * order. This module does no I/O. */
 #ifndef LOGSHIP_CLI_PAST_UNDO_STEPS_H
 #define LOGSHIP_CLI_PAST_UNDO_STEPS_H
 
@@ -8,22 +8,27 @@
 enum undo_action { UNDO_CREATE, UNDO_CHANGE, UNDO_REPLACE, UNDO_DELETE, UNDO_NONE };
 
 struct undo_step {
-    struct mp planned; /* its item of the plan */
+    struct mp planned; /* The object's item in the master's plan. */
     const struct api_type *type;
-    const char *ns, *name; /* "": it has no namespace */
+    const char *ns, *name; /* `ns` is "" for a cluster-scoped object. */
     enum undo_action action;
-    struct mp now, wanted; /* manifests; MP_END: there is none */
-    /* Of an object that was deleted and made again: the old one, if that may take the place of the new one. */
+    /* The object's current and desired manifests. Either has the type MP_END if the object does not exist in that
+     * state. */
+    struct mp now, wanted;
+    /* If the object was deleted and recreated, this is the old object, provided that it is allowed to replace the new
+     * one. Otherwise it has the type MP_END. */
     struct mp replacement;
-    const char *reason; /* why the object is left out, or NULL */
-    bool impossible;    /* else it is left out on purpose */
+    const char *reason; /* The reason why the object is skipped, or NULL. */
+    /* The step is skipped because it cannot be performed, rather than on purpose. */
+    bool impossible;
 
     bool done;
-    const char *note; /* why it failed, or what differs from before; NULL: nothing */
+    /* The reason why the step failed, a remark on how its result differs from the original, or NULL. */
+    const char *note;
 };
 
 struct undo_steps {
-    struct mp plan; /* borrowed */
+    struct mp plan; /* The master's plan, which this struct does not own. */
     struct undo_step *items;
     size_t count;
     struct arena *memory;
@@ -31,15 +36,18 @@ struct undo_steps {
 
 void undo_steps_make(struct undo_steps *s, struct mp plan);
 void undo_steps_free(struct undo_steps *s);
+/* Turns the step into UNDO_NONE, so that its object is skipped. */
 void undo_step_leave(struct undo_step *step, const char *reason, bool impossible);
 size_t undo_steps_count(const struct undo_steps *s, enum undo_action action);
 
-/* Calls fn for each field that the step changes, as restore_fields does. */
+/* Calls `fn` for each field that the step changes, as restore_fields does. */
 void undo_step_fields(const struct undo_step *step, void (*fn)(void *ctx, struct mp field),
                       void *ctx);
 
-/* What was previewed, against the object as it is by now. E_CONFLICT: somebody has changed what the step is about, and
- * the error says what. For a change, `body` gets the live object with it; other fields keep their new values. */
+/* Checks that the previewed step still applies to the live object. Returns E_CONFLICT, with an error that says what
+ * changed, if someone has since modified what the step affects.
+ *
+ * For UNDO_CHANGE, `body` receives the live object with the step applied. All other fields keep their live values. */
 int undo_step_check(const struct undo_step *step, struct mp live, struct buf *body,
                     struct error *err);
 
