@@ -52,7 +52,7 @@ int main(int argc, char **argv)
         return 2;
     }
     schema_init();
-    mem_expect_much();
+    mem_use_huge_pages();
     int rc = store_open(&s, &(struct store_options){.dir = argv[1], .read_only = true}, &err);
     if (!rc) {
         rc = measure(s, &err);

@@ -163,7 +163,7 @@ static void dispatch_resource(struct request *r)
     uint32_t verb = dispatch_verb(r);
     handler *handle = route->connect.n ? serve_connect : dispatch_find(route, verb);
     if (dispatch_refuses_objects(r)) return;
-    if (verb && authorize_is_early(r, verb) && dispatch_refresh(r)) return;
+    if (verb && authorize_needs_refresh(r, verb) && dispatch_refresh(r)) return;
     if ((verb || route->connect.n) && !authorize_route(r, verb)) return;
     if (reads && !dispatch_allows_past(r)) return;
     if (r->api->live && !past_record(r, dispatch_resource)) return;

@@ -39,7 +39,7 @@ void hash_set_free(struct hash_set *s); /* Frees the table, but not the items. *
 
 /* Prefetches the slot for this hash. To look up many keys quickly, first prefetch all their slots, then prefetch the
  * items that hash_set_guess returns, and only then call hash_set_find. */
-static inline void hash_set_near(const struct hash_set *s, uint64_t hash)
+static inline void hash_set_prefetch(const struct hash_set *s, uint64_t hash)
 {
     if (s->cap) __builtin_prefetch(&s->slots[hash & (s->cap - 1)]);
 }

@@ -71,7 +71,7 @@ static uintptr_t much, much_end;
 
 /* Grows malloc's heap in one step, by allocating a large block and freeing it again. The mallopt settings keep the
  * freed block in the heap. */
-void mem_expect_much(void)
+void mem_use_huge_pages(void)
 {
     enum { LARGEST = 1 << 30 };
     size_t half = (size_t)sysconf(_SC_PHYS_PAGES) * (size_t)sysconf(_SC_PAGESIZE) / 2;
@@ -87,7 +87,7 @@ void mem_expect_much(void)
     free(heap);
 }
 
-uintptr_t mem_next(void)
+uintptr_t mem_next_address(void)
 {
     /* A smaller request might be served from a free list instead of the top of the heap. */
     enum { SEVERAL = 2000 };
@@ -97,7 +97,7 @@ uintptr_t mem_next(void)
     return at; // NOLINT(clang-analyzer-unix.Malloc): only the address is used
 }
 
-bool mem_take_ahead(uintptr_t next, uintptr_t *taken)
+bool mem_prefault_page(uintptr_t next, uintptr_t *taken)
 {
 #ifdef MADV_POPULATE_WRITE
     enum { AHEAD = 4 * LARGE_PAGE };

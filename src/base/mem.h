@@ -21,7 +21,7 @@ char *mem_printf(const char *format, ...) __attribute__((format(printf, 1, 2), r
 
 /* Makes malloc use huge pages, which are much cheaper to fault in. A command that is about to fill a lot of memory
  * calls this on its main thread. No memory becomes resident before it is used. */
-void mem_expect_much(void);
+void mem_use_huge_pages(void);
 
 /* Makes space for one more item in an array of `count` items. The capacity `cap` starts at `first` and doubles whenever
  * the array is full. */

@@ -1,4 +1,4 @@
-/* Lets another thread fault in heap pages before malloc hands them out, after mem_expect_much has been called. On a
+/* Lets another thread fault in heap pages before malloc hands them out, after mem_use_huge_pages has been called. On a
  * virtual machine, faulting in memory can take longer than all the work that is done on it. */
 #ifndef LOGSHIP_BASE_MEM_AHEAD_H
 #define LOGSHIP_BASE_MEM_AHEAD_H
@@ -7,9 +7,9 @@
 #include <stdint.h>
 
 /* Returns approximately the address at which malloc will allocate next. The allocating thread must call it. */
-uintptr_t mem_next(void);
+uintptr_t mem_next_address(void);
 /* Faults in one huge page after the address `next`. Returns false if enough pages are ready or none can be faulted in.
  * *taken tracks the end of the last such page, and must initially be 0. */
-bool mem_take_ahead(uintptr_t next, uintptr_t *taken);
+bool mem_prefault_page(uintptr_t next, uintptr_t *taken);
 
 #endif

@@ -99,7 +99,7 @@ struct quorum_options {
     size_t window_bytes;
     /* Bit k-1 disables guard Sk (guards/guards.h). Only the simulation uses it. */
     uint32_t guards_off;
-    /* If there are several masters, those with empty logs wait for quorum_found before they elect a leader. */
+    /* If there are several masters, those with empty logs wait for quorum_allow_founding before they elect a leader. */
     bool founds_when_told;
     /* The master joins an existing cluster. If its directory is empty, it waits until that cluster adds it, and
      * `servers` needs only its own address. */
@@ -229,7 +229,7 @@ uint64_t quorum_own_slot(const struct quorum *q);
 bool quorum_is_blank(const struct quorum *q);
 /* Lets the masters elect a leader, which starts a new cluster. Call it when all masters are connected and their logs
  * are empty (quorum_is_blank). */
-void quorum_found(struct quorum *q);
+void quorum_allow_founding(struct quorum *q);
 /* Returns false if this master is new or replaces another one, and has not caught up yet. */
 bool quorum_can_vote(const struct quorum *q);
 static inline uint64_t quorum_slot_of(uint64_t id, unsigned slots)

@@ -32,7 +32,7 @@ static uint64_t space_limit(uint64_t all)
     return all / 5 < SPACE_LOW ? all / 5 : SPACE_LOW;
 }
 
-bool space_nearly_none(const char *dir)
+bool space_is_exhausted(const char *dir)
 {
     uint64_t left, all;
     return space_read(dir, &left, &all) && left < SPACE_NONE;

@@ -76,7 +76,7 @@ struct store_options {
      * information. */
     bool log_only;
     /* For a read_only caller that will read the log to its end anyway. If no process uses the directory, store_open
-     * does not check the end of the log, which avoids reading it twice. store_check_rest completes the check. */
+     * does not check the end of the log, which avoids reading it twice. store_finish_check completes the check. */
     bool check_later;
     /* Creates the directory if it does not exist. The caller then sets the identity. */
     bool create;
@@ -101,7 +101,7 @@ bool store_is_in_use(const char *dir);
 /* Completes the check that the check_later option deferred, and reports the same errors as store_open would have. The
  * entries from `first` to `last` are skipped, because a cursor has already returned and thus checked them. Pass first >
  * last if there are none. */
-int store_check_rest(struct store *s, uint64_t first, uint64_t last, struct error *err);
+int store_finish_check(struct store *s, uint64_t first, uint64_t last, struct error *err);
 void store_close(struct store *s);
 
 /* Reads or stores the identity. store_identity_get returns E_NOTFOUND if none has been stored yet. store_identity_set
@@ -109,10 +109,10 @@ void store_close(struct store *s);
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err);
 int store_identity_set(struct store *s, const struct store_identity *identity, struct error *err);
 /* The format versions of the data directory. Higher values, from 5 on, are the formats of the log (proto/log/event.h).
- * store_identity_raise raises the stored version to `format`. From then on, versions of Logship that do not know that
+ * store_identity_raise_format raises the stored version to `format`. From then on, versions of Logship that do not know that
  * format refuse to open the directory, before they change anything. */
 enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT_MEMBER_LISTS = 2 };
-int store_identity_raise(struct store *s, uint64_t format, struct error *err);
+int store_identity_raise_format(struct store *s, uint64_t format, struct error *err);
 /* Reads or stores the newest member list, as encoded by raft/members/roster.h. store_members_get appends the list to
  * `out`, or returns E_NOTFOUND if there is none. store_members_set is durable and needs free disk space. */
 int store_members_get(struct store *s, struct buf *out, struct error *err);
@@ -171,7 +171,8 @@ int store_rewrite(struct store *s, uint64_t index, store_rewrite_fn *fn, void *c
 int store_drop_before(struct store *s, uint64_t index, struct error *err);
 /* Returns E_FULL if store_drop_before would have no space to copy the remainder of the segment that contains `index`,
  * even if the caller freed `freed_bytes` first. */
-int store_check_drop_room(struct store *s, uint64_t index, uint64_t freed_bytes, struct error *err);
+int store_check_drop_space(struct store *s, uint64_t index, uint64_t freed_bytes,
+                           struct error *err);
 uint64_t store_log_bytes(struct store *s); /* Returns the total size of all segments. */
 /* Unmaps the log pages that were read since the last call, so that they no longer count as this process's memory. They
  * stay in the kernel's page cache. Any thread may call it, concurrently with readers and the writer. It takes a few
@@ -270,12 +271,12 @@ int store_cursor_next(struct store_cursor *c, struct record *out, struct error *
 /* After E_CORRUPT, makes the next call continue after the damaged entry. */
 void store_cursor_skip(struct store_cursor *c);
 /* Lets the cursor copy up to 8 MiB at a time, which is faster per record for a long scan. */
-void store_cursor_hurry(struct store_cursor *c);
+void store_cursor_use_large_batches(struct store_cursor *c);
 /* Makes the cursor verify only checksums and not the hash chain. Use it for committed entries whose chain another
  * cursor has just verified. */
 void store_cursor_trust_chain(struct store_cursor *c);
 /* Frees the cursor's buffer while the cursor is idle. The cursor keeps its position. */
-void store_cursor_rest(struct store_cursor *c);
+void store_cursor_release_buffer(struct store_cursor *c);
 void store_cursor_close(struct store_cursor *c);
 /* Finds the last command entry that starts at or before `revision`, or the first command entry if there is no such
  * entry. If the log contains the revision, it is in the entry found. Returns E_NOTFOUND if there are no command

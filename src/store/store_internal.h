@@ -55,7 +55,7 @@ struct store {
     dev_t device;
     ino_t inode;
     bool read_only, no_sync, no_fork, second_votes;
-    bool check_later; /* The end of the log has not been checked yet (see store_check_rest). */
+    bool check_later; /* The end of the log has not been checked yet (see store_finish_check). */
     /* The range of entries that the check of the log's end can skip. */
     uint64_t good_first, good_last;
     size_t segment_bytes, ballast_bytes;
@@ -105,7 +105,7 @@ bool space_ballast_release(struct store *s);
 /* Extends the segment's file so that `bytes` more fit after its last page. A full disk is thus reported here as E_FULL,
  * and not later by LMDB. */
 int space_reserve(struct store *s, struct segment *seg, size_t bytes, struct error *err);
-bool space_nearly_none(const char *dir);
+bool space_is_exhausted(const char *dir);
 
 /* The advice that error messages give for a master whose data cannot be trusted. */
 #define STORE_REPLACE_ADVICE                                                                       \

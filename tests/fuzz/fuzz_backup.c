@@ -28,7 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     (void)backup_info_read((struct str){(const char *)data, size}, &info, NULL);
     if (backup_writer_open(&w, path, NULL)) abort();
-    if (!backup_writer_take(w, data, size, NULL)) (void)backup_writer_complete(w, NULL);
+    if (!backup_writer_write(w, data, size, NULL)) (void)backup_writer_complete(w, NULL);
     backup_writer_abandon(w);
     return 0;
 }

@@ -55,7 +55,7 @@ static void fuzz_rules(struct arena *memory, const struct buf *schema,
     struct mp self = mp_read(object->data, object->len);
     const struct cel_rules *rules = cel_rules_compile(
         memory, mp_read(schema->data, schema->len), structural,
-        &(const struct cel_rules_terms){CEL_VERSION_ALL, false, NULL}, "", &wrong);
+        &(const struct cel_rules_options){CEL_VERSION_ALL, false, NULL}, "", &wrong);
     cel_rules_check(rules, self, (struct mp){0}, &errors, &warnings);
     assert(!warnings.count);
     cel_rules_check(rules, self, self, &errors, &warnings);

@@ -18,7 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct buf buf_auto out = BUF_INIT;
     struct dns_record r;
     if (dns_question_read(m, &q) == DNS_OK) {
-        enum dns_zone_result result = dns_zone_ask(zone, &q, m, false, &out, &a, &name);
+        enum dns_zone_result result = dns_zone_resolve(zone, &q, m, false, &out, &a, &name);
         if (result == ZONE_ANSWERED) {
             assert(out.len <= q.udp_size);
             out.data[2] &= 0x7f; /* as a question */

@@ -51,9 +51,9 @@ static void fuzz_addresses(struct str text)
 {
     struct master_places places = {{{.id = 1}, {.id = 2}}}, again = places;
     buf_auto struct buf written = BUF_INIT;
-    master_places_recall(&places, text);
+    master_places_fill_from_cache(&places, text);
     master_places_put(&places, &written);
-    master_places_recall(&again, buf_str(&written));
+    master_places_fill_from_cache(&again, buf_str(&written));
     for (int i = 0; i < 2; i++)
         assert(!places.slots[i].node[0] || strcmp(again.slots[i].api, places.slots[i].api) == 0);
 }

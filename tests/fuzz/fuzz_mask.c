@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buf_auto struct buf text = BUF_INIT, doc = BUF_INIT, masked = BUF_INIT;
     const struct str given = {(const char *)data, size};
     struct stand_ins *s = stand_ins_new();
-    stand_ins_look_for(s, STAND_IN_PERSON, STR("alice@corp.example"));
+    stand_ins_register_word(s, STAND_IN_PERSON, STR("alice@corp.example"));
     mask_text(s, given, &text);
     if (str_is_utf8(given) && !str_is_utf8(buf_str(&text))) abort();
     bool json = json_parse(given.p, given.n, &doc, NULL) == 0;

@@ -39,7 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         value_places(&m, mp_read_buf(&packed), "", check_place, NULL);
         for (struct recorded_accesses it = {.body = mp_read_buf(&packed)};
              recorded_accesses_next(&it);)
-            access_put_words(&it.access, &words);
+            access_put_description(&it.access, &words);
     }
     value_matcher_free(&m);
     return 0;

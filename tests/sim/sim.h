@@ -101,6 +101,6 @@ struct sim {
 };
 
 void sim_open(struct sim *s, uint64_t seed); /* profile_choose comes first */
-void sim_play(struct sim *s); /* runs the whole seed; a violation ends it in sim_fail */
+void sim_behavior(struct sim *s); /* runs the whole seed; a violation ends it in sim_fail */
 
 #endif

@@ -184,7 +184,7 @@ struct doc *admission_update(struct world *w, const struct actor *a, const struc
                              struct doc *body, struct decision *out)
 {
     struct doc *after = run_plugins(w, a, c, body, ON_UPDATE, out);
-    if (!after || c->skips_quotas || !quotas_watch_updates(a->kind) ||
+    if (!after || c->skips_quotas || !quotas_apply_to_updates(a->kind) ||
         quotas_allow_update(&w->admission->quotas, a, after, out))
         return after;
     doc_unref(after);

@@ -104,7 +104,7 @@ void controllers_start(struct controllers *c)
 {
     for (unsigned i = 0; i < CONTROLLER_COUNT; i++) {
         const struct controller *type = all_controllers[i];
-        unsigned left = controller_duties_left(type, c->selection);
+        unsigned left = controller_duties_disabled(type, c->selection);
         if (!controller_is_selected(type, c->selection) || (left && !type->leave)) continue;
         c->started[i] = type->reconciler ? reconciler_start(type->reconciler, c->system, &c->times)
                                          : type->start(c->system, &c->times);
@@ -128,14 +128,14 @@ void controllers_stop(struct controllers *c)
     c->refusal_events = NULL;
 }
 
-bool controllers_leave_scheduling(const struct controllers *c)
+bool controllers_scheduler_is_disabled(const struct controllers *c)
 {
-    return selection_leaves(c->selection, SCHEDULER);
+    return selection_disables(c->selection, SCHEDULER);
 }
 
 bool controllers_create_accounts(const char *selection)
 {
-    return !controller_duties_left(&serviceaccount_controller, selection);
+    return !controller_duties_disabled(&serviceaccount_controller, selection);
 }
 
 static bool is_known(struct str name)
@@ -156,7 +156,7 @@ static void put_names(struct buf *out)
     }
 }
 
-struct str controllers_unknown(const char *selection, struct buf *known)
+struct str controllers_find_unknown(const char *selection, struct buf *known)
 {
     struct str rest = str_of(selection), word;
     while (str_split(&rest, ',', &word)) {
@@ -192,7 +192,7 @@ void controllers_set_masters_gone(struct controllers *c, uint32_t gone)
     if (c->bootstrap) bootstrap_set_masters_gone(c->bootstrap, gone);
 }
 
-void controllers_look_again(struct controllers *c)
+void controllers_resync(struct controllers *c)
 {
     for (unsigned i = 0; i < CONTROLLER_COUNT; i++) {
         const struct controller *type = all_controllers[i];

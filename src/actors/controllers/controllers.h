@@ -79,12 +79,12 @@ void controllers_stop(struct controllers *c);
 /* Stops the controllers and frees `c`. Call it before the world is freed. */
 void controllers_free(struct controllers *c);
 /* Returns whether the selection contains "-scheduler", which means that an external scheduler places the pods. */
-bool controllers_leave_scheduling(const struct controllers *c);
+bool controllers_scheduler_is_disabled(const struct controllers *c);
 /* Returns whether this --controllers list runs the controller that creates default service accounts. */
 bool controllers_create_accounts(const char *selection);
 /* Returns the first item of the selection that names no controller, or {0} if all are valid. If there is such an item,
  * it also appends the valid names to `known`. */
-struct str controllers_unknown(const char *selection, struct buf *known);
+struct str controllers_find_unknown(const char *selection, struct buf *known);
 
 /* Appends the metrics of the controllers' work queues, under the names that Kubernetes uses (base/metric_text.h). */
 void controllers_put_metrics(const struct controllers *c, struct buf *out);
@@ -99,6 +99,6 @@ size_t controllers_awaited_nodes(const struct controllers *c, struct buf *names)
 void controllers_set_masters_gone(struct controllers *c, uint32_t gone);
 /* Reconciles the objects that depend on the token issuer's keys and certificates or on system_options.api_addresses.
  * Call it when one of those has changed. */
-void controllers_look_again(struct controllers *c);
+void controllers_resync(struct controllers *c);
 
 #endif

@@ -58,7 +58,7 @@ enum node_claim node_claim(const struct node_agent *new, const struct node_claim
     struct node_agent recorded = {{0}, {0}, {0}};
     const struct node_agent *owner = by->connected;
     bool alive = owner && by->heard;
-    if (!alive && !(by->node && counts_as_alive(by->node))) return CLAIM_TAKES;
+    if (!alive && !(by->node && counts_as_alive(by->node))) return CLAIM_GRANTED;
     if (!owner) {
         node_agent_recorded(by->node, &recorded);
         owner = &recorded;
@@ -67,9 +67,9 @@ enum node_claim node_claim(const struct node_agent *new, const struct node_claim
     if (same_id && same_boot) {
         bool may_be_copy =
             alive && *new->id && (by->contested || !node_agents_share_host(new, owner));
-        return may_be_copy ? CLAIM_REBOOTS : CLAIM_TAKES;
+        return may_be_copy ? CLAIM_MAYBE_REBOOTED : CLAIM_GRANTED;
     }
     if (!same_id || !*new->id || !*owner->id) return CLAIM_REFUSED;
-    if (alive) return CLAIM_REBOOTS;
-    return by->connected || by->left ? CLAIM_TAKES : CLAIM_REFUSED;
+    if (alive) return CLAIM_MAYBE_REBOOTED;
+    return by->connected || by->left ? CLAIM_GRANTED : CLAIM_REFUSED;
 }

@@ -26,10 +26,10 @@ void node_agent_recorded(const struct object *node, struct node_agent *out);
 bool node_agents_share_host(const struct node_agent *a, const struct node_agent *b);
 
 enum node_claim {
-    CLAIM_TAKES, /* The new agent may run the node. */
+    CLAIM_GRANTED, /* The new agent may run the node. */
     /* The new agent is probably the owner after a reboot, but it could be a clone. The leader checks whether the old
      * connection is alive, and tells the new agent to retry shortly. */
-    CLAIM_REBOOTS,
+    CLAIM_MAYBE_REBOOTED,
     CLAIM_REFUSED, /* Another agent runs the node, so the new agent is rejected. */
 };
 /* What the leader knows about the current owner of a node. */

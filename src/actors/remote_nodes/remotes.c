@@ -194,7 +194,7 @@ static void remotes_turn(struct subscriber *s, uint64_t now_ms)
 {
     struct remotes *r = container_of(s, struct remotes, subscriber);
     (void)now_ms;
-    remotes_tell_joined(r);
+    remotes_sync_joined(r);
     remotes_flush(r);
 }
 

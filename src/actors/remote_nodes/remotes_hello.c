@@ -64,7 +64,7 @@ static void hello_refuse_claim(struct remotes *r, const struct remote *remote,
         node_agent_recorded(world_get(r->world, kind_node, NULL, istr_str(remote->name)), &owner);
     struct remote_message *m = remotes_queue(e, report->link, NODE_MESSAGE_REFUSE);
     m->closes = true;
-    m->retry_ms = claim == CLAIM_REBOOTS ? REBOOTED_RETRY_MS : r->options.heartbeat_ms / 2;
+    m->retry_ms = claim == CLAIM_MAYBE_REBOOTED ? REBOOTED_RETRY_MS : r->options.heartbeat_ms / 2;
     m->text = mem_printf(
         "another agent runs the node %s: it %s %s. Give this agent another --name; or, to move the "
         "node here, stop the other one and wait until the node is NotReady",
@@ -87,8 +87,8 @@ static bool hello_claims(struct remotes *r, struct remote *remote, struct remote
     const struct node_agent *agent = report->agent ? report->agent : &unknown;
     enum node_claim claim =
         rival_must_wait(r, remote, agent, now_ms) ? CLAIM_REFUSED : node_claim(agent, &by);
-    if (claim == CLAIM_TAKES) return true;
-    if (claim == CLAIM_REBOOTS) rival_says_hello(r, remote, agent, now_ms);
+    if (claim == CLAIM_GRANTED) return true;
+    if (claim == CLAIM_MAYBE_REBOOTED) rival_record_hello(r, remote, agent, now_ms);
     if (rival_is_proven(remote)) claim = CLAIM_REFUSED;
     hello_refuse_claim(r, remote, e, report, claim);
     return false;
@@ -161,7 +161,7 @@ void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_repor
 
 /* After a leader change, all nodes join at once. Sending them a million pods in one go would take so long that the
  * masters would elect another leader. */
-void remotes_tell_joined(struct remotes *r)
+void remotes_sync_joined(struct remotes *r)
 {
     enum { PODS_AT_ONCE = 4000 };
     struct list *it;

@@ -95,10 +95,10 @@ void remotes_forget_bodies(struct remotes *r);
 /* Returns whether the node has a rival that is known to be a clone, because both agents were alive at the same time
  * (remotes_rival.c). */
 bool rival_is_proven(const struct remote *remote);
-/* Records a hello that is rejected with CLAIM_REBOOTS, and requests the owner's status if that is needed to tell
+/* Records a hello that is rejected with CLAIM_MAYBE_REBOOTED, and requests the owner's status if that is needed to tell
  * whether the owner is alive. */
-void rival_says_hello(struct remotes *r, struct remote *remote, const struct node_agent *agent,
-                      uint64_t now_ms);
+void rival_record_hello(struct remotes *r, struct remote *remote, const struct node_agent *agent,
+                        uint64_t now_ms);
 /* Returns whether the agent must be rejected because it is a known clone and the owner's connection has only just
  * closed. */
 bool rival_must_wait(const struct remotes *r, const struct remote *remote,
@@ -114,7 +114,7 @@ struct doc *rival_mark_status(struct remote *remote, struct doc *status);
 void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_report *report,
                    uint64_t now_ms);
 /* Sends the next batch of newly connected nodes their pods. */
-void remotes_tell_joined(struct remotes *r);
+void remotes_sync_joined(struct remotes *r);
 /* Turns the node status in a report, if it has one, into a command (remotes_report.c). */
 void remotes_report_node(struct remotes *r, struct remote *remote, struct remote_report *report);
 

@@ -126,7 +126,7 @@ void remotes_report(struct remotes *r, struct remote_edge *e, struct remote_repo
         report_take(r, e, &reports[i], now_ms);
         remote_report_free(&reports[i]);
     }
-    remotes_tell_joined(r);
+    remotes_sync_joined(r);
     remotes_flush(r);
 }
 

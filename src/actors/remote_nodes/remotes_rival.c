@@ -21,8 +21,8 @@ static void request_status(const struct remote *remote)
     if (remote->edge) remotes_queue(remote->edge, remote->link, NODE_MESSAGE_RESEND_STATUS);
 }
 
-void rival_says_hello(struct remotes *r, struct remote *remote, const struct node_agent *agent,
-                      uint64_t now_ms)
+void rival_record_hello(struct remotes *r, struct remote *remote, const struct node_agent *agent,
+                        uint64_t now_ms)
 {
     if (!remote->rival) remote->rival = mem_new(struct rival);
     struct rival *rival = remote->rival;

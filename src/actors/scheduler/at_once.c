@@ -12,7 +12,7 @@ static struct resident placement_resident(struct scheduler *s, const struct plac
     return (struct resident){.order = p->order,
                              .pod = placer_view(&s->placer, p->command->ns, p->body),
                              .start_s = NOT_STARTED,
-                             .state = RESIDENT_STAYS};
+                             .state = RESIDENT_UNEVICTABLE};
 }
 
 static void placement_end(struct scheduler *s, struct placement *p)

@@ -112,7 +112,7 @@ static enum claims_state claim_check(struct scheduler *s, const struct pending *
     if (claim_is_bound(claim)) {
         struct str name = mp_str(doc_path(claim->body, "spec.volumeName"));
         const struct object *volume = world_get(w, kind_pv, NULL, name);
-        return volume && volume_reaches(volume, node) ? CLAIMS_BOUND : CLAIMS_FAIL;
+        return volume && volume_is_accessible_from(volume, node) ? CLAIMS_BOUND : CLAIMS_FAIL;
     }
     if (waited_ms <= ANSWER_MS) return CLAIMS_WAIT;
     bool goes_on = str_eq(object_annotation(claim, SELECTED_NODE), object_name(node)) ||

@@ -99,12 +99,12 @@ static unsigned evict_victims(struct scheduler *s, const struct pending *preempt
     struct resident *gone = mem_alloc((v->count + 1) * sizeof *gone);
     unsigned count = 0;
     for (uint32_t i = v->first; i < v->count; i++) {
-        if (!v->goes[i] || on.at[i].state == RESIDENT_ENDS) continue;
+        if (!v->goes[i] || on.at[i].state == RESIDENT_TERMINATING) continue;
         gone[count++] = on.at[i];
-        if (on.at[i].state == RESIDENT_RUNS) preemption_choose(&s->preemption, index, &on.at[i]);
+        if (on.at[i].state == RESIDENT_RUNNING) preemption_choose(&s->preemption, index, &on.at[i]);
     }
     for (unsigned i = 0; i < count; i++) {
-        if (gone[i].state == RESIDENT_COMES) {
+        if (gone[i].state == RESIDENT_NOMINATED) {
             pending_displace(s, gone[i].order);
             continue;
         }
@@ -175,7 +175,7 @@ unsigned evict_holder(struct scheduler *s, struct pending *p)
     uint32_t node = (uint32_t)node_table_index(&s->placer.nodes, holder->node);
     struct resident like = pod_resident(s, holder);
     struct resident *victim = residents_find(&s->preemption.residents, node, &like);
-    if (victim->state != RESIDENT_RUNS || like.pod->priority >= pod->priority ||
+    if (victim->state != RESIDENT_RUNNING || like.pod->priority >= pod->priority ||
         !fits_in_place_of(s, pod, node, like.pod))
         return 0;
     preemption_choose(&s->preemption, node, victim);
@@ -201,7 +201,7 @@ unsigned evict_again(struct scheduler *s, struct pending *p)
         return 1;
     }
     if (fit_allowed(&s->placer.nodes.rows[index], pod) &&
-        preemption_goes_on(&s->preemption, index, pod->priority)) {
+        preemption_is_in_progress(&s->preemption, index, pod->priority)) {
         queue_block(&s->queue, p->group);
         return 0;
     }

@@ -68,7 +68,7 @@ void pod_count_volumes(struct scheduler *s, istr node, istr ns, struct str name,
 void pending_assume(struct scheduler *s, struct pending *p, istr node)
 {
     assert(!p->group && !p->assumed && !p->nominated);
-    struct resident one = pending_resident(s, p, RESIDENT_STAYS);
+    struct resident one = pending_resident(s, p, RESIDENT_UNEVICTABLE);
     preemption_add(&s->preemption, node, &one);
     p->assumed = node;
     if (p->with_claims) pod_count_volumes(s, node, p->ns, str_of(p->with_claims->name), p->body, 1);
@@ -77,7 +77,7 @@ void pending_assume(struct scheduler *s, struct pending *p, istr node)
 void pending_unassume(struct scheduler *s, struct pending *p)
 {
     if (!p->assumed) return;
-    struct resident like = pending_resident(s, p, RESIDENT_STAYS);
+    struct resident like = pending_resident(s, p, RESIDENT_UNEVICTABLE);
     preemption_remove(&s->preemption, p->assumed, &like);
     if (p->with_claims)
         pod_count_volumes(s, p->assumed, p->ns, str_of(p->with_claims->name), p->body, -1);
@@ -88,7 +88,7 @@ void pending_unassume(struct scheduler *s, struct pending *p)
 void pending_nominate(struct scheduler *s, struct pending *p, istr node)
 {
     assert(!p->group && !p->assumed && !p->nominated);
-    struct resident one = pending_resident(s, p, RESIDENT_COMES);
+    struct resident one = pending_resident(s, p, RESIDENT_NOMINATED);
     preemption_add(&s->preemption, node, &one);
     p->nominated = node;
 }
@@ -97,7 +97,7 @@ void pending_unnominate(struct scheduler *s, struct pending *p)
 {
     if (!p->nominated) return;
     assert(!p->group);
-    struct resident like = pending_resident(s, p, RESIDENT_COMES);
+    struct resident like = pending_resident(s, p, RESIDENT_NOMINATED);
     preemption_remove(&s->preemption, p->nominated, &like);
     p->nominated = NULL;
     s->helped = true;
@@ -137,7 +137,7 @@ void pending_follow(struct scheduler *s, struct pending *p, const struct object 
     s->helped = true;
 }
 
-bool pending_moves(struct scheduler *s, struct pending *p)
+bool pending_reevaluate(struct scheduler *s, struct pending *p)
 {
     if (p->nominated) return false;
     if (p->with_claims) pending_find_volumes(s, p);
@@ -157,9 +157,9 @@ static uint32_t start_of(const struct object *pod)
 
 struct resident pod_resident(struct scheduler *s, const struct object *pod)
 {
-    enum resident_state state = !pod->deleted_s ? RESIDENT_RUNS
-                                : pod->grace_s  ? RESIDENT_ENDS
-                                                : RESIDENT_STAYS;
+    enum resident_state state = !pod->deleted_s ? RESIDENT_RUNNING
+                                : pod->grace_s  ? RESIDENT_TERMINATING
+                                                : RESIDENT_UNEVICTABLE;
     return (struct resident){.order = pod->id->created_revision,
                              .pod = pod_view_on_node(&s->placer.nodes.names, pod),
                              .start_s = start_of(pod),

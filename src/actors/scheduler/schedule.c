@@ -69,13 +69,13 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
 {
     if (p->nominated) return evict_again(s, p);
     /* The pod moved to another group, which may not be next in line. */
-    if (pending_moves(s, p)) return 0;
+    if (pending_reevaluate(s, p)) return 0;
     struct pod_group *group = p->group;
     const struct pod_view *pod = pending_view(s, p);
     uint64_t since = group->tried_at;
     bool tried = group->tried;
     int64_t index = -1;
-    if (!tried || placer_helped(&s->placer, pod, since)) index = placer_best(&s->placer, pod);
+    if (!tried || placer_may_fit_now(&s->placer, pod, since)) index = placer_best(&s->placer, pod);
     group->tried = index < 0;
     group->tried_at = s->placer.nodes.sequence;
     if (index >= 0) {
@@ -84,7 +84,7 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     }
     bool may = system_has_feature(s->system, FEATURE_NOMINATION) &&
                preemption_possible(&s->preemption, pod) &&
-               (!tried || preemption_helped(&s->preemption, pod, since));
+               (!tried || preemption_may_help_now(&s->preemption, pod, since));
     unsigned sent = may ? evict_for(s, p) : 0;
     if (sent) return sent;
     s->counts.unschedulable++;

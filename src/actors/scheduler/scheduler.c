@@ -38,7 +38,7 @@ static void nominated_wake(struct scheduler *s, istr node)
     if (index < 0) return;
     const struct node_residents on = residents_on(&s->preemption.residents, (uint32_t)index);
     for (uint32_t i = 0; on.coming && i < on.count; i++) {
-        if (on.at[i].state != RESIDENT_COMES) continue;
+        if (on.at[i].state != RESIDENT_NOMINATED) continue;
         struct uid uid = pod_uids_find(&s->uids, system_world(s->system), on.at[i].order);
         queue_wake_group(&s->queue, queue_find(&s->queue, &uid)->group);
     }
@@ -72,7 +72,7 @@ static bool pod_takes_same_room(struct scheduler *s, const struct object *before
 {
     struct resource_names *names = &s->placer.nodes.names;
     return before->body == after->body &&
-           (!resize_is_possible(after) ||
+           (!resize_may_have_occurred(after) ||
             pod_view_on_node(names, before) == pod_view_on_node(names, after));
 }
 

@@ -84,7 +84,7 @@ const struct pod_view *pending_view(struct scheduler *s, const struct pending *p
 void pending_regroup(struct scheduler *s, struct pending *p);
 /* Re-evaluates the pod's claims and the constraints that other pods place on it. Returns true if the pod moved to
  * another group as a result. */
-bool pending_moves(struct scheduler *s, struct pending *p);
+bool pending_reevaluate(struct scheduler *s, struct pending *p);
 /* Puts the pod into the group that matches the body and the nominated node of this version. */
 void pending_enter(struct scheduler *s, struct pending *p, const struct object *pod);
 /* Handles a change to a pending pod, moving it to another group if necessary. */

@@ -6,7 +6,7 @@ bool scheduler_would_place(struct scheduler *s, const struct object *pod, istr *
 {
     struct pending *p = queue_find(&s->queue, &pod->id->uid);
     if (!p) return false;
-    pending_moves(s, p); /* The pod's claims may have been bound since it was queued. */
+    pending_reevaluate(s, p); /* The pod's claims may have been bound since it was queued. */
     const struct pod_view *view = pending_view(s, p);
     int64_t index = p->nominated ? placer_best_again(&s->placer, view, p->nominated,
                                                      placer_view(&s->placer, p->ns, p->body))

@@ -73,7 +73,7 @@ void command_admissions_retry(struct system *s, uint64_t now_ms)
 {
     while (!list_empty(&s->refused) &&
            container_of(s->refused.next, struct command, link)->review->retry_ms <= now_ms)
-        system_go_on(s, container_of(list_shift(&s->refused), struct command, link));
+        system_continue(s, container_of(list_shift(&s->refused), struct command, link));
 }
 
 static void admission_apply(struct command_review *v, const struct review *r)
@@ -122,7 +122,7 @@ static void admission_reviewed(struct review_ticket *t, struct review *r)
             command_answer(c, &r->result);
     } else {
         admission_apply(v, r);
-        system_go_on(s, c);
+        system_continue(s, c);
     }
     review_free(r);
     review_lane_advance(s, lane);
@@ -279,7 +279,7 @@ bool command_admit(struct system *s, struct command *c)
         return false;
     }
     if (!phases) return true;
-    if (admission_refuses_incomplete(c, phases) || review_lane_holds(s, c)) return false;
+    if (admission_refuses_incomplete(c, phases) || review_lane_defers(s, c)) return false;
     return admission_ask(s, c, &target, phases & REVIEW_MUTATE ? REVIEW_MUTATE : REVIEW_VALIDATE);
 }
 
@@ -289,6 +289,6 @@ bool command_stays_admitted(struct system *s, struct command *c, const struct de
     if (c->op != COMMAND_CREATE || !d->count || !(v->phases & REVIEW_VALIDATE) ||
         doc_equal(d->events[0].body, v->admitted->body))
         return true;
-    if (admission_begin_again(c)) system_go_on(s, c);
+    if (admission_begin_again(c)) system_continue(s, c);
     return false;
 }

@@ -24,7 +24,7 @@ static struct review_lane *lane_find(struct system *s, const struct command *c)
     return c->api_version ? NULL : map_get(&s->review_lanes, &key, sizeof key);
 }
 
-bool review_lane_holds(struct system *s, struct command *c)
+bool review_lane_defers(struct system *s, struct command *c)
 {
     struct review_lane *lane = lane_find(s, c);
     if (!lane || lane->reviews < LANE_WIDTH) return false;
@@ -68,7 +68,7 @@ void review_lane_advance(struct system *s, struct review_lane *lane)
 {
     if (!lane) return;
     while (lane->reviews < LANE_WIDTH && !list_empty(&lane->waiting))
-        system_go_on(s, lane_take(s, lane));
+        system_continue(s, lane_take(s, lane));
     if (lane->reviews) return;
     map_del(&s->review_lanes, &lane->key, sizeof lane->key);
     mem_free(lane);

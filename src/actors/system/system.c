@@ -295,7 +295,7 @@ void system_send(struct system *s, struct command *c)
     }
 }
 
-void system_go_on(struct system *s, struct command *c)
+void system_continue(struct system *s, struct command *c)
 {
     if (batch_full(s) && !c->dry_run)
         system_queue(s, &s->backlog, &s->backlog_count, c);

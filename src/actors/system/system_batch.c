@@ -26,7 +26,7 @@ bool batch_full(const struct system *s)
 
 void batch_add(struct system *s, struct command *c, const struct decision *d)
 {
-    if (c->review) command_review_sign(c);
+    if (c->review) command_review_record_mutators(c);
     struct txn txn = {
         .user = istr_str(c->who), .request = c->request, .cause = c->cause, .client = c->client};
     bool same = s->open.txn_count && s->open_txn.user.p == txn.user.p &&

@@ -56,7 +56,7 @@ struct system {
 void actor_resume(struct system *s, struct actor *a, bool go_on);
 /* Continues with a command that system_send has already accepted. The command is decided immediately, or as soon as the
  * batch has space. */
-void system_go_on(struct system *s, struct command *c);
+void system_continue(struct system *s, struct command *c);
 
 /* The functions that answer or reject a command (system_answers.c) deliver its result and then free it. */
 void command_answer(struct command *c, const struct result *r);
@@ -97,7 +97,7 @@ void command_admissions_abandon(struct system *s);
  * commands. */
 struct review_lane;
 /* Returns true if the command's lane is full. The command has then been either queued for resubmission or rejected. */
-bool review_lane_holds(struct system *s, struct command *c);
+bool review_lane_defers(struct system *s, struct command *c);
 void review_lane_enter(struct system *s, const struct command *c);
 /* Frees the command's slot in its lane and returns the lane, which may be NULL. After it has continued or answered the
  * command, the caller passes the result to review_lane_advance. */

@@ -160,5 +160,5 @@ void aggregation_with_documents(struct request *r, enum service_document which,
     struct document_wait *w = mem_new(struct document_wait);
     *w = (struct document_wait){.request = request_ref(r), .which = which, .then = then};
     list_push(&a->document_waits, &w->link);
-    request_wait_outside(r);
+    request_release_seat(r);
 }

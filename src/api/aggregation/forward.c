@@ -25,7 +25,7 @@ struct backends *aggregation_backends(struct api *a)
 }
 
 /* Redirects are rejected, because they could send the client and its credentials anywhere. */
-static enum http_forward_way forward_on_response(void *ctx, int status, struct buf *headers)
+static enum http_forward_action forward_on_response(void *ctx, int status, struct buf *headers)
 {
     const struct request *r = ((struct forwarding *)ctx)->request;
     if (status >= 300 && status < 400 && http_headers_find(buf_str(headers), "Location").p)

@@ -194,13 +194,13 @@ static bool may_be_early(struct request *r, const struct rbac_access *a)
 {
     struct request_user u;
     request_user_init(&u, r);
-    bool refused = node_right_is_relative(a) &&
+    bool refused = node_permission_is_scoped(a) &&
                    authorizer_decide(r->api->authorizer, &u.user, a, NULL) == ACCESS_REFUSED;
     request_user_free(&u);
     return refused;
 }
 
-bool authorize_is_early(struct request *r, uint32_t verb)
+bool authorize_needs_refresh(struct request *r, uint32_t verb)
 {
     return authorize_node(r).n && decide_route(r, verb, may_be_early);
 }

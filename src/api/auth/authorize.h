@@ -24,7 +24,7 @@ bool authorize_route(struct request *r, uint32_t verb);
 /* Returns whether the request comes from a node and may be denied only because the node's pod has not reached this
  * master yet. The leader sends pods to nodes as soon as they are bound, and a node may then query any master about
  * them. */
-bool authorize_is_early(struct request *r, uint32_t verb);
+bool authorize_needs_refresh(struct request *r, uint32_t verb);
 bool authorize_path(struct request *r); /* Authorizes a request for a non-resource path. */
 /* Authorizes a request for a resource that is not served, so that only clients that could use the resource learn that
  * it does not exist. */

@@ -135,7 +135,7 @@ enum verdict authorizer_decide(const struct authorizer *z, const struct rbac_use
     struct str node = node_of_user(u);
     if (node.n && node_allows(z->nodes, node, a)) return ACCESS_ALLOWED;
     if (rbac_allows(z->rbac, u, a, why)) return ACCESS_ALLOWED;
-    if (node.n && why && node_right_is_relative(a))
+    if (node.n && why && node_permission_is_scoped(a))
         buf_printf(why, "%sno relationship found between node '%.*s' and this object",
                    why->len ? ", " : "", STR_ARGS(node));
     return ACCESS_REFUSED;

@@ -77,7 +77,7 @@ static bool response_is_page(struct str headers)
            !http_headers_find(headers, "Content-Encoding").p;
 }
 
-static enum http_forward_way call_on_response(void *ctx, int status, struct buf *headers)
+static enum http_forward_action call_on_response(void *ctx, int status, struct buf *headers)
 {
     struct request *r = ctx;
     struct node_call *c = r->state;

@@ -97,9 +97,9 @@ static void place_done(struct gate_query *q, int status)
     } else if (s->err.code) {
         dial_next(s);
     } else {
-        struct http_way way = {.address = s->place.address.data,
-                               .through = s->place.through.data,
-                               .tls = s->place.through.data ? s->dialer->options.node_tls : NULL};
+        struct http_route way = {.address = s->place.address.data,
+                                 .through = s->place.through.data,
+                                 .tls = s->place.through.data ? s->dialer->options.node_tls : NULL};
         http_dial_try(s->dial, &way, dial_on_result, s);
     }
 }

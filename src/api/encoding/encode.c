@@ -87,7 +87,7 @@ static void encode_table_head(const struct encoder *e, const struct list_head *h
 int encode_object(const struct encoder *e, struct object *o, bool columns, struct buf *json,
                   struct error *err)
 {
-    struct object *open = seal_open(e->seal_key, o, err);
+    struct object *open = seal_decrypt(e->seal_key, o, err);
     if (!open) return E_CORRUPT;
     if (e->form.kind == FORM_OBJECT) {
         encode_whole(e, open, json);
@@ -197,7 +197,7 @@ static void encode_bare(const struct encoder *e, const struct object *o, struct 
 static int encode_item(const struct encoder *e, struct table *t, struct object *o, struct buf *json,
                        struct error *err)
 {
-    struct object *open = seal_open(e->seal_key, o, err);
+    struct object *open = seal_decrypt(e->seal_key, o, err);
     if (!open) return E_CORRUPT;
     if (e->form.kind == FORM_OBJECT)
         encode_bare(e, open, json);

@@ -56,7 +56,7 @@ static int seal_unbox(const struct seal_keys *key, struct mp body, struct buf *p
     return place >= 0 && mp_valid(plain->data, plain->len) ? place : -1;
 }
 
-bool seal_is_old(const struct seal_keys *key, const struct object *o)
+bool seal_uses_old_key(const struct seal_keys *key, const struct object *o)
 {
     buf_auto struct buf plain = BUF_INIT;
     if (!key || o->id->kind != kind_secret) return false;
@@ -85,7 +85,7 @@ static void seal_metadata(struct mp metadata, struct str applied, struct buf *ou
     edit_map(metadata, &edit, 1, out);
 }
 
-struct doc *seal_close(const struct seal_keys *key, struct doc *body, const struct object *before)
+struct doc *seal_encrypt(const struct seal_keys *key, struct doc *body, const struct object *before)
 {
     buf_auto struct buf plain = BUF_INIT, sealed = BUF_INIT, metadata = BUF_INIT, out = BUF_INIT;
     buf_auto struct buf old = BUF_INIT;
@@ -131,7 +131,7 @@ static void seal_explain(const struct object *o, struct error *err)
               STR_ARGS(ns), STR_ARGS(name));
 }
 
-struct object *seal_open(const struct seal_keys *key, struct object *o, struct error *err)
+struct object *seal_decrypt(const struct seal_keys *key, struct object *o, struct error *err)
 {
     buf_auto struct buf plain = BUF_INIT;
     if (!key || o->id->kind != kind_secret || doc_path(o->body, "sealed").type == MP_END)
@@ -147,10 +147,10 @@ struct object *seal_open(const struct seal_keys *key, struct object *o, struct e
     return open;
 }
 
-bool seal_opens(void *keys, struct object *secret)
+bool seal_can_decrypt(void *keys, struct object *secret)
 {
     struct error err;
-    struct object *open = seal_open(keys, secret, &err);
+    struct object *open = seal_decrypt(keys, secret, &err);
     object_unref(open);
     return open != NULL;
 }

@@ -21,18 +21,19 @@ struct seal_keys {
 void seal_keys_replace(struct seal_keys *in_use, const struct seal_keys *fresh);
 /* Returns whether the Secret is encrypted with one of the keys other than the first. The next write re-encrypts it with
  * the first key. */
-bool seal_is_old(const struct seal_keys *key, const struct object *o);
+bool seal_uses_old_key(const struct seal_keys *key, const struct object *o);
 
 /* Encrypts a Secret's body. It consumes the caller's reference to `body` and returns a reference to the encrypted body.
  * `before` is the version that is being replaced, or NULL. */
-struct doc *seal_close(const struct seal_keys *key, struct doc *body, const struct object *before);
+struct doc *seal_encrypt(const struct seal_keys *key, struct doc *body,
+                         const struct object *before);
 
 /* Returns a new reference to a decrypted copy of the Secret, which must never be sent to the core. If `o` is not
  * encrypted or `key` is NULL, it returns a new reference to `o` itself. Returns NULL if the Secret was encrypted with
  * another key or is damaged, and `err` then explains the remedy. The caller must neither treat such a Secret as empty
  * nor write it back. */
-struct object *seal_open(const struct seal_keys *key, struct object *o, struct error *err);
+struct object *seal_decrypt(const struct seal_keys *key, struct object *o, struct error *err);
 /* A callback that returns whether the Secret can be decrypted. `keys` points to a struct seal_keys. */
-bool seal_opens(void *keys, struct object *secret);
+bool seal_can_decrypt(void *keys, struct object *secret);
 
 #endif

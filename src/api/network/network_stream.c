@@ -71,7 +71,7 @@ static void stream_tell(struct node_stream *s)
     struct http_exchange *x = s->request->x;
     const struct record_index *index = &s->records->index;
     buf_auto struct buf piece = BUF_INIT;
-    if (record_index_lost(index, &s->reader) || !viewer_is_ready(s->viewer)) {
+    if (record_index_reader_is_stale(index, &s->reader) || !viewer_is_ready(s->viewer)) {
         node_stream_end(s); /* The node reconnects and then receives all records. */
         return;
     }

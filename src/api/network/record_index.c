@@ -152,7 +152,7 @@ void record_index_earlier_done(struct record_index *x, uint64_t from)
     if (from < x->since) x->since = from;
 }
 
-bool record_index_lost(const struct record_index *x, const struct record_reader *r)
+bool record_index_reader_is_stale(const struct record_index *x, const struct record_reader *r)
 {
     return (r->at > r->unborn ? r->at : r->unborn) < x->since;
 }

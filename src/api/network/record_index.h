@@ -50,7 +50,7 @@ struct record_reader {
     uint64_t at; /* The reader has received all changes up to this revision. */
 };
 /* Returns whether the index lacks tombstones that the reader still needs. */
-bool record_index_lost(const struct record_index *x, const struct record_reader *r);
+bool record_index_reader_is_stale(const struct record_index *x, const struct record_reader *r);
 /* Appends the reader's next records to `out`, up to about `limit` bytes. Returns true if no records remain. */
 bool record_index_read(const struct record_index *x, struct record_reader *r, size_t limit,
                        struct buf *out);

@@ -179,7 +179,7 @@ static void past_opened(struct past_query *q, int status)
 {
     struct past_opening *o = container_of(q, struct past_opening, query);
     struct request *r = o->request;
-    request_tell_left(r, NULL);
+    request_set_cancel_flag(r, NULL);
     if (r->x && status) {
         past_refuse(o, status);
     } else if (!status && !r->x) {
@@ -214,6 +214,6 @@ void past_enter(struct request *r)
     o->rest = mem_printf("/%.*s", STR_ARGS(rest));
     o->query =
         (struct past_query){.home = r->api->options.home, .moment = o->moment, .done = past_opened};
-    request_tell_left(r, &o->query.left);
+    request_set_cancel_flag(r, &o->query.left);
     gate->past(gate, &o->query);
 }

@@ -301,7 +301,7 @@ static void list_past_done(struct snapshot_query *p, int status)
     struct listing *l = container_of(p, struct listing, query);
     struct request *r = l->request;
     struct snapshot *s = snapshot_new(p->kind, (struct str){0}, p->revision, p->objects, p->count);
-    request_tell_left(r, NULL);
+    request_set_cancel_flag(r, NULL);
     s->from_log = true;
     p->objects = NULL;
     if (!r->x || status) snapshot_unref(s);
@@ -330,7 +330,7 @@ static void list_from_past(struct request *r, uint64_t revision)
                                        .kind = kind_identity(r->route.kind),
                                        .revision = revision,
                                        .done = list_past_done};
-    request_tell_left(r, &l->query.left);
+    request_set_cancel_flag(r, &l->query.left);
     gate_snapshot(r->api->options.gate, &l->query);
 }
 
@@ -413,7 +413,7 @@ void serve_list(struct request *r)
     r->state = l;
     r->state_free = listing_free;
     if (!list_parse(r, l)) return;
-    if (list_token_is_old(r, l)) {
+    if (list_token_is_expired(r, l)) {
         list_expire_token(r);
     } else if (l->token.revision && l->token.revision != CONTINUE_NEWEST) {
         list_exact(r, l->token.revision);

@@ -52,7 +52,7 @@ void list_reply(struct request *r, uint64_t revision, struct object **objects, s
 /* --- list_expiry.c --- */
 /* Returns the expiry time for the next page's token, or 0 if it does not expire. */
 int64_t list_token_expiry(struct request *r, const struct listing *l);
-bool list_token_is_old(struct request *r, const struct listing *l);
+bool list_token_is_expired(struct request *r, const struct listing *l);
 /* Both functions respond with 410 Gone. list_expire_token is for a token that is past its expiry time, and list_expired
  * for one whose revision cannot be read. */
 void list_expire_token(struct request *r);

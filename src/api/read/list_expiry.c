@@ -22,7 +22,7 @@ int64_t list_token_expiry(struct request *r, const struct listing *l)
     return lists_the_present(r, l) ? gate_wall_s(r->api->options.gate) + TOKEN_LIFETIME_S : 0;
 }
 
-bool list_token_is_old(struct request *r, const struct listing *l)
+bool list_token_is_expired(struct request *r, const struct listing *l)
 {
     return l->token.expires_s && lists_the_present(r, l) &&
            gate_wall_s(r->api->options.gate) > l->token.expires_s;

@@ -3,7 +3,7 @@
 #include "api/server/advice.h"
 #include "proto/scalar/timefmt.h"
 
-bool master_answers(const struct gate_member *m)
+bool master_is_responsive(const struct gate_member *m)
 {
     return m->up && m->silent_ms < MASTER_SILENT_MS;
 }
@@ -12,7 +12,7 @@ bool master_answers(const struct gate_member *m)
 static bool master_says(const struct gate_member *m, struct str text)
 {
     struct str rest = m->health_problems, line;
-    while (text.n && master_answers(m) && str_split(&rest, '\n', &line))
+    while (text.n && master_is_responsive(m) && str_split(&rest, '\n', &line))
         if (str_eq(line, text)) return true;
     return false;
 }
@@ -101,12 +101,12 @@ static unsigned put_down_masters(const struct gate_status *s, struct buf *lines)
         const struct gate_member *m = &s->members[i];
         if (m->is_learner) continue;
         voters++;
-        up += master_answers(m);
-        unexplained += !master_answers(m) && !master_is_stopped(m);
+        up += master_is_responsive(m);
+        unexplained += !master_is_responsive(m) && !master_is_stopped(m);
     }
     bool has_majority = up > voters / 2;
     for (unsigned i = 0; i < s->member_count; i++) {
-        if (master_answers(&s->members[i])) continue;
+        if (master_is_responsive(&s->members[i])) continue;
         put_down(s, &s->members[i], has_majority, lines);
         down++;
     }

@@ -9,7 +9,7 @@
 enum { MASTER_SILENT_MS = 5000 };
 
 /* Returns whether the master is connected and has been heard from recently. */
-bool master_answers(const struct gate_member *m);
+bool master_is_responsive(const struct gate_member *m);
 
 /* Appends one line per problem, which says what is wrong and what to do, and returns the number of problems. The
  * problems of the queried master come first. A healthy cluster produces no output. */

@@ -137,7 +137,7 @@ void request_pass_notes(struct request *r, const struct doc *notes, struct str n
     if (refusers.count && !dry_run && r->api->refused) r->api->refused(r, name, refusers);
 }
 
-bool request_admits_again(struct request *r, const struct result *result)
+bool request_restart_for_admission(struct request *r, const struct result *result)
 {
     if (result->http != 409 || r->is_readmitted || !str_is(str_of(result->reason), REVIEW_REQUIRED))
         return false;
@@ -153,7 +153,7 @@ static void command_done(struct command *c, const struct result *result)
 {
     struct request *r = c->data;
     if (r->x && result->notes) request_pass_notes(r, result->notes, str_of(c->name), c->dry_run);
-    if (r->x && !request_admits_again(r, result)) r->on_result(r, result);
+    if (r->x && !request_restart_for_admission(r, result)) r->on_result(r, result);
     request_unref(r);
 }
 

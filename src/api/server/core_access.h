@@ -56,6 +56,6 @@ void request_send_command(struct request *r, struct command *c,
 void request_pass_notes(struct request *r, const struct doc *notes, struct str name, bool dry_run);
 /* Restarts the request and returns true if the leader rejected its command because it has not been through admission. A
  * request is restarted at most once. */
-bool request_admits_again(struct request *r, const struct result *result);
+bool request_restart_for_admission(struct request *r, const struct result *result);
 
 #endif

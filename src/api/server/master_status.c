@@ -28,22 +28,22 @@ static void add_member(struct record_list *masters, const struct gate_member *m)
     if (m->audit) audit_words_put(m->audit, &audit);
     record_list_add_json(
         masters,
-        RECORD(FIELD_TEXT("name", m->name), FIELD_BOOL("up", m->up),
-               FIELD_UINT("format", m->format), FIELD_TEXT("build", m->build),
-               FIELD_DECIMAL("clockAheadSeconds", (double)m->clock_ahead_ms / 1000, 3),
-               FIELD_UINT("erased", m->erased), FIELD_UINT("revision", m->revision),
-               OMIT_EMPTY(FIELD_TEXT("audit", &audit)), FIELD_BOOL("answers", master_answers(m)),
-               FIELD_BOOL("serves", master_answers(m) && !m->not_serving),
-               FIELD_DECIMAL("silentSeconds", (double)m->silent_ms / 1000, 3),
-               FIELD_IF(m->disk_bytes,
-                        FIELD_MAP("disk", FIELD_UINT("freeBytes", m->disk_free_bytes),
-                                  FIELD_UINT("sizeBytes", m->disk_bytes),
-                                  OMIT_EMPTY(FIELD_UINT("fullInSeconds", m->disk_full_s)))),
-               OMIT_EMPTY(FIELD_TIME("certificateExpires", m->certificate_s)),
-               OMIT_EMPTY(FIELD_TIME("authorityExpires", m->authority_s)),
-               OMIT_EMPTY(FIELD_TEXT("host", m->host)),
-               OMIT_EMPTY(FIELD_TEXT("address", m->address)),
-               OMIT_EMPTY(FIELD_TEXT("apiAddress", m->api_address))));
+        RECORD(
+            FIELD_TEXT("name", m->name), FIELD_BOOL("up", m->up), FIELD_UINT("format", m->format),
+            FIELD_TEXT("build", m->build),
+            FIELD_DECIMAL("clockAheadSeconds", (double)m->clock_ahead_ms / 1000, 3),
+            FIELD_UINT("erased", m->erased), FIELD_UINT("revision", m->revision),
+            OMIT_EMPTY(FIELD_TEXT("audit", &audit)), FIELD_BOOL("answers", master_is_responsive(m)),
+            FIELD_BOOL("serves", master_is_responsive(m) && !m->not_serving),
+            FIELD_DECIMAL("silentSeconds", (double)m->silent_ms / 1000, 3),
+            FIELD_IF(m->disk_bytes,
+                     FIELD_MAP("disk", FIELD_UINT("freeBytes", m->disk_free_bytes),
+                               FIELD_UINT("sizeBytes", m->disk_bytes),
+                               OMIT_EMPTY(FIELD_UINT("fullInSeconds", m->disk_full_s)))),
+            OMIT_EMPTY(FIELD_TIME("certificateExpires", m->certificate_s)),
+            OMIT_EMPTY(FIELD_TIME("authorityExpires", m->authority_s)),
+            OMIT_EMPTY(FIELD_TEXT("host", m->host)), OMIT_EMPTY(FIELD_TEXT("address", m->address)),
+            OMIT_EMPTY(FIELD_TEXT("apiAddress", m->api_address))));
 }
 
 static void master_status_answer(struct request *r, struct fetch *f)

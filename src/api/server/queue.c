@@ -63,7 +63,7 @@ void queue_request(struct request *r)
     uint64_t now = uv_now(r->api->options.loop);
     enum flow_class class = queue_class(r);
     enum flow_verdict verdict = FLOW_SEATED;
-    if (class != FLOW_STREAM) request_is_worked_on(r, class == FLOW_WRITE);
+    if (class != FLOW_STREAM) request_mark_in_flight(r, class == FLOW_WRITE);
     if (class == FLOW_STREAM) verdict = flow_enter(flows, &client, class, &r->stream, now);
     /* A watch also needs a list seat, because it starts by sending the existing objects. */
     if (verdict == FLOW_SEATED && !queue_is_stream(r))

@@ -118,7 +118,7 @@ void request_unref(struct request *r)
 {
     if (--r->refs) return;
     task_queue_remove(&r->task);
-    request_is_over(r);
+    request_unmark_in_flight(r);
     flow_leave(&r->stream);
     flow_leave(&r->seat);
     request_clear_state(r);
@@ -151,13 +151,13 @@ void request_return_exchange(struct request *r, struct http_exchange *x)
     http_set_data(x, request_ref(r), request_disconnected);
 }
 
-void request_tell_left(struct request *r, atomic_bool *left)
+void request_set_cancel_flag(struct request *r, atomic_bool *left)
 {
     r->left = left;
     if (left && r->x) http_watch_client(r->x, 0);
 }
 
-void request_wait_outside(struct request *r)
+void request_release_seat(struct request *r)
 {
     flow_leave(&r->seat);
 }

@@ -93,10 +93,10 @@ struct http_exchange *request_lend_exchange(struct request *r);
 void request_return_exchange(struct request *r, struct http_exchange *x);
 /* Registers a flag that is set when the client disconnects or closes its side, so that long work on another thread can
  * stop. Pass NULL when the work is done. */
-void request_tell_left(struct request *r, atomic_bool *left);
+void request_set_cancel_flag(struct request *r, atomic_bool *left);
 /* Releases the request's seat while it waits for another server, so that a slow server does not hold up other
  * requests. */
-void request_wait_outside(struct request *r);
+void request_release_seat(struct request *r);
 /* Schedules a step of long-running work for a later iteration of the event loop (see task_queue.h). */
 void request_run_later(struct request *r, void (*step)(struct task *t));
 /* Frees the handler's state, so that another handler can take over the request. */

@@ -152,14 +152,14 @@ void request_begins(struct request *r)
     if (left_s > 0) histogram_add(&r->api->metrics->certificates, (uint64_t)left_s);
 }
 
-void request_is_worked_on(struct request *r, bool changes)
+void request_mark_in_flight(struct request *r, bool changes)
 {
     if (r->counted) return; /* A restarted request is already counted. */
     r->counted = changes ? &r->api->metrics->changing : &r->api->metrics->reading;
     atomic_fetch_add_explicit(r->counted, 1, memory_order_relaxed);
 }
 
-void request_is_over(struct request *r)
+void request_unmark_in_flight(struct request *r)
 {
     if (r->counted) atomic_fetch_sub_explicit(r->counted, 1, memory_order_relaxed);
 }
@@ -168,7 +168,7 @@ void request_ends(struct request *r)
 {
     struct sort sort;
     unsigned i = 0;
-    int code = http_answered(r->x);
+    int code = http_response_status(r->x);
     sort_of(r, &sort);
     struct series *s = series_of(r->api->metrics, &sort);
     while (i + 1 < CODES && codes[i] != code) i++;

@@ -110,7 +110,7 @@ static void watch_compared(struct request *r, struct fetch *f)
 static void watch_open(struct watch *w)
 {
     struct request *r = w->request;
-    if (watch_goes_back(w))
+    if (watch_needs_old_secrets(w))
         fetch_unchanged(r, r->route.kind, r->route.ns, w->at, watch_compared);
     else
         watch_begin(w);

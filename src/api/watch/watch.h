@@ -94,7 +94,7 @@ void watch_pump(struct watch *w);
 void watch_pump_later(struct watch *w); /* Schedules watch_pump as a separate task. */
 /* Returns whether the watch may need changes to Secrets that are so old that Kubernetes would have compacted them. It
  * can return true even if there were no such changes. */
-bool watch_goes_back(const struct watch *w);
+bool watch_needs_old_secrets(const struct watch *w);
 void watch_end(struct watch *w); /* Ends the stream cleanly. The call may free `w`. */
 /* Sends an ERROR event and then ends the watch. */
 void watch_fail(struct watch *w, const struct status *s);

@@ -131,7 +131,7 @@ static bool has_old_secrets(const struct watch *w, const struct feed_batch *b)
     return false;
 }
 
-bool watch_goes_back(const struct watch *w)
+bool watch_needs_old_secrets(const struct watch *w)
 {
     const struct watch_hub *h = w->hub;
     const struct feed_batch *b;

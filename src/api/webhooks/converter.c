@@ -270,7 +270,7 @@ static void job_step(struct job *j)
     else
         list_push(&other->waiters, &j->link);
     /* This comes last, because releasing the seat may run other requests immediately. */
-    if (r) request_wait_outside(r);
+    if (r) request_release_seat(r);
     if (r) request_unref(r);
 }
 

@@ -34,7 +34,7 @@ static void cache_sweep(struct policy_cache *cache, bool all)
     enum { SWEEP_LEAST = 64 };
     struct compiled_policy *c;
     for (size_t i = 0; (c = map_next(&cache->compiled, &i));) {
-        if (!all && !object_is_alone(c->of)) continue;
+        if (!all && !object_is_unshared(c->of)) continue;
         map_del(&cache->compiled, &c->id, sizeof(struct ident *));
         compiled_unref(c);
     }
@@ -193,7 +193,7 @@ static void put_params(const struct admission_call *v, const struct policy_param
                        struct buf *out)
 {
     buf_auto struct buf whole = BUF_INIT, own = BUF_INIT, name = BUF_INIT;
-    struct object *opened = seal_open(v->w->options.seal_key, p->objects[i], NULL);
+    struct object *opened = seal_decrypt(v->w->options.seal_key, p->objects[i], NULL);
     if (!opened) return;
     served_put_doc(opened, p->version, &whole);
     object_unref(opened);
@@ -273,7 +273,7 @@ static int adopt(void *context, struct mp changed, struct buf *out, struct error
     struct subject *s = &a->v->subject;
     bool before = s->changed;
     s->changed = false;
-    int rc = subject_take(s, a->version, changed, err);
+    int rc = subject_replace(s, a->version, changed, err);
     a->v->changes += s->changed;
     s->changed |= before;
     if (!rc) subject_put(s, a->version, false, out);
@@ -312,15 +312,15 @@ bool policies_evaluate(struct admission_call *v, void (*again)(struct admission_
         bool refused = result.code != 0;
         struct str name = object_name(u->compiled->of);
         each_input(v, &view, u, &result, v->r->phase == REVIEW_VALIDATE ? validate : mutate);
-        if (v->changes != before) admission_call_name(&v->changers, "policy", name);
-        if (result.code && !refused) admission_call_name(&v->refusers, "policy", name);
+        if (v->changes != before) admission_call_add_name(&v->changers, "policy", name);
+        if (result.code && !refused) admission_call_add_name(&v->refusers, "policy", name);
         u->changes_seen = v->changes;
     }
     review_view_free(&view);
     apply_response(v, &result);
     if (uses->next == uses->count || v->r->result.http >= 400) return true;
     struct policy_use *u = &uses->items[uses->next];
-    if (admission_call_shows(v, u->version, again))
+    if (admission_call_ensure_version(v, u->version, again))
         admission_call_convert_params(v, u->params, again);
     return false;
 }

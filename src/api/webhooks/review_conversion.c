@@ -41,8 +41,8 @@ static void on_shown(struct conversion *c)
     go_on(c);
 }
 
-bool admission_call_shows(struct admission_call *v, const struct kind_version *version,
-                          void (*then)(struct admission_call *v))
+bool admission_call_ensure_version(struct admission_call *v, const struct kind_version *version,
+                                   void (*then)(struct admission_call *v))
 {
     const struct subject *s = &v->subject;
     struct object *objects[2];

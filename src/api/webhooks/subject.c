@@ -83,7 +83,7 @@ static const struct subresource_kind *find_own_kind(const struct review *r)
 static int put_object(const struct subject *s, struct object *o, struct buf *out, struct error *err)
 {
     if (!o) return 0;
-    struct object *opened = seal_open(s->seal_key, o, err);
+    struct object *opened = seal_decrypt(s->seal_key, o, err);
     if (!opened) return E_CORRUPT;
     if (s->own_kind)
         scale_put_doc(s->used, opened, out);
@@ -175,7 +175,7 @@ int subject_keep_latest(struct subject *s, const struct kind_version *v, struct 
     if (rc) return rc;
     struct object *before = s->latest;
     const struct object *like = before ? before : r->old;
-    struct doc *body = conversion_name_version(parts.body, definition_of(v->kind));
+    struct doc *body = conversion_set_api_version(parts.body, definition_of(v->kind));
     s->latest = like ? object_with_documents(like, body, parts.status)
                      : object_new(ident_new(r->kind, r->ns, parts.name), body, parts.status);
     object_unref(before);

@@ -58,8 +58,8 @@ const struct type *subject_type(const struct subject *s, const struct kind_versi
 void subject_put(const struct subject *s, const struct kind_version *v, bool old, struct buf *out);
 
 /* Replaces the current object with `next`, which is in version `v` (subject_change.c). */
-int subject_take(struct subject *s, const struct kind_version *v, struct mp next,
-                 struct error *err);
+int subject_replace(struct subject *s, const struct kind_version *v, struct mp next,
+                    struct error *err);
 /* Applies a JSON patch to the object as it appears in version `v`. */
 int subject_patch(struct subject *s, const struct kind_version *v, struct mp operations,
                   struct error *err);

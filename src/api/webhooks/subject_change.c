@@ -64,7 +64,8 @@ static bool subject_equals(const struct subject *s, struct mp other)
     return mp_same(mp_read_buf(&x), mp_read_buf(&y));
 }
 
-int subject_take(struct subject *s, const struct kind_version *v, struct mp next, struct error *err)
+int subject_replace(struct subject *s, const struct kind_version *v, struct mp next,
+                    struct error *err)
 {
     buf_auto struct buf whole = BUF_INIT;
     if (subject_is_fixed(s)) return subject_equals(s, next) ? 0 : refuse_change(err);
@@ -86,7 +87,7 @@ int subject_patch(struct subject *s, const struct kind_version *v, struct mp ope
     if (!s->now.len) return refuse_change(err);
     subject_put(s, v, false, &shown);
     int rc = patch_json(mp_read_buf(&shown), operations, &next, err);
-    return rc ? rc : subject_take(s, v, mp_read_buf(&next), err);
+    return rc ? rc : subject_replace(s, v, mp_read_buf(&next), err);
 }
 
 /* --- the object of a command --- */
@@ -177,7 +178,7 @@ static int store_parts(const struct subject *s, struct review *r, struct error *
     if (!rc) rc = refuse_invalid(s, &errors, r, err);
     if (!rc) rc = object_split(s->kind, mp_read_buf(&whole), &parts, err);
     if (rc) return rc;
-    if (r->kind == kind_secret) parts.body = seal_close(s->seal_key, parts.body, r->old);
+    if (r->kind == kind_secret) parts.body = seal_encrypt(s->seal_key, parts.body, r->old);
     /* The body records its version (kube/crd/conversion.h). */
     struct mp version = doc_path(r->next->body, "apiVersion");
     r->body = s->own_kind && version.type == MP_STR

@@ -70,7 +70,7 @@ bool webhook_meets_conditions(struct webhook *h)
     return true;
 }
 
-bool webhook_wants(struct webhook *h)
+bool webhook_matches(struct webhook *h)
 {
     h->version = subject_match_rules(&h->of->subject, mp_get(h->doc, "rules"),
                                      mp_is(mp_get(h->doc, "matchPolicy"), "Exact"));
@@ -100,7 +100,7 @@ void admission_call_annotate(struct admission_call *v, struct str key, struct st
     record_list_add_pair(&v->annotations, key, FIELD_TEXT(NULL, value));
 }
 
-void admission_call_name(struct record_list *list, const char *what, struct str name)
+void admission_call_add_name(struct record_list *list, const char *what, struct str name)
 {
     enum { NAMES_MAX = 32 }; /* The list is limited because it is stored in the log. */
     mem_auto char *text = mem_printf("%s %.*s", what, STR_ARGS(name));
@@ -190,7 +190,7 @@ static void apply_response_patch(struct webhook *h, const struct buf *patch)
             "Internal error occurred: the patch of webhook \"%.*s\" cannot be applied: %s",
             STR_ARGS(h->name), err.text);
     v->changes = before + v->subject.changed;
-    if (v->subject.changed) admission_call_name(&v->changers, "webhook", h->name);
+    if (v->subject.changed) admission_call_add_name(&v->changers, "webhook", h->name);
     if (h->result.http < 400 && mp_read_buf(patch).count)
         annotate_mutation(
             h, AUDIT_PATCH_ANNOTATION,

@@ -75,10 +75,10 @@ static void admission_call_end(struct admission_call *v)
             r->result = v->list[i].result;
             buf_append(&v->refusal, v->list[i].refusal.data, v->list[i].refusal.len);
         }
-        admission_call_name(&v->refusers, "webhook", v->list[i].name);
+        admission_call_add_name(&v->refusers, "webhook", v->list[i].name);
     }
     if (r->result.http < 400 && v->subject.changed &&
-        !admission_call_shows(v, v->subject.used, admission_call_end))
+        !admission_call_ensure_version(v, v->subject.used, admission_call_end))
         return;
     if (r->result.http < 400 && subject_store(&v->subject, r, &err) && r->result.http < 400)
         result_refuse(
@@ -100,7 +100,7 @@ static bool is_due(struct webhook *h)
     const struct admission_call *v = h->of;
     bool again = h->called && h->changes_seen < v->changes &&
                  mp_is(mp_get(h->doc, "reinvocationPolicy"), "IfNeeded");
-    return (v->round == 0 || again) && webhook_wants(h);
+    return (v->round == 0 || again) && webhook_matches(h);
 }
 
 static void webhook_settle(struct webhook *h);
@@ -112,7 +112,7 @@ static void change_next(struct admission_call *v)
         while (v->next < v->count && v->r->result.http < 400) {
             struct webhook *h = &v->list[v->next];
             bool due = is_due(h);
-            if (due && !admission_call_shows(v, h->version, change_next)) return;
+            if (due && !admission_call_ensure_version(v, h->version, change_next)) return;
             v->next++;
             if (!due || !webhook_meets_conditions(h)) continue;
             if (webhook_call(h)) webhook_settle(h);
@@ -134,8 +134,8 @@ static void check_rest(struct admission_call *v)
     if (v->r->result.http < 400 && !policies_evaluate(v, check_rest)) return;
     while (v->next < v->count && v->r->result.http < 400) {
         struct webhook *h = &v->list[v->next];
-        bool due = webhook_wants(h);
-        if (due && !admission_call_shows(v, h->version, check_rest)) return;
+        bool due = webhook_matches(h);
+        if (due && !admission_call_ensure_version(v, h->version, check_rest)) return;
         v->next++;
         if (!due || !webhook_meets_conditions(h)) continue;
         v->running++;

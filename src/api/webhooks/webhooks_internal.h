@@ -67,7 +67,7 @@ struct admission_call {
 };
 
 /* Returns whether the webhook's rules and selectors match the request, and sets h->version (webhook.c). */
-bool webhook_wants(struct webhook *h);
+bool webhook_matches(struct webhook *h);
 /* Evaluates the webhook's matchConditions. The subject must already be shown in h->version. */
 bool webhook_meets_conditions(struct webhook *h);
 /* Starts the call to the webhook. Returns nonzero if no call is made, in which case h->result is already final. */
@@ -87,15 +87,15 @@ void refusal_put(struct result *result, int http, const char *reason, const char
                  struct mp details, struct buf *out);
 
 /* Adds "webhook NAME" or "policy NAME" to the `changers` or `refusers` list, unless it is already there. */
-void admission_call_name(struct record_list *list, const char *what, struct str name);
+void admission_call_add_name(struct record_list *list, const char *what, struct str name);
 
 /* Continues the review after a webhook call has ended (webhooks.c). */
 void admission_call_answered(struct webhook *h, const struct error *err);
 
 /* Returns true if the subject is already available in this version. Otherwise it starts a conversion and calls `then`,
  * possibly synchronously; if the conversion failed, the review's result is a denial by then (review_conversion.c). */
-bool admission_call_shows(struct admission_call *v, const struct kind_version *version,
-                          void (*then)(struct admission_call *v));
+bool admission_call_ensure_version(struct admission_call *v, const struct kind_version *version,
+                                   void (*then)(struct admission_call *v));
 /* Converts the parameters of the next policy to the version that it needs, and then calls `then`. */
 void admission_call_convert_params(struct admission_call *v, struct policy_params *p,
                                    void (*then)(struct admission_call *v));

@@ -263,7 +263,7 @@ static void create_try(struct request *r)
         return;
     }
     if (r->route.kind == kind_secret)
-        parts.body = seal_close(r->api->options.seal_key, parts.body, NULL);
+        parts.body = seal_encrypt(r->api->options.seal_key, parts.body, NULL);
     create_remember(r, &parts);
     create_send(r, &parts);
 }

@@ -33,7 +33,8 @@ static void bulk_reply(struct request *r)
 {
     struct bulk_delete *s = r->state;
     if (s->worst.http) {
-        if (!request_admits_again(r, &s->worst)) reply_refusal(r, (struct str){0}, &s->worst);
+        if (!request_restart_for_admission(r, &s->worst))
+            reply_refusal(r, (struct str){0}, &s->worst);
         return;
     }
     struct object **objects = s->objects;

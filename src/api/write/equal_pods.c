@@ -78,7 +78,7 @@ bool equal_pods_find(struct equal_pods *e, const struct pod_request *r, struct o
     return false;
 }
 
-uint64_t equal_pods_found(const struct equal_pods *e)
+uint64_t equal_pods_hits(const struct equal_pods *e)
 {
     return e->found;
 }

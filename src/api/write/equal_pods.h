@@ -28,7 +28,7 @@ void equal_pods_free(struct equal_pods *e);
  * the next call. */
 bool equal_pods_find(struct equal_pods *e, const struct pod_request *r, struct object_parts *out);
 /* Returns the number of cache hits. */
-uint64_t equal_pods_found(const struct equal_pods *e);
+uint64_t equal_pods_hits(const struct equal_pods *e);
 /* Caches the result of a valid request, unless the pod's name cannot be located unambiguously in the body. */
 void equal_pods_keep(struct equal_pods *e, const struct pod_request *r,
                      const struct object_parts *made);

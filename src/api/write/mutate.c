@@ -137,7 +137,7 @@ static void mutate_take_parts(struct request *r, const struct attempt *a,
     if (!body)
         doc_unref(parts->body);
     else if (r->route.kind == kind_secret)
-        c->body = seal_close(r->api->options.seal_key, parts->body, sealed);
+        c->body = seal_encrypt(r->api->options.seal_key, parts->body, sealed);
     else
         c->body = parts->body;
 }
@@ -205,12 +205,13 @@ static void mutate_store(struct request *r, struct mp admitted)
     /* A status that was removed becomes an empty one. */
     if (m->target == TARGET_STATUS && !parts.status && a->old->status.form)
         parts.status = doc_empty();
-    if (m->stored) parts.body = conversion_name_version(parts.body, definition_of(r->route.kind));
+    if (m->stored)
+        parts.body = conversion_set_api_version(parts.body, definition_of(r->route.kind));
     /* Rewriting an unchanged object migrates it to the storage version. */
     bool moves = m->stored && m->target == TARGET_OBJECT &&
                  conversion_is_needed(r->definition->storage, m->stored);
     if (moves || !mutate_is_same(m, a, &parts) ||
-        seal_is_old(r->api->options.seal_key, a->sealed)) {
+        seal_uses_old_key(r->api->options.seal_key, a->sealed)) {
         mutate_send(r, a, &parts);
         return;
     }
@@ -317,7 +318,7 @@ static void mutate_attempt(struct request *r, struct object *sealed)
     object_ref(sealed); /* The previous attempt may hold the only reference. */
     attempt_free(a);
     a->sealed = sealed;
-    a->old = seal_open(r->api->options.seal_key, sealed, &a->err);
+    a->old = seal_decrypt(r->api->options.seal_key, sealed, &a->err);
     if (!a->old) {
         reply_error(r, 500, NULL, "%s", a->err.text);
         return;
@@ -330,7 +331,7 @@ static void mutate_attempt(struct request *r, struct object *sealed)
     }
     if (mutate_request(r, a)) {
         mutate_requested(r, a);
-    } else if (owner_conversions_wait(m->conversions)) {
+    } else if (owner_conversions_pending(m->conversions)) {
         mutate_reset_warnings(r);
         owner_conversions_fetch(m->conversions, r, mutate_attempt);
     }

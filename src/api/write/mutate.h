@@ -49,7 +49,7 @@ struct mutation {
 };
 
 /* Builds a->request (mutate_document.c). Returns false if it has sent an error response, or if a conversion is needed
- * first (see owner_conversions_wait). */
+ * first (see owner_conversions_pending). */
 bool mutate_request(struct request *r, struct attempt *a);
 /* Builds and validates a->next_doc from `admitted`, the request after the mutating phase. Returns false if it has sent
  * an error response. */
@@ -69,7 +69,7 @@ void mutate_conflict(struct request *r, const char *format, ...)
 
 /* Appends the live object with the apply configuration merged in, and sets a->managed (mutate_apply.c). `live` and the
  * result are in the route's API version. Returns false if it has sent an error response, or if a conversion is needed
- * first (see owner_conversions_wait). */
+ * first (see owner_conversions_pending). */
 bool mutate_applied(struct request *r, struct attempt *a, struct mp live, struct buf *out);
 /* Creates a missing object from the apply configuration. */
 void mutate_apply_new(struct request *r);

@@ -84,7 +84,7 @@ static bool apply_run(struct request *r, struct mp live, struct mp config, struc
     struct error err = {0};
     if (m->target == TARGET_SCALE) apply.writer = managed_scale_writer(&apply.writer);
     int rc = apply_config(&apply, out, managed, &conflicts, &err);
-    bool waits = owner_conversions_wait(m->conversions);
+    bool waits = owner_conversions_pending(m->conversions);
     if (rc && !waits) apply_refuse(r, &conflicts, err.text);
     causes_free(&conflicts);
     return !rc && !waits;

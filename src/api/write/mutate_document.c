@@ -316,7 +316,7 @@ static bool mutate_request_object(struct request *r, struct attempt *a, struct m
     struct mp given = mp_path(next, "metadata.managedFields");
     if (m->how != MUTATE_APPLY && given.count) mp_put(&a->given_owners, given);
     mutate_track(r, a, shown, mp_whole(a->request.data, a->request.len), given);
-    return !owner_conversions_wait(m->conversions);
+    return !owner_conversions_pending(m->conversions);
 }
 
 bool mutate_request(struct request *r, struct attempt *a)

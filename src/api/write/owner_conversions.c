@@ -65,7 +65,7 @@ struct version_converter *owner_conversions_converter(struct owner_conversions *
     return c ? &c->converter : NULL;
 }
 
-bool owner_conversions_wait(const struct owner_conversions *c)
+bool owner_conversions_pending(const struct owner_conversions *c)
 {
     return c && c->is_waiting;
 }
@@ -97,7 +97,7 @@ void owner_conversions_fetch(struct owner_conversions *c, struct request *r,
         conversions_resume(c, r, NULL);
         return;
     }
-    struct doc *body = conversion_name_version(parts.body, definition_of(item->from->kind));
+    struct doc *body = conversion_set_api_version(parts.body, definition_of(item->from->kind));
     struct object *o = object_with_documents(c->shown, body, parts.status);
     struct conversion *v =
         conversion_new(definition_of(item->to->kind), &o, 1, conversions_on_converted, c);

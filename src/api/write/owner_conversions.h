@@ -18,7 +18,7 @@ void owner_conversions_free(struct owner_conversions *c);
 /* Returns the converter for a struct writer, or NULL if `c` is NULL. */
 struct version_converter *owner_conversions_converter(struct owner_conversions *c);
 /* Returns whether there was a cache miss, in which case the caller must discard its result. `c` may be NULL. */
-bool owner_conversions_wait(const struct owner_conversions *c);
+bool owner_conversions_pending(const struct owner_conversions *c);
 /* Has the webhook convert the missing document, and then calls `again` unless the client has disconnected. If the
  * webhook fails, all versions are assumed to have the same fields, so that the write succeeds and no field manager is
  * lost. */

@@ -33,8 +33,8 @@ static void write_on_converted(struct conversion *v)
 static struct object *write_outcome(struct request *r, const struct command *c,
                                     const struct object *shown)
 {
-    struct doc *body = conversion_name_version(doc_ref(c->body || !shown ? c->body : shown->body),
-                                               definition_of(r->route.kind));
+    struct doc *body = conversion_set_api_version(
+        doc_ref(c->body || !shown ? c->body : shown->body), definition_of(r->route.kind));
     struct doc *status = doc_ref(c->status || !shown ? c->status : shown->status.form);
     return shown ? object_with_documents(shown, body, status)
                  : object_new(ident_new(c->kind, c->ns, str_of(c->name)), body, status);

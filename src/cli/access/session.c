@@ -124,8 +124,8 @@ void session_add_header(struct session *s, const char *name, struct str value)
     buf_printf(&s->credentials.headers, "%s: %.*s\r\n", name, STR_ARGS(value));
 }
 
-int session_ask(struct session *s, const struct session_call *call, struct session_answer *out,
-                struct error *err)
+int session_request(struct session *s, const struct session_call *call, struct session_answer *out,
+                    struct error *err)
 {
     static const struct http_call_events events = {
         .status = session_on_status, .body = session_on_body, .done = session_on_done};

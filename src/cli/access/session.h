@@ -36,12 +36,12 @@ struct session_answer {
 };
 
 /* Sends a request and waits for the response. Returns 0 if the server responded, whatever the HTTP status. */
-int session_ask(struct session *s, const struct session_call *call, struct session_answer *out,
-                struct error *err);
+int session_request(struct session *s, const struct session_call *call, struct session_answer *out,
+                    struct error *err);
 /* Builds the hint for a 403 response, which explains how an administrator grants a separate permission. `what` names
  * the action, `role` is the name for a new ClusterRole, and `rule` holds the kubectl arguments with its verb and
  * target. */
-#define RIGHT_OF_ITS_OWN(what, role, rule)                                                         \
+#define SEPARATE_PERMISSION_HINT(what, role, rule)                                                 \
     what " is a right of its own. An administrator gives it with\n"                                \
          "  kubectl create clusterrole " role " " rule "\n"                                        \
          "  kubectl create clusterrolebinding " role " --clusterrole=" role " --user=NAME"

@@ -63,7 +63,7 @@ typedef int bench_load_fn(const struct bench_request *b, const struct bench_targ
 int bench_on_cluster(const struct bench_request *b, bench_load_fn *load, void *results);
 /* Returns whether the benchmark targets an external cluster, given by a kubeconfig, context or server. Only `bench
  * schedule` and `bench rollout` can measure such a cluster. */
-bool bench_is_foreign(const struct bench_request *b);
+bool bench_is_external(const struct bench_request *b);
 
 struct failure_results {
     uint64_t nodes;           /* The number of nodes that were lost. */

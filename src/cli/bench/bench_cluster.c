@@ -140,12 +140,13 @@ static int remove_pods(const struct access_options *access, struct error *err)
     int rc = session_open(access, "logship-bench", &s, err);
     if (rc) return rc;
     for (size_t i = 0; !rc && i < COUNT_OF(paths); i++)
-        rc = session_ask(s, &(struct session_call){.method = "DELETE", .path = paths[i]}, &a, err);
+        rc = session_request(s, &(struct session_call){.method = "DELETE", .path = paths[i]}, &a,
+                             err);
     for (int tries = 0; !rc && tries < 600; tries++) {
         const struct session_call list = {
             .method = "GET",
             .path = "/api/v1/namespaces/default/pods?labelSelector=app%3Dbench&limit=1"};
-        rc = session_ask(s, &list, &a, err);
+        rc = session_request(s, &list, &a, err);
         if (!rc && a.status != 200) rc = session_refusal(s, &a, NULL, err);
         if (rc || !mp_get(mp_read_buf(&a.packed), "items").count) break;
         nanosleep(&(struct timespec){0, 500000000}, NULL);
@@ -176,7 +177,7 @@ static int bench_drive(const struct bench_request *b, const char *dir, bench_loa
 
 /* --- an external cluster, given by a kubeconfig --- */
 
-bool bench_is_foreign(const struct bench_request *b)
+bool bench_is_external(const struct bench_request *b)
 {
     const struct access_options *a = &b->access;
     return a->kubeconfig || a->context || a->server;
@@ -213,7 +214,7 @@ static int drive_foreign(const struct bench_request *b, bench_load_fn *load, voi
 int bench_on_cluster(const struct bench_request *b, bench_load_fn *load, void *results)
 {
     struct error err = {0};
-    if (bench_is_foreign(b))
+    if (bench_is_external(b))
         return drive_foreign(b, load, results, &err) ? cli_fail("bench", &err) : 0;
     char own[] = "/tmp/logship-bench-XXXXXX";
     const char *dir = b->dir ? b->dir : mkdtemp(own);

@@ -315,7 +315,7 @@ static void rest_expired(uv_timer_t *timer)
 static int load_measure_at_rest(struct load *l, const struct control_plane *masters,
                                 struct cost *out)
 {
-    uint64_t start_ms = l->b->dir || bench_is_foreign(l->b) ? 0 : l->b->sim_delay;
+    uint64_t start_ms = l->b->dir || bench_is_external(l->b) ? 0 : l->b->sim_delay;
     uv_update_time(&l->loop);
     l->rest_from_ms = uv_now(&l->loop) + start_ms;
     uv_timer_stop(&l->arrivals);

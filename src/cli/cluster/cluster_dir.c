@@ -125,7 +125,7 @@ static int settings_read(struct cluster_dir *d, struct error *err)
     return error_set(err, E_CORRUPT, "%s is damaged: the id, masters or api-port is missing", path);
 }
 
-void cluster_note_change(struct cluster_dir *d)
+void cluster_mark_membership_changed(struct cluster_dir *d)
 {
     struct cluster_settings *s = &d->settings;
     if (s->changed) return;

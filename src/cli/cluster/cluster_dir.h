@@ -58,7 +58,7 @@ struct cluster_dir {
 int cluster_dir_open(struct cluster_dir *out, const char *path,
                      const struct cluster_settings *wanted, struct error *err);
 /* Sets `changed`, and records the original masters in the settings. Call it before adding or removing a master. */
-void cluster_note_change(struct cluster_dir *d);
+void cluster_mark_membership_changed(struct cluster_dir *d);
 /* Writes the settings file. */
 int cluster_dir_save(const struct cluster_dir *d, struct error *err);
 

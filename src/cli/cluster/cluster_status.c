@@ -84,7 +84,7 @@ int cluster_status_get(struct cluster_client *c, struct cluster_status *out)
     return E_TIMEOUT;
 }
 
-bool cluster_master_answers(struct cluster_client *c, unsigned k)
+bool cluster_master_responds(struct cluster_client *c, unsigned k)
 {
     return master_get(c, k, "/livez", STATUS_CALL_MS, NULL) > 0;
 }

@@ -26,7 +26,7 @@ struct cluster_status {
 };
 int cluster_status_get(struct cluster_client *c, struct cluster_status *out);
 /* Returns whether the master in slot K responds at all, with any HTTP status. */
-bool cluster_master_answers(struct cluster_client *c, unsigned k);
+bool cluster_master_responds(struct cluster_client *c, unsigned k);
 /* Returns whether the master in slot K responds and has compared its keys with those of the other masters. Until it
  * has, it rejects requests. */
 bool cluster_master_has_started(struct cluster_client *c, unsigned k);

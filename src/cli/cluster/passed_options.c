@@ -117,7 +117,7 @@ void passed_options_put_args(const struct passed_options *p, struct arg_list *ar
         if (p->values[i]) arg_list_add(args, mem_printf("--%s", table[i].name), p->values[i]);
 }
 
-bool passed_options_keep(struct passed_options *kept, const struct passed_options *given,
+bool passed_options_save(struct passed_options *kept, const struct passed_options *given,
                          bool quietly)
 {
     bool changed = false;
@@ -154,7 +154,7 @@ struct passed_options passed_options_of_fork(const struct passed_options *origin
     return p;
 }
 
-bool passed_options_name_unkept(const struct passed_options *given, struct buf *out)
+bool passed_options_list_unsaved(const struct passed_options *given, struct buf *out)
 {
     bool any = false;
     for (size_t i = 0; i < COUNT; i++) {

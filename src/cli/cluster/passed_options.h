@@ -33,7 +33,7 @@ void passed_options_put_args(const struct passed_options *p, struct arg_list *ar
 
 /* Copies into `kept` those options in `given` that a cluster saves, and prints a note about each change unless
  * `quietly` is set. Returns whether `kept` has changed. */
-bool passed_options_keep(struct passed_options *kept, const struct passed_options *given,
+bool passed_options_save(struct passed_options *kept, const struct passed_options *given,
                          bool quietly);
 /* Returns the options with which to start a master: the saved options from `kept`, and from `given` the options that
  * are never saved. */
@@ -43,7 +43,7 @@ struct passed_options passed_options_of_start(const struct passed_options *kept,
 struct passed_options passed_options_of_fork(const struct passed_options *original);
 /* Appends the names of all options that are never saved, in the form "--a, --b". Returns whether any of them is set in
  * `given`. */
-bool passed_options_name_unkept(const struct passed_options *given, struct buf *out);
+bool passed_options_list_unsaved(const struct passed_options *given, struct buf *out);
 
 /* These two functions read and write the saved options as name=value lines of a cluster's settings file. */
 void passed_options_read_setting(struct passed_options *kept, struct str name, struct str value);

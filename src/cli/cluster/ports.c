@@ -115,7 +115,7 @@ int ports_check(const struct cluster_dir *d, const struct processes *running, st
     return rc;
 }
 
-bool ports_are_outgoing(const struct cluster_dir *d, unsigned *first, unsigned *last)
+bool ports_are_ephemeral(const struct cluster_dir *d, unsigned *first, unsigned *last)
 {
     if (!outgoing_ports(first, last)) return false;
     unsigned low = (unsigned)d->settings.api_port, high = low + 200 + (unsigned)d->settings.masters;

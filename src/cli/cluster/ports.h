@@ -9,7 +9,7 @@
 int ports_check(const struct cluster_dir *d, const struct processes *running, struct error *err);
 /* Returns whether any of the masters' ports is in the system's ephemeral port range, which is stored in `first` and
  * `last`. If so, a restarting master may find its port taken by an outgoing connection. */
-bool ports_are_outgoing(const struct cluster_dir *d, unsigned *first, unsigned *last);
+bool ports_are_ephemeral(const struct cluster_dir *d, unsigned *first, unsigned *last);
 /* Returns a free API port for a short-lived cluster. The port is below the ephemeral range, and is not a multiple of
  * 100, because people tend to choose those. Clusters that start at the same time with different seeds rarely get the
  * same ports. */

@@ -30,7 +30,7 @@ static void stream_body(struct http_call *c, const void *bytes, size_t n)
     struct backup_stream *s = http_call_data(c);
     if (s->http != 200) {
         if (s->refusal.len + n <= REFUSAL_MAX) buf_append(&s->refusal, bytes, n);
-    } else if (!s->status && (s->status = backup_writer_take(s->to, bytes, n, &s->err))) {
+    } else if (!s->status && (s->status = backup_writer_write(s->to, bytes, n, &s->err))) {
         http_call_cancel(c);
     }
 }

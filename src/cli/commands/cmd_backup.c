@@ -84,7 +84,7 @@ static int backup_from_files(const struct backup_args *w, struct backup_writer *
     if (!from.is_backup) from.info.seal_key = cluster_key_fingerprint(w->dir, from.info.cluster);
     if (!rc) rc = backup_reader_open(&reader, from.store, &from.info, since, err);
     while (!rc && !(rc = backup_reader_next(reader, &frame, err))) {
-        rc = backup_writer_take(to, frame.data, frame.len, err);
+        rc = backup_writer_write(to, frame.data, frame.len, err);
         buf_clear(&frame);
     }
     backup_reader_close(reader);

@@ -178,7 +178,7 @@ static int check_failures(struct bench_request *b, const char *name, struct erro
 {
     int rc = failures_parse(fail_pods, lose_nodes, seed, &b->failures, err);
     if (rc || (!fail_pods && !lose_nodes)) return rc;
-    if (strcmp(name, "schedule") != 0 || bench_is_foreign(b) || b->dir)
+    if (strcmp(name, "schedule") != 0 || bench_is_external(b) || b->dir)
         return error_set(
             err, E_INVALID,
             "--fail-pods and --lose-nodes are for 'bench schedule', on clusters that it "
@@ -197,7 +197,7 @@ static int check_failures(struct bench_request *b, const char *name, struct erro
 /* Derives the number of nodes from --node-shape, and rejects incompatible options. */
 static int check_request(struct bench_request *b, const char *name, struct error *err)
 {
-    bool foreign = bench_is_foreign(b), updates = strcmp(name, "rollout") == 0;
+    bool foreign = bench_is_external(b), updates = strcmp(name, "rollout") == 0;
     bool one = updates || strcmp(b->workload, "api") != 0;
     int rc = 0;
     if (b->shapes.count || foreign) b->nodes = 0;

@@ -84,7 +84,7 @@ static int fork_make_cluster(const struct fork_args *w, const struct capsule *ca
         memcpy(s->service_range, original.settings.service_range, sizeof s->service_range);
     }
     const struct passed_options given = passed_options_given();
-    passed_options_keep(&s->kept, &given, true);
+    passed_options_save(&s->kept, &given, true);
     /* A fork of a capsule continues the capsule's log, whose UIDs are derived from this cluster ID. */
     if (capsule) snprintf(s->id, sizeof s->id, "%s", capsule->state->cluster);
     s->masters = 1;

@@ -63,7 +63,7 @@ int cmd_fork_compare(int argc, char **argv)
     rc = with ? compare_read(with, NULL, 0, &p, &err) : compare_with_beginning(dir, &p, &err);
     if (!rc) rc = compare_read(dir, NULL, 1, &p, &err);
     if (!rc) {
-        placements_sum(&p);
+        placements_merge(&p);
         const char *const names[] = {with ? with : "BEGIN", with ? dir : "NOW"};
         size_t before = placements_nodes(&p, 0), now = placements_nodes(&p, 1);
         placements_write(&p, names, &text);

@@ -92,7 +92,7 @@ static int replay_try(const struct replay_args *a, const struct capsule_head *ca
                          "--scoring-strategy needs the nodes, and so the right to list them");
     const struct trial_options options = {
         .rules = rules,
-        .places = knows_nodes && (a->strategy || !changes || trial_rules_place(rules)),
+        .places = knows_nodes && (a->strategy || !changes || trial_rules_affect_placement(rules)),
         .strategy = a->strategy ? &strategy : NULL};
     struct trial_result result;
     buf_auto struct buf text = BUF_INIT;

@@ -80,7 +80,7 @@ static int join_start_master(struct machine *m, struct mp answer, struct error *
     master_setup_files(m);
     join_take_options(m, answer, is_new);
     /* A running master updates its key files itself. */
-    if (!service_runs(m, &m->master)) rc = master_setup_take_keys(m, mp_get(answer, "keys"), err);
+    if (!service_runs(m, &m->master)) rc = master_setup_save_keys(m, mp_get(answer, "keys"), err);
     if (!rc) rc = master_setup_certify(m, is_new, err);
     return rc ? rc : master_setup_start(m, false, err);
 }

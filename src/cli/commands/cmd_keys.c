@@ -161,7 +161,7 @@ static int keys_rotate(const struct keys_command *c, struct error *err)
     struct session_answer session_answer_auto added = {0}, used = {0};
     buf_auto struct buf text = BUF_INIT;
     const char *kind = key_kind_names[c->kind];
-    key_change_make(c->kind, &text);
+    key_change_generate(c->kind, &text);
     int rc = keys_step(c, "add", (struct str){0}, buf_str(&text), &added, err);
     struct str key = mp_str(mp_get(mp_read_buf(&added.packed), "key"));
     if (!rc && key.n < KEYS_SHOWN_DIGITS) rc = error_set(err, E_INVALID, "the answer names no key");

@@ -27,7 +27,7 @@ static const char about[] =
 static int cmd_master(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "replace") == 0) return cmd_master_replace(argc - 1, argv + 1);
-    if (argc > 1 && cmd_masters_knows(argv[1])) return cmd_masters(argc - 1, argv + 1);
+    if (argc > 1 && cmd_masters_has_subcommand(argv[1])) return cmd_masters(argc - 1, argv + 1);
     large_pages_use(argc, argv);
     int rc = options_parse("master", about, master_rows.items, master_rows.count, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

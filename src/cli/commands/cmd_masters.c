@@ -58,7 +58,7 @@ static int masters_ask(struct session *s, const char *method, const char *path,
                        struct session_answer *out, struct error *err)
 {
     const struct session_call call = {.method = method, .path = path};
-    int rc = session_ask(s, &call, out, err);
+    int rc = session_request(s, &call, out, err);
     return rc || out->status == 200 ? rc : session_refusal(s, out, NULL, err);
 }
 
@@ -164,7 +164,7 @@ static int local_admit(struct masters_args *w, struct cluster_dir *d, unsigned *
     int rc = masters_change(w, query, &id, err);
     if (!rc) rc = cluster_create_certificate(d, id, err);
     if (rc) return rc;
-    cluster_note_change(d);
+    cluster_mark_membership_changed(d);
     if (k > s->masters) s->masters = k;
     s->vacant &= ~(1ull << (k - 1));
     s->successors[k - 1] = id;
@@ -204,7 +204,7 @@ static int local_removed(const char *dir, unsigned long long id, struct error *e
     if (!k) return rc;
     mem_auto char *name = mem_printf("m%llu", id);
     cluster_stop_one(&d, name);
-    cluster_note_change(&d);
+    cluster_mark_membership_changed(&d);
     d.settings.vacant |= 1ull << (k - 1);
     if (d.settings.joining == id) d.settings.joining = 0;
     rc = cluster_dir_save(&d, err);
@@ -221,7 +221,7 @@ static int local_ask_another(struct masters_args *w, struct error *err)
         mem_auto char *name = mem_printf("m%llu", cluster_master(&d, k));
         if (!cluster_has_master(&d, k) || (w->name && !strcmp(name, w->name))) continue;
         w->access.context = mem_printf("m%u", k);
-        if (cluster_master_answers(&client, k)) break;
+        if (cluster_master_responds(&client, k)) break;
     }
     return rc;
 }
@@ -253,7 +253,7 @@ static bool remove_reaches_another(const struct access_options *access, const ch
     struct session *s = NULL;
     struct error ignored;
     bool other = !session_open(access, "logship-master", &s, &ignored) &&
-                 !session_ask(s, &call, &a, &ignored) && a.status == 200 &&
+                 !session_request(s, &call, &a, &ignored) && a.status == 200 &&
                  !mp_is(mp_get(mp_read_buf(&a.packed), "self"), name);
     session_close(s);
     return other;
@@ -368,7 +368,7 @@ static const struct masters_verb *masters_verb(const char *name)
     return NULL;
 }
 
-bool cmd_masters_knows(const char *verb)
+bool cmd_masters_has_subcommand(const char *verb)
 {
     return masters_verb(verb) != NULL;
 }

@@ -55,7 +55,7 @@ static int each_item(struct preflight *p, const char *path,
             http_put_escaped((struct str){next.data, next.len}, "", &target);
         }
         const struct session_call call = {.method = "GET", .path = target.data};
-        int rc = session_ask(p->session, &call, &answer, err);
+        int rc = session_request(p->session, &call, &answer, err);
         if (rc) return rc;
         /* Status 404 means that the server is an older version without this kind. */
         if (answer.status == 404) return 0;
@@ -128,7 +128,7 @@ static int get_named(struct preflight *p, const char *resource, struct mp servic
     mem_auto char *path =
         mem_printf("/api/v1/namespaces/%.*s/%s/%.*s", STR_ARGS(ns), resource, STR_ARGS(name));
     const struct session_call call = {.method = "GET", .path = path};
-    return session_ask(p->session, &call, answer, err);
+    return session_request(p->session, &call, answer, err);
 }
 
 /* Sets *found if the Service has ready endpoints or is of type ExternalName. */

@@ -65,7 +65,7 @@ static void status_print(const struct status_args *a, const struct status_answer
         printable_escape(&out, 0, PRINTABLE_JSON);
     } else {
         struct time_zone *zone = local_zone();
-        status_put_screen(mp_read_buf(packed), zone, output_has_colours(), &out);
+        status_put_screen(mp_read_buf(packed), zone, output_has_colors(), &out);
         time_zone_free(zone);
     }
     fwrite(out.data, 1, out.len, stdout);

@@ -156,7 +156,7 @@ static void up_note_tuning(const struct up_args *w, const struct processes *p)
     buf_auto struct buf names = BUF_INIT;
     bool runs = false;
     for (size_t i = 0; i < p->count; i++) runs |= p->items[i].name[0] == 'm';
-    if (runs && (passed_options_name_unkept(&w->passed, &names) || w->given.service_range))
+    if (runs && (passed_options_list_unsaved(&w->passed, &names) || w->given.service_range))
         printf(
             "  %s and --service-cluster-ip-range apply to masters that are started from now on\n",
             names.data);
@@ -165,7 +165,7 @@ static void up_note_tuning(const struct up_args *w, const struct processes *p)
 static void up_note_ports(const struct cluster_dir *d)
 {
     unsigned first, last;
-    if (d->created && ports_are_outgoing(d, &first, &last))
+    if (d->created && ports_are_ephemeral(d, &first, &last))
         printf("  the system gives ports %u to %u to outgoing connections, too: a master that "
                "starts again may find its port taken. Better choose another --api-port\n",
                first, last);
@@ -270,7 +270,7 @@ static int cmd_up(int argc, char **argv)
     if (given->sim_nodes != SETTING_NOT_GIVEN && simnodes_count_check(given->sim_nodes, &err))
         return cli_fail("up", &err);
     if (cluster_open(&d, w.dir, &w.given, &err) ||
-        (passed_options_keep(&d.settings.kept, &w.passed, d.created) &&
+        (passed_options_save(&d.settings.kept, &w.passed, d.created) &&
          cluster_dir_save(&d, &err)) ||
         up_run(&w, &d, &err))
         return cli_fail("up", &err);

@@ -22,7 +22,7 @@ int cmd_master_replace(int argc, char **argv); /* Runs `logship master replace`.
 /* Runs `logship master list`, `add`, `remove` or `move`. */
 int cmd_masters(int argc, char **argv);
 /* Returns whether cmd_masters implements this subcommand of `logship master`. */
-bool cmd_masters_knows(const char *verb);
+bool cmd_masters_has_subcommand(const char *verb);
 int cmd_node_explain(int argc, char **argv); /* Runs `logship node explain`. */
 int cmd_fork_compare(int argc, char **argv); /* Runs `logship fork compare`. */
 int cmd_fork_replay(int argc, char **argv);  /* Runs `logship fork --replay`. */

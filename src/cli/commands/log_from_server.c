@@ -37,11 +37,11 @@ int log_from_server(const struct log_server_query *q, struct error *err)
     const struct session_call call = {.method = "GET", .path = target.data, .stream = print_stream};
     int rc = session_open(&q->access, "logship-log", &s, err);
     if (rc) return rc;
-    rc = session_ask(s, &call, &answer, err);
+    rc = session_request(s, &call, &answer, err);
     if (!rc && answer.status != 200)
         rc = session_refusal(s, &answer,
-                             RIGHT_OF_ITS_OWN("Reading the log", "read-log",
-                                              "--verb=get --non-resource-url=/logship/log"),
+                             SEPARATE_PERMISSION_HINT("Reading the log", "read-log",
+                                                      "--verb=get --non-resource-url=/logship/log"),
                              err);
     session_close(s);
     if (!rc && !has_printed) fputs("No events found.\n", stderr);

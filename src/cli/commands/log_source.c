@@ -79,7 +79,7 @@ int log_source_open_replay(const char *dir, const char *master, const char *unti
 static int source_check(struct store *s, uint64_t first, uint64_t last, int rc, struct error *err)
 {
     struct error found = {0};
-    int damage = store_check_rest(s, first, rc && rc != E_NOTFOUND ? 0 : last, &found);
+    int damage = store_finish_check(s, first, rc && rc != E_NOTFOUND ? 0 : last, &found);
     if (damage && err) *err = found;
     return damage ? damage : rc;
 }
@@ -87,7 +87,7 @@ static int source_check(struct store *s, uint64_t first, uint64_t last, int rc, 
 int log_source_replay(struct replay **out, struct store *s, const char *until, struct error *err)
 {
     uint64_t revision = UINT64_MAX;
-    mem_expect_much();
+    mem_use_huge_pages();
     int rc = until ? replay_moment(s, until, MOMENT_END, &revision, err) : 0;
     if (!rc) rc = replay_open(out, s, revision, err);
     if (rc) return source_check(s, 1, 0, rc, err);

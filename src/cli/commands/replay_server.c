@@ -23,7 +23,7 @@ static bool is_loopback(const char *address)
     ip_range_parse(STR("127.0.0.0/8"), &v4);
     ip_range_parse(STR("::1/128"), &v6);
     return str_is(host, "localhost") ||
-           (ip_parse(host, &ip) && (ip_range_holds(v4, ip) || ip_range_holds(v6, ip)));
+           (ip_parse(host, &ip) && (ip_range_contains(v4, ip) || ip_range_contains(v6, ip)));
 }
 
 int replay_serving_check(const struct replay_serving *w, struct error *err)

@@ -131,12 +131,12 @@ static int ask_head(struct session *s, uint64_t entry, struct chain_head *out, s
     char path[64] = "/logship/head";
     if (entry) snprintf(path, sizeof path, "/logship/head?entry=%" PRIu64, entry);
     const struct session_call call = {.method = "GET", .path = path};
-    int rc = session_ask(s, &call, &answer, err);
+    int rc = session_request(s, &call, &answer, err);
     if (rc) return rc;
     if (answer.status == 200) return head_read(buf_str(&answer.text), out, err);
     rc = session_refusal(s, &answer,
-                         RIGHT_OF_ITS_OWN("Reading the head of the log", "log-head",
-                                          "--verb=get --non-resource-url=/logship/head"),
+                         SEPARATE_PERMISSION_HINT("Reading the head of the log", "log-head",
+                                                  "--verb=get --non-resource-url=/logship/head"),
                          err);
     return answer.status == 410 ? E_GONE : rc;
 }

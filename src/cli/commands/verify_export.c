@@ -94,7 +94,7 @@ static int export_check_begin(struct store *s, const struct export *x, struct er
     struct keyframe_place base;
     struct error why = {0};
     if (keyframe_find_base(s, &base, NULL) || x->since > base.revision ||
-        !kept_past_refuse(s, &why))
+        !kept_past_set_error(s, &why))
         return 0;
     if (x->since && kept_past_is_cause(&why))
         return error_set(err, E_GONE, "--since is too early: %.370s", why.text);

@@ -18,7 +18,7 @@ static struct {
 static void incoming_take(const void *bytes, size_t n)
 {
     if (!incoming.status)
-        incoming.status = backup_writer_take(incoming.to, bytes, n, &incoming.err);
+        incoming.status = backup_writer_write(incoming.to, bytes, n, &incoming.err);
 }
 
 static int ask(struct session *s, const char *at, struct error *err)
@@ -32,7 +32,7 @@ static int ask(struct session *s, const char *at, struct error *err)
         buf_printf(&target, "%" PRId64, INT64_MAX);
     const struct session_call call = {
         .method = "GET", .path = target.data, .stream = incoming_take};
-    int rc = session_ask(s, &call, &answer, err);
+    int rc = session_request(s, &call, &answer, err);
     if (!rc && answer.status != 200)
         rc = session_refusal(
             s, &answer,
@@ -74,7 +74,7 @@ int capsule_from_server(const struct access_options *access, const struct extrac
                         const char *since, const char *until, struct capsule **out,
                         struct error *err)
 {
-    static const char right[] = RIGHT_OF_ITS_OWN(
+    static const char right[] = SEPARATE_PERMISSION_HINT(
         "Copying a namespace", "capsule", "--verb=get --non-resource-url=/logship/past/capsule");
     struct session *s;
     buf_auto struct buf target = BUF_INIT;
@@ -88,7 +88,7 @@ int capsule_from_server(const struct access_options *access, const struct extrac
     put_param("until", until, &target);
     const struct session_call call = {
         .method = "GET", .path = target.data, .stream = incoming_take_capsule};
-    rc = session_ask(s, &call, &answer, err);
+    rc = session_request(s, &call, &answer, err);
     bool of_path = answer.text.len && strstr(answer.text.data, "/logship/past/capsule");
     if (!rc && answer.status == 404 && answer.text.len && !strstr(answer.text.data, "namespace"))
         rc = error_set(err, E_UNSUPPORTED,

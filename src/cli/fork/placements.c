@@ -66,7 +66,7 @@ static void placement_free(struct placement *one)
     mem_free(one->node);
 }
 
-void placements_sum(struct placements *p)
+void placements_merge(struct placements *p)
 {
     size_t kept = 0;
     if (p->count) qsort(p->items, p->count, sizeof *p->items, compare);

@@ -17,7 +17,7 @@ struct placements {
 /* Adds the pods in `w` that have not terminated. `side` is 0 for the first state and 1 for the second. */
 void placements_add(struct placements *p, struct world *w, unsigned side);
 /* Sorts the items, and merges those with the same workload and node. Call it after both states have been added. */
-void placements_sum(struct placements *p);
+void placements_merge(struct placements *p);
 /* Returns how many pods run on a different node than in the first state. */
 size_t placements_moved(const struct placements *p);
 /* Returns how many nodes have pods in the given state. DaemonSet pods do not count, because they run on nearly every

@@ -253,15 +253,14 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
     set_node_options(m);
     int rc = ask_public(j->master, j->tls, &public, err);
     if (!rc)
-        rc = join_save_authority(mp_read_buf(&public), options_file_get(&m->node.options, "--ca"),
-                                 err);
+        rc = join_save_ca(mp_read_buf(&public), options_file_get(&m->node.options, "--ca"), err);
     if (!rc)
         rc = join_save_masters(mp_read_buf(&public),
                                options_file_get(&m->node.options, "--masters-file"), err);
     if (!rc) rc = load_key(m, &own, err);
     if (!rc) rc = join_save_certificate(&own, answer, node_certificate(m), err);
     if (!rc && !m->keeps_proxy)
-        rc = proxy_variables_take(m, mp_get(mp_read_buf(&public), "masters"), err);
+        rc = proxy_variables_import(m, mp_get(mp_read_buf(&public), "masters"), err);
     ready_master = j->master;
     if (!rc && !service_is_current(m, &m->node)) rc = start_new_agent(m, err);
     if (!rc) rc = service_await(m, &m->node, NODE_START_S, node_is_ready, err);

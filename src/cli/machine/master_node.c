@@ -19,7 +19,7 @@ static int node_patch(struct session *s, struct str name, const char *subresourc
                                       .path = path,
                                       .content_type = "application/merge-patch+json",
                                       .body = buf_str(&json)};
-    int rc = session_ask(s, &call, &a, err);
+    int rc = session_request(s, &call, &a, err);
     return rc || a.status == 200 ? rc : session_refusal(s, &a, NULL, err);
 }
 
@@ -79,7 +79,7 @@ struct str master_node_find_master(struct session *s, struct mp members, const c
     }
     /* A master that is down or runs an older version has not reported its host name, so the Nodes are searched as
      * well. */
-    session_ask(s, &(struct session_call){.method = "GET", .path = ROLE_NODES}, &a, &ignored);
+    session_request(s, &(struct session_call){.method = "GET", .path = ROLE_NODES}, &a, &ignored);
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&a.packed), "items")); mp_iter_next(&it);)
         if (mp_is(mp_path(it.value, "metadata.name"), machine))
             return member_at(members, master_address(it.value));
@@ -90,7 +90,8 @@ int master_node_unmark_former(struct session *s, struct mp members, const char *
                               struct error *err)
 {
     struct session_answer session_answer_auto a = {0};
-    int rc = session_ask(s, &(struct session_call){.method = "GET", .path = ROLE_NODES}, &a, err);
+    int rc =
+        session_request(s, &(struct session_call){.method = "GET", .path = ROLE_NODES}, &a, err);
     if (!rc && a.status != 200) rc = session_refusal(s, &a, NULL, err);
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&a.packed), "items"));
          !rc && mp_iter_next(&it);) {

@@ -74,7 +74,7 @@ static int check_secrets(const struct machine *m, struct world *restored, struct
     const char *file = master_setup_option(m, "--seal-key");
     struct seal_file seal;
     int rc = seal_key_read(file, true, &seal, err);
-    if (rc || key_check_secrets(restored, seal_opens, &seal.keys) != EVIDENCE_STAYS_CLOSED)
+    if (rc || key_check_secrets(restored, seal_can_decrypt, &seal.keys) != EVIDENCE_CANNOT_DECRYPT)
         return rc;
     return refuse_seal_key(file, err);
 }

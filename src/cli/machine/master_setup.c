@@ -234,13 +234,13 @@ int master_setup_make_keys(const struct machine *m, struct error *err)
     for (unsigned kind = 0; !rc && kind < KEY_KINDS; kind++) {
         buf_auto struct buf text = BUF_INIT;
         if (files_exists(master_setup_option(m, kinds[kind].option))) continue;
-        key_change_make((enum key_kind)kind, &text);
+        key_change_generate((enum key_kind)kind, &text);
         rc = kinds[kind].save(m, buf_str(&text), err);
     }
     return rc;
 }
 
-int master_setup_take_keys(const struct machine *m, struct mp keys, struct error *err)
+int master_setup_save_keys(const struct machine *m, struct mp keys, struct error *err)
 {
     int rc = save_seal_keys(m, mp_str(mp_get(keys, "seal")), err);
     if (!rc) rc = save_account_keys(m, mp_str(mp_get(keys, "account")), err);

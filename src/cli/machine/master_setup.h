@@ -48,7 +48,7 @@ int master_setup_check_new_address(const struct machine *m, struct error *err);
 /* Creates the keys that do not exist yet. */
 int master_setup_make_keys(const struct machine *m, struct error *err);
 /* Saves the cluster's keys from the response to a join request. */
-int master_setup_take_keys(const struct machine *m, struct mp keys, struct error *err);
+int master_setup_save_keys(const struct machine *m, struct mp keys, struct error *err);
 /* Writes the master's certificate. If `again` is set or there is no certificate, a new one is issued for the master's
  * ID. Otherwise the existing one is extended with the machine's address and names, and keeps the names from earlier
  * --tls-san options. */

@@ -44,7 +44,7 @@ static void put_exceptions(const struct machine *m, struct mp masters, struct bu
             add_exception(list, str_of(ip_range_text(m->ranges.of[use][i], text)));
 }
 
-int proxy_variables_take(struct machine *m, struct mp masters, struct error *err)
+int proxy_variables_import(struct machine *m, struct mp masters, struct error *err)
 {
     buf_auto struct buf exceptions = BUF_INIT;
     if (!shell_value(PROXY_HTTP) && !shell_value(PROXY_HTTPS)) return 0;

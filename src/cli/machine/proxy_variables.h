@@ -8,6 +8,6 @@
 /* Copies the proxy variables into m->node.options and this process's environment. Does nothing if the shell sets no
  * proxy. NO_PROXY is extended with this machine, the cluster's ranges and domains, and the addresses in `masters`,
  * which is the "masters" list from /logship/join. */
-int proxy_variables_take(struct machine *m, struct mp masters, struct error *err);
+int proxy_variables_import(struct machine *m, struct mp masters, struct error *err);
 
 #endif

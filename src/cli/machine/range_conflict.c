@@ -27,7 +27,8 @@ static bool belongs_to_an_agent(const struct network_item *item)
 
 static enum range_conflict conflict_with(struct ip_range range, const struct network_item *item)
 {
-    if (item->kind != HOST_ROUTE) return ip_range_holds(range, item->ip) ? RANGE_TAKEN : RANGE_FREE;
+    if (item->kind != HOST_ROUTE)
+        return ip_range_contains(range, item->ip) ? RANGE_TAKEN : RANGE_FREE;
     bool overlaps = ip_ranges_overlap(range, ip_range_around(item->ip, item->bits));
     return overlaps && item->bits >= ROUTE_BITS_MIN ? RANGE_SHARED : RANGE_FREE;
 }

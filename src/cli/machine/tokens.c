@@ -14,7 +14,7 @@
 int managed_ask(struct session *s, const struct session_call *call, struct session_answer *out,
                 struct error *err)
 {
-    int rc = session_ask(s, call, out, err);
+    int rc = session_request(s, call, out, err);
     if (rc || out->status == 200) return rc;
     struct mp answer = mp_read_buf(&out->packed);
     if (session_lacks_path(out))

@@ -65,7 +65,7 @@ static bool read_scoring_strategy(const char *verb, const char *text)
 static bool read_controllers(const char *verb, const char *text)
 {
     buf_auto struct buf known = BUF_INIT;
-    struct str unknown = controllers_unknown(text, &known);
+    struct str unknown = controllers_find_unknown(text, &known);
     o.core.controllers = text;
     if (!unknown.p) return true;
     fprintf(stderr,

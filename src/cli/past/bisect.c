@@ -165,7 +165,7 @@ static void put_further_step(const struct culprit *c, struct buf *out)
 
 static void put_grid(struct grid *g, struct buf *out)
 {
-    grid_write(g, output_has_colours(), out);
+    grid_write(g, output_has_colors(), out);
     grid_free(g);
 }
 

@@ -84,7 +84,7 @@ static void blame_show(const struct past_cli *p, struct mp answer)
         grid_end_row(&g);
     }
     say_deleted(p, mp_get(answer, "deleted"));
-    grid_write(&g, output_has_colours(), &text);
+    grid_write(&g, output_has_colors(), &text);
     output_show(buf_str(&text));
     grid_free(&g);
 }
@@ -104,7 +104,7 @@ static int blame_run(struct past_cli *p, struct past_target *t, const char *as_o
     if (rc) return rc;
     rc = past_cli_ask(p, target.data, &answer, err);
     if (rc == E_NOTFOUND && !as_of && strstr(err->text, "up to then"))
-        return past_cli_never_was(p, t, (struct mp){0}, err);
+        return past_cli_error_never_existed(p, t, (struct mp){0}, err);
     if (!rc && !past_cli_print_document(p, buf_str(&answer.packed)))
         blame_show(p, mp_read_buf(&answer.packed));
     return rc;

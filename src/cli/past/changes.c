@@ -75,7 +75,7 @@ static void changes_show(const struct changes_args *w, struct mp list)
                                         .namespaces = w->past.all};
     changes_put_header(&g, &style);
     changes_put(&g, mp_get(list, "items"), &style);
-    grid_write(&g, output_has_colours(), &text);
+    grid_write(&g, output_has_colors(), &text);
     output_show(buf_str(&text));
     grid_free(&g);
 }

@@ -98,7 +98,7 @@ static void diff_show(const struct past_cli *p, struct mp items, bool no_consequ
     grid_titles(&g, titles, COUNT_OF(titles));
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);)
         if (!no_consequences || was_touched_by_users(it.value)) put_item(p, &g, it.value);
-    grid_write(&g, output_has_colours(), &text);
+    grid_write(&g, output_has_colors(), &text);
     output_show(buf_str(&text));
     grid_free(&g);
 }

@@ -48,7 +48,7 @@ static int ask_applied(struct drift_args *w, const char *path, struct mp object,
                                       .path = target.data,
                                       .content_type = "application/apply-patch+yaml",
                                       .body = {json.data, json.len}};
-    int rc = session_ask(w->past.session, &call, out, err);
+    int rc = session_request(w->past.session, &call, out, err);
     if (rc || out->status == 200 || out->status == 201) return rc;
     return session_refusal(w->past.session, out, NULL, err);
 }
@@ -114,7 +114,7 @@ static int take_object(void *ctx, const char *file, struct mp object, struct err
     session_answer_auto struct session_answer live = {0}, changes = {0};
     buf_auto struct buf path = BUF_INIT;
     struct mp version = mp_get(object, "apiVersion"), kind = mp_get(object, "kind");
-    const struct api_type *t = catalog_kind(&w->types, mp_str(version), mp_str(kind));
+    const struct api_type *t = catalog_find_by_kind(&w->types, mp_str(version), mp_str(kind));
     mem_auto char *own = object_text(object, "metadata.namespace"),
                   *name = object_text(object, "metadata.name");
     w->seen++;
@@ -166,7 +166,7 @@ static void drift_show(const struct drift_args *w, struct mp items)
         for (struct mp_iter f = mp_items(fields); mp_iter_next(&f);)
             put_row(w, &g, it.value, f.value);
     }
-    grid_write(&g, output_has_colours(), &text);
+    grid_write(&g, output_has_colors(), &text);
     output_show(buf_str(&text));
     grid_free(&g);
 }

@@ -20,8 +20,8 @@ static const char about[] =
     "    kubectl past erase secret/db --dry-run\n"
     "    kubectl past erase cm/customers --field data.carol";
 
-static const char right[] =
-    RIGHT_OF_ITS_OWN("Erasing", "past-erase", "--verb=post --non-resource-url=/logship/past/erase");
+static const char right[] = SEPARATE_PERMISSION_HINT(
+    "Erasing", "past-erase", "--verb=post --non-resource-url=/logship/past/erase");
 
 struct erase_args {
     struct past_cli past;
@@ -69,7 +69,7 @@ static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, s
     session_answer_auto struct session_answer answer = {0};
     buf_clear(up);
     buf_clear(down);
-    if (session_ask(p->session, &call, &answer, NULL) || answer.status != 200) return false;
+    if (session_request(p->session, &call, &answer, NULL) || answer.status != 200) return false;
     struct mp masters = mp_get(mp_read_buf(&answer.packed), "masters");
     for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
         struct str name = mp_str(mp_get(it.value, "name"));
@@ -115,7 +115,7 @@ static int erase_run(struct erase_args *w, struct error *err)
     if (!rc) rc = past_cli_resolve(&w->past, &w->target, err);
     if (!rc) rc = erase_target(w, &path, err);
     const struct session_call call = {.method = "POST", .path = path.data};
-    if (!rc) rc = session_ask(w->past.session, &call, &answer, err);
+    if (!rc) rc = session_request(w->past.session, &call, &answer, err);
     if (rc) return rc;
     if (answer.status != 200) return session_refusal(w->past.session, &answer, right, err);
     struct str packed = {answer.packed.data, answer.packed.len};

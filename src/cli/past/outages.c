@@ -118,7 +118,7 @@ static void outages_show(struct past_cli *p, struct mp root, bool of_all)
         put_outage(&t, lists[i].value);
         more[i] = mp_iter_next(&lists[i]);
     }
-    grid_write(&t.grid, output_has_colours(), &text);
+    grid_write(&t.grid, output_has_colors(), &text);
     output_show(buf_str(&text));
     grid_free(&t.grid);
 }
@@ -169,12 +169,12 @@ static int read_service(char *const *words, int count, struct past_target *out, 
 {
     int rc = past_target_parse(words, count, out, err);
     if (rc || !count) return rc;
-    if (!out->name && kind_called(out->type, NULL) == kind_service) return 0;
+    if (!out->name && kind_find_by_name(out->type, NULL) == kind_service) return 0;
     if (!out->name) {
         out->name = out->type;
         out->type = mem_strdup("services");
     }
-    if (kind_called(out->type, NULL) != kind_service)
+    if (kind_find_by_name(out->type, NULL) != kind_service)
         return error_set(err, E_INVALID, "name one Service, as svc/NAME");
     out->key = mem_strdup(kind_service->key);
     return 0;

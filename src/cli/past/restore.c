@@ -55,7 +55,7 @@ static void show_fields(const struct restore_item *i, struct mp body)
     struct field_rows rows = {.resource = str_of(i->type->key)};
     buf_auto struct buf text = BUF_INIT;
     restore_fields(i, body, put_field_row, &rows);
-    grid_write(&rows.grid, output_has_colours(), &text);
+    grid_write(&rows.grid, output_has_colors(), &text);
     fwrite(text.data ? text.data : "", 1, text.len, stdout);
     grid_free(&rows.grid);
 }
@@ -68,7 +68,7 @@ static void carry_out(struct restore_args *w, struct restore_run *r, struct rest
     struct error err = {0};
     const char *note = NULL;
     if (i->action == RESTORE_ADDED) return;
-    if (i->action == RESTORE_LEAVE || i->action == RESTORE_SAME) {
+    if (i->action == RESTORE_SKIP || i->action == RESTORE_SAME) {
         w->left++;
         put_line(w, i, i->action == RESTORE_SAME ? done[RESTORE_SAME] : "left out", i->reason);
         return;
@@ -126,7 +126,7 @@ static int run_plan(struct restore_args *w, struct restore_from *from, struct re
 {
     struct restore_run run = {.from = from};
     restore_plan_make(plan);
-    if (plan->count == 1 && plan->items[0].action == RESTORE_LEAVE) {
+    if (plan->count == 1 && plan->items[0].action == RESTORE_SKIP) {
         struct str name = mp_str(mp_path(plan->items[0].past, "metadata.name"));
         buf_printf(&w->refused, "%s%s/%.*s (%s)", w->refused.len ? ", " : "",
                    plan->items[0].type->key, STR_ARGS(name), plan->items[0].reason);

@@ -57,8 +57,7 @@ static void search_show(const struct search_args *w, struct mp answer)
                 mp_get(answer, "notKept").type == MP_STR ? ", in the past that is kept" : "");
         return;
     }
-    occurrences_put(mp_get(answer, "items"), w->past.zone, cli_program, output_has_colours(),
-                    &text);
+    occurrences_put(mp_get(answer, "items"), w->past.zone, cli_program, output_has_colors(), &text);
     output_show(buf_str(&text));
 }
 
@@ -78,8 +77,8 @@ static int search_run(struct search_args *w, const char *word, struct error *err
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed), next = mp_get(answer, "continue");
     if (!past_cli_print_document(&w->past, buf_str(&packed))) search_show(w, answer);
-    past_cli_say_hidden(answer, "hidden", "Not searched: versions of objects");
-    past_cli_say_hidden(answer, "hiddenSecrets", "Not searched: old values of Secrets");
+    past_cli_warn_hidden(answer, "hidden", "Not searched: versions of objects");
+    past_cli_warn_hidden(answer, "hiddenSecrets", "Not searched: old values of Secrets");
     if (next.type == MP_STR)
         fprintf(stderr,
                 "The search is not complete: the same command with --continue %.*s goes on, and "

@@ -250,7 +250,7 @@ static int undo_planned(struct undo_args *w, struct error *err)
     buf_auto struct buf preview = BUF_INIT;
     size_t objects = w->steps.count - undo_steps_count(&w->steps, UNDO_NONE);
     const char *ns = past_cli_namespace(&w->past, &w->target);
-    w->style = (struct undo_style){w->past.zone, w->past.wide, output_has_colours(), !ns};
+    w->style = (struct undo_style){w->past.zone, w->past.wide, output_has_colors(), !ns};
     undo_put_preview(&w->steps, &w->style, &preview);
     if (!objects)
         buf_printf(&preview, "Nothing to undo%s%s.\n", ns ? " in the namespace " : "",

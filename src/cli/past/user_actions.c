@@ -57,14 +57,14 @@ static void show_user_actions(const struct user_actions_args *w, struct mp answe
                                           struct buf *))
 {
     buf_auto struct buf text = BUF_INIT;
-    put(answer, &(struct user_actions_style){w->past.zone, w->past.wide, output_has_colours()},
+    put(answer, &(struct user_actions_style){w->past.zone, w->past.wide, output_has_colors()},
         &text);
     output_show(buf_str(&text));
 }
 
 static void say_what_is_left_out(const struct user_actions_args *w, struct mp answer)
 {
-    past_cli_say_hidden(answer, "hidden", "Not shown, since they are about objects");
+    past_cli_warn_hidden(answer, "hidden", "Not shown, since they are about objects");
     if (mp_get(answer, "continue").type == MP_STR)
         fprintf(stderr, "Only the newest %llu shown: --limit 0 shows all.\n", w->limit);
 }
@@ -90,8 +90,8 @@ static int access_run(struct user_actions_args *w, char **words, int count, stru
                 mp_get(answer, "notKept").type == MP_STR ? ", in the past that is kept" : "");
     bool secrets = key && strcmp(key, "secrets") == 0;
     say_what_is_left_out(w, answer);
-    past_cli_say_unrecorded(&w->past, (secrets || !key ? AUDIT_SECRET_READS : 0) |
-                                          (secrets ? 0 : AUDIT_SHELLS | AUDIT_PORT_FORWARDS));
+    past_cli_warn_unrecorded(&w->past, (secrets || !key ? AUDIT_SECRET_READS : 0) |
+                                           (secrets ? 0 : AUDIT_SHELLS | AUDIT_PORT_FORWARDS));
     return 0;
 }
 
@@ -99,7 +99,7 @@ static void say_steps_left_out(struct mp answer)
 {
     int64_t left_out = mp_i64(mp_get(answer, "stepsLeftOut"), 0),
             skipped = mp_i64(mp_get(answer, "stepsSkippedFrom"), 0);
-    past_cli_say_hidden(answer, "hiddenSteps", "Steps that are not shown, since they use objects");
+    past_cli_warn_hidden(answer, "hiddenSteps", "Steps that are not shown, since they use objects");
     if (left_out)
         fprintf(stderr, "Steps that were not followed, since there are too many: %" PRId64 ".\n",
                 left_out);
@@ -133,8 +133,8 @@ static int trail_run(struct user_actions_args *w, char **words, int count, struc
                 : "");
     say_steps_left_out(answer);
     say_what_is_left_out(w, answer);
-    past_cli_say_unrecorded(&w->past,
-                            AUDIT_TOKENS | AUDIT_SHELLS | AUDIT_PORT_FORWARDS | AUDIT_SECRET_READS);
+    past_cli_warn_unrecorded(&w->past, AUDIT_TOKENS | AUDIT_SHELLS | AUDIT_PORT_FORWARDS |
+                                           AUDIT_SECRET_READS);
     return 0;
 }
 

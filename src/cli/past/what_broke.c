@@ -19,7 +19,7 @@ static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_
     buf_auto struct buf text = BUF_INIT;
     struct mp items = mp_get(answer, "items");
     put_symptoms(p->zone, items, of_all, &g);
-    grid_write(&g, output_has_colours(), &text);
+    grid_write(&g, output_has_colors(), &text);
     if (!items.count)
         buf_printf(&text,
                    "No trouble is seen%s. If you know of one, name its object: %s past what-broke "

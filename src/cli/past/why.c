@@ -16,7 +16,7 @@ static void why_show(const struct past_cli *p, struct mp chain)
     struct grid g = {0};
     buf_auto struct buf text = BUF_INIT;
     chain_put(&g, chain, p->zone);
-    grid_write(&g, output_has_colours(), &text);
+    grid_write(&g, output_has_colors(), &text);
     output_show(buf_str(&text));
     grid_free(&g);
 }
@@ -32,7 +32,7 @@ static int why_run(struct past_cli *p, struct past_target *t, const char *as_of,
     if (!rc) past_cli_target_params(p, t, &target);
     if (!rc) rc = past_cli_moment_param(p, &target, "at", as_of, err);
     if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
-    if (rc == E_NOTFOUND && !as_of) return past_cli_never_was(p, t, (struct mp){0}, err);
+    if (rc == E_NOTFOUND && !as_of) return past_cli_error_never_existed(p, t, (struct mp){0}, err);
     if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
     why_show(p, mp_get(mp_read_buf(&answer.packed), "chain"));
     if (strcmp(t->key, "services") == 0)

@@ -17,7 +17,7 @@ static int ask_one(const struct access_options *o, unsigned timeout_ms, struct s
     struct session *s;
     int rc = session_open(o, "logship-status", &s, err);
     if (rc) return rc;
-    rc = session_ask(s, &call, &out->document, err);
+    rc = session_request(s, &call, &out->document, err);
     snprintf(out->server, sizeof out->server, "%s", session_server(s));
     if (!rc && out->document.status == 404)
         rc = error_set(err, E_UNSUPPORTED, "%s is no master of Logship", out->server);

@@ -42,7 +42,7 @@ static void ui_refuse(struct http_exchange *x, int status, const char *why)
 
 /* --- Forwarding requests --- */
 
-static enum http_forward_way ui_response(void *ctx, int status, struct buf *headers)
+static enum http_forward_action ui_response(void *ctx, int status, struct buf *headers)
 {
     const struct ui_forwarding *p = ctx;
     /* The web UI needs the master's URL for shareable links, because this machine's address is useless to other

@@ -184,7 +184,7 @@ static int writer_frame(struct backup_writer *w, struct str frame, struct error 
     return error_set(err, E_INVALID, "this is no backup");
 }
 
-int backup_writer_take(struct backup_writer *w, const void *bytes, size_t n, struct error *err)
+int backup_writer_write(struct backup_writer *w, const void *bytes, size_t n, struct error *err)
 {
     uint32_t length;
     size_t at = 0;

@@ -13,7 +13,7 @@ struct backup_writer;
 /* Starts writing a backup to `path`. Returns E_EXISTS if the path is already in use. */
 int backup_writer_open(struct backup_writer **out, const char *path, struct error *err);
 /* Processes the next bytes of the stream, which need not end at a frame boundary. */
-int backup_writer_take(struct backup_writer *w, const void *bytes, size_t n, struct error *err);
+int backup_writer_write(struct backup_writer *w, const void *bytes, size_t n, struct error *err);
 /* Verifies and publishes the backup after the stream has ended. Returns E_CORRUPT if the stream was truncated or does
  * not match the source's description. It always frees the writer, and leaves no files behind on failure. */
 int backup_writer_finish(struct backup_writer *w, struct backup_info *out, struct error *err);

@@ -42,7 +42,7 @@ static int restore_copy(struct restore *r, const struct backup_source *from, str
     int rc = backup_reader_open(&reader, from->store, &from->info, 0, err);
     if (rc) return rc;
     while (!rc && !(rc = backup_reader_next(reader, &frame, err))) {
-        rc = backup_writer_take(r->first, frame.data, frame.len, err);
+        rc = backup_writer_write(r->first, frame.data, frame.len, err);
         buf_clear(&frame);
     }
     backup_reader_close(reader);

@@ -41,7 +41,7 @@ static int take_erasure(void *ctx, const struct entry_head *head, const struct t
 {
     struct erasure_check *c = ctx;
     mem_grow(c->erasures, c->erasure_count, c->erasure_cap, 16);
-    return recorded_take(&c->erasures[c->erasure_count++], head, txn, revision, e, c->err);
+    return recorded_from_event(&c->erasures[c->erasure_count++], head, txn, revision, e, c->err);
 }
 
 static int check_read_record(struct erasure_check *c, const struct record *r)

@@ -66,7 +66,7 @@ static struct doc *document_find(void *ctx, const struct digest *key)
 static struct doc *document_find_any(void *ctx, const struct digest *key)
 {
     struct doc *d = document_find(ctx, key);
-    return d ? d : doc_new_sign(key);
+    return d ? d : doc_new_placeholder(key);
 }
 
 /* --- kept changes --- */
@@ -143,7 +143,7 @@ static bool loses(struct keyframe_change *c, const struct object_reference *o,
 
 static void want(struct keyframe_change *c, const struct digest *key)
 {
-    doc_index_add(&c->wanted, doc_new_sign(key));
+    doc_index_add(&c->wanted, doc_new_placeholder(key));
 }
 
 static void look_at_erased(struct keyframe_change *c, struct str stored)
@@ -181,7 +181,7 @@ static int look_at_all(struct store *s, struct keyframe_change *c, struct error 
     bool older = c->revision < c->erasures[c->count - 1].revision;
     while (!rc && keyframe_meta(k)->revision == c->revision &&
            !(rc = keyframe_next(k, &record, err)) &&
-           (older || base_record_is(mp_at(mp_read(record.p, record.n), 0))))
+           (older || base_record_is_tag(mp_at(mp_read(record.p, record.n), 0))))
         rc = look(c, record, err);
     keyframe_close(k);
     return rc == E_NOTFOUND ? 0 : rc;

@@ -58,7 +58,7 @@ void old_documents_decide(struct old_documents *o, const struct object *present)
     }
 }
 
-bool old_documents_have(const struct old_documents *o, const struct doc *d)
+bool old_documents_is_old(const struct old_documents *o, const struct doc *d)
 {
     return !map_get(&o->kept, doc_digest(d), sizeof(struct digest));
 }

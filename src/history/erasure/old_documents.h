@@ -32,7 +32,7 @@ void old_documents_add(struct old_documents *o, const struct object *version,
  * version, or NULL. */
 void old_documents_decide(struct old_documents *o, const struct object *present);
 /* Returns whether the document is old. Call old_documents_decide first. */
-bool old_documents_have(const struct old_documents *o, const struct doc *d);
+bool old_documents_is_old(const struct old_documents *o, const struct doc *d);
 void old_documents_free(struct old_documents *o);
 
 #endif

@@ -69,7 +69,7 @@ static bool fields_differ(const struct erasure_walk *w, const struct doc *d)
 
 static bool is_old(const struct erasure_walk *w, const struct doc *d, int part)
 {
-    if (!d || !old_documents_have(&w->old, d) || erased_wholly(d) || !doc_root(d).count)
+    if (!d || !old_documents_is_old(&w->old, d) || erased_wholly(d) || !doc_root(d).count)
         return false;
     if (w->erasure.fields.type != MP_ARRAY) return true;
     return part == PART_BODY && (fields_differ(w, d) || applied_differs(d, w->present));
@@ -376,7 +376,7 @@ static int plan_nothing(const struct erasure_walk *w, struct error *err)
 {
     const struct erasure_plan *p = w->plan;
     int n = (int)p->name.n;
-    if (!w->existed && kept_past_refuse(w->log->store, err))
+    if (!w->existed && kept_past_set_error(w->log->store, err))
         return error_wrap(err, E_NOTFOUND, "nothing of %s %.*s is in the log", p->kind->key, n,
                           p->name.p);
     if (!w->existed)

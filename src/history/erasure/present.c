@@ -62,7 +62,7 @@ static bool copy_is_outdated(const struct object *o)
 
 int present_check(struct object *present, const struct seal_keys *seal_key, struct error *err)
 {
-    struct object *open = present ? seal_open(seal_key, present, NULL) : NULL;
+    struct object *open = present ? seal_decrypt(seal_key, present, NULL) : NULL;
     bool outdated = open && copy_is_outdated(open);
     object_unref(open);
     if (!outdated) return 0;

@@ -4,9 +4,9 @@
 
 #include <inttypes.h>
 
-int recorded_take(struct recorded_erasure *out, const struct entry_head *head,
-                  const struct txn *txn, uint64_t revision, const struct event *e,
-                  struct error *err)
+int recorded_from_event(struct recorded_erasure *out, const struct entry_head *head,
+                        const struct txn *txn, uint64_t revision, const struct event *e,
+                        struct error *err)
 {
     *out = (struct recorded_erasure){.revision = revision,
                                      .time_ms = head->time_ms,
@@ -38,7 +38,7 @@ static int take_wanted(void *ctx, const struct entry_head *head, const struct tx
                        uint64_t revision, const struct event *e)
 {
     struct wanted *w = ctx;
-    int rc = recorded_take(w->out, head, txn, revision, e, w->err);
+    int rc = recorded_from_event(w->out, head, txn, revision, e, w->err);
     w->found = !rc;
     return rc;
 }

@@ -17,9 +17,9 @@ struct recorded_erasure {
 };
 
 /* Copies an Erased event into `out`. Returns E_CORRUPT if the event is damaged. */
-int recorded_take(struct recorded_erasure *out, const struct entry_head *head,
-                  const struct txn *txn, uint64_t revision, const struct event *e,
-                  struct error *err);
+int recorded_from_event(struct recorded_erasure *out, const struct entry_head *head,
+                        const struct txn *txn, uint64_t revision, const struct event *e,
+                        struct error *err);
 /* Reads the erasure with this revision from the log. Returns E_NOTFOUND if the log does not have it. */
 int recorded_load(struct recorded_erasure *out, struct store *s, uint64_t revision,
                   struct error *err);

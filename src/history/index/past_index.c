@@ -116,7 +116,7 @@ static bool add_user(struct postings *p, const struct txn *txn)
 {
     past_term user = term_of_user(txn->user);
     postings_add(p, user.hash);
-    if (!past_may_be_borrowed(txn)) return past_is_person(txn->user);
+    if (!past_may_be_impersonated(txn)) return past_is_person(txn->user);
     if (txn->caller.revision != p->caller) {
         struct str name = mp_str(mp_get(caller_find(&p->callers, txn), "user"));
         p->caller = txn->caller.revision;

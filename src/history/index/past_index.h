@@ -39,7 +39,7 @@ bool past_is_person(struct str user);
 
 /* Returns whether the client behind this change may have impersonated the user, in which case the caller document has
  * its real name. Audit records also name a client as their caller, but that is not impersonation. */
-static inline bool past_may_be_borrowed(const struct txn *txn)
+static inline bool past_may_be_impersonated(const struct txn *txn)
 {
     return txn->caller.revision && !str_is(txn->user, "system:audit");
 }

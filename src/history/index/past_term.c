@@ -80,7 +80,7 @@ past_term term_of_people(void)
 
 struct str past_impersonator(struct caller_finder *f, const struct txn *txn)
 {
-    if (!past_may_be_borrowed(txn)) return (struct str){0};
+    if (!past_may_be_impersonated(txn)) return (struct str){0};
     struct str user = mp_str(mp_get(caller_find(f, txn), "user"));
     return str_eq(user, txn->user) ? (struct str){0} : user;
 }

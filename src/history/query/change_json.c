@@ -76,7 +76,7 @@ void change_put_without_copy(struct mp object, struct buf *out)
 static bool open_object(struct object *o, const struct seal_keys *seal_key, struct buf *out)
 {
     buf_auto struct buf doc = BUF_INIT;
-    struct object *open = o ? seal_open(seal_key, o, NULL) : NULL;
+    struct object *open = o ? seal_decrypt(seal_key, o, NULL) : NULL;
     if (open) {
         object_put_doc(open, NULL, &doc);
         change_put_without_copy(mp_read_buf(&doc), out);

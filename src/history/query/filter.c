@@ -110,7 +110,7 @@ int past_filter_read(struct past_question *q, struct past_log *log, struct past_
     if (rc) return rc;
     out->origins = !consequences || out->people;
     if (p->resource && *p->resource) {
-        out->kind = kind_called(p->resource, &q->err);
+        out->kind = kind_find_by_name(p->resource, &q->err);
         if (!out->kind) return E_INVALID;
     }
     out->hides_bookkeeping = !out->kind && !out->name.n && !out->search.n;
@@ -132,7 +132,7 @@ int past_filter_read(struct past_question *q, struct past_log *log, struct past_
 int past_filter_check_kept(struct past_question *q, const struct past_filter *f)
 {
     return q->not_kept && f->until <= f->log->base_revision
-               ? kept_past_refuse(f->log->store, &q->err)
+               ? kept_past_set_error(f->log->store, &q->err)
                : 0;
 }
 

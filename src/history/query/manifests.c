@@ -62,7 +62,7 @@ static void put_built_in(const struct object *o, const struct kind_version *vers
 
 int past_form_put(const struct past_form *f, struct object *o, struct buf *out, struct error *err)
 {
-    struct object *open = seal_open(f->seal_key, o, err);
+    struct object *open = seal_decrypt(f->seal_key, o, err);
     if (!open) return E_CORRUPT;
     if (f->version && !f->version->kind->custom)
         put_built_in(open, f->version, out);
@@ -109,7 +109,7 @@ int past_moment_filter(struct past_question *q, struct past_log *log, const char
     int rc = past_filter_read(q, log, out);
     q->params = asked;
     q->not_kept = false;
-    return !rc && out->until < log->base_revision ? kept_past_refuse(log->store, &q->err) : rc;
+    return !rc && out->until < log->base_revision ? kept_past_set_error(log->store, &q->err) : rc;
 }
 
 int past_object_filter(struct past_question *q, struct past_log *log, const char *moment,

@@ -29,7 +29,7 @@ static int period_find_end(struct period *p, const char *until, int64_t now_ms, 
         replay_find_moment(p->log.store, until, MOMENT_END, now_ms, &p->last, &p->until_ms, err);
     if (rc && rc != E_NOTFOUND) return rc;
     if (rc || p->last < p->log.base_revision) {
-        rc = kept_past_refuse(p->log.store, err);
+        rc = kept_past_set_error(p->log.store, err);
         return rc ? rc : error_set(err, E_INVALID, "'%.80s' is before the cluster began", until);
     }
     if (p->last > p->log.last_revision && !p->until_ms)

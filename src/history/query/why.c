@@ -139,7 +139,7 @@ int past_why(struct past_question *q, struct past_log *log)
     if (shown)
         rc = tell_refusal(&c, at.count ? &at.items[0].event : &object,
                           at.count ? at.items[0].revision + 1 : 1, f.until);
-    if (!rc && !at.count && !c.links.count && (rc = kept_past_refuse(log->store, &q->err)))
+    if (!rc && !at.count && !c.links.count && (rc = kept_past_set_error(log->store, &q->err)))
         error_wrap(&q->err, rc, "no change of %s '%.60s' is in the log", f.kind->resource,
                    q->params.name);
     if (!rc && (!shown || (!at.count && !c.links.count)))

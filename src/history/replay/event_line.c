@@ -276,7 +276,7 @@ static bool kind_is_called(const struct kind *kind, const char *word)
     return false;
 }
 
-const struct kind *kind_called(const char *word, struct error *err)
+const struct kind *kind_find_by_name(const char *word, struct error *err)
 {
     for (unsigned i = 0; i < kind_count(); i++)
         if (kind_is_called(kind_at(i), word)) return kind_at(i);
@@ -291,7 +291,7 @@ const struct kind *kind_called(const char *word, struct error *err)
 
 int event_filter_check(const struct event_filter *f, struct error *err)
 {
-    return !f->kind || !*f->kind || kind_called(f->kind, err) ? 0 : E_INVALID;
+    return !f->kind || !*f->kind || kind_find_by_name(f->kind, err) ? 0 : E_INVALID;
 }
 
 bool event_filter_wants_all(const struct event_filter *f)
@@ -380,7 +380,7 @@ bool event_line_masters(const struct event_filter *f, const struct record *r, bo
     return true;
 }
 
-void event_line_left_out(struct str why, bool json, struct buf *out)
+void event_line_damaged(struct str why, bool json, struct buf *out)
 {
     if (!json) buf_puts(out, "- LeftOut masters ");
     record_write_json(out, json ? RECORD(FIELD_TEXT("event", "LeftOut"),

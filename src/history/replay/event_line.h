@@ -22,7 +22,7 @@ void event_line_json(const struct logged_event *e, struct buf *out, struct buf *
 
 /* Returns the kind with this name, such as "pods", "pod", "Pod", "po", "replicasets.apps" or "replicaset.v1.apps", or
  * NULL if there is none. A custom resource is recognized only by its full key. */
-const struct kind *kind_called(const char *word, struct error *err);
+const struct kind *kind_find_by_name(const char *word, struct error *err);
 /* Returns whether `word`, the suffix after a kind's name, names this API group. Examples are "apps" and "v1.apps", or
  * "v1" for the core group. */
 bool api_group_is_called(const char *word, const char *group, const char *version);
@@ -60,7 +60,7 @@ bool event_line_masters(const struct event_filter *f, const struct record *r, bo
                         struct buf *out);
 
 /* Appends a line that stands for a damaged entry whose events are missing. */
-void event_line_left_out(struct str why, bool json, struct buf *out);
+void event_line_damaged(struct str why, bool json, struct buf *out);
 /* Appends a line that stands for the dropped events before the start of a truncated log. */
 void event_line_not_kept(const struct kept_past *p, bool json, struct buf *out);
 

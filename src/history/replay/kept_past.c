@@ -17,7 +17,7 @@ static int advance(struct kept_past *p, struct error *err)
     int rc = keyframe_next(p->keyframe, &p->record, err);
     if (rc && rc != E_NOTFOUND) return rc;
     p->taken = false;
-    if (rc || !base_record_is(record_part(p, 0))) p->record = (struct str){0};
+    if (rc || !base_record_is_tag(record_part(p, 0))) p->record = (struct str){0};
     return p->record.n ? 0 : E_NOTFOUND;
 }
 
@@ -134,7 +134,7 @@ void kept_past_put_sentence(const struct kept_past *p, struct buf *out)
     }
 }
 
-int kept_past_refuse(struct store *s, struct error *err)
+int kept_past_set_error(struct store *s, struct error *err)
 {
     struct kept_past p;
     buf_auto struct buf text = BUF_INIT;
@@ -163,6 +163,6 @@ int kept_past_revision_at(struct store *s, int64_t time_ms, uint64_t *out, struc
     kept_past_close(&p);
     if (rc && rc != E_NOTFOUND) return error_set(err, rc, "%s", why.text);
     if (found) *out = found;
-    if (!found) kept_past_refuse(s, err);
+    if (!found) kept_past_set_error(s, err);
     return found ? 0 : E_NOTFOUND;
 }

@@ -40,7 +40,7 @@ int kept_past_next(struct kept_past *p, struct kept_change *out, struct error *e
  * ...". */
 void kept_past_put_sentence(const struct kept_past *p, struct buf *out);
 /* Sets and returns E_GONE, with the sentence from kept_past_put_sentence. Returns 0 if the log is complete. */
-int kept_past_refuse(struct store *s, struct error *err);
+int kept_past_set_error(struct store *s, struct error *err);
 /* Returns whether the error says that --keep-past dropped something. This also works for an error received from a
  * master. */
 bool kept_past_is_cause(const struct error *err);

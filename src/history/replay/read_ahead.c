@@ -77,7 +77,7 @@ static void ahead_idle(struct read_ahead *a)
 {
     uintptr_t next = a->memory_next;
     pthread_mutex_unlock(&a->lock);
-    bool worked = mem_take_ahead(next, &a->memory_taken);
+    bool worked = mem_prefault_page(next, &a->memory_taken);
     pthread_mutex_lock(&a->lock);
     if (!worked && !a->stopped && a->filled - a->emptied == STRETCHES)
         pthread_cond_wait(&a->changed, &a->lock);
@@ -126,7 +126,7 @@ struct read_ahead *read_ahead_start(read_ahead_source *next, void *ctx,
 /* Waits for the stretch that holds the next entry or marks the end, and returns it. */
 static struct stretch *ahead_stretch(struct read_ahead *a)
 {
-    uintptr_t next = mem_next();
+    uintptr_t next = mem_next_address();
     pthread_mutex_lock(&a->lock);
     a->memory_next = next;
     struct stretch *s = &a->ring[a->emptied % STRETCHES];

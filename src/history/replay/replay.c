@@ -6,7 +6,7 @@
 
 #include <raft.h>
 
-int replay_check_left(const atomic_bool *left, struct error *err)
+int replay_check_canceled(const atomic_bool *left, struct error *err)
 {
     bool over = left && atomic_load_explicit(left, memory_order_relaxed);
     return over ? error_set(err, E_CLOSED, "nobody waits for this replay any more") : 0;
@@ -44,7 +44,7 @@ static int replay_begin(struct replay **out, struct replay *r, int rc, struct er
     struct log_bounds bounds = store_bounds(s);
     uint64_t from = r->world->index + 1;
     if (!rc && from < bounds.first_index) {
-        kept_past_refuse(s, err);
+        kept_past_set_error(s, err);
         rc = error_wrap(err, E_GONE, "that is older than the oldest state that this master keeps");
     }
     if (!rc) rc = store_cursor_open(s, from, &r->cursor, err);
@@ -71,7 +71,7 @@ int replay_open_at(struct replay **out, struct store *s, struct world *w, const 
     return replay_begin(out, replay_new(s, w, left), 0, err);
 }
 
-void replay_go_on_for(struct replay *r, const atomic_bool *left)
+void replay_set_cancel_flag(struct replay *r, const atomic_bool *left)
 {
     r->left = left;
 }
@@ -121,7 +121,7 @@ int replay_next(void *ctx, struct record *out, struct error *err)
     }
 }
 
-int replay_go_on(struct replay *r, struct error *err)
+int replay_reopen_cursor(struct replay *r, struct error *err)
 {
     return r->cursor ? 0 : store_cursor_open(r->store, r->world->index + 1, &r->cursor, err);
 }
@@ -130,8 +130,8 @@ int replay_step(struct replay *r, uint64_t seen, struct error *err)
 {
     struct record record;
     uint64_t before = r->world->revision;
-    int rc = replay_check_left(r->left, err);
-    if (!rc) rc = replay_go_on(r, err);
+    int rc = replay_check_canceled(r->left, err);
+    if (!rc) rc = replay_reopen_cursor(r, err);
     if (!rc) rc = replay_next(r, &record, err);
     if (!rc) rc = world_fold(r->world, record.index, record.payload, err);
     bool empty = !rc && r->world->revision < record.first_revision;
@@ -163,15 +163,15 @@ int replay_to(struct replay *r, uint64_t revision, struct error *err)
 
 int replay_towards(struct replay *r, uint64_t revision, uint64_t at_most, struct error *err)
 {
-    int rc = r->world->revision < revision ? replay_go_on(r, err) : 0;
+    int rc = r->world->revision < revision ? replay_reopen_cursor(r, err) : 0;
     if (rc || r->world->revision >= revision) return rc;
-    store_cursor_hurry(r->cursor);
+    store_cursor_use_large_batches(r->cursor);
     struct read_ahead *ahead = read_ahead_start(replay_next, r, &whole_entries);
     world_begin_bulk(r->world);
     while (!rc && r->world->revision < revision) {
         uint64_t index;
         void *entry;
-        rc = replay_check_left(r->left, err);
+        rc = replay_check_canceled(r->left, err);
         if (!rc) rc = read_ahead_next(ahead, &index, &entry, err);
         if (!rc) rc = world_fold_entry(r->world, index, entry, at_most, err);
     }

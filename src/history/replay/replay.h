@@ -34,7 +34,7 @@ int replay_open_for(struct replay **out, struct store *s, uint64_t revision,
 int replay_open_at(struct replay **out, struct store *s, struct world *w, const atomic_bool *left,
                    struct error *err);
 /* Replaces the cancellation flag, when the replay is reused for another client. */
-void replay_go_on_for(struct replay *r, const atomic_bool *left);
+void replay_set_cancel_flag(struct replay *r, const atomic_bool *left);
 struct world *replay_world(struct replay *r);
 /* Passes the entries that are read from now on to `m`. With replay_to, that can include entries up to the last
  * committed one. */

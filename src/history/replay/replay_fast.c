@@ -47,7 +47,7 @@ static void close_entry_summary(void *entry)
 static int read_first(struct replay *r, struct fast_replay *s, struct error *err)
 {
     static const struct read_ahead_opener opener = {open_entry_summary, close_entry_summary};
-    store_cursor_hurry(r->cursor);
+    store_cursor_use_large_batches(r->cursor);
     struct read_ahead *ahead = read_ahead_start(replay_next, r, &opener);
     void *entry;
     uint64_t index;
@@ -90,7 +90,7 @@ static int read_again(struct replay *r, struct fast_replay *s, struct error *err
 
 int replay_to_end(struct replay *r, struct error *err)
 {
-    int rc = replay_go_on(r, err);
+    int rc = replay_reopen_cursor(r, err);
     if (rc) return rc;
     struct fast_replay *s = fast_replay_begin(r->world);
     rc = read_first(r, s, err);

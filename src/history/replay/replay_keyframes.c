@@ -15,7 +15,7 @@ struct keyframe_reader {
 static int next_record(void *ctx, struct str *record, struct error *err)
 {
     const struct keyframe_reader *reader = ctx;
-    int rc = replay_check_left(reader->left, err);
+    int rc = replay_check_canceled(reader->left, err);
     return rc ? rc : keyframe_next(reader->keyframe, record, err);
 }
 

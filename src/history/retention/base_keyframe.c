@@ -83,7 +83,7 @@ static int check_room_is_left(struct kept_writer *k, uint64_t last)
     int rc = keyframe_flush(k->out, k->err);
     if (rc) return rc;
     uint64_t replaced_bytes = keyframe_bytes_up_to(k->store, k->drop.revision);
-    return store_check_drop_room(k->store, last + 1, replaced_bytes, k->err);
+    return store_check_drop_space(k->store, last + 1, replaced_bytes, k->err);
 }
 
 int base_keyframe_write(struct store *s, const struct past_drop *drop, uint64_t last,

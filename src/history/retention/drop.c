@@ -51,8 +51,8 @@ static int check_base(struct store *s, uint64_t revision, uint64_t index, int lo
                      first, revision);
 }
 
-int drop_carry_out(struct store *s, const struct past_drop *drop, const uint64_t *erasures,
-                   size_t count, struct error *err)
+int drop_apply(struct store *s, const struct past_drop *drop, const uint64_t *erasures,
+               size_t count, struct error *err)
 {
     struct keyframe_place base = {0};
     uint64_t first = 0;

@@ -21,8 +21,8 @@ enum { DROP_BASE_LOST = E_EXISTS };
  * Returns E_BUSY if entries to drop are still in the newest segment (see store_roll), E_FULL if there is no space for
  * the keyframe or for the remainder of a segment, and E_CORRUPT if a file is damaged. Returns DROP_BASE_LOST if the
  * drop's base keyframe is missing, so that more history is already gone than was decided. */
-int drop_carry_out(struct store *s, const struct past_drop *drop, const uint64_t *erasures,
-                   size_t count, struct error *err);
+int drop_apply(struct store *s, const struct past_drop *drop, const uint64_t *erasures,
+               size_t count, struct error *err);
 
 /* Reports which history was dropped, for `logship verify`. Returns E_CORRUPT if the base keyframe does not match a
  * decision in the log. */

@@ -45,7 +45,7 @@ static int read_rule(struct keep_policy *p, struct str name, struct str age, str
 {
     mem_auto char *word = mem_strndup(name.p, name.n);
     struct keep_rule rule = {0};
-    if (!str_is(name, KEPT_PEOPLE) && !(rule.kind = kind_called(word, err))) return E_INVALID;
+    if (!str_is(name, KEPT_PEOPLE) && !(rule.kind = kind_find_by_name(word, err))) return E_INVALID;
     for (unsigned i = 0; i < p->rule_count; i++)
         if (p->rules[i].kind == rule.kind) return given_twice(name, err);
     if (p->rule_count == KEPT_RULES_MAX)

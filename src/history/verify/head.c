@@ -53,7 +53,7 @@ int head_at(struct store *s, uint64_t entry, struct chain_head *out, struct erro
     uint64_t first = store_bounds(s).first_index;
     for (uint64_t i = entry; !rc && !found && i >= first && i; i--)
         rc = head_look(s, i, &head, &found, err);
-    if (rc == E_GONE) kept_past_refuse(s, err);
+    if (rc == E_GONE) kept_past_set_error(s, err);
     if (rc) return rc;
     if (!found && first > 1) head_from_keyframe(s, &head);
     memcpy(head.cluster, identity.cluster, sizeof head.cluster);

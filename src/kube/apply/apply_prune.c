@@ -99,7 +99,7 @@ static const struct kind_version *prune_new_version(const struct prune *p, uint3
 static struct versioned prune_keep_owned(const struct prune *p, struct versioned merged,
                                          struct versioned as_before, const struct fieldset *last)
 {
-    struct fieldset of_cluster = unowned_of_cluster(p, merged.doc);
+    struct fieldset of_cluster = unowned_written_by_cluster(p, merged.doc);
     struct versioned rest = prune_remove(p, as_before, last);
     rest = prune_restore_owned(p, as_before, rest, &of_cluster);
     for (uint32_t i = 0; i < p->managers->count; i++) {

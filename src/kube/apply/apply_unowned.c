@@ -27,7 +27,7 @@ static struct fieldset unowned_in_metadata(struct arena *a, const struct fieldse
     return out;
 }
 
-struct fieldset unowned_of_cluster(const struct prune *p, struct mp merged)
+struct fieldset unowned_written_by_cluster(const struct prune *p, struct mp merged)
 {
     const struct writer *w = &p->apply->writer;
     struct fieldset all = typed_fields_stored(p->arena, w->type, merged), out = {0};

@@ -8,7 +8,7 @@
 
 /* Returns the fields that the cluster itself may have written and that were not in the applier's previous
  * configuration: the status, finalizers, owner references, and labels and annotations in the kubernetes.io domain. */
-struct fieldset unowned_of_cluster(const struct prune *p, struct mp merged);
+struct fieldset unowned_written_by_cluster(const struct prune *p, struct mp merged);
 /* Returns the unowned empty objects that the new configuration replaces with an alternative, such as `emptyDir: {}` in
  * a volume that gets a `configMap`. The previous configuration must be in the applier's version. */
 struct fieldset unowned_replaced(const struct prune *p);

@@ -84,7 +84,7 @@ static const struct cel_type *type_of_key(struct cel_run *run, const struct cel_
     const struct cel_field *f = cel_type_field(object, key);
     if (f && str_eq(f->key, key)) return f->type;
     /* The field's CEL name is escaped or the field is not declared, so all fields have to be searched. */
-    cel_work(run, object->field_count);
+    cel_charge_work(run, object->field_count);
     for (uint32_t i = 0; i < object->field_count; i++)
         if (str_eq(object->fields[i].key, key)) return object->fields[i].type;
     return NULL;
@@ -118,7 +118,7 @@ static bool next_in_place(struct cel_run *run, struct cel_iter *it)
 static bool made_field(struct cel_run *run, struct cel_value object, uint32_t i,
                        struct cel_value *out)
 {
-    struct cel_late *late = run->late;
+    struct cel_lazy_object *late = run->late;
     if (late && object.items == late->fields && late->fields[i].kind == CEL_DYN)
         late->compute(run, late, i);
     *out = object.items[i];
@@ -189,7 +189,7 @@ static const struct cel_value *read_items(struct cel_run *run, struct cel_value 
 {
     size_t stride = v.kind == CEL_LIST ? 1 : 2, i = 0;
     struct cel_value *items = cel_new(run, struct cel_value, v.count * stride);
-    if (!items || !cel_work(run, v.doc.n / 16)) return NULL;
+    if (!items || !cel_charge_work(run, v.doc.n / 16)) return NULL;
     for (struct cel_iter it = cel_items(v); cel_next(run, &it); i += stride) {
         if (stride == 2) items[i] = it.key;
         items[i + stride - 1] = it.value;

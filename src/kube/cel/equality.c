@@ -91,7 +91,7 @@ static bool equal_mappings(struct cel_run *run, struct cel_value a, struct cel_v
 
 bool cel_equal(struct cel_run *run, struct cel_value a, struct cel_value b)
 {
-    if (!cel_work(run, 1)) return false;
+    if (!cel_charge_work(run, 1)) return false;
     if (cel_is_number(a) && cel_is_number(b)) return compare_numbers(a, b) == 0;
     if (cel_is_mapping(a) && cel_is_mapping(b)) return equal_mappings(run, a, b);
     if (a.kind != b.kind) return false;
@@ -102,7 +102,7 @@ bool cel_equal(struct cel_run *run, struct cel_value a, struct cel_value b)
         return equal_lists(run, a, b);
     case CEL_STRING:
     case CEL_BYTES:
-        return a.s.n == b.s.n && cel_work(run, a.s.n / 16) && str_eq(a.s, b.s);
+        return a.s.n == b.s.n && cel_charge_work(run, a.s.n / 16) && str_eq(a.s, b.s);
     case CEL_TYPE:
         return a.type->kind == b.type->kind;
     case CEL_OPTIONAL:
@@ -134,14 +134,14 @@ static uint64_t hash_container(struct cel_run *run, struct cel_value v)
 uint64_t cel_hash(struct cel_run *run, struct cel_value v)
 {
     uint64_t time[2] = {(uint64_t)v.time.unix_s, (uint64_t)v.time.ns};
-    if (!cel_work(run, 1)) return 0;
+    if (!cel_charge_work(run, 1)) return 0;
     if (cel_is_number(v)) return hash_number(v);
     switch (v.kind) {
     case CEL_BOOL:
         return v.b;
     case CEL_STRING:
     case CEL_BYTES:
-        return cel_work(run, v.s.n / 16) ? hash_bytes(v.s.p, v.s.n) : 0;
+        return cel_charge_work(run, v.s.n / 16) ? hash_bytes(v.s.p, v.s.n) : 0;
     case CEL_DURATION:
         return hash_bytes(&v.i, sizeof v.i);
     case CEL_TIMESTAMP:

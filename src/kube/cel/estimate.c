@@ -96,13 +96,13 @@ static struct guess guess_literal(struct estimator *e, const struct cel_node *n)
 
 static struct guess guess_call(struct estimator *e, const struct cel_node *n)
 {
-    struct cel_estimated args[CEL_ARGS_MAX] = {0};
+    struct cel_arg_estimate args[CEL_ARGS_MAX] = {0};
     struct guess g = {.size = size_of_type(n->type)};
     uint64_t cost = 0, own = 0;
     for (uint32_t i = 0; i < n->count && i < CEL_ARGS_MAX; i++) {
         struct guess part = guess_node(e, n->args[i]);
         cost = cel_sum(cost, part.cost);
-        args[i] = (struct cel_estimated){.size = part.size, .type = n->args[i]->type};
+        args[i] = (struct cel_arg_estimate){.size = part.size, .type = n->args[i]->type};
         if (part.place && part.place->item) {
             args[i].has_item = true;
             args[i].item.max = part.place->item->size_max;

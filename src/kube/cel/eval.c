@@ -91,7 +91,7 @@ static struct cel_value eval_access(struct cel_run *run, const struct cel_node *
     if (cel_is_error(of)) return of;
     if (n->op == CEL_OP_INDEX) key = eval_free(run, n->args[1]);
     if (cel_is_error(key)) return key;
-    if (!n->is_test) cel_pay(run, cel_is_path(n->args[0]) ? 1 : 2);
+    if (!n->is_test) cel_charge_cost(run, cel_is_path(n->args[0]) ? 1 : 2);
     bool optional = of.kind == CEL_OPTIONAL;
     if (optional && !of.items) return n->is_test ? cel_bool(false) : of;
     if (optional) of = *of.items;
@@ -109,7 +109,7 @@ static struct cel_value eval_literal(struct cel_run *run, const struct cel_node 
 {
     struct cel_value *items = cel_new(run, struct cel_value, n->count + 1);
     size_t count = 0, step = n->op == CEL_OP_MAP ? 2 : 1;
-    cel_pay(run, n->op == CEL_OP_MAP ? 30 : 10);
+    cel_charge_cost(run, n->op == CEL_OP_MAP ? 30 : 10);
     if (!items) return stopped(run);
     for (uint32_t i = 0; i < n->count; i += (uint32_t)step) {
         for (size_t k = 0; k < step; k++) {
@@ -133,7 +133,7 @@ static struct cel_value eval_object(struct cel_run *run, const struct cel_node *
 {
     struct cel_value *fields = cel_new(run, struct cel_value, n->count / 2 + 1);
     struct cel_value object = {.kind = CEL_OBJECT, .type = n->type, .items = fields};
-    cel_pay(run, 40);
+    cel_charge_cost(run, 40);
     if (!fields) return stopped(run);
     if (n->type->kind != CEL_OBJECT) return cel_fail(run, "no such type: %.*s", STR_ARGS(n->name));
     for (uint32_t i = 1; i < n->count; i += 2) {
@@ -178,10 +178,11 @@ static struct cel_value eval_call(struct cel_run *run, const struct cel_node *n)
     if (!o) return cel_fail(run, "no such overload");
     /* String arguments count as work, because even size() reads the whole string although it costs only one unit. */
     for (uint32_t i = 0; i < n->count; i++)
-        if (args[i].kind == CEL_STRING && !cel_work(run, args[i].s.n / 64)) return stopped(run);
+        if (args[i].kind == CEL_STRING && !cel_charge_work(run, args[i].s.n / 64))
+            return stopped(run);
     struct cel_value result = o->row->run(run, args, n->count);
     if (run->stopped) return stopped(run);
-    if (!n->is_free) cel_pay(run, cel_call_cost(run, o->row->cost, args, n->count, result));
+    if (!n->is_free) cel_charge_cost(run, cel_call_cost(run, o->row->cost, args, n->count, result));
     return result;
 }
 
@@ -215,10 +216,10 @@ struct cel_value cel_eval(struct cel_run *run, const struct cel_node *n)
     case CEL_OP_CONSTANT:
         return n->value;
     case CEL_OP_VARIABLE:
-        cel_pay(run, 1);
+        cel_charge_cost(run, 1);
         return run->variables[n->slot];
     case CEL_OP_LOCAL:
-        cel_pay(run, 1);
+        cel_charge_cost(run, 1);
         return run->locals[n->slot];
     case CEL_OP_SELECT:
     case CEL_OP_INDEX:

@@ -48,7 +48,7 @@ static struct cel_value passes(struct loop *l)
                          l->n->macro->kind == CEL_MACRO_EXISTS_ONE;
     struct cel_value v =
         has_condition ? as_bool(l->run, cel_eval(l->run, l->n->args[1])) : cel_bool(true);
-    if (cel_is_true(v)) cel_pay(l->run, l->n->macro->per_kept);
+    if (cel_is_true(v)) cel_charge_cost(l->run, l->n->macro->per_kept);
     return v;
 }
 
@@ -89,7 +89,7 @@ static struct cel_value finish(struct loop *l)
 {
     struct cel_run *run = l->run;
     struct cel_value made = cel_list(l->made.items, l->made.count);
-    cel_pay(run, l->n->macro->at_end);
+    cel_charge_cost(run, l->n->macro->at_end);
     switch (l->n->macro->kind) {
     case CEL_MACRO_ALL:
     case CEL_MACRO_EXISTS:
@@ -101,7 +101,7 @@ static struct cel_value finish(struct loop *l)
     case CEL_MACRO_ENTRIES:
         return cel_map(run, l->made.items, l->made.count / 2, true);
     case CEL_MACRO_SORT:
-        cel_pay(run, cel_call_cost(run, CEL_COST_SORT, &made, 1, made));
+        cel_charge_cost(run, cel_call_cost(run, CEL_COST_SORT, &made, 1, made));
         return cel_sort(run, l->it.of, made);
     default:
         return made;
@@ -116,11 +116,11 @@ static struct cel_value eval_loop(struct cel_run *run, const struct cel_node *n,
     while (cel_next(run, &l.it)) {
         if (l.decided) {
             /* Kubernetes evaluates the loop condition once more before it leaves the loop. */
-            cel_pay(run, n->macro->per_item - 1u);
+            cel_charge_cost(run, n->macro->per_item - 1u);
             break;
         }
         set_variables(&l);
-        cel_pay(run, n->macro->per_item);
+        cel_charge_cost(run, n->macro->per_item);
         struct cel_value v =
             quantifier ? step_quantifier(&l, n->macro->kind == CEL_MACRO_EXISTS) : step_collect(&l);
         if (cel_is_error(v)) return v;
@@ -133,10 +133,10 @@ static struct cel_value eval_loop(struct cel_run *run, const struct cel_node *n,
 static struct cel_value eval_optional(struct cel_run *run, const struct cel_node *n,
                                       struct cel_value of)
 {
-    cel_pay(run, 1);
+    cel_charge_cost(run, 1);
     if (!of.items) return of;
     run->locals[n->slot] = *of.items;
-    cel_pay(run, n->macro->per_kept);
+    cel_charge_cost(run, n->macro->per_kept);
     struct cel_value v = cel_eval(run, n->args[1]);
     if (cel_is_error(v)) return v;
     if (n->macro->kind == CEL_MACRO_OPTIONAL) return cel_some(run, v);

@@ -46,7 +46,7 @@ static uint64_t traversal_cost(struct cel_run *run, struct cel_value v)
     uint64_t cost = 0;
     if (v.kind == CEL_STRING || v.kind == CEL_BYTES) return v.s.n / 10;
     if (v.kind != CEL_LIST && !cel_is_mapping(v)) return 1;
-    for (struct cel_iter it = cel_items(v); cel_next(run, &it) && cel_work(run, 1);) {
+    for (struct cel_iter it = cel_items(v); cel_next(run, &it) && cel_charge_work(run, 1);) {
         if (v.kind != CEL_LIST) cost += traversal_cost(run, it.key);
         cost += traversal_cost(run, it.value);
     }
@@ -146,7 +146,7 @@ static struct cel_sizes replaced(struct cel_sizes text, struct cel_sizes from, s
     return size;
 }
 
-static uint64_t join_estimate(const struct cel_estimated *args, unsigned count,
+static uint64_t join_estimate(const struct cel_arg_estimate *args, unsigned count,
                               struct cel_sizes *result)
 {
     uint64_t items = args[0].size.max;
@@ -156,7 +156,7 @@ static uint64_t join_estimate(const struct cel_estimated *args, unsigned count,
     return cel_scale(size, TEXT);
 }
 
-static uint64_t traverse_estimate(const struct cel_estimated *list)
+static uint64_t traverse_estimate(const struct cel_arg_estimate *list)
 {
     const struct cel_type *item = list->type->kind == CEL_LIST ? list->type->item : NULL;
     if (list->type->kind != CEL_LIST) return cel_scale(list->size.max, TEXT);
@@ -166,7 +166,7 @@ static uint64_t traverse_estimate(const struct cel_estimated *list)
     return cel_product(list->size.max, each);
 }
 
-static uint64_t new_list_estimate(enum cel_cost rule, const struct cel_estimated *args,
+static uint64_t new_list_estimate(enum cel_cost rule, const struct cel_arg_estimate *args,
                                   unsigned count, struct cel_sizes *result)
 {
     uint64_t size = args[0].size.max, depth = 1;
@@ -182,7 +182,7 @@ static uint64_t new_list_estimate(enum cel_cost rule, const struct cel_estimated
     return cel_sum(cel_product(size, depth), 11);
 }
 
-static uint64_t sort_estimate(const struct cel_estimated *keys, struct cel_sizes *result)
+static uint64_t sort_estimate(const struct cel_arg_estimate *keys, struct cel_sizes *result)
 {
     const struct cel_type *item = keys->type->item;
     bool text = item && (item->kind == CEL_STRING || item->kind == CEL_BYTES);
@@ -191,7 +191,7 @@ static uint64_t sort_estimate(const struct cel_estimated *keys, struct cel_sizes
     return cel_sum(cel_scale(square, text ? 2 + TEXT : 2), 11);
 }
 
-static uint64_t equal_estimate(const struct cel_estimated *args)
+static uint64_t equal_estimate(const struct cel_arg_estimate *args)
 {
     const struct cel_type *type = args[0].type;
     if (type->kind >= CEL_IP && type->kind < CEL_VARIABLE && type->kind != CEL_URL) return 1;
@@ -205,7 +205,7 @@ static uint64_t range_estimate(bool range, uint64_t text)
                    cel_scale(text, TEXT));
 }
 
-uint64_t cel_call_estimate(enum cel_cost rule, const struct cel_estimated *args, unsigned count,
+uint64_t cel_call_estimate(enum cel_cost rule, const struct cel_arg_estimate *args, unsigned count,
                            struct cel_sizes *result)
 {
     struct cel_sizes a = args[0].size, b = count > 1 ? args[1].size : (struct cel_sizes){0};

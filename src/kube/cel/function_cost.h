@@ -53,7 +53,7 @@ struct cel_sizes {
 };
 
 /* The information that the cost estimator has about one argument of a call. */
-struct cel_estimated {
+struct cel_arg_estimate {
     struct cel_sizes size;
     const struct cel_type *type;
     bool has_item;         /* The argument is a list whose item size is known. */
@@ -66,7 +66,7 @@ struct cel_estimated {
 uint64_t cel_call_cost(struct cel_run *run, enum cel_cost rule, const struct cel_value *args,
                        unsigned count, struct cel_value result);
 /* Returns the worst-case cost of a call. If the rule determines the size of the result, it also sets *result. */
-uint64_t cel_call_estimate(enum cel_cost rule, const struct cel_estimated *args, unsigned count,
+uint64_t cel_call_estimate(enum cel_cost rule, const struct cel_arg_estimate *args, unsigned count,
                            struct cel_sizes *result);
 
 /* Saturating arithmetic: a result that would overflow is UINT64_MAX. */

@@ -98,7 +98,7 @@ static struct cel_value string_to_bool(CEL_CALL)
 static struct cel_value to_string(CEL_CALL)
 {
     struct buf text buf_auto = BUF_INIT;
-    if (cel_text_of(args[0], &text)) return cel_text_take(run, &text);
+    if (cel_text_of(args[0], &text)) return cel_text_from_buf(run, &text);
     return cel_fail(run, "invalid UTF-8 in bytes, cannot convert to string");
 }
 

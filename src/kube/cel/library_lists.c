@@ -63,7 +63,7 @@ struct cel_value cel_list_add(CEL_CALL)
     size_t i = 0;
     for (unsigned k = 0; k < 2 && sum; k++)
         for (struct cel_iter it = cel_items(args[k]); cel_next(run, &it);) sum[i++] = it.value;
-    if (!cel_work(run, n)) return cel_null();
+    if (!cel_charge_work(run, n)) return cel_null();
     return cel_list(sum, i);
 }
 
@@ -251,7 +251,8 @@ struct cel_value cel_sort(struct cel_run *run, struct cel_value list, struct cel
     const struct cel_value *values = items_of(run, list), *by = items_of(run, keys);
     uint32_t *order = cel_new(run, uint32_t, n + 1), *other = cel_new(run, uint32_t, n + 1);
     struct cel_value *sorted = cel_new(run, struct cel_value, n);
-    if (run->stopped || !sorted || !order || !other || !cel_work(run, 20 * n)) return cel_null();
+    if (run->stopped || !sorted || !order || !other || !cel_charge_work(run, 20 * n))
+        return cel_null();
     for (size_t i = 0; i < n; i++) {
         if (by[i].kind != by[0].kind) return cel_fail(run, "list elements must have the same type");
         if (cel_compare(by[i], by[i]) == CEL_UNORDERED && by[i].kind != CEL_DOUBLE)

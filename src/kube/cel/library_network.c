@@ -72,7 +72,7 @@ static bool within(struct cel_value v, const char *range4, const char *range6)
     struct ip_range range;
     struct ip ip = v.range->first;
     return ip_range_parse(str_of(ip.size == 4 ? range4 : range6), &range) &&
-           ip_range_holds(range, ip);
+           ip_range_contains(range, ip);
 }
 
 static struct cel_value ip_is_unspecified(CEL_CALL)
@@ -165,7 +165,7 @@ static struct ip_range masked(struct cel_value cidr)
 static struct cel_value cidr_contains_ip(CEL_CALL)
 {
     struct cel_value ip = args[1].kind == CEL_IP ? args[1] : string_to_ip(run, args + 1, 1);
-    return cel_is_error(ip) ? ip : cel_bool(ip_range_holds(masked(args[0]), ip.range->first));
+    return cel_is_error(ip) ? ip : cel_bool(ip_range_contains(masked(args[0]), ip.range->first));
 }
 
 static struct cel_value cidr_contains_cidr(CEL_CALL)
@@ -173,7 +173,7 @@ static struct cel_value cidr_contains_cidr(CEL_CALL)
     struct cel_value c = args[1].kind == CEL_CIDR ? args[1] : string_to_cidr(run, args + 1, 1);
     if (cel_is_error(c)) return c;
     return cel_bool(c.range->bits >= args[0].range->bits &&
-                    ip_range_holds(masked(args[0]), c.range->first));
+                    ip_range_contains(masked(args[0]), c.range->first));
 }
 
 static struct cel_value cidr_ip(CEL_CALL)

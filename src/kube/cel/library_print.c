@@ -111,7 +111,8 @@ static void print_value(struct printer *p, struct cel_value v, unsigned depth)
         print_map(p, v, depth);
     } else if (v.kind == CEL_LIST) {
         buf_putc(&p->out, '[');
-        for (struct cel_iter it = cel_items(v); cel_next(p->run, &it) && cel_work(p->run, 1);) {
+        for (struct cel_iter it = cel_items(v);
+             cel_next(p->run, &it) && cel_charge_work(p->run, 1);) {
             if (it.i > 1) buf_puts(&p->out, ", ");
             print_item(p, it.value, depth);
         }
@@ -254,7 +255,7 @@ static struct cel_value print_all(struct printer *p, struct str format, struct c
             return cel_fail(p->run, "error during formatting: %s, was given %s", wrong,
                             cel_kind_name(v.kind));
     }
-    return cel_text_take(p->run, &p->out);
+    return cel_text_from_buf(p->run, &p->out);
 }
 
 static struct cel_value string_format(CEL_CALL)

@@ -10,11 +10,11 @@ static bool search(struct cel_run *run, const struct regex *r, struct str text, 
                    struct str *hit)
 {
     uint64_t worst = regex_worst_steps(r, text.n - at);
-    if ((!hit || worst > CEL_WORK_MAX) && !cel_work(run, worst)) return false;
+    if ((!hit || worst > CEL_WORK_MAX) && !cel_charge_work(run, worst)) return false;
     if (!hit) return regex_matches(r, text);
     bool found = regex_find(r, text, at, hit);
     size_t end = found ? (size_t)(hit->p - text.p) + hit->n : text.n;
-    return cel_work(run, regex_worst_steps(r, end - at)) && found;
+    return cel_charge_work(run, regex_worst_steps(r, end - at)) && found;
 }
 
 static struct cel_value string_matches(CEL_CALL)
@@ -22,7 +22,7 @@ static struct cel_value string_matches(CEL_CALL)
     struct cel_value wrong;
     const struct regex *r = cel_regex(run, args[1], &wrong);
     if (!r) return wrong;
-    return cel_bool(cel_work(run, args[0].s.n / 4) && search(run, r, args[0].s, 0, NULL));
+    return cel_bool(cel_charge_work(run, args[0].s.n / 4) && search(run, r, args[0].s, 0, NULL));
 }
 
 static struct cel_value string_find(CEL_CALL)
@@ -45,7 +45,7 @@ static struct cel_value string_find_all(CEL_CALL)
     /* After an empty match, the search continues after the next character. Each search is charged for the rest of the
      * string, because RE2 may scan all of it. */
     for (size_t at = 0, last = SIZE_MAX;
-         hits.count != limit && at <= s.n && cel_work(run, 10 + (s.n - at) / 64);) {
+         hits.count != limit && at <= s.n && cel_charge_work(run, 10 + (s.n - at) / 64);) {
         if (!search(run, r, s, at, &hit)) break;
         size_t start = (size_t)(hit.p - s.p), end = start + hit.n;
         if (hit.n || start != last) cel_add(run, &hits, cel_string(hit));

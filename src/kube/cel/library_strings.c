@@ -65,7 +65,8 @@ static struct cel_value string_last_index(CEL_CALL)
     if (start > length) return cel_int(-1);
     size_t limit = utf8_offset(s, (size_t)start);
     if (!what.n) return cel_int(start);
-    for (size_t at = find(s, 0, what); at <= limit && cel_work(run, 1); at = find(s, at + 1, what))
+    for (size_t at = find(s, 0, what); at <= limit && cel_charge_work(run, 1);
+         at = find(s, at + 1, what))
         last = at;
     return index_at(s, last);
 }
@@ -210,7 +211,7 @@ static struct cel_value string_quote(CEL_CALL)
         buf_putc(&text, c ? letters[c - special] : args[0].s.p[i]);
     }
     buf_putc(&text, '"');
-    return cel_text_take(run, &text);
+    return cel_text_from_buf(run, &text);
 }
 
 /* Escapes a key for use as one segment of a JSON Pointer. */
@@ -224,7 +225,7 @@ static struct cel_value string_escape_key(CEL_CALL)
         else
             buf_putc(&text, c);
     }
-    return cel_text_take(run, &text);
+    return cel_text_from_buf(run, &text);
 }
 
 const struct cel_function_row cel_library_strings[] = {

@@ -30,7 +30,7 @@ static const struct time_zone *find_zone(struct cel_run *run, struct str name)
 {
     struct time_zone *zone;
     if (run->zone && str_eq(run->zone_name, name)) return run->zone;
-    if (!cel_work(run, ZONE_WORK) || time_zone_load(name, &zone, NULL)) return NULL;
+    if (!cel_charge_work(run, ZONE_WORK) || time_zone_load(name, &zone, NULL)) return NULL;
     arena_on_free(run->memory, zone, free_zone);
     run->zone_name = cel_copy_text(run, name).s;
     return run->zone = zone;

@@ -57,14 +57,14 @@ static struct cel_value url_path(CEL_CALL)
 {
     struct buf text buf_auto = BUF_INIT;
     cel_url_escape_path(args[0].url->path, &text);
-    return cel_text_take(run, &text);
+    return cel_text_from_buf(run, &text);
 }
 
 static struct cel_value unescaped(struct cel_run *run, struct str s)
 {
     struct buf text buf_auto = BUF_INIT;
     cel_url_unescape(s, true, &text);
-    return cel_text_take(run, &text);
+    return cel_text_from_buf(run, &text);
 }
 
 /* Returns the query parameters as a map from each key to the list of its values. */

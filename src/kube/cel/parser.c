@@ -61,14 +61,14 @@ void parser_advance(struct parser *p)
     if (!p->failed) p->token = cel_token_next(p->text, &p->at);
 }
 
-bool parser_sees(const struct parser *p, const char *sign)
+bool parser_next_is(const struct parser *p, const char *sign)
 {
     return p->token.kind == CEL_TOKEN_SIGN && str_is(p->token.text, sign);
 }
 
 bool parser_take(struct parser *p, const char *sign)
 {
-    if (!parser_sees(p, sign)) return false;
+    if (!parser_next_is(p, sign)) return false;
     parser_advance(p);
     return true;
 }
@@ -123,7 +123,7 @@ void parser_finish(struct parser *p, struct cel_node *n, struct parser_nodes *li
 static struct cel_node *parse_unary(struct parser *p)
 {
     uint32_t at = parser_position(p);
-    const char *sign = parser_sees(p, "!") ? "!" : parser_sees(p, "-") ? "-" : NULL;
+    const char *sign = parser_next_is(p, "!") ? "!" : parser_next_is(p, "-") ? "-" : NULL;
     unsigned count = 0;
     if (!sign) return parser_member(p, false);
     while (parser_take(p, sign)) count++;
@@ -156,7 +156,7 @@ static const struct operator* operator_next(const struct parser *p, const struct
     if (level == relations && p->token.kind == CEL_TOKEN_NAME && str_is(p->token.text, "in"))
         return &in;
     for (; level->sign; level++)
-        if (parser_sees(p, level->sign)) return level;
+        if (parser_next_is(p, level->sign)) return level;
     return NULL;
 }
 
@@ -188,7 +188,7 @@ static struct cel_node *parse_logic(struct parser *p, enum cel_op op)
     for (;;) {
         parser_add(&terms,
                    op == CEL_OP_AND ? parse_level(p, relations) : parse_logic(p, CEL_OP_AND));
-        if (!parser_sees(p, sign)) break;
+        if (!parser_next_is(p, sign)) break;
         at = parser_position(p);
         parser_advance(p);
     }

@@ -28,7 +28,7 @@ struct cel_node *parser_fail_token(struct parser *p);
 
 uint32_t parser_position(const struct parser *p);
 void parser_advance(struct parser *p);
-bool parser_sees(const struct parser *p, const char *sign);
+bool parser_next_is(const struct parser *p, const char *sign);
 /* If the current token is `sign`, consumes it and returns true. */
 bool parser_take(struct parser *p, const char *sign);
 void parser_expect(struct parser *p, const char *sign);

@@ -11,7 +11,7 @@
 static void parse_items(struct parser *p, struct parser_nodes *list, const char *end, bool pairs,
                         bool literal)
 {
-    while (!parser_sees(p, end) && !p->failed) {
+    while (!parser_next_is(p, end) && !p->failed) {
         bool marked = literal && parser_take(p, "?");
         parser_add(list, parser_expression(p));
         if (pairs) {
@@ -21,7 +21,7 @@ static void parse_items(struct parser *p, struct parser_nodes *list, const char 
         list->items[list->count - 1]->marked = marked;
         if (!parser_take(p, ",")) break;
         /* Only list and map literals may have a trailing comma. */
-        if (parser_sees(p, end) && !literal) parser_fail_token(p);
+        if (parser_next_is(p, end) && !literal) parser_fail_token(p);
     }
     parser_expect(p, end);
 }
@@ -128,9 +128,9 @@ static struct cel_node *parse_primary(struct parser *p, bool minus)
         parser_advance(p);
         return n;
     default:
-        if (parser_sees(p, "[")) return parse_literal(p, "]");
-        if (parser_sees(p, "{")) return parse_literal(p, "}");
-        if (parser_sees(p, ".")) return parse_name(p);
+        if (parser_next_is(p, "[")) return parse_literal(p, "]");
+        if (parser_next_is(p, "{")) return parse_literal(p, "}");
+        if (parser_next_is(p, ".")) return parse_name(p);
         if (!parser_take(p, "(")) return parser_fail_token(p);
         n = parser_expression(p);
         parser_expect(p, ")");
@@ -238,7 +238,7 @@ static struct cel_node *parse_object(struct parser *p, const struct cel_node *ty
     put_path(type, &name);
     n->name = (struct str){arena_text(p->memory, buf_str(&name)), name.len};
     parser_advance(p);
-    while (!parser_sees(p, "}") && !p->failed) {
+    while (!parser_next_is(p, "}") && !p->failed) {
         bool marked = parser_take(p, "?");
         parser_add(&items, parse_field(p));
         parser_expect(p, ":");
@@ -257,11 +257,11 @@ struct cel_node *parser_member(struct parser *p, bool minus)
     for (unsigned parts = 1; !p->failed; parts++) {
         if (parts > PARSER_DEPTH_MAX)
             return parser_fail(p, parser_position(p), "max recursion depth exceeded");
-        if (parser_sees(p, ".")) {
+        if (parser_next_is(p, ".")) {
             n = parse_select(p, n);
-        } else if (parser_sees(p, "[")) {
+        } else if (parser_next_is(p, "[")) {
             n = parse_index(p, n);
-        } else if (parser_sees(p, "{") && is_path(n)) {
+        } else if (parser_next_is(p, "{") && is_path(n)) {
             n = parse_object(p, n);
         } else {
             break;

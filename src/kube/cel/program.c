@@ -99,7 +99,7 @@ struct cel_value cel_evaluate(struct cel_run *run, const struct cel_program *p,
                               const struct cel_value *variables, uint64_t cost_max)
 {
     /* The run's state is saved, because this call may be nested in another evaluation to compute a lazy field
-     * (cel_late). */
+     * (cel_lazy_object). */
     const struct cel_run outer = *run;
     uint64_t left = run->total_max - run->total;
     run->variables = variables;
@@ -131,7 +131,7 @@ static const struct regex *find_pattern(struct cel_run *run, struct str text, st
     for (unsigned i = 0; i < CEL_PATTERNS; i++)
         if (run->patterns[i].regex && str_eq(run->patterns[i].text, text))
             return run->patterns[i].regex;
-    if (!cel_work(run, PATTERN_WORK + 100 * text.n) || regex_compile(text, &regex, err))
+    if (!cel_charge_work(run, PATTERN_WORK + 100 * text.n) || regex_compile(text, &regex, err))
         return NULL;
     arena_on_free(run->memory, regex, regex_free);
     struct cel_value copy = cel_copy_text(run, text);

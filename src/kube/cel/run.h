@@ -20,11 +20,11 @@ struct cel_container; /* This type is private to container.c. */
 struct cel_run;
 
 /* An object whose fields are computed lazily, on first use. It implements the `variables` of an admission policy. */
-struct cel_late {
+struct cel_lazy_object {
     /* The object's `items` array. A field has the kind CEL_DYN until it is computed. */
     struct cel_value *fields;
     /* Sets fields[i] to its value, or to an error. */
-    void (*compute)(struct cel_run *run, struct cel_late *late, uint32_t i);
+    void (*compute)(struct cel_run *run, struct cel_lazy_object *late, uint32_t i);
 };
 
 enum { CEL_PATTERNS = 4 };
@@ -41,7 +41,7 @@ struct cel_run {
     /* Decides authorization checks. The caller sets it, or leaves it NULL. */
     const struct cel_authorizer *authorizer;
     /* The object with lazily computed fields. The caller sets it, or leaves it NULL. */
-    struct cel_late *late;
+    struct cel_lazy_object *late;
     struct cel_value *locals; /* The current values of the macro variables. */
     unsigned local_count;
     /* A hash table of the large containers that have been searched, with their indexes (container.c). */
@@ -65,14 +65,14 @@ static inline void cel_stop(struct cel_run *run, const char *why)
     if (!run->stopped) run->stopped = why;
 }
 /* Adds to the cost of the current expression, and stops the evaluation if that exceeds its limit. */
-static inline void cel_pay(struct cel_run *run, uint64_t cost)
+static inline void cel_charge_cost(struct cel_run *run, uint64_t cost)
 {
     run->cost += cost;
     if (run->cost > run->cost_max) cel_stop(run, "operation cancelled: actual cost limit exceeded");
 }
 /* Counts `steps` of work. Returns false if the evaluation has been stopped, by the work limit or for any other
  * reason. */
-static inline bool cel_work(struct cel_run *run, uint64_t steps)
+static inline bool cel_charge_work(struct cel_run *run, uint64_t steps)
 {
     run->work += steps;
     if (run->work > CEL_WORK_MAX) cel_stop(run, "operation cancelled: evaluation takes too long");

@@ -41,7 +41,7 @@ const struct definition_version *conversion_version_of(const struct definition *
     return version_named(d, conversion_source(d, o));
 }
 
-struct doc *conversion_name_version(struct doc *body, const struct definition_version *v)
+struct doc *conversion_set_api_version(struct doc *body, const struct definition_version *v)
 {
     buf_auto struct buf name = BUF_INIT;
     mp_put_z(&name, v->served.api_version);
@@ -148,7 +148,7 @@ static int read_object(const struct definition_version *to, const struct object 
     if (!mp_valid(filled.data, filled.len)) return error_set(err, E_INVALID, "it is too deep");
     rc = object_split(&to->kind, mp_read_buf(&filled), &parts, err);
     if (rc) return rc;
-    *out = object_with_documents(o, conversion_name_version(parts.body, to), parts.status);
+    *out = object_with_documents(o, conversion_set_api_version(parts.body, to), parts.status);
     return 0;
 }
 

@@ -22,7 +22,7 @@ static inline bool conversion_is_needed(const struct definition_version *to, con
 }
 /* Returns a new reference to a copy of `body` whose apiVersion names the version `v`. It consumes the caller's
  * reference to `body`. */
-struct doc *conversion_name_version(struct doc *body, const struct definition_version *v);
+struct doc *conversion_set_api_version(struct doc *body, const struct definition_version *v);
 
 /* Returns a copy of the object with the given body and status. It takes over the caller's references to both. */
 struct object *object_with_documents(const struct object *o, struct doc *body, struct doc *status);

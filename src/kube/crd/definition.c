@@ -119,7 +119,7 @@ struct definition *definition_ref(struct definition *d)
 void definition_unref(struct definition *d)
 {
     if (!d || atomic_fetch_sub_explicit(&d->refs, 1, memory_order_acq_rel) != 1) return;
-    if (d->shared) definition_share_end(d);
+    if (d->shared) definition_unshare(d);
     arena_free(d->memory);
     doc_unref(d->body);
     mem_free(d);

@@ -14,7 +14,7 @@ struct definition_builder {
 
 /* Removes a shared definition that is about to be freed from the table of definitions in use, so that definition_share
  * cannot return it. */
-void definition_share_end(struct definition *d);
+void definition_unshare(struct definition *d);
 
 /* Returns a copy of the string `v` that lives as long as the definition, or `otherwise` if `v` is empty or not a
  * string. */

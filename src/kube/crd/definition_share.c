@@ -39,7 +39,7 @@ int definition_share(const struct object *crd, struct definition **out, struct e
     return rc;
 }
 
-void definition_share_end(struct definition *d)
+void definition_unshare(struct definition *d)
 {
     pthread_mutex_lock(&lock);
     if (map_get(&in_use, &d->key, sizeof d->key) == d) map_del(&in_use, &d->key, sizeof d->key);

@@ -124,7 +124,7 @@ static const char *const *build_selectable(struct definition_builder *b, struct 
 
 static void build_rules(struct definition_builder *b, struct definition_version *v)
 {
-    static const struct cel_rules_terms any = {.version = CEL_VERSION_ALL};
+    static const struct cel_rules_options any = {.version = CEL_VERSION_ALL};
     struct causes wrong = {0};
     v->rules =
         cel_rules_compile(b->d->memory, v->schema, v->structural, &any, "openAPIV3Schema", &wrong);

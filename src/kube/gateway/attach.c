@@ -3,7 +3,8 @@
 #include "kube/selector/selector.h"
 #include "proto/object/namespace_labels.h"
 
-bool parent_is(struct mp parent_ref, struct str ns, struct str gateway_ns, struct str gateway)
+bool parent_ref_names_gateway(struct mp parent_ref, struct str ns, struct str gateway_ns,
+                              struct str gateway)
 {
     struct mp group = mp_get(parent_ref, "group"), kind = mp_get(parent_ref, "kind");
     struct mp other = mp_get(parent_ref, "namespace");
@@ -46,7 +47,7 @@ static bool shares_host(const struct gateway_listener *l, struct mp hostnames)
 {
     bool shares = hostnames.type != MP_ARRAY || !hostnames.count;
     for (struct mp_iter it = mp_items(hostnames); !shares && mp_iter_next(&it);)
-        shares = hostname_common(l->hostname, mp_str(it.value)).p;
+        shares = hostname_intersection(l->hostname, mp_str(it.value)).p;
     return shares;
 }
 

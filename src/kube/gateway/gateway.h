@@ -44,7 +44,7 @@ bool hostname_is_valid(struct str name);
 bool hostname_covers(struct str pattern, struct str hostname);
 /* Returns the hostname or pattern for the hosts that match both `a` and `b`. The result has p == NULL if no host
  * matches both. */
-struct str hostname_common(struct str a, struct str b);
+struct str hostname_intersection(struct str a, struct str b);
 
 /* --- lookups of other objects, and proxy ports --- */
 
@@ -122,7 +122,8 @@ struct gateway_reference certificate_reference(struct str ns, struct mp certific
 enum { GATEWAY_MATCHES_MAX = 1024 };
 
 /* Returns whether a parentRef of an object in the namespace `ns` refers to the given Gateway. */
-bool parent_is(struct mp parent_ref, struct str ns, struct str gateway_ns, struct str gateway);
+bool parent_ref_names_gateway(struct mp parent_ref, struct str ns, struct str gateway_ns,
+                              struct str gateway);
 /* Returns the listeners to which a route attaches through `parent_ref`, as a mask in which bit i stands for
  * listeners[i]. If the mask is 0, *why holds the reason. */
 uint64_t gateway_attach(const struct gateway_lookup *f, struct str gateway_ns,

@@ -22,7 +22,7 @@ bool hostname_covers(struct str pattern, struct str hostname)
     return str_eq(end, suffix);
 }
 
-struct str hostname_common(struct str a, struct str b)
+struct str hostname_intersection(struct str a, struct str b)
 {
     if (hostname_covers(a, b)) return b.p ? b : STR("");
     return hostname_covers(b, a) ? a : (struct str){0};

@@ -1,6 +1,6 @@
 #include "kube/selector/affinity.h"
 
-bool affinity_selects(struct mp node_selector, const struct object *node)
+bool affinity_matches_node_selector(struct mp node_selector, const struct object *node)
 {
     struct mp labels = object_labels(node);
     for (struct mp_iter it = mp_items(node_selector); mp_iter_next(&it);) {
@@ -57,7 +57,7 @@ static bool term_matches(struct mp term, const struct object *node)
     return requirements > 0;
 }
 
-bool affinity_has_term(struct mp node_selector, const struct object *node)
+bool affinity_matches_any_term(struct mp node_selector, const struct object *node)
 {
     struct mp terms = mp_get(node_selector, "nodeSelectorTerms");
     for (struct mp_iter it = mp_items(terms); mp_iter_next(&it);)
@@ -68,7 +68,7 @@ bool affinity_has_term(struct mp node_selector, const struct object *node)
 bool affinity_allows(struct mp node_affinity, const struct object *node)
 {
     struct mp required = mp_get(node_affinity, "requiredDuringSchedulingIgnoredDuringExecution");
-    return required.type != MP_MAP || affinity_has_term(required, node);
+    return required.type != MP_MAP || affinity_matches_any_term(required, node);
 }
 
 static struct str term_only_node(struct mp term)

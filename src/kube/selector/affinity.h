@@ -6,9 +6,9 @@
 #include "proto/object/object.h"
 
 /* Returns whether the node has every label in a pod's spec.nodeSelector, each with the given value. */
-bool affinity_selects(struct mp node_selector, const struct object *node);
+bool affinity_matches_node_selector(struct mp node_selector, const struct object *node);
 /* Returns whether the node matches at least one of the nodeSelectorTerms of a NodeSelector. */
-bool affinity_has_term(struct mp node_selector, const struct object *node);
+bool affinity_matches_any_term(struct mp node_selector, const struct object *node);
 /* Returns whether the node satisfies the required part of spec.affinity.nodeAffinity. If that part is absent, every
  * node is allowed. */
 bool affinity_allows(struct mp node_affinity, const struct object *node);

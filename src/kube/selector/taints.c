@@ -31,7 +31,7 @@ bool taints_tolerated(struct mp tolerations, struct mp taint)
                          mp_str(mp_get(taint, "effect")));
 }
 
-struct mp taints_repelling(struct mp taints, struct mp tolerations)
+struct mp taints_first_untolerated(struct mp taints, struct mp tolerations)
 {
     for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);) {
         struct mp effect = mp_get(it.value, "effect");
@@ -41,7 +41,7 @@ struct mp taints_repelling(struct mp taints, struct mp tolerations)
     return (struct mp){0};
 }
 
-unsigned taints_to_avoid(struct mp taints, struct mp tolerations)
+unsigned taints_count_untolerated_soft(struct mp taints, struct mp tolerations)
 {
     unsigned n = 0;
     for (struct mp_iter it = mp_items(taints); mp_iter_next(&it);)

@@ -9,9 +9,9 @@ bool toleration_matches(struct mp toleration, struct mp taint);
 /* Returns whether any of the tolerations matches the taint. */
 bool taints_tolerated(struct mp tolerations, struct mp taint);
 /* Returns the first NoSchedule or NoExecute taint that is not tolerated, or MP_END if there is none. */
-struct mp taints_repelling(struct mp taints, struct mp tolerations);
+struct mp taints_first_untolerated(struct mp taints, struct mp tolerations);
 /* Returns the number of PreferNoSchedule taints that are not tolerated. */
-unsigned taints_to_avoid(struct mp taints, struct mp tolerations);
+unsigned taints_count_untolerated_soft(struct mp taints, struct mp tolerations);
 /* Returns whether a pod with these tolerations may be scheduled on a cordoned node. */
 bool taints_tolerate_cordon(struct mp tolerations);
 /* Returns whether a pod with these tolerations may be scheduled on a node that is not ready, or on an unreachable one

@@ -20,7 +20,7 @@ struct structural_walk {
 enum { WORK_MAX = 10 * 1000 * 1000 };
 /* Accounts for work before it is done. Returns false if the work limit is exceeded, in which case the object is
  * rejected. */
-static inline bool structural_spend(struct structural_walk *w, uint64_t things)
+static inline bool structural_charge_work(struct structural_walk *w, uint64_t things)
 {
     if (w->work > WORK_MAX || things > WORK_MAX - w->work)
         w->work = WORK_MAX + 1;
@@ -45,7 +45,7 @@ void structural_check_subschemas(struct structural_walk *w, const struct structu
                                  struct mp v);
 /* Returns how many of the checks in Kubernetes' validator apply to a value, excluding the checks of its fields and
  * items. */
-uint64_t structural_matches(const struct structural *s, struct mp v, bool type_fits);
+uint64_t structural_count_checks(const struct structural *s, struct mp v, bool type_fits);
 
 /* --- error reports in the same words as Kubernetes (structural_report.c) --- */
 /* Reports an invalid value with the message "<path> in body <formatted text>". */

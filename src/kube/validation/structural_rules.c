@@ -20,7 +20,8 @@ static int64_t rune_count(struct str s)
  * error. The limit is enough to match the largest possible request against a pattern of a hundred instructions. */
 static bool fits_pattern(struct structural_walk *w, const struct regex *pattern, struct str text)
 {
-    return !structural_spend(w, regex_worst_steps(pattern, text.n)) || regex_matches(pattern, text);
+    return !structural_charge_work(w, regex_worst_steps(pattern, text.n)) ||
+           regex_matches(pattern, text);
 }
 
 /* Only the first failure among the length limits and the pattern is reported. */
@@ -30,14 +31,16 @@ static void check_text(struct structural_walk *w, const struct structural_rules 
         report_too_long(w, r->max_length);
     else if (r->min_length >= 0 && rune_count(v.s) < r->min_length)
         report_invalid(w, v, "should be at least %" PRId64 " chars long", r->min_length);
-    else if (structural_spend(w, v.s.n / 16) && r->pattern && !fits_pattern(w, r->pattern, v.s))
+    else if (structural_charge_work(w, v.s.n / 16) && r->pattern &&
+             !fits_pattern(w, r->pattern, v.s))
         report_invalid(w, v, "should match '%.*s'", STR_ARGS(r->pattern_text));
 }
 
 static void check_string(struct structural_walk *w, const struct structural_rules *r, struct mp v)
 {
     check_text(w, r, v);
-    if (r->format && structural_spend(w, v.s.n / 16) && !structural_format_matches(r->format, v.s))
+    if (r->format && structural_charge_work(w, v.s.n / 16) &&
+        !structural_format_matches(r->format, v.s))
         report_wrong_format(w, structural_format_name(r->format), v);
 }
 
@@ -91,7 +94,7 @@ static void check_map(struct structural_walk *w, const struct structural_rules *
 {
     check_count(w, v, r->min_properties, r->max_properties, "properties");
     if (r->required.type != MP_ARRAY || !r->required.count) return;
-    if (!structural_spend(w, (uint64_t)r->required.count + v.count)) return;
+    if (!structural_charge_work(w, (uint64_t)r->required.count + v.count)) return;
     lookup_auto struct lookup fields = lookup_map(v);
     for (struct mp_iter it = mp_items(r->required); mp_iter_next(&it);)
         if (lookup_find(&fields, mp_str(it.value)) == LOOKUP_NONE)
@@ -101,7 +104,7 @@ static void check_map(struct structural_walk *w, const struct structural_rules *
 static void check_enum(struct structural_walk *w, const struct structural_rules *r, struct mp v)
 {
     if (r->enum_values.type != MP_ARRAY || structural_enum_has_bytes(r, v)) return;
-    if (!structural_spend(w, r->enum_values.count)) return;
+    if (!structural_charge_work(w, r->enum_values.count)) return;
     for (struct mp_iter it = mp_items(r->enum_values); mp_iter_next(&it);)
         if (mp_same(it.value, v)) return;
     report_unsupported(w, v, r->enum_values);

@@ -2,7 +2,7 @@
  * of the alternative that applied the most checks to the value, whether or not those checks passed. */
 #include "kube/validation/structural_internal.h"
 
-uint64_t structural_matches(const struct structural *s, struct mp v, bool type_fits)
+uint64_t structural_count_checks(const struct structural *s, struct mp v, bool type_fits)
 {
     bool formatted = s->rules && s->rules->format;
     bool typed = s->type != STRUCTURAL_ANY || formatted;

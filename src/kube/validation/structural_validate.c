@@ -84,7 +84,7 @@ static void check_value(struct structural_walk *w, const struct structural *s, s
 {
     if (v.type == MP_NIL && s->nullable) return;
     bool fits = type_fits(s->type, v);
-    w->matches += structural_matches(s, v, fits);
+    w->matches += structural_count_checks(s, v, fits);
     if (!fits) report_wrong_type(w, type_name(s->type), v);
     if (s->rules) structural_check_rules(w, s, v);
     if (v.type == MP_MAP) {
@@ -98,7 +98,7 @@ static void check_value(struct structural_walk *w, const struct structural *s, s
 void structural_check_value(struct structural_walk *w, const struct structural *s, struct mp v)
 {
     size_t before = w->causes->count;
-    if (!structural_spend(w, 1)) return;
+    if (!structural_charge_work(w, 1)) return;
     check_value(w, s, v);
     if (w->causes->count == before || w->old.type == MP_END || !mp_same(v, w->old)) return;
     causes_cut(w->causes, before);

@@ -31,7 +31,7 @@ static void agreement_check_seal_key(struct core *core)
 {
     struct key_check *k = &core->seal_check;
     char names[96];
-    enum key_evidence evidence = k->proved ? EVIDENCE_OPENS : evidence_of_secrets(core);
+    enum key_evidence evidence = k->proved ? EVIDENCE_DECRYPTS : evidence_of_secrets(core);
     switch (key_check_seal(k, &core->members, evidence, core_now_ms(core))) {
     case KEY_RIGHT:
         health_problem_clear(&core->health_problems, HEALTH_SEAL_KEY);
@@ -72,7 +72,7 @@ static void agreement_check_state(struct core *core)
     const char *own = core->members.own.build;
     char names[96];
     const struct advice lost = core_advice_for_lost_data(core);
-    switch (state_check_judge(c, &core->members)) {
+    switch (state_check_evaluate(c, &core->members)) {
     case STATE_AGREES:
         health_problem_clear(&core->health_problems, HEALTH_STATE);
         break;

@@ -270,7 +270,7 @@ int core_start(struct core *core, struct error *err)
     world_free(core->options.folded);
     core->options.folded = NULL;
     late_fold_now(core);
-    member_exchange_look(core);
+    member_exchange_refresh_members(core);
     /* Decide whether to serve before the first client connects. */
     if (!rc) agreement_tick(core);
     return rc;

@@ -140,7 +140,7 @@ static void core_gate_other(const struct core *core, const struct member *p, uin
     const char *why = net->why_down && !m->up ? net->why_down(net, slot) : NULL;
     m->silent_ms = now - (p->seen_ms ? p->seen_ms : now);
     snprintf(m->why_down, sizeof m->why_down, "%s", why ? why : "");
-    if (member_is_silent(p, now)) snprintf(m->build, sizeof m->build, "an earlier build");
+    if (member_sends_no_status(p, now)) snprintf(m->build, sizeof m->build, "an earlier build");
 }
 
 static void core_gate_members(const struct core *core, struct gate_status *out)

@@ -63,7 +63,7 @@ void usage_requests_tick(struct core_gate *g, uint64_t now_ms);
 /* Sends this master's peer status to the other masters when it is due (member_exchange.c). */
 void member_exchange_tick(struct core *core);
 /* Updates core->members from the quorum, because masters may have been added or removed. */
-void member_exchange_look(struct core *core);
+void member_exchange_refresh_members(struct core *core);
 void member_exchange_receive(struct core *core, uint64_t from, struct str message);
 
 /* Starts the controllers and the scheduler when this master becomes the leader, and stops them when it loses leadership

@@ -96,7 +96,7 @@ void disk_space_tick(struct core *core)
     system_set_space(core->system, usage.scarce ? SYSTEM_SPACE_SCARCE
                                    : refuses    ? SYSTEM_SPACE_LOW
                                                 : SYSTEM_SPACE_ENOUGH);
-    if (level == DISK_ROOMY)
+    if (level == DISK_AMPLE)
         health_problem_clear(&core->health_problems, HEALTH_DISK);
     else
         health_problem_set(&core->health_problems, HEALTH_DISK,

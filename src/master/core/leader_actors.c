@@ -9,7 +9,7 @@ void leader_actors_turn(struct core *core)
     bool leads = system_leads(core->system), runs = core->has_leader_actors;
     if (leads && !runs) {
         controllers_start(core->controllers);
-        if (!controllers_leave_scheduling(core->controllers))
+        if (!controllers_scheduler_is_disabled(core->controllers))
             core->scheduler = scheduler_start(core->system, core->options.scoring_strategy);
         core->has_leader_actors = true;
     } else if (runs && system_is_idle(core->system)) {

@@ -23,7 +23,7 @@ static void member_exchange_send(struct core *core, uint64_t to)
     quorum_send(core->quorum, to, buf_str(&message));
 }
 
-void member_exchange_look(struct core *core)
+void member_exchange_refresh_members(struct core *core)
 {
     uint32_t vacant = 0;
     unsigned count = quorum_slots(core->quorum), voters = 0;
@@ -39,12 +39,12 @@ void member_exchange_tick(struct core *core)
 {
     struct members *m = &core->members;
     uint64_t now = core_now_ms(core);
-    member_exchange_look(core);
+    member_exchange_refresh_members(core);
     for (uint64_t slot = 1; slot <= m->count; slot++) {
         bool up = quorum_is_up(core->quorum, slot);
         members_connection(m, slot, up, now);
         if (!up) state_check_forget(&core->state_check, slot);
-        if (members_take_due(m, slot, now)) member_exchange_send(core, slot);
+        if (members_take_status_due(m, slot, now)) member_exchange_send(core, slot);
     }
     uint32_t gone = members_gone(m, now);
     /* Without --api-of, this master knows only its own API address, so the mask of member slots would not match the
@@ -56,5 +56,5 @@ void member_exchange_receive(struct core *core, uint64_t from, struct str messag
 {
     if (!members_receive(&core->members, from, message, core_now_ms(core))) return;
     const struct peer_status *f = &members_get(&core->members, from)->peer_status;
-    state_check_told(&core->state_check, from, f->revision, &f->digest);
+    state_check_peer_reported(&core->state_check, from, f->revision, &f->digest);
 }

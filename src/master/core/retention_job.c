@@ -101,8 +101,8 @@ static void job_end(struct retention_job *job)
 static void drop_work(struct bulk_job *bulk)
 {
     struct retention_job *job = container_of(bulk, struct retention_job, bulk);
-    job->status = drop_carry_out(job->core->store, &job->drop, (const uint64_t *)job->erasures.data,
-                                 job->erasures.len / sizeof(uint64_t), &job->err);
+    job->status = drop_apply(job->core->store, &job->drop, (const uint64_t *)job->erasures.data,
+                             job->erasures.len / sizeof(uint64_t), &job->err);
 }
 
 static void drop_done(struct bulk_job *bulk, int ran)

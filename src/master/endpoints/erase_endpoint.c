@@ -223,7 +223,7 @@ static bool read_target(struct request *r, struct erasing *e)
         reply_error(r, 400, NULL, "name one object, with resource and name");
         return false;
     }
-    e->plan.kind = kind_called(resource, &err);
+    e->plan.kind = kind_find_by_name(resource, &err);
     if (!e->plan.kind) {
         reply_error(r, 400, NULL, "%s", err.text);
         return false;

@@ -54,7 +54,7 @@ static int reading_event(void *ctx, const struct entry_head *head, const struct 
 static void reading_left_out(void *ctx, const struct error *why)
 {
     struct log_reading *r = ctx;
-    event_line_left_out(str_of(why->text), r->json, &r->lines);
+    event_line_damaged(str_of(why->text), r->json, &r->lines);
     buf_putc(&r->lines, '\n');
 }
 

@@ -304,7 +304,7 @@ static void say_not_kept(struct history_request *a, struct past_log *log)
     struct error why = {0};
     struct buf json = BUF_INIT, *old = &a->question.json;
     buf_auto struct buf text = BUF_INIT;
-    if (a->question.not_kept && kept_past_refuse(log->store, &why)) buf_puts(&text, why.text);
+    if (a->question.not_kept && kept_past_set_error(log->store, &why)) buf_puts(&text, why.text);
     if (a->question.expired_ms) {
         char time[TIME_TEXT];
         time_format_ms(a->question.expired_ms, time);

@@ -269,7 +269,7 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
     const struct object *system = world_get(w, kind_namespace, NULL, STR(JOIN_NAMESPACE));
     char uid[UID_TEXT] = "";
     if (system) uid_text(&system->id->uid, uid);
-    master_places_take(core, &masters);
+    master_places_collect(core, &masters);
     if (j->asked.token) j->token = find_secret(w, JOIN_TOKEN_PREFIX, str_of(j->join_token.id));
     j->holder = find_secret(w, JOIN_HOLDER_PREFIX, j->asked.name);
     const struct join_state state = {.cluster = core->options.cluster,

@@ -28,7 +28,7 @@ enum { JOIN_MASTER_TOKEN_MAX_S = 3600 };
 
 /* The rate limit for join requests on each edge. It is needed because anyone may send one, and checking its signature
  * takes CPU time. */
-enum { JOINS_A_SECOND = 100, JOINS_AT_ONCE = 500 };
+enum { JOINS_PER_SECOND = 100, JOINS_BURST = 500 };
 
 void join_endpoint_serve(struct request *r);
 void token_endpoint_serve(struct request *r);

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-void master_places_take(struct core *core, struct master_places *out)
+void master_places_collect(struct core *core, struct master_places *out)
 {
     memset(out, 0, sizeof *out);
     for (unsigned slot = 1; slot <= quorum_slots(core->quorum) && slot <= GATE_MEMBERS_MAX;
@@ -34,7 +34,7 @@ void master_places_put(const struct master_places *places, struct buf *text)
     }
 }
 
-void master_places_recall(struct master_places *places, struct str text)
+void master_places_fill_from_cache(struct master_places *places, struct str text)
 {
     for (struct str line, number, api; str_split(&text, '\n', &line);) {
         uint64_t id;

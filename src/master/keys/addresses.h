@@ -18,12 +18,12 @@ struct master_place {
 struct master_places {
     struct master_place slots[GATE_MEMBERS_MAX];
 };
-void master_places_take(struct core *core, struct master_places *out);
+void master_places_collect(struct core *core, struct master_places *out);
 /* Appends the text of the address cache, which has a line "ID API NODE" for each master. Without this cache, a master
- * that starts while the others are down could not give their addresses to nodes and clients. master_places_recall fills
+ * that starts while the others are down could not give their addresses to nodes and clients. master_places_fill_from_cache fills
  * in missing addresses from such a text. */
 void master_places_put(const struct master_places *places, struct buf *text);
-void master_places_recall(struct master_places *places, struct str text);
+void master_places_fill_from_cache(struct master_places *places, struct str text);
 /* Returns whether this master should be advertised to clients. A master that is currently down is still advertised. */
 static inline bool master_place_is_listed(const struct master_place *p)
 {

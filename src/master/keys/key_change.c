@@ -17,7 +17,7 @@ struct key_edit {
     unsigned place;
 };
 
-void key_change_make(enum key_kind kind, struct buf *text)
+void key_change_generate(enum key_kind kind, struct buf *text)
 {
     key_list_auto struct key_list list = {0};
     struct seal_file seal = {.keys.count = 1};
@@ -145,7 +145,7 @@ int key_change_use(struct keyring *k, enum key_kind kind, const struct fingerpri
     if (rc) return rc;
     int place = peer_status_find_key(&m->own, kind, key);
     if (place < 0) return error_set(err, E_NOTFOUND, "this master does not have that key");
-    unsigned slot = key_check_who_lacks(m, kind, key, false);
+    unsigned slot = key_check_find_lacking_master(m, kind, key, false);
     if (slot)
         return error_set(err, E_BUSY, "%s is down, or does not accept the new key yet",
                          core_member_name(k->core, slot));
@@ -159,7 +159,7 @@ size_t key_change_old_secrets(struct keyring *k, void (*each)(void *ctx, const s
     size_t count = 0;
     struct actor *a = k->seal.count > 1 ? world_first(k->core->world, kind_secret, NULL) : NULL;
     for (; a; a = world_next(a, NULL)) {
-        if (!a->object || !seal_is_old(&k->seal, a->object)) continue;
+        if (!a->object || !seal_uses_old_key(&k->seal, a->object)) continue;
         if (each) each(ctx, a->object);
         count++;
     }
@@ -171,7 +171,7 @@ int key_change_retire(struct keyring *k, enum key_kind kind, struct error *err)
     const struct members *m = &k->core->members;
     int rc = keyring_reload(k, err);
     if (rc) return rc;
-    unsigned slot = key_check_who_lacks(m, kind, &m->own.keys[kind][0], true);
+    unsigned slot = key_check_find_lacking_master(m, kind, &m->own.keys[kind][0], true);
     if (slot)
         return error_set(err, E_BUSY,
                          "%s is down, or uses another key: if 'logship keys rotate %s' was "

@@ -19,7 +19,7 @@
 extern const char *const key_kind_names[KEY_KINDS];
 
 /* Generates a key and appends it in the form that key_change_add accepts. Any thread may call it. */
-void key_change_make(enum key_kind kind, struct buf *text);
+void key_change_generate(enum key_kind kind, struct buf *text);
 /* Adds the key in `text` to the accepted keys, and stores its fingerprint in *out. */
 int key_change_add(struct keyring *k, enum key_kind kind, struct str text, struct fingerprint *out,
                    struct error *err);

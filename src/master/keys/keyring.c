@@ -108,13 +108,13 @@ int keyring_open(struct keyring *k, const struct master_options *o, struct error
     mem_auto char *addresses = mem_printf("%s/" ADDRESSES_FILE, o->dir);
     if (o->manages_keys) files_read_all(addresses, &k->saved_places, NULL);
     int rc = keyring_read(k, in_use, err);
-    return rc || !o->manages_keys ? rc : renewal_of_master(o, &k->authority, &renewed, err);
+    return rc || !o->manages_keys ? rc : renewal_renew_master(o, &k->authority, &renewed, err);
 }
 
 static void keyring_announce(struct keyring *k)
 {
     k->changed(k);
-    controllers_look_again(k->core->controllers);
+    controllers_resync(k->core->controllers);
 }
 
 static void keyring_check_files(struct keyring *k)
@@ -135,10 +135,10 @@ static void keyring_check_files(struct keyring *k)
 
 static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
 {
-    int rc = renewal_of_master(k->options, &k->authority, renewed, err);
+    int rc = renewal_renew_master(k->options, &k->authority, renewed, err);
     if (!rc && k->options->admin_kubeconfig)
-        rc = renewal_of_administrator(k->options->admin_kubeconfig, &k->authority, &k->places,
-                                      (unsigned)k->core->members.self, err);
+        rc = renewal_renew_administrator(k->options->admin_kubeconfig, &k->authority, &k->places,
+                                         (unsigned)k->core->members.self, err);
     if (rc)
         health_problem_set(&k->core->health_problems, HEALTH_RENEWAL, HEALTH_NOTICE,
                            ADVICE(ADVICE_ALLOW_RENEWAL), "it cannot renew its certificates: %s",
@@ -175,7 +175,7 @@ static void keyring_note_serving(struct keyring *k, const struct master_places *
         differs = differs || strcmp(address, k->serving_texts[i]) != 0;
         snprintf(k->serving_texts[i], sizeof k->serving_texts[i], "%s", address);
     }
-    if (differs) controllers_look_again(k->core->controllers);
+    if (differs) controllers_resync(k->core->controllers);
 }
 
 /* Increments the generation when another master switches to a different CA. Nodes learn of changes from the leader, but
@@ -210,9 +210,9 @@ void keyring_tick(struct keyring *k)
     struct error err = {0};
     bool renewed = false;
     if (!k->options->manages_keys) return;
-    master_places_take(k->core, &now);
+    master_places_collect(k->core, &now);
     keyring_note_serving(k, &now);
-    master_places_recall(&now, buf_str(&k->saved_places));
+    master_places_fill_from_cache(&now, buf_str(&k->saved_places));
     /* NOLINTNEXTLINE(bugprone-suspicious-memory-comparison): both were zeroed whole */
     bool moved = memcmp(&now, &k->places, sizeof now) != 0;
     memcpy(&k->places, &now, sizeof now);

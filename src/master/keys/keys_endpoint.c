@@ -82,7 +82,7 @@ static void keys_list(struct keys_job *j)
     struct members *m = &j->keyring->core->members;
     record_list_auto struct record_list masters = {0}, secrets = {0};
     struct master_places places;
-    master_places_take(j->keyring->core, &places);
+    master_places_collect(j->keyring->core, &places);
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
         const struct member *other = members_get(m, i + 1);
         if (places.slots[i].id)

@@ -29,15 +29,15 @@ int holder_save(const struct key_list *holder, const char *cert_file, const char
     return rc ? rc : files_update(cert_file, buf_str(&certificates), 0644, err);
 }
 
-int renewal_of_master(const struct master_options *o, struct authority *a, bool *renewed,
-                      struct error *err)
+int renewal_renew_master(const struct master_options *o, struct authority *a, bool *renewed,
+                         struct error *err)
 {
     key_list_auto struct key_list own = {0};
     *renewed = authority_renew(a, clock_wall_s());
     int rc = *renewed ? authority_save(a, o->ca_file, o->ca_key_file, err) : 0;
     if (!rc && *renewed) trace_info("core", "has renewed the certificate of the CA");
     if (!rc) rc = holder_load(&own, o->cert_file, o->key_file, err);
-    if (rc || !authority_finds_due(&a->trusted, &own, clock_wall_s())) return rc;
+    if (rc || !authority_needs_reissue(&a->trusted, &own, clock_wall_s())) return rc;
     rc = authority_issue_again(a, &own, NULL, err);
     if (!rc) rc = holder_save(&own, o->cert_file, o->key_file, err);
     if (rc) return error_wrap(err, rc, "renewing %s", o->cert_file);
@@ -79,9 +79,9 @@ static void put_kubeconfig(struct buf *out, const struct authority *a, const str
     put_embedded(out, "client-key", admin, key_list_put_keys);
 }
 
-int renewal_of_administrator(const char *kubeconfig, const struct authority *a,
-                             const struct master_places *places, unsigned own_slot,
-                             struct error *err)
+int renewal_renew_administrator(const char *kubeconfig, const struct authority *a,
+                                const struct master_places *places, unsigned own_slot,
+                                struct error *err)
 {
     static const char *const groups[] = {"system:masters", NULL};
     static const struct pki_request request = {.common_name = "kubernetes-admin",
@@ -91,7 +91,7 @@ int renewal_of_administrator(const char *kubeconfig, const struct authority *a,
     mem_auto char *file = mem_printf("%s.pem", kubeconfig);
     int rc = 0;
     if (key_list_load(&admin, file, NULL) ||
-        authority_finds_due(&a->trusted, &admin, clock_wall_s())) {
+        authority_needs_reissue(&a->trusted, &admin, clock_wall_s())) {
         rc = authority_issue(a, &request, &admin, err);
         if (!rc) rc = key_list_save(&admin, file, err);
         if (!rc) trace_info("core", "has made a new certificate for %s", kubeconfig);

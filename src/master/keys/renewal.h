@@ -8,14 +8,14 @@
 #include "net/tls/authority.h"
 
 /* Renews the CA's own certificate and the master's certificate if they are due. Sets *renewed if either was renewed. */
-int renewal_of_master(const struct master_options *o, struct authority *a, bool *renewed,
-                      struct error *err);
+int renewal_renew_master(const struct master_options *o, struct authority *a, bool *renewed,
+                         struct error *err);
 /* Renews the administrator's certificate if it is due, and writes a kubeconfig with a context for each master. The
  * current context is the master in `own_slot`. The certificate and its key are also stored in the file
  * KUBECONFIG.pem. */
-int renewal_of_administrator(const char *kubeconfig, const struct authority *a,
-                             const struct master_places *places, unsigned own_slot,
-                             struct error *err);
+int renewal_renew_administrator(const char *kubeconfig, const struct authority *a,
+                                const struct master_places *places, unsigned own_slot,
+                                struct error *err);
 
 /* Loads a certificate and its private key, which may be in the same file. An unreadable key is skipped, which makes the
  * certificate due for renewal. */

@@ -5,8 +5,8 @@ static enum disk_level disk_level_of(const struct store_usage *u)
     if (u->scarce) return DISK_SCARCE;
     if (u->low) return DISK_LOW;
     if (u->disk_free_bytes <= u->disk_bytes / 10)
-        return u->disk_bytes ? DISK_TENTH_FREE : DISK_ROOMY;
-    return u->disk_free_bytes <= u->disk_bytes / 5 ? DISK_FIFTH_FREE : DISK_ROOMY;
+        return u->disk_bytes ? DISK_TENTH_FREE : DISK_AMPLE;
+    return u->disk_free_bytes <= u->disk_bytes / 5 ? DISK_FIFTH_FREE : DISK_AMPLE;
 }
 
 /* Returns whether the disk would still be below this level if it had a quarter less free space. */

@@ -10,7 +10,7 @@
 #include "store/store.h"
 
 enum disk_level {
-    DISK_ROOMY,
+    DISK_AMPLE,
     DISK_FIFTH_FREE, /* At most a fifth of the disk is free. */
     DISK_TENTH_FREE,
     /* DISK_LOW and DISK_SCARCE correspond to `low` and `scarce` in struct store_usage. */

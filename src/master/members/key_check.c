@@ -16,7 +16,7 @@ enum key_evidence key_check_secrets(struct world *w,
         opened += opens(key, a->object);
     }
     if (!tried) return EVIDENCE_NONE;
-    return opened * 2 >= tried ? EVIDENCE_OPENS : EVIDENCE_STAYS_CLOSED;
+    return opened * 2 >= tried ? EVIDENCE_DECRYPTS : EVIDENCE_CANNOT_DECRYPT;
 }
 
 struct tally {
@@ -46,7 +46,7 @@ static struct tally key_tally(struct key_check *k, const struct members *m, enum
         const struct member *p = &m->slots[i];
         if (i + 1 == m->self || !p->up) continue;
         if (!p->known) {
-            t.silent += member_is_silent(p, now_ms);
+            t.silent += member_sends_no_status(p, now_ms);
         } else if (keys_agree(&p->peer_status, &m->own, kind)) {
             t.same++;
         } else {
@@ -71,9 +71,9 @@ enum key_verdict key_check_seal(struct key_check *k, const struct members *m,
                                 enum key_evidence evidence, uint64_t now_ms)
 {
     struct tally t = key_tally(k, m, KEYS_SEAL, now_ms);
-    if (evidence == EVIDENCE_OPENS) k->proved = true;
+    if (evidence == EVIDENCE_DECRYPTS) k->proved = true;
     if (evidence == EVIDENCE_NONE) return key_judge(k, m, t);
-    return evidence == EVIDENCE_OPENS ? KEY_RIGHT : KEY_WRONG;
+    return evidence == EVIDENCE_DECRYPTS ? KEY_RIGHT : KEY_WRONG;
 }
 
 enum key_verdict key_check_account(struct key_check *k, const struct members *m, uint64_t now_ms)
@@ -81,8 +81,8 @@ enum key_verdict key_check_account(struct key_check *k, const struct members *m,
     return key_judge(k, m, key_tally(k, m, KEYS_ACCOUNT, now_ms));
 }
 
-unsigned key_check_who_lacks(const struct members *m, enum key_kind kind,
-                             const struct fingerprint *key, bool first)
+unsigned key_check_find_lacking_master(const struct members *m, enum key_kind kind,
+                                       const struct fingerprint *key, bool first)
 {
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *p = &m->slots[i];

@@ -25,8 +25,8 @@ enum key_verdict {
 /* The result of trying to decrypt the cluster's Secrets with this master's seal key. */
 enum key_evidence {
     EVIDENCE_NONE,
-    EVIDENCE_OPENS,
-    EVIDENCE_STAYS_CLOSED,
+    EVIDENCE_DECRYPTS,
+    EVIDENCE_CANNOT_DECRYPT,
 };
 
 struct object;
@@ -46,8 +46,8 @@ enum key_verdict key_check_seal(struct key_check *k, const struct members *m,
 enum key_verdict key_check_account(struct key_check *k, const struct members *m, uint64_t now_ms);
 /* Returns the slot of another master that is disconnected or does not accept the key, or 0 if there is none. If `first`
  * is set, it also returns a master for which the key is not the active one. */
-unsigned key_check_who_lacks(const struct members *m, enum key_kind kind,
-                             const struct fingerprint *key, bool first);
+unsigned key_check_find_lacking_master(const struct members *m, enum key_kind kind,
+                                       const struct fingerprint *key, bool first);
 
 /* The text of the health problem that a master reports while the verdict is KEY_WAITS. */
 #define KEY_WAITS_TEXT "waits until a majority of the masters is connected, to compare --seal-key"

@@ -46,7 +46,7 @@ void members_connection(struct members *m, uint64_t slot, bool up, uint64_t now_
     p->told = false;
 }
 
-bool members_take_due(struct members *m, uint64_t slot, uint64_t now_ms)
+bool members_take_status_due(struct members *m, uint64_t slot, uint64_t now_ms)
 {
     struct member *p = members_get(m, slot);
     if (!p || !p->up || (p->told && now_ms - p->told_ms < MEMBERS_PERIOD_MS)) return false;
@@ -103,7 +103,7 @@ uint64_t members_newest_revision(const struct members *m)
     return newest;
 }
 
-bool member_is_silent(const struct member *p, uint64_t now_ms)
+bool member_sends_no_status(const struct member *p, uint64_t now_ms)
 {
     return p->up && !p->known && now_ms - p->up_ms >= MEMBERS_SILENT_MS;
 }
@@ -129,7 +129,7 @@ static bool member_lacks_feature(const struct member *p, enum feature f, uint64_
     if (!p->up) return false;
     if (p->known) return !peer_status_has_feature(&p->peer_status, f);
     /* Only versions of the first level send no status. At a higher level, silence means a network fault. */
-    return level <= LEVEL_FIRST && member_is_silent(p, now_ms);
+    return level <= LEVEL_FIRST && member_sends_no_status(p, now_ms);
 }
 
 static bool members_announce(const struct members *m, enum feature f, uint64_t level,

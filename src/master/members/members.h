@@ -53,7 +53,7 @@ static inline unsigned members_majority(const struct members *m)
 struct member *members_get(struct members *m, uint64_t slot);
 void members_connection(struct members *m, uint64_t slot, bool up, uint64_t now_ms);
 /* Returns whether our status must be sent to the master in `slot` now. If so, it records the status as sent. */
-bool members_take_due(struct members *m, uint64_t slot, uint64_t now_ms);
+bool members_take_status_due(struct members *m, uint64_t slot, uint64_t now_ms);
 /* Marks our own status as changed, so that every master is sent it on the next tick. */
 void members_changed(struct members *m);
 /* Stores the peer status that the master in `slot` has sent. Returns false if the message is not a peer status. */
@@ -70,6 +70,6 @@ uint64_t members_supported_level(const struct members *m);
 uint32_t members_features(const struct members *m, uint64_t level, uint64_t now_ms);
 /* Returns whether the master is connected but runs an older version that sends no peer status. Nothing is known about
  * such a master, and that is not an error. */
-bool member_is_silent(const struct member *p, uint64_t now_ms);
+bool member_sends_no_status(const struct member *p, uint64_t now_ms);
 
 #endif

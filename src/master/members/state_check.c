@@ -69,8 +69,8 @@ void state_check_folded(struct state_check *c, uint64_t revision, const struct d
     if (revision >= c->next_claim) compare_claims(c);
 }
 
-void state_check_told(struct state_check *c, uint64_t slot, uint64_t revision,
-                      const struct digest *digest)
+void state_check_peer_reported(struct state_check *c, uint64_t slot, uint64_t revision,
+                               const struct digest *digest)
 {
     struct state_point *claim = &c->claims[slot - 1];
     /* Keep the peer's earlier report until it has been compared. */
@@ -90,7 +90,7 @@ unsigned state_check_agreeing(const struct state_check *c)
     return 1 + (unsigned)__builtin_popcount(c->same);
 }
 
-enum state_verdict state_check_judge(struct state_check *c, const struct members *m)
+enum state_verdict state_check_evaluate(struct state_check *c, const struct members *m)
 {
     for (unsigned i = 0; i < m->count; i++)
         c->wrong |= c->differ & 1u << i && m->slots[i].peer_status.agreeing >= members_majority(m);

@@ -45,12 +45,12 @@ void state_check_init(struct state_check *c);
 /* Records this master's revision and digest after it has folded an entry. */
 void state_check_folded(struct state_check *c, uint64_t revision, const struct digest *digest);
 /* Records the revision and digest that the master in `slot` has reported. */
-void state_check_told(struct state_check *c, uint64_t slot, uint64_t revision,
-                      const struct digest *digest);
+void state_check_peer_reported(struct state_check *c, uint64_t slot, uint64_t revision,
+                               const struct digest *digest);
 /* Forgets a disconnected master's pending report, and that its state differed. An earlier match still counts. */
 void state_check_forget(struct state_check *c, uint64_t slot);
 /* Returns the number of masters that have this master's state, including itself. */
 unsigned state_check_agreeing(const struct state_check *c);
-enum state_verdict state_check_judge(struct state_check *c, const struct members *m);
+enum state_verdict state_check_evaluate(struct state_check *c, const struct members *m);
 
 #endif

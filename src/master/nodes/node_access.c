@@ -42,7 +42,7 @@ void node_access_grant(struct node_link *nl)
     struct node_message m = {.type = NODE_MESSAGE_API_ACCESS,
                              .token = {token.data, token.len},
                              .addresses = {addresses.data, addresses.len}};
-    node_link_say(nl, &m);
+    node_link_send(nl, &m);
     nl->renew_ms = uv_now(o->loop) + RENEW_MS;
 }
 

@@ -96,9 +96,9 @@ static void gateway_flush(struct node_gateway *g)
     while ((g->report_count || g->beats) && g->batches < BATCHES_MAX) gateway_post(g, false, false);
     size_t waiting = gateway_waiting(g);
     if (g->crowded || waiting >= REPORTS_HOLD)
-        link_listener_hold(g->listener, true);
+        link_listener_throttle(g->listener, true);
     else if (waiting < REPORTS_HOLD / 2)
-        link_listener_hold(g->listener, false);
+        link_listener_throttle(g->listener, false);
 }
 
 static void gateway_on_check(uv_check_t *check)
@@ -188,7 +188,7 @@ static void gateway_on_sweep(uv_timer_t *timer)
 {
     struct node_gateway *g = timer->data;
     uint64_t now = uv_now(g->options.loop);
-    node_link_forget_opened(g);
+    node_link_clear_secret_cache(g);
     size_t due = g->by_id.count / 8 > SWEEP_LINKS ? g->by_id.count / 8 : SWEEP_LINKS;
     if (due > g->by_id.count) due = g->by_id.count;
     for (struct list *it; due && (it = list_shift(&g->links)); due--) {
@@ -247,7 +247,7 @@ static void gateway_finish(struct node_gateway *g)
     map_free(&g->by_id);
     node_tokens_close(g->tokens);
     buf_free(&g->frame);
-    node_link_forget_opened(g);
+    node_link_clear_secret_cache(g);
     void (*stopped)(void *) = g->stopped;
     void *arg = g->stopped_arg;
     mem_free(g);

@@ -81,8 +81,8 @@ static inline size_t gateway_waiting(const struct node_gateway *g)
 
 void node_link_on_frame(struct link *link, const void *bytes, size_t n);
 void node_link_deliver(struct node_link *nl, const struct remote_message *message);
-void node_link_forget_opened(struct node_gateway *g);
-void node_link_say(struct node_link *nl, const struct node_message *m);
+void node_link_clear_secret_cache(struct node_gateway *g);
+void node_link_send(struct node_link *nl, const struct node_message *m);
 
 /* Sends a token and the API addresses to a node that has been welcomed, if the node has requested API access. */
 void node_access_grant(struct node_link *nl);

@@ -12,7 +12,7 @@ enum { LINK_QUEUE_MAX = 32 * 1024 * 1024 };
 
 /* --- Frames from nodes --- */
 
-void node_link_say(struct node_link *nl, const struct node_message *m)
+void node_link_send(struct node_link *nl, const struct node_message *m)
 {
     struct node_gateway *g = nl->gateway;
     node_message_write(m, &g->frame);
@@ -25,7 +25,7 @@ static void link_refuse(struct node_link *nl, int code, const char *why)
     if (nl->closing) return;
     trace_warn("nodes", "%s%s%s: refused: %s", link_address(nl->link), nl->name ? " " : "",
                nl->name ? nl->name : "", why);
-    node_link_say(nl, &(struct node_message){.type = NODE_MESSAGE_REFUSE, .text = str_of(why)});
+    node_link_send(nl, &(struct node_message){.type = NODE_MESSAGE_REFUSE, .text = str_of(why)});
     nl->closing = true;
     link_close(nl->link, code, why);
 }
@@ -37,7 +37,8 @@ static void link_refuse_report(struct node_link *nl, const struct node_message *
     mem_auto char *text = mem_printf("%s of %.*s/%.*s refused: %s", node_message_name(m->type),
                                      STR_ARGS(m->ns), STR_ARGS(m->name), why);
     trace_warn("nodes", "%s: %s", nl->name, text);
-    node_link_say(nl, &(struct node_message){.type = NODE_MESSAGE_HEARTBEAT, .text = str_of(text)});
+    node_link_send(nl,
+                   &(struct node_message){.type = NODE_MESSAGE_HEARTBEAT, .text = str_of(text)});
 }
 
 /* Validates the Node status in a message and stores it in *out, unless the message has none. Returns false if the
@@ -125,7 +126,7 @@ static bool node_take_documents(struct node_link *nl, const struct node_message 
 static void node_beats(struct node_link *nl, const struct node_message *m)
 {
     struct usage_report *usage = NULL;
-    node_link_say(nl, &(struct node_message){.type = NODE_MESSAGE_HEARTBEAT});
+    node_link_send(nl, &(struct node_message){.type = NODE_MESSAGE_HEARTBEAT});
     if (node_take_usage(nl, m->usage, &usage)) gateway_beat(nl, usage);
 }
 
@@ -136,7 +137,7 @@ static void node_report(struct node_link *nl, const struct node_message *m)
         link_refuse(nl, E_BUSY, "the master cannot keep up with reports");
         return;
     }
-    if (gateway_waiting(g) >= REPORTS_HOLD) link_listener_hold(g->listener, true);
+    if (gateway_waiting(g) >= REPORTS_HOLD) link_listener_throttle(g->listener, true);
     struct doc *body = NULL, *status = NULL;
     if (m->type == NODE_MESSAGE_NODE_STATUS && !node_take_status(nl, m->status, &status)) return;
     if (!node_take_documents(nl, m, &body, &status)) return;
@@ -186,7 +187,7 @@ void node_link_on_frame(struct link *link, const void *bytes, size_t n)
 
 /* --- Messages from the core --- */
 
-void node_link_forget_opened(struct node_gateway *g)
+void node_link_clear_secret_cache(struct node_gateway *g)
 {
     for (size_t i = 0; i < OPENED_SLOTS; i++) {
         object_unref(g->opened[i].secret);
@@ -258,7 +259,7 @@ static void link_send_pod(struct node_link *nl, const struct remote_message *mes
         .needs = {needs.data, needs.len},
         .generation = object_generation(pod),
     };
-    node_link_say(nl, &m);
+    node_link_send(nl, &m);
     doc_unref(status);
 }
 
@@ -287,7 +288,7 @@ void node_link_deliver(struct node_link *nl, const struct remote_message *messag
             .ranges =
                 message->node ? doc_path(message->node, "spec.podCIDRs").raw : (struct str){0},
         };
-        node_link_say(nl, &m);
+        node_link_send(nl, &m);
         if (m.type == NODE_MESSAGE_WELCOME) {
             trace_info("nodes", "%s joined from %s", nl->name, link_address(nl->link));
             node_access_grant(nl);

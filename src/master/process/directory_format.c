@@ -8,7 +8,7 @@ void directory_format_tick(struct directory_format *d, struct core *core)
     if (format <= feature_level(FEATURE_ERASURES) || format <= d->marked ||
         core_now_ms(core) < d->retry_ms)
         return;
-    if (store_identity_raise(core->store, format, NULL))
+    if (store_identity_raise_format(core->store, format, NULL))
         d->retry_ms = core_now_ms(core) + RETRY_MS;
     else
         d->marked = format;

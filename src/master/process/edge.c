@@ -70,7 +70,7 @@ static int edge_open_api(struct edge *e)
                                       &e->inbox,   options.gate, &e->m->keys, &e->joining};
     endpoints_attach(&e->endpoints, &options);
     if (o->manages_keys) {
-        e->joining = rate_limit_full(JOINS_A_SECOND, JOINS_AT_ONCE);
+        e->joining = rate_limit_full(JOINS_PER_SECOND, JOINS_BURST);
         options.master_handlers[MASTER_KEYS] = keys_endpoint_serve;
         options.master_handlers[MASTER_JOIN] = join_endpoint_serve;
         options.master_handlers[MASTER_JOIN_TOKENS] = token_endpoint_serve;
@@ -81,7 +81,7 @@ static int edge_open_api(struct edge *e)
 /* Nodes receive Secrets in decrypted form over TLS. On the masters' disks, Secrets are always encrypted. */
 static int edge_unseal(void *ctx, const struct object *secret, struct doc **out, struct error *err)
 {
-    struct object *opened = seal_open(ctx, (struct object *)secret, err);
+    struct object *opened = seal_decrypt(ctx, (struct object *)secret, err);
     if (!opened) return E_CORRUPT;
     *out = doc_ref(opened->body);
     object_unref(opened);

@@ -318,7 +318,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.peer_status.audit = o->api.audit;
     core.reviewer = m->reviewer;
     core.api_caller = review_thread_caller(m->reviewer);
-    core.opens_secret = seal_opens;
+    core.opens_secret = seal_can_decrypt;
     core.opens_ctx = &m->keys.seal;
     core.sealed_since = m->keys.sealed_since;
     if (o->learns_addresses) {

@@ -39,7 +39,7 @@ static struct doc *body_in_clear(const struct master_token_issuer *m, const stru
     struct object *sealed = object_new(ident_new(kind_secret, account->id->ns, secret),
                                        doc_ref((struct doc *)body), NULL);
     struct error err = {0};
-    struct object *open = seal_open(m->seal_key, sealed, &err);
+    struct object *open = seal_decrypt(m->seal_key, sealed, &err);
     struct doc *clear = open ? doc_ref(open->body) : NULL;
     if (!open) trace_error("core", "no token is issued: %s", err.text);
     object_unref(open);
@@ -62,7 +62,7 @@ static struct doc *issue(const struct token_issuer *base, const struct object *a
                                     FIELD_OTHERS(doc_path(clear, "data")), FIELD_REMOVED("ca.crt"),
                                     FIELD_REMOVED("namespace"), FIELD_REMOVED("token")));
     doc_unref(clear);
-    return seal_close(m->seal_key, filled, NULL);
+    return seal_encrypt(m->seal_key, filled, NULL);
 }
 
 static struct str root_ca(const struct token_issuer *base)
@@ -76,7 +76,7 @@ static bool has_certificate(const struct token_issuer *base, struct object *secr
     const struct master_token_issuer *m = container_of(base, struct master_token_issuer, base);
     buf_auto struct buf certificate = BUF_INIT, key = BUF_INIT;
     struct error err = {0};
-    struct object *open = seal_open(m->seal_key, secret, &err);
+    struct object *open = seal_decrypt(m->seal_key, secret, &err);
     /* The Secret is encrypted with another key, so it cannot be checked. */
     if (!open) return true;
     struct mp data = doc_path(open->body, "data");
@@ -92,13 +92,13 @@ static bool is_outdated(const struct token_issuer *base, struct object *secret)
 {
     const struct master_token_issuer *m = container_of(base, struct master_token_issuer, base);
     buf_auto struct buf token = BUF_INIT, ca = BUF_INIT;
-    struct object *open = seal_open(m->seal_key, secret, NULL);
+    struct object *open = seal_decrypt(m->seal_key, secret, NULL);
     if (!open) return false;
     struct mp data = doc_path(open->body, "data");
     base64_decode(mp_str(mp_get(data, "token")), &token);
     base64_decode(mp_str(mp_get(data, "ca.crt")), &ca);
     object_unref(open);
-    int place = jwt_key_place(m->key, buf_str(&token));
+    int place = jwt_key_index(m->key, buf_str(&token));
     return place > 0 || (place == 0 && !str_eq(buf_str(&ca), buf_str(&m->ca)));
 }
 

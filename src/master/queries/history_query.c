@@ -101,7 +101,7 @@ static int history_round(struct history_job *job)
     int rc = job->replay ? 0 : history_open(job, &err);
     job->change_count = 0;
     if (!rc) replay_trust(job->replay, job->folded);
-    if (!rc) replay_go_on_for(job->replay, &job->query->left);
+    if (!rc) replay_set_cancel_flag(job->replay, &job->query->left);
     while (!rc && replay_world(job->replay)->revision < job->query->to) {
         if (job->batch_count == ROUND_BATCHES || job->change_count >= ROUND_CHANGES) return 0;
         /* Stop if the client has gone. The batches that it did not take can serve the next client. */

@@ -80,7 +80,7 @@ static void job_refuse(struct past_job *job)
 
 static void job_give(struct past_job *job, struct replayed_state *s)
 {
-    replayed_state_give(s, job->query);
+    replayed_state_add_reader(s, job->query);
     job_answer(job, 0, NULL);
 }
 
@@ -130,7 +130,7 @@ static void replay_done(struct bulk_job *bulk, int ran)
     struct past_replay *r = container_of(bulk, struct past_replay, bulk);
     struct core *core = r->core;
     struct replayed_state *s = NULL;
-    replayed_states_take_back(core, r->checkpoints, r->log.erased);
+    replayed_states_return_checkpoints(core, r->checkpoints, r->log.erased);
     if (ran) r->status = error_set(&r->err, ran, "this master ends");
     if (!r->status) s = replayed_state_new(core, r->world, r->gate, r->log);
     list_each_safe(it, &r->waiting)
@@ -152,7 +152,7 @@ static void replay_submit(struct past_replay *r)
     r->running = true;
     r->folded = r->core->world->index;
     r->log = replayed_log_of(r->core);
-    r->checkpoints = replayed_states_lend(r->core);
+    r->checkpoints = replayed_states_lend_checkpoints(r->core);
     r->bulk = (struct bulk_job){replay_work, replay_done};
     bulk->submit(bulk, &r->bulk);
 }
@@ -231,7 +231,7 @@ static int find_revision(struct past_job *job)
     /* Without a quorum, the log may end with changes that will never be committed. */
     if (!rc && q->revision > job->last) q->revision = job->last;
     if (rc != E_NOTFOUND) return rc;
-    if (kept_past_refuse(s, &q->err))
+    if (kept_past_set_error(s, &q->err))
         return error_wrap(&q->err, E_GONE, "the log begins after '%.80s'", q->moment);
     log_begin(s, begin);
     return error_set(&q->err, E_GONE, "the log begins after '%.80s', at %s", q->moment, begin);

@@ -102,7 +102,7 @@ static void checkpoints_expire(struct core *core, uint64_t now_ms)
     core->options.bulk->submit(core->options.bulk, &end->bulk);
 }
 
-struct checkpoints replayed_states_lend(struct core *core)
+struct checkpoints replayed_states_lend_checkpoints(struct core *core)
 {
     checkpoints_expire(core, core_now_ms(core));
     struct checkpoints lent = core->replayed_states->checkpoints;
@@ -110,7 +110,7 @@ struct checkpoints replayed_states_lend(struct core *core)
     return lent;
 }
 
-void replayed_states_take_back(struct core *core, struct checkpoints c, uint64_t erased)
+void replayed_states_return_checkpoints(struct core *core, struct checkpoints c, uint64_t erased)
 {
     struct replayed_states *all = core->replayed_states;
     all->checkpoints = c;
@@ -177,7 +177,7 @@ struct replayed_state *replayed_state_find(struct core *core, uint64_t revision)
     return NULL;
 }
 
-void replayed_state_give(struct replayed_state *s, struct past_query *q)
+void replayed_state_add_reader(struct replayed_state *s, struct past_query *q)
 {
     s->readers++;
     q->gate = s->gate;

@@ -51,11 +51,11 @@ bool replayed_states_make_room(struct core *core);
 struct replayed_state *replayed_state_new(struct core *core, struct world *w, struct gate *gate,
                                           struct replayed_log log);
 /* Hands the state to the query, and counts its client as a reader until replayed_state_release. */
-void replayed_state_give(struct replayed_state *s, struct past_query *q);
+void replayed_state_add_reader(struct replayed_state *s, struct past_query *q);
 
-/* Lends the checkpoints to a replay, which returns them with replayed_states_take_back when it has finished. */
-struct checkpoints replayed_states_lend(struct core *core);
-void replayed_states_take_back(struct core *core, struct checkpoints c, uint64_t erased);
+/* Lends the checkpoints to a replay, which returns them with replayed_states_return_checkpoints when it has finished. */
+struct checkpoints replayed_states_lend_checkpoints(struct core *core);
+void replayed_states_return_checkpoints(struct core *core, struct checkpoints c, uint64_t erased);
 
 /* Completes the queries of disconnected clients, and cancels the replays for which nobody is waiting. */
 void past_queries_tick(struct core *core);

@@ -60,9 +60,9 @@ struct conn *conn_connect(struct uv_loop_s *loop, const struct conn_target *targ
  *
  * If *other_end closes during the handshake, the TLS connection fails with the same reason. target->address serves only
  * to name the server, and target->tls must be set. */
-struct conn *conn_connect_within(struct uv_loop_s *loop, const struct conn_target *target,
-                                 const struct conn_events *events, void *owner,
-                                 struct conn **other_end);
+struct conn *conn_connect_in_process(struct uv_loop_s *loop, const struct conn_target *target,
+                                     const struct conn_events *events, void *owner,
+                                     struct conn **other_end);
 /* Takes ownership of two open connections and copies data in both directions until one of them closes. A slow reader
  * applies backpressure to the other side. */
 void conn_join(struct conn *a, struct conn *b);

@@ -62,7 +62,7 @@ struct conn {
     struct conn_write_request *pending_write;
     uint64_t deadline; /* The current deadline in loop time, or 0 if there is none. */
     struct conn_connect *connecting;
-    /* The other end of an in-process connection (conn_connect_within). It is NULL once either end has closed. */
+    /* The other end of an in-process connection (conn_connect_in_process). It is NULL once either end has closed. */
     struct conn *pair;
     unsigned short state, open_handles;
     bool paused, resume, sent_event, eof, shutdown_sent, check_name;

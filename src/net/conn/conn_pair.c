@@ -1,4 +1,4 @@
-/* Implements in-process connections (conn_connect_within) and copying between two connections (conn_join). */
+/* Implements in-process connections (conn_connect_in_process) and copying between two connections (conn_join). */
 #include "net/conn/conn_internal.h"
 
 #include <assert.h>
@@ -24,9 +24,9 @@ static int pair_open(struct conn *a, struct conn *b)
     return status ? status : second;
 }
 
-struct conn *conn_connect_within(struct uv_loop_s *loop, const struct conn_target *target,
-                                 const struct conn_events *events, void *owner,
-                                 struct conn **other_end)
+struct conn *conn_connect_in_process(struct uv_loop_s *loop, const struct conn_target *target,
+                                     const struct conn_events *events, void *owner,
+                                     struct conn **other_end)
 {
     assert(target->tls);
     struct conn_loop *cl = conn_loop_get(loop);

@@ -144,7 +144,7 @@ static void other_on_done(struct http_call *c, const struct error *err)
     dial_settle(d);
 }
 
-static void dial_through(struct http_dial *d, const struct http_way *way, unsigned ms)
+static void dial_through(struct http_dial *d, const struct http_route *way, unsigned ms)
 {
     static const struct http_call_events events = {
         .status = other_on_status, .body = other_on_body, .done = other_on_done};
@@ -154,7 +154,7 @@ static void dial_through(struct http_dial *d, const struct http_way *way, unsign
     http_call_on_upgrade(d->call, other_on_upgraded);
 }
 
-void http_dial_try(struct http_dial *d, const struct http_way *way,
+void http_dial_try(struct http_dial *d, const struct http_route *way,
                    void (*then)(void *arg, const struct http_dial_result *result), void *arg)
 {
     static const struct conn_events events = {.open = direct_on_open, .closed = direct_on_closed};
@@ -178,7 +178,7 @@ struct conn *http_dial(const struct http_dialer *dialer, struct uv_loop_s *loop,
 {
     static const struct conn_events inner = {.data = inner_on_data, .closed = inner_on_closed};
     struct http_dial *d = mem_new(struct http_dial);
-    struct conn *c = conn_connect_within(loop, target, events, owner, &d->inner);
+    struct conn *c = conn_connect_in_process(loop, target, events, owner, &d->inner);
     conn_set_owner(d->inner, &inner, d);
     d->loop = loop;
     d->address = mem_strdup(target->address);

@@ -2,7 +2,7 @@
  * tunnel, a request asks an intermediate server to upgrade its connection to a raw byte stream. TLS then runs end to
  * end between the client and the real server.
  *
- * A dialer chooses the routes (struct http_way). It tries them one at a time until one succeeds or it gives up.
+ * A dialer chooses the routes (struct http_route). It tries them one at a time until one succeeds or it gives up.
  * Everything runs on the event loop's thread. */
 #ifndef LOGSHIP_NET_HTTP_CLIENT_HTTP_DIAL_H
 #define LOGSHIP_NET_HTTP_CLIENT_HTTP_DIAL_H
@@ -25,7 +25,7 @@ const char *http_dial_address(const struct http_dial *d);
 bool http_dial_is_wanted(const struct http_dial *d);
 
 /* One route to the server, either direct or through an intermediate server. */
-struct http_way {
+struct http_route {
     const char *address; /* The "host:port" to connect to. */
     /* If NULL, `address` is the server itself. Otherwise `address` is an intermediate server, which is sent a GET
      * request for this path with "Upgrade: tcp". */
@@ -43,7 +43,7 @@ struct http_dial_result {
 };
 /* Tries one route and reports the outcome to `then`. Call it only while http_dial_is_wanted returns true. The strings
  * in `way` are copied. Each attempt may use half of the remaining time. */
-void http_dial_try(struct http_dial *d, const struct http_way *way,
+void http_dial_try(struct http_dial *d, const struct http_route *way,
                    void (*then)(void *arg, const struct http_dial_result *result), void *arg);
 /* Gives up and frees `d`. The client's call fails with this error. */
 void http_dial_fail(struct http_dial *d, int code, const char *text);

@@ -14,7 +14,7 @@
 
 /* How to handle the server's response. FORWARD_REFUSE withholds it, and the caller responds in the `refused` callback.
  * FORWARD_PASS forwards it unchanged. FORWARD_CHANGE forwards it, but passes the body through the `change` callback. */
-enum http_forward_way { FORWARD_REFUSE, FORWARD_PASS, FORWARD_CHANGE };
+enum http_forward_action { FORWARD_REFUSE, FORWARD_PASS, FORWARD_CHANGE };
 
 /* The events for a struct http_translation, which converts between a client that requests a WebSocket and a server that
  * speaks another streaming protocol. */
@@ -64,7 +64,7 @@ struct http_forward_options {
     void *ctx;
     /* Called when a response other than 101 starts, to decide how it is handled. It may modify the header lines. If
      * this callback is NULL, every response is forwarded. */
-    enum http_forward_way (*response)(void *ctx, int status, struct buf *headers);
+    enum http_forward_action (*response)(void *ctx, int status, struct buf *headers);
     /* With FORWARD_CHANGE, transforms part of the body and appends the result for the client to `out`. It may hold
      * bytes back until the next call. The final call has bytes.p == NULL. */
     void (*change)(void *ctx, struct str bytes, struct buf *out);

@@ -27,7 +27,7 @@ struct http_forward {
     struct conn *server;  /* The connection to the server after a protocol upgrade. */
     struct http_client *client;
     int status;
-    enum http_forward_way way;
+    enum http_forward_action way;
     /* The start of the body of a response that is withheld from the client. */
     struct buf refusal;
     /* The output buffers of the translation, which are kept in order to reuse their memory. */

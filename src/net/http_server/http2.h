@@ -78,7 +78,7 @@ void http2_go_away(struct http_session *s);
 void http2_free(struct http_session *s);
 uint64_t http2_now(const struct http2 *h);
 /* Starts or stops the timeout within which the client must send its request or read its response. */
-void http2_set_moving(struct http2_stream *st, bool moving);
+void http2_expect_progress(struct http2_stream *st, bool moving);
 /* Schedules the generation of frames for everything that has been submitted to nghttp2. */
 void http2_wake(struct http2 *h);
 

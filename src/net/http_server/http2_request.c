@@ -24,7 +24,7 @@ static void stop_counting(struct http2_stream *st)
     struct http2 *h = st->connection;
     h->received -= st->received;
     st->received = 0;
-    http2_set_moving(st, false);
+    http2_expect_progress(st, false);
     if (h->received)
         (void)http_incomplete_set(h->session, h->received);
     else
@@ -61,7 +61,7 @@ int http2_on_begin_headers(nghttp2_session *frames, const nghttp2_frame *frame, 
     list_push(&h->streams, &st->link);
     h->stream_count++;
     if (list_empty(&h->session->incomplete)) http_incomplete_begin(h->session);
-    http2_set_moving(st, true);
+    http2_expect_progress(st, true);
     nghttp2_session_set_stream_user_data(frames, st->id, st);
     return 0;
 }
@@ -197,7 +197,7 @@ int http2_on_stream_closed(nghttp2_session *frames, int32_t id, uint32_t code, v
     struct http2_stream *st = stream_of(frames, id);
     if (!st) return 0;
     if (st->x->stage == HTTP_READING) stop_counting(st);
-    http2_set_moving(st, false);
+    http2_expect_progress(st, false);
     list_remove(&st->link);
     list_remove(&st->due);
     h->stream_count--;

@@ -66,7 +66,7 @@ static ssize_t read_body(nghttp2_session *frames, int32_t id, uint8_t *to, size_
     buf_wipe(&st->out);
     if (st->out.cap > SPARE_MAX) buf_free(&st->out);
     st->out_at = 0;
-    http2_set_moving(st, false);
+    http2_expect_progress(st, false);
     if (st->ended) {
         *flags |= NGHTTP2_DATA_FLAG_EOF;
     } else if (list_empty(&st->due)) {
@@ -106,7 +106,7 @@ static void submit(struct http_exchange *x, const struct http_head *head, const 
 static void append(struct http2_stream *st, const void *bytes, size_t n)
 {
     if (!n) return;
-    if (!st->out.len) http2_set_moving(st, true);
+    if (!st->out.len) http2_expect_progress(st, true);
     buf_append(&st->out, bytes, n);
 }
 

@@ -53,7 +53,7 @@ void http2_start(struct http_session *s)
     http2_wake(h);
 }
 
-void http2_set_moving(struct http2_stream *st, bool moving)
+void http2_expect_progress(struct http2_stream *st, bool moving)
 {
     struct http2 *h = st->connection;
     if (moving) st->moved_ms = http2_now(h);

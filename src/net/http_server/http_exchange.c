@@ -155,12 +155,12 @@ void http_observe(struct http_exchange *x, struct http_observer *o)
     x->observer = o;
 }
 
-void http_tell_begun(struct http_exchange *x)
+void http_notify_begun(struct http_exchange *x)
 {
     if (x->observer) x->observer->begun(x->observer, x->status);
 }
 
-int http_answered(const struct http_exchange *x)
+int http_response_status(const struct http_exchange *x)
 {
     return x->status;
 }

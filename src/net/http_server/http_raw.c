@@ -14,7 +14,7 @@ struct http_raw *http_hijack(struct http_exchange *x, const char *headers,
     r->data = data;
     s->raw = r;
     x->status = 101;
-    http_tell_begun(x);
+    http_notify_begun(x);
     r->observer = x->observer;
     x->observer = NULL;
     struct buf *out = conn_output(s->conn);

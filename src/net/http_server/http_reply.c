@@ -104,7 +104,7 @@ static void http_begin_body(struct http_exchange *x, const struct http_head *hea
     struct http_session *s = x->session;
     if (x->stream) {
         http2_stream_begin(x, head, length);
-        http_tell_begun(x);
+        http_notify_begun(x);
         return;
     }
     struct buf *out = http_write_head(s, head);
@@ -116,7 +116,7 @@ static void http_begin_body(struct http_exchange *x, const struct http_head *hea
     }
     buf_puts(out, "\r\n");
     x->stage = HTTP_STREAMING;
-    http_tell_begun(x);
+    http_notify_begun(x);
     http_session_watch_reader(s);
     if (s->eof) http_abort(x); /* The client has already disconnected. */
 }

@@ -114,7 +114,7 @@ void http_set_data(struct http_exchange *x, void *data,
 void *http_data(const struct http_exchange *x);
 
 /* Returns the status code of the response, or 0 if no response has started. */
-int http_answered(const struct http_exchange *x);
+int http_response_status(const struct http_exchange *x);
 
 /* Observes an exchange, regardless of which handler responds. `begun` is called with the status when a stream or a
  * hijacked connection starts. `ended` is always the last call, and comes only when any stream or hijacked connection

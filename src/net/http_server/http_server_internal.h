@@ -183,7 +183,7 @@ struct http_exchange *http_exchange_new(struct http_session *s);
 void http_exchange_free(struct http_exchange *x);
 void http_exchange_free_spare(struct http_server *server);
 /* Calls the `begun` callback of the exchange's observer, if it has one. */
-void http_tell_begun(struct http_exchange *x);
+void http_notify_begun(struct http_exchange *x);
 struct str http_field_name(const struct http_exchange *x, unsigned i);
 struct str http_field_value(const struct http_exchange *x, unsigned i);
 /* Returns whether `text` equals `word`, ignoring case. */

@@ -77,7 +77,7 @@ void http_stream_begin_websocket(struct http_exchange *x, struct str protocol, b
     x->keep_alive = false;
     x->stage = HTTP_STREAMING;
     x->status = 101;
-    http_tell_begun(x);
+    http_notify_begun(x);
     http_session_watch_reader(s);
     s->pipelined = BUF_INIT;
     conn_pause(s->conn, false);

@@ -173,7 +173,7 @@ const struct tls_peer *link_peer(const struct link *l)
     return l->conn ? conn_peer(l->conn) : NULL;
 }
 
-uint64_t link_heard_ms(const struct link *l)
+uint64_t link_last_received_ms(const struct link *l)
 {
     return l->bundle ? l->bundle->heard_ms : 0;
 }
@@ -293,11 +293,11 @@ const char *link_listener_address(const struct link_listener *ll)
     return conn_listener_address(ll->listener);
 }
 
-void link_listener_hold(struct link_listener *ll, bool hold)
+void link_listener_throttle(struct link_listener *ll, bool hold)
 {
     if (ll->held == hold) return;
     ll->held = hold;
-    list_each(it, &ll->bundles) bundle_hold(container_of(it, struct link_bundle, all), hold);
+    list_each(it, &ll->bundles) bundle_throttle(container_of(it, struct link_bundle, all), hold);
 }
 
 static void link_listener_on_closed(void *arg)

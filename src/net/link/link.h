@@ -72,7 +72,7 @@ bool link_own_ip(const struct link *l, char out[46]);
 
 /* Returns the loop time at which the link's shared connection last received a frame for any link, or 0 if the link has
  * a dedicated connection. */
-uint64_t link_heard_ms(const struct link *l);
+uint64_t link_last_received_ms(const struct link *l);
 
 /* Creates a pool of connections that outgoing links share, with up to `links_each` links on each connection. All links
  * of a pool must have the same options. They must not send before `open` or pass a `done` callback to link_send, and
@@ -112,7 +112,7 @@ int link_listen(struct link_listener **out, struct uv_loop_s *loop, const char *
                 bool reuse_port, const struct link_options *options,
                 void *(*accepted)(void *arg, struct link *l), void *arg, struct error *err);
 /* Asks the peers of all shared connections to send fewer frames, or lifts that request if `hold` is false. */
-void link_listener_hold(struct link_listener *ll, bool hold);
+void link_listener_throttle(struct link_listener *ll, bool hold);
 /* Stops listening, and calls `closed` later. With options->shared, that call comes only after all accepted connections
  * have ended. */
 void link_listener_close(struct link_listener *ll, void (*closed)(void *arg), void *arg);

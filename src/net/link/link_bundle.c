@@ -127,7 +127,7 @@ void bundle_on_sent(struct link_bundle *b)
     conn_pause(c, false);
 }
 
-void bundle_hold(struct link_bundle *b, bool hold)
+void bundle_throttle(struct link_bundle *b, bool hold)
 {
     static const char number[NUMBER];
     link_write(b->carrier, (struct str){number, NUMBER}, hold ? STR("\1") : STR("\0"));
@@ -169,7 +169,7 @@ static void bundle_on_greeting(struct link_bundle *b, const void *bytes, size_t 
 {
     b->greeted = bundle_is_greeting(bytes, n);
     if (!b->greeted) {
-        link_pool_part(b);
+        link_pool_fall_back(b);
         return;
     }
     link_pool_agreed(b->pool);
@@ -243,5 +243,5 @@ void bundle_accept(struct link *carrier, struct link_listener *from)
     list_push(&from->bundles, &b->all);
     bundle_greet(b);
     bundle_end_if_unused(b);
-    if (from->held) bundle_hold(b, true);
+    if (from->held) bundle_throttle(b, true);
 }

@@ -100,7 +100,7 @@ size_t bundle_queued(const struct link *l);
 void bundle_on_sent(struct link_bundle *b);
 void bundle_end_if_unused(struct link_bundle *b);
 /* Asks the peer to send fewer frames, or lifts that request if `hold` is false. */
-void bundle_hold(struct link_bundle *b, bool hold);
+void bundle_throttle(struct link_bundle *b, bool hold);
 
 void link_pool_agreed(struct link_pool *p); /* Records that a peer supports multiplexing. */
 uint64_t link_pool_now_ms(const struct link_pool *p);
@@ -109,6 +109,6 @@ uint64_t link_pool_now_ms(const struct link_pool *p);
 bool link_pool_join(struct link_pool *p, struct link *l, const char *address,
                     const struct link_options *options);
 /* Gives each link of the bundle a dedicated connection, because the peer does not support multiplexing. */
-void link_pool_part(struct link_bundle *b);
+void link_pool_fall_back(struct link_bundle *b);
 
 #endif

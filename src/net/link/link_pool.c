@@ -103,7 +103,7 @@ bool link_pool_join(struct link_pool *p, struct link *l, const char *address,
     return true;
 }
 
-void link_pool_part(struct link_bundle *b)
+void link_pool_fall_back(struct link_bundle *b)
 {
     struct link_pool *p = b->pool;
     const char *address = link_address(b->carrier);

@@ -218,8 +218,8 @@ int authority_issue_again(const struct authority *a, struct key_list *holder, co
     return rc;
 }
 
-bool authority_finds_due(const struct key_list *trusted, const struct key_list *holder,
-                         int64_t now_s)
+bool authority_needs_reissue(const struct key_list *trusted, const struct key_list *holder,
+                             int64_t now_s)
 {
     if (!trusted->certificate_count || !holder->key_count ||
         key_list_find_certificate(holder, holder->keys[0]) != 0)

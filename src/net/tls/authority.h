@@ -58,7 +58,7 @@ int authority_issue_again(const struct authority *a, struct key_list *holder, co
  *   - Its certificate was not signed by the first trusted CA.
  *   - Its certificate is not valid yet.
  *   - Its certificate is in the last third of its lifetime or in its last 45 days, and the CA expires later. */
-bool authority_finds_due(const struct key_list *trusted, const struct key_list *holder,
-                         int64_t now_s);
+bool authority_needs_reissue(const struct key_list *trusted, const struct key_list *holder,
+                             int64_t now_s);
 
 #endif

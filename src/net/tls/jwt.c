@@ -231,7 +231,7 @@ bool jwt_verify(const struct jwt_key *k, struct str token, struct buf *claims)
     return good;
 }
 
-int jwt_key_place(const struct jwt_key *k, struct str token)
+int jwt_key_index(const struct jwt_key *k, struct str token)
 {
     struct str header = {0};
     int place = -1;

@@ -31,6 +31,6 @@ void jwt_sign(const struct jwt_key *k, struct str claims, struct buf *out);
  * must check the claims themselves, such as the expiry time. */
 bool jwt_verify(const struct jwt_key *k, struct str token, struct buf *claims);
 /* Returns the index of the key that the token's header names, or -1 if there is none. It does not verify the token. */
-int jwt_key_place(const struct jwt_key *k, struct str token);
+int jwt_key_index(const struct jwt_key *k, struct str token);
 
 #endif

@@ -241,7 +241,7 @@ static bool pki_has_name(X509 *cert, const char *name)
            X509_check_host(cert, name, 0, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, NULL) == 1;
 }
 
-bool pki_self_signed_lacks(const char *cert_file, const char *const *names)
+bool pki_self_signed_needs_reissue(const char *cert_file, const char *const *names)
 {
     pki_cert_auto X509 *cert = NULL;
     char subject[PKI_NAME_MAX + 1];

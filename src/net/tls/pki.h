@@ -30,7 +30,7 @@ int pki_self_sign(const struct pki_request *request, const char *cert_file, cons
 /* Returns whether the file holds a self-signed certificate with the common name names[0] that needs replacing, because
  * it does not cover all of `names` or expires within 30 days. Returns false if the file is unreadable or holds any
  * other certificate. */
-bool pki_self_signed_lacks(const char *cert_file, const char *const *names);
+bool pki_self_signed_needs_reissue(const char *cert_file, const char *const *names);
 
 /* Returns whether the certificate in the file is valid for this IP address. */
 bool pki_names_ip(const char *cert_file, const char *ip);

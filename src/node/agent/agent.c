@@ -71,7 +71,7 @@ void agent_send_node_status_unchanged(struct agent *a)
     struct buf buf_auto status = BUF_INIT;
     node_put_status(&a->info, &status);
     struct node_message m = {.type = NODE_MESSAGE_NODE_STATUS, .status = {status.data, status.len}};
-    master_link_say(&a->link, &m);
+    master_link_send(&a->link, &m);
 }
 
 /* Refreshes the tokens in pods' volumes, because the masters sign with a new key and may soon retire the old one. */
@@ -137,14 +137,14 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     struct agent *a = timer->data;
     agent_poll(a);
     agent_csi_poll(a);
-    agent_network_look(a);
+    agent_network_update_conditions(a);
     bool due = agent_now_ms(a) - a->tidied_ms >= HOUSEKEEPING_MS;
-    if (due || a->statics_wait) agent_static_look(a);
+    if (due || a->statics_wait) agent_static_scan(a);
     if (!due) return;
     a->tidied_ms = agent_now_ms(a);
     agent_masters_save(a);
     agent_housekeeping(a);
-    agent_certificate_look(a);
+    agent_certificate_check(a);
     agent_network_retry(a);
     agent_remove_orphans(a);
 }
@@ -188,7 +188,7 @@ static void agent_start(struct agent *a)
     uv_timer_start(&a->slow, agent_on_poll_timer, POLL_MS, POLL_MS);
     agent_network_start(a);
     agent_load(a);
-    agent_static_look(a);
+    agent_static_scan(a);
     master_link_start(&a->link, &a->masters, a->options.name, &agent_link_events);
 }
 

@@ -256,14 +256,14 @@ void agent_network_welcome(struct agent *a, const struct node_message *welcome);
 void agent_network_retry(struct agent *a);
 /* Lets a pod that has just received its address reach the masters, if they listen on loopback addresses
  * (agent_loopback.c). Any thread may call it. */
-void agent_network_pod(struct agent *a, const char *ip);
+void agent_network_open_pod_loopback(struct agent *a, const char *ip);
 /* Lets all pods reach the masters, if the masters listen on loopback addresses. */
 void agent_network_open_loopback(struct agent *a);
 /* Opens the pod's host ports on the node's own address, or closes them if `ips` is NULL. This is only done if the
  * masters listen on loopback addresses, where several nodes share a machine. Any thread may call it. */
 void agent_host_ports(const struct agent *a, const struct pod_brief *b, const struct ip ips[2]);
 /* Returns whether the pod's address is outside the node's current pod ranges, so that the pod needs a new one. */
-bool agent_network_left(const struct agent_pod *p);
+bool agent_network_ip_is_stale(const struct agent_pod *p);
 /* Loads the cluster ID and the highest revision that the node has seen from the node's directory (agent_masters.c). */
 int agent_masters_load(struct agent *a, struct error *err);
 void agent_masters_save(struct agent *a);
@@ -272,7 +272,7 @@ void agent_masters_welcome(struct agent *a, const struct node_message *welcome);
 /* Records a revision from a message of the masters, if it is the highest one that the node has seen. */
 void agent_masters_saw(struct agent *a, uint64_t revision);
 /* Recomputes why the node is not ready. Call it after a change to `distrust`, `network.refused` or `problem`. */
-void agent_note_ready(struct agent *a);
+void agent_update_readiness(struct agent *a);
 /* Handles the masters' message with the desired state of a new or changed pod (agent_pod.c). */
 void agent_pod_on_desired_state(struct agent *a, const struct node_message *m);
 /* Stops and cleans up a pod whose object has been removed. */
@@ -329,7 +329,7 @@ void agent_job_probe(struct agent_pod *p, unsigned container, enum probe_kind ki
 /* Starts a job that reads the exit status of a container. */
 void agent_job_exit(struct agent_pod *p, unsigned container);
 /* Interrupts the pod's step in progress, such as an image pull or the wait for a grace period. */
-void agent_job_cut(struct agent_pod *p);
+void agent_job_interrupt(struct agent_pod *p);
 /* Waits until the network policies for a new sandbox are enforced, as of at least this revision of the cluster
  * (agent_policies.c). Returns E_TIMEOUT if that takes too long. Any thread may call it. */
 int agent_pod_guard(struct agent *a, const struct pod_brief *b, const struct pod_sandbox_made *s,
@@ -337,19 +337,19 @@ int agent_pod_guard(struct agent *a, const struct pod_brief *b, const struct pod
 /* Reverts agent_pod_guard. Call it before the sandbox releases its address. Any thread may call it. */
 void agent_pod_unguard(struct agent *a, const char *ip);
 /* Updates the Node's conditions about dropped packets and unserved network objects. It is called periodically. */
-void agent_network_look(struct agent *a);
+void agent_network_update_conditions(struct agent *a);
 /* Starts a job that detects exited containers and lost sandboxes, and checks the runtime's health (agent_poll.c). */
 void agent_poll(struct agent *a);
 /* Starts a housekeeping job, unless one is already running (agent_housekeeping.c). */
 void agent_housekeeping(struct agent *a);
 /* Renews the certificate of the node's server, or reports in the Node's status that an operator must renew it
  * (agent_certificate.c). */
-void agent_certificate_look(struct agent *a);
+void agent_certificate_check(struct agent *a);
 /* Removes the leftovers of unknown pods (agent_orphans.c). It is called periodically, and acts only after the masters
  * have sent all pods on the current connection. */
 void agent_remove_orphans(struct agent *a);
 /* Reads the manifest directory, and starts or stops static pods to match it (agent_static.c). */
-void agent_static_look(struct agent *a);
+void agent_static_scan(struct agent *a);
 /* Handles the masters' message about a mirror pod. Returns false if the pod is not a mirror pod. */
 bool agent_static_on_desired_state(struct agent *a, const struct node_message *m);
 /* Handles the removal of a mirror pod. Returns false if no static pod has a mirror pod with this UID. */
@@ -374,7 +374,7 @@ void agent_put_claims(const struct agent *a, struct buf *text);
  * result is valid until the next call. */
 struct str agent_usage(struct agent *a);
 /* Returns the index by which usage reports identify this container of the pod worker. */
-uint32_t agent_usage_place(const struct pod_worker *w, unsigned container);
+uint32_t agent_usage_index(const struct pod_worker *w, unsigned container);
 struct machine_usage {
     /* The CPU time since the machine booted, and the working set and total memory in bytes. */
     uint64_t cpu_us, memory, memory_total;

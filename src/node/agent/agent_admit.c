@@ -155,7 +155,7 @@ bool agent_suits_pod(struct agent *a, const struct pod_brief *p)
         return true;
     struct object *node = object_new(ident_new(kind_node, NULL, str_of(a->options.name)),
                                      doc_new(answer.data, answer.len), NULL);
-    bool suits = affinity_selects(selector, node) && affinity_allows(affinity, node);
+    bool suits = affinity_matches_node_selector(selector, node) && affinity_allows(affinity, node);
     object_unref(node);
     return suits;
 }

@@ -7,7 +7,7 @@
 
 enum { WARN_S = 30 * 24 * 3600 };
 
-void agent_certificate_look(struct agent *a)
+void agent_certificate_check(struct agent *a)
 {
     char now[sizeof a->certificate] = "", time[TIME_TEXT];
     struct error err = {0};

@@ -41,7 +41,7 @@ void agent_csi_poll(struct agent *a)
     for (size_t i = 0; (p = map_next(&a->pods, &i));) {
         const struct pod_worker *w = &p->worker;
         if (p->unmounting && !csi_is_mounted(a->csi, str_of(p->brief.uid))) agent_pod_step_soon(p);
-        if (w->busy || w->sandbox != SANDBOX_NONE || !csi_has_news(a->csi, str_of(p->brief.uid)))
+        if (w->busy || w->sandbox != SANDBOX_NONE || !csi_has_changes(a->csi, str_of(p->brief.uid)))
             continue;
         pod_worker_retry(&p->worker);
         agent_pod_step(p);

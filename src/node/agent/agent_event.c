@@ -90,7 +90,7 @@ static void event_send(struct agent *a, const struct queued_event *e)
                              .ns = event.ns,
                              .name = str_of(known->name),
                              .body = {body.data, body.len}};
-    if (!a->distrust[0]) master_link_say(&a->link, &m);
+    if (!a->distrust[0]) master_link_send(&a->link, &m);
 }
 
 static struct queued_event *queue_take(struct event_queue *q)

@@ -137,7 +137,7 @@ static void job_begin(struct agent_job *j)
     uv_queue_work(&j->agent->loop, &j->work, job_work, job_done);
 }
 
-void agent_job_cut(struct agent_pod *p)
+void agent_job_interrupt(struct agent_pod *p)
 {
     uint64_t one = 1;
     if (p->step && p->step->cancel > 0) (void)!write(p->step->cancel, &one, sizeof one);
@@ -211,7 +211,7 @@ static void setup_run(struct agent_job *j)
     unguard(j);
     j->rc = runtime_setup(&pod, j->attempt, &j->sandbox, &j->reason, &j->err);
     if (j->rc) return;
-    agent_network_pod(j->agent, j->sandbox.ip);
+    agent_network_open_pod_loopback(j->agent, j->sandbox.ip);
     j->rc = agent_pod_guard(j->agent, &j->brief, &j->sandbox, j->revision, &j->err);
     j->guarded = !j->rc;
     if (!j->rc) return;

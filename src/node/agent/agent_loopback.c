@@ -6,7 +6,7 @@
 #include "node/host/pod_network/pod_loopback.h"
 #include "node/network/host_ports.h"
 
-void agent_network_pod(struct agent *a, const char *text)
+void agent_network_open_pod_loopback(struct agent *a, const char *text)
 {
     struct ip ip;
     if (a->network.loopback_masters && ip_parse(str_of(text), &ip)) pod_loopback_open(ip);
@@ -28,7 +28,8 @@ void agent_network_open_loopback(struct agent *a)
         return;
     }
     n->loopback_masters = true;
-    for (size_t i = 0; (p = map_next(&a->pods, &i));) agent_network_pod(a, p->brief.ip);
+    for (size_t i = 0; (p = map_next(&a->pods, &i));)
+        agent_network_open_pod_loopback(a, p->brief.ip);
 }
 
 void agent_host_ports(const struct agent *a, const struct pod_brief *b, const struct ip ips[2])

@@ -4,7 +4,7 @@
 
 #include "base/trace.h"
 
-void agent_note_ready(struct agent *a)
+void agent_update_readiness(struct agent *a)
 {
     const char *const reasons[] = {a->distrust, a->network.refused, a->problem};
     a->info.not_ready = NULL;
@@ -46,7 +46,7 @@ void agent_masters_welcome(struct agent *a, const struct node_message *welcome)
     if (others || a->seen.revision < seen.revision)
         network_forget(a->network.thread, a->network.dir);
     memcpy(a->distrust, why, sizeof why);
-    agent_note_ready(a);
+    agent_update_readiness(a);
     if (before && !why[0]) trace_info("node", "%s obeys the masters again", a->options.name);
     if (before || why[0]) agent_send_node_status(a);
 }

@@ -272,7 +272,7 @@ static bool ranges_try(struct agent *a)
     bool same = strcmp(n->refused, err.text) == 0;
     if (!taken && !same) trace_error("node", "pods get no network: %s", err.text);
     snprintf(n->refused, sizeof n->refused, "%s", taken ? "" : err.text);
-    agent_note_ready(a);
+    agent_update_readiness(a);
     if (!taken && !same) agent_send_node_status(a);
     return taken;
 }
@@ -313,12 +313,12 @@ void agent_network_welcome(struct agent *a, const struct node_message *welcome)
     agent_network_open_loopback(a);
 }
 
-bool agent_network_left(const struct agent_pod *p)
+bool agent_network_ip_is_stale(const struct agent_pod *p)
 {
     const struct pod_network *pods = &p->agent->network.pods;
     struct ip ip;
     if (!pods->range_count || !ip_parse(str_of(p->brief.ip), &ip)) return false;
     for (unsigned i = 0; i < pods->range_count; i++)
-        if (ip_range_holds(pods->ranges[i], ip)) return false;
+        if (ip_range_contains(pods->ranges[i], ip)) return false;
     return true;
 }

@@ -48,7 +48,7 @@ static void pod_send_status(struct agent_pod *p)
     if (!same) {
         struct node_message m = pod_message(p, NODE_MESSAGE_POD_STATUS);
         m.status = (struct str){status.data, status.len};
-        master_link_say(&p->agent->link, &m);
+        master_link_send(&p->agent->link, &m);
         buf_clear(&p->reported);
         buf_append(&p->reported, status.data, status.len);
     }
@@ -73,7 +73,7 @@ static void pod_report(struct agent_pod *p)
         /* Keep the Pod object until its volumes are unmounted, because it protects its PersistentVolumeClaims. */
         if (p->unmounting) return;
         struct node_message m = pod_message(p, NODE_MESSAGE_POD_STOPPED);
-        master_link_say(&p->agent->link, &m);
+        master_link_send(&p->agent->link, &m);
     } else if (!p->ended_elsewhere) {
         pod_send_status(p);
     }
@@ -111,7 +111,7 @@ static uint64_t from_now(const struct agent *a, int64_t at_s)
 void agent_pod_fail(struct agent_pod *p, const char *reason, const char *text, unsigned grace_ms)
 {
     if (pod_worker_fail(&p->worker, reason, text, grace_ms, agent_now_ms(p->agent)))
-        agent_job_cut(p);
+        agent_job_interrupt(p);
 }
 
 void agent_pod_lost(struct agent_pod *p)
@@ -264,7 +264,7 @@ void agent_pod_free(struct agent_pod *p)
 static void pod_stop(struct agent_pod *p, uint64_t grace_ms)
 {
     unsigned grace = grace_ms < UINT32_MAX ? (unsigned)grace_ms : UINT32_MAX;
-    if (pod_worker_stop(&p->worker, grace, agent_now_ms(p->agent))) agent_job_cut(p);
+    if (pod_worker_stop(&p->worker, grace, agent_now_ms(p->agent))) agent_job_interrupt(p);
 }
 
 /* Returns whether the pod's labels or annotations changed, which the files in its volumes can contain. */
@@ -328,7 +328,7 @@ void agent_pod_on_desired_state(struct agent *a, const struct node_message *m)
         if (p->ended_elsewhere || p->refused)
             p->worker.sandbox = SANDBOX_REMOVED;
         else
-            pod_worker_recall(&p->worker, mp_read(m->status.p, m->status.n));
+            pod_worker_restore_counts(&p->worker, mp_read(m->status.p, m->status.n));
     }
     pod_update(p, m);
     if (m->deleted_s != 0) {
@@ -374,7 +374,7 @@ void agent_pod_note_wait(struct agent *a, const char *uid, const char *container
 {
     struct uid id;
     struct agent_pod *p = uid_parse(str_of(uid), &id) ? pod_find(a, &id) : NULL;
-    if (p && pod_worker_waits(&p->worker, container, text)) agent_pod_step(p);
+    if (p && pod_worker_set_waiting_message(&p->worker, container, text)) agent_pod_step(p);
 }
 
 void agent_pods_on_all_sent(struct agent *a)

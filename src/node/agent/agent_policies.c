@@ -71,7 +71,7 @@ static bool condition_update(struct network *n, void (*put)(struct network *, st
     return changed;
 }
 
-void agent_network_look(struct agent *a)
+void agent_network_update_conditions(struct agent *a)
 {
     struct agent_network *n = &a->network;
     bool changed =

@@ -64,8 +64,8 @@ static bool sandbox_is_lost(const struct poll *l, const struct agent_pod *p)
  * it may be missing from the lists. */
 static void pod_compare(const struct poll *l, struct agent_pod *p)
 {
-    bool gone =
-        sandbox_is_lost(l, p) || (p->worker.sandbox == SANDBOX_READY && agent_network_left(p));
+    bool gone = sandbox_is_lost(l, p) ||
+                (p->worker.sandbox == SANDBOX_READY && agent_network_ip_is_stale(p));
     if (!p->worker.busy && !p->worker.stopping && gone) {
         agent_pod_lost(p);
         agent_pod_step(p);
@@ -88,7 +88,7 @@ static void poll_note_problem(struct agent *a, const struct poll *l)
         trace_warn("node", "%s", now);
     else
         trace_info("node", "the container runtime is ready");
-    agent_note_ready(a);
+    agent_update_readiness(a);
     agent_send_node_status(a);
 }
 

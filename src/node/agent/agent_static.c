@@ -116,7 +116,7 @@ bool agent_static_on_desired_state(struct agent *a, const struct node_message *m
                                     .name = m->name,
                                     .uid = m->uid,
                                     .revision = m->revision};
-        master_link_say(&a->link, &gone);
+        master_link_send(&a->link, &gone);
     } else if (!same) {
         mirror_delete(a, m->ns, m->name, &m->uid);
     } else {
@@ -229,7 +229,7 @@ static void remove_forgotten(struct agent *a)
     }
 }
 
-void agent_static_look(struct agent *a)
+void agent_static_scan(struct agent *a)
 {
     static const struct uid none;
     const char *dir = a->options.manifests;

@@ -74,7 +74,7 @@ static void add_container(const struct agent_pod *p, unsigned i, const struct us
     struct amounts used = {.cpu_us = now.cpu_us, .memory = now.memory};
     size_t count = report ? usage_find(report, &p->uid, &stats) : 0;
     for (size_t k = 0; k < count; k++)
-        if (stats[k].container == agent_usage_place(&p->worker, i))
+        if (stats[k].container == agent_usage_index(&p->worker, i))
             used.cpu_rate = stats[k].cpu, used.has_rate = true;
     record_list_add(list, RECORD(FIELD_TEXT("name", c->name), FIELD_TIME("startTime", c->started_s),
                                  AMOUNTS(used, 0, now_s)));

@@ -64,7 +64,7 @@ void agent_measure_machine(struct machine_usage *out)
 
 /* Usage reports number the main containers first, then the init containers, and then the ephemeral ones. The pod worker
  * has the init containers first. */
-uint32_t agent_usage_place(const struct pod_worker *w, unsigned i)
+uint32_t agent_usage_index(const struct pod_worker *w, unsigned i)
 {
     if (i < w->init_count) return w->main_count + i;
     return i < w->init_count + w->main_count ? i - w->init_count : i;
@@ -91,7 +91,7 @@ static void pod_measure(struct agent_pod *p, uint64_t window_ms, struct usage_sa
             (struct usage_sample){.pod = p->uid,
                                   .memory = used.memory,
                                   .cpu = cpu_rate(before_us, used.cpu_us, window_ms),
-                                  .container = agent_usage_place(&p->worker, i)};
+                                  .container = agent_usage_index(&p->worker, i)};
     }
 }
 

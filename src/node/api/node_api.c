@@ -47,7 +47,7 @@ static struct str signer_of(struct str token)
     return token.p ? header : (struct str){0};
 }
 
-bool node_api_finds_outdated(struct node_api *api, struct str token)
+bool node_api_token_is_outdated(struct node_api *api, struct str token)
 {
     struct str signer = signer_of(token);
     pthread_mutex_lock(&api->lock);

@@ -24,7 +24,7 @@ void node_api_free(struct node_api *api); /* Frees the client. No call may still
  * is the first token, or if it is signed with a different key than the previous one. */
 bool node_api_welcome(struct node_api *api, struct str addresses, struct str token);
 /* Returns whether this service account token is signed with a different key than the one the masters use now. */
-bool node_api_finds_outdated(struct node_api *api, struct str token);
+bool node_api_token_is_outdated(struct node_api *api, struct str token);
 
 /* Sends a request, such as ("GET", "/api/v1/services", (struct str){0}, 5000, &answer, &err), and returns the HTTP
  * status. The response is appended to `answer_msgpack`, which may be NULL. It is either the object, or a Status whose

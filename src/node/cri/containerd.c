@@ -105,9 +105,9 @@ static int containerd_run(const struct containerd *c, const struct containerd_op
     const char *stale = containerd_stale_variable(c);
     if (stale)
         trace_info("node", "%s has changed: containerd is restarted, and pods keep running", stale);
-    if (changed || stale || !containerd_pid(c) || !containerd_answers(c)) {
+    if (changed || stale || !containerd_pid(c) || !containerd_is_responsive(c)) {
         /* Stop any containerd that hangs or has an outdated configuration. */
-        containerd_end(c);
+        containerd_terminate(c);
         rc = containerd_start(c, err);
         if (rc == 0) socket_link(c);
     }

@@ -29,14 +29,14 @@ void containerd_close(struct containerd *c);
 
 /* --- containerd_process.c --- */
 pid_t containerd_pid(const struct containerd *c); /* Returns 0 if containerd is not running. */
-bool containerd_answers(const struct containerd *c);
+bool containerd_is_responsive(const struct containerd *c);
 /* Returns the name of an environment variable that affects image pulls and has a different value in this process than
  * in the running containerd, or NULL if there is none. */
 const char *containerd_stale_variable(const struct containerd *c);
 /* Starts containerd with its configuration file, and waits until it responds. */
 int containerd_start(const struct containerd *c, struct error *err);
 /* Terminates the containerd process. Its containers keep running. */
-void containerd_end(const struct containerd *c);
+void containerd_terminate(const struct containerd *c);
 
 /* Writes config.toml and the CNI configuration (containerd_config.c). It sets *changed if containerd must be restarted
  * to apply them. */

@@ -66,14 +66,14 @@ const char *containerd_stale_variable(const struct containerd *c)
     return NULL;
 }
 
-bool containerd_answers(const struct containerd *c)
+bool containerd_is_responsive(const struct containerd *c)
 {
     Cri__VersionRequest request = CRI__VERSION_REQUEST__INIT;
     struct cri_options options = {.timeout_ms = ANSWER_MS};
     return cri_call(c->cri, CRI_VERSION, &request, &options, NULL, NULL) == 0;
 }
 
-void containerd_end(const struct containerd *c)
+void containerd_terminate(const struct containerd *c)
 {
     pid_t pid = containerd_pid(c);
     if (pid) kill(pid, SIGTERM);
@@ -141,7 +141,7 @@ int containerd_start(const struct containerd *c, struct error *err)
     int rc = process_run(c, program, err);
     if (rc < 0) return rc;
     for (unsigned waited = 0; waited < START_MS; waited += STEP_MS) {
-        if (containerd_answers(c)) return 0;
+        if (containerd_is_responsive(c)) return 0;
         if (waited > 1000 && !containerd_pid(c)) return start_failed(c, "ended at its start", err);
         pause_ms(STEP_MS);
     }

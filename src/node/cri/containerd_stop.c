@@ -141,11 +141,11 @@ int containerd_stop(const char *dir, struct error *err)
     int rc = containerd_open(dir, false, &c, &why);
     if (rc == E_NOTFOUND) return 0;
     if (rc < 0) return error_set(err, rc, "%s", why.text);
-    if ((containerd_pid(&c) && containerd_answers(&c)) || containerd_start(&c, &why) == 0)
+    if ((containerd_pid(&c) && containerd_is_responsive(&c)) || containerd_start(&c, &why) == 0)
         pods_remove(&c);
     else
         trace_warn("node", "pods are removed by force: %s", why.text);
-    containerd_end(&c);
+    containerd_terminate(&c);
     containers_kill(&c);
     shims_kill(&c);
     mounts_remove_below(c.run);

@@ -43,7 +43,7 @@ struct csi_options {
     struct node_api *api;
     const struct csi_times *times; /* The intervals and deadlines, or NULL for the defaults. */
     /* The two callbacks run on any thread, and must not call csi_* functions. `changed` signals that csi_put_in_use,
-     * csi_has_news or csi_is_mounted may now have a different result. */
+     * csi_has_changes or csi_is_mounted may now have a different result. */
     void (*changed)(void *ctx);
     void (*event)(void *ctx, const struct csi_event *e);
     void *ctx;
@@ -92,7 +92,7 @@ int csi_mount(struct csi *c, const struct csi_mount_request *mount_request, int 
               struct csi_mounted *out, struct error *err);
 /* Returns whether csi_mount would now have a different result for a volume of this pod. Each change is reported
  * once. */
-bool csi_has_news(struct csi *c, struct str pod_uid);
+bool csi_has_changes(struct csi *c, struct str pod_uid);
 /* Declares that the pod no longer needs its volumes. They are unmounted in the background. */
 void csi_release(struct csi *c, struct str pod_uid);
 /* Returns whether a volume may still be mounted for the pod. As in the kubelet, a staging mount does not count. */

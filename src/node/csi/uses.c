@@ -450,7 +450,7 @@ int csi_mount(struct csi *c, const struct csi_mount_request *mount_request, int 
     return rc;
 }
 
-bool csi_has_news(struct csi *c, struct str pod_uid)
+bool csi_has_changes(struct csi *c, struct str pod_uid)
 {
     struct csi_use *u;
     bool news = false;

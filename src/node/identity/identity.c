@@ -39,7 +39,7 @@ static int identity_renew(struct node_identity *i, const char *address, struct t
     mem_auto char *user = mem_printf(NODE_USER_PREFIX "%s", i->files.name);
     int rc = key_list_load(&trusted, i->files.ca, err);
     if (!rc) rc = key_list_load(&own, i->files.certificate, err);
-    if (rc || !authority_finds_due(&trusted, &own, clock_wall_s())) return rc;
+    if (rc || !authority_needs_reissue(&trusted, &own, clock_wall_s())) return rc;
     rc = csr_make(&own, user, NODE_GROUP, &request, err);
     record_write_json(&json, RECORD(FIELD_TEXT("request", &request), FIELD_BOOL("node", true)));
     if (!rc)
@@ -56,7 +56,7 @@ static int identity_ask(struct node_identity *i, const char *address, struct err
     int rc = tls_config_client(&tls, i->files.ca, err);
     if (!rc)
         rc = join_call(address, tls, JOIN_PATH, (struct str){0}, IDENTITY_CALL_MS, &answer, err);
-    if (!rc) rc = join_save_authority(mp_read_buf(&answer), i->files.ca, err);
+    if (!rc) rc = join_save_ca(mp_read_buf(&answer), i->files.ca, err);
     if (!rc) rc = join_save_masters(mp_read_buf(&answer), i->files.masters, err);
     if (!rc) rc = identity_renew(i, address, tls, err);
     tls_config_free(tls);

@@ -42,7 +42,7 @@ int join_save_certificate(struct key_list *holder, struct mp answer, const char 
     return rc ? rc : key_list_save(holder, file, err);
 }
 
-int join_save_authority(struct mp answer, const char *ca_file, struct error *err)
+int join_save_ca(struct mp answer, const char *ca_file, struct error *err)
 {
     key_list_auto struct key_list trusted = {0};
     int rc = key_list_read(&trusted, mp_str(mp_get(answer, "authority")), err);

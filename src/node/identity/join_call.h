@@ -18,7 +18,7 @@ int join_call(const char *address, struct tls_config *tls, const char *path, str
 int join_save_certificate(struct key_list *holder, struct mp answer, const char *file,
                           struct error *err);
 /* Saves the CA's certificates from the response to a GET. */
-int join_save_authority(struct mp answer, const char *ca_file, struct error *err);
+int join_save_ca(struct mp answer, const char *ca_file, struct error *err);
 /* Saves the masters from the response to a GET. Each line of the file has a master's API address and node address. */
 int join_save_masters(struct mp answer, const char *masters_file, struct error *err);
 

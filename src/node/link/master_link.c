@@ -117,7 +117,7 @@ static void master_link_attempt_done(struct master_link *l)
     l->masters->connecting--;
 }
 
-void master_link_say(struct master_link *l, const struct node_message *m)
+void master_link_send(struct master_link *l, const struct node_message *m)
 {
     if (!l->link || (!l->welcomed && m->type != NODE_MESSAGE_HELLO)) return;
     struct buf *frame = &l->masters->frame;
@@ -132,7 +132,7 @@ static void master_link_on_open(struct link *link)
     struct node_message hello = {
         .type = NODE_MESSAGE_HELLO,
         .version = NODE_MESSAGE_VERSION,
-        .token = str_of(node_token_now(&l->masters->token, uv_now(l->masters->loop))),
+        .token = str_of(node_token_current(&l->masters->token, uv_now(l->masters->loop))),
         .name = str_of(l->name),
         .boot = str_of(l->masters->boot),
     };
@@ -140,7 +140,7 @@ static void master_link_on_open(struct link *link)
     /* The masters send the API access message again when the masters or keys change, which wakes the identity
      * thread. */
     if (l->masters->identity) hello.wants_api = true;
-    master_link_say(l, &hello);
+    master_link_send(l, &hello);
 }
 
 static void master_link_check_renewal(struct master_link *l)
@@ -160,7 +160,7 @@ static void master_link_on_heartbeat(uv_timer_t *timer)
     if (!l->link) return;
     /* Any traffic on the connection counts as a sign of life. When nodes share a connection, a reply can be queued
      * behind many messages for other nodes. */
-    uint64_t heard = link_heard_ms(l->link);
+    uint64_t heard = link_last_received_ms(l->link);
     uint64_t silent = uv_now(l->masters->loop) - (heard > l->heard_ms ? heard : l->heard_ms);
     if (silent > (uint64_t)HEARTBEATS_MISSED * l->heartbeat_ms) {
         link_close(l->link, E_TIMEOUT, "the master fell silent");
@@ -168,7 +168,7 @@ static void master_link_on_heartbeat(uv_timer_t *timer)
     }
     struct node_message beat = {.type = NODE_MESSAGE_HEARTBEAT};
     l->events->beat(l, &beat);
-    master_link_say(l, &beat);
+    master_link_send(l, &beat);
     master_link_check_renewal(l);
 }
 

@@ -88,6 +88,6 @@ void master_link_stop(struct master_link *l);
 /* Closes the connection, if there is one, and reconnects after `ms` milliseconds. */
 void master_link_leave(struct master_link *l, unsigned ms);
 /* Sends the message, or drops it if there is no connection. */
-void master_link_say(struct master_link *l, const struct node_message *m);
+void master_link_send(struct master_link *l, const struct node_message *m);
 
 #endif

@@ -43,7 +43,7 @@ int node_token_open(struct node_token *t, const char *given, const char *file, s
     return 0;
 }
 
-const char *node_token_now(struct node_token *t, uint64_t now_ms)
+const char *node_token_current(struct node_token *t, uint64_t now_ms)
 {
     struct error err = {0};
     bool missed = t->missing;

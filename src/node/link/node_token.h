@@ -20,6 +20,6 @@ struct node_token {
  * there is no valid token, or the error from reading the file, such as E_NOTFOUND. */
 int node_token_open(struct node_token *t, const char *given, const char *file, struct error *err);
 /* Returns the current token. While the file has no token, the last one that was read is returned. */
-const char *node_token_now(struct node_token *t, uint64_t now_ms);
+const char *node_token_current(struct node_token *t, uint64_t now_ms);
 
 #endif

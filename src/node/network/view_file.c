@@ -33,11 +33,11 @@ void view_file_read(const char *path, struct view *v)
     struct buf buf_auto bytes = BUF_INIT;
     struct error err = {0};
     int rc = files_read_all(path, &bytes, &err);
-    if (!rc) view_file_take(buf_str(&bytes), path, v);
+    if (!rc) view_file_parse(buf_str(&bytes), path, v);
     if (rc && rc != E_NOTFOUND) trace_warn("network", "%s", err.text);
 }
 
-void view_file_take(struct str bytes, const char *path, struct view *v)
+void view_file_parse(struct str bytes, const char *path, struct view *v)
 {
     struct error err = {0};
     if (!read_records(bytes, v, &err)) return;

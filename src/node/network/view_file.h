@@ -9,7 +9,7 @@
  * sync. */
 void view_file_read(const char *path, struct view *v);
 /* Fills a new view from the contents of a view file. `path` is used only in the log message about damaged contents. */
-void view_file_take(struct str bytes, const char *path, struct view *v);
+void view_file_parse(struct str bytes, const char *path, struct view *v);
 /* Appends the view in its file format. Appends nothing if the view has never been synced from the masters. */
 void view_file_put(const struct view *v, struct buf *out);
 

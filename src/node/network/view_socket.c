@@ -108,7 +108,7 @@ bool view_fetch(const char *socket, const char *file, struct view *v)
 {
     struct buf buf_auto bytes = BUF_INIT;
     if (socket_read(socket, &bytes)) {
-        view_file_take(buf_str(&bytes), socket, v);
+        view_file_parse(buf_str(&bytes), socket, v);
         return true;
     }
     view_file_read(file, v);

@@ -141,7 +141,7 @@ void pod_worker_init(struct pod_worker *w, struct mp spec);
 void pod_worker_free(struct pod_worker *w);
 /* Continues the restart counts from the pod's last status. Call it for a pod that ran on this node before the node
  * agent lost its files. */
-void pod_worker_recall(struct pod_worker *w, struct mp status);
+void pod_worker_restore_counts(struct pod_worker *w, struct mp status);
 /* Applies a changed spec. It adds new ephemeral containers, schedules a restart of containers whose image changed, and
  * starts a resize if the resources changed. */
 void pod_worker_update(struct pod_worker *w, struct mp spec);
@@ -176,7 +176,7 @@ void pod_worker_started(struct pod_worker *w, unsigned i, const char *id, const 
                         int64_t now_s, uint64_t now_ms);
 /* Sets the waiting message of a container whose start is taking a long time. `text` says what it is waiting for.
  * Returns true if the pod's status has changed. */
-bool pod_worker_waits(struct pod_worker *w, const char *container, const char *text);
+bool pod_worker_set_waiting_message(struct pod_worker *w, const char *container, const char *text);
 /* Reports that STEP_START failed. If the reason may be temporary (ErrImagePull, CreateContainerConfigError and others
  * listed in pod_worker_results.c), the container keeps waiting and is retried. Any other reason counts as a run that
  * terminated with exit code 128. */

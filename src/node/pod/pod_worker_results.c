@@ -61,7 +61,7 @@ void pod_worker_started(struct pod_worker *w, unsigned i, const char *id, const 
 }
 
 /* A container that has failed before keeps the reason and message of that failure. */
-bool pod_worker_waits(struct pod_worker *w, const char *container, const char *text)
+bool pod_worker_set_waiting_message(struct pod_worker *w, const char *container, const char *text)
 {
     for (unsigned i = 0; w->busy && i < w->count; i++) {
         struct worker_container *c = &w->containers[i];
@@ -236,7 +236,7 @@ static void container_recall(struct worker_container *c, struct mp status)
     TEXT(c->last.message, "The container could not be located when the node started");
 }
 
-void pod_worker_recall(struct pod_worker *w, struct mp status)
+void pod_worker_restore_counts(struct pod_worker *w, struct mp status)
 {
     static const char *const lists[] = {"initContainerStatuses", "containerStatuses"};
     for (size_t k = 0; k < 2; k++) {

@@ -59,7 +59,7 @@ static void pod_clean(const char *path, const char *uid, const void *arg)
     (void)rmdir(unified);
 }
 
-void conmon_pods_end(const char *dir)
+void conmon_pods_remove(const char *dir)
 {
     mem_auto char *runtime = mem_printf("%s/run/runtime", dir), *run = mem_printf("%s/run", dir);
     mem_auto char *pods = mem_printf("%s/pods", dir), *cni = mem_printf("%s/cni", dir);

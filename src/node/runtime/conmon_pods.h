@@ -5,6 +5,6 @@
 
 /* Removes the containers, mounts, namespaces, cgroups and addresses that an older agent left behind, if there are any.
  * `dir` is the node's directory, with symbolic links resolved. The call blocks. */
-void conmon_pods_end(const char *dir);
+void conmon_pods_remove(const char *dir);
 
 #endif

@@ -63,7 +63,7 @@ void images_forget_use(struct images *im, const char *id)
     mem_free(use);
 }
 
-int image_look(const struct images *im, const char *name, struct image *out, struct error *err)
+int image_lookup(const struct images *im, const char *name, struct image *out, struct error *err)
 {
     Cri__ImageSpec spec = CRI__IMAGE_SPEC__INIT;
     Cri__ImageRequest request = CRI__IMAGE_REQUEST__INIT;
@@ -127,7 +127,7 @@ static int image_from_registry(struct images *im, const struct image_params *w, 
 {
     bool always = str_is(w->policy, "Always");
     *reason = "ImageInspectError";
-    int rc = always ? E_NOTFOUND : image_look(im, w->full, out, err);
+    int rc = always ? E_NOTFOUND : image_lookup(im, w->full, out, err);
     if (rc == 0) return 0;
     if (rc != E_NOTFOUND)
         return error_wrap(err, rc, "Failed to inspect image \"%.*s\"", STR_ARGS(w->name));
@@ -143,7 +143,7 @@ static int image_from_registry(struct images *im, const struct image_params *w, 
     rc = image_pull(im, w->request->pod, w->full, w->request->cancel, err);
     if (rc < 0) return rc;
     *pulled = (unsigned)((int64_t)clock_now_ms() - start) + 1;
-    rc = image_look(im, w->full, out, err);
+    rc = image_lookup(im, w->full, out, err);
     return rc == E_NOTFOUND ? error_set(err, E_NOTFOUND, "%s was pulled but is not there", w->full)
                             : rc;
 }
@@ -155,10 +155,10 @@ static int image_find(struct images *im, const struct image_params *w, struct im
     *reason = "ErrImagePull";
     int rc = layout_find(im->layout, w->full, &there, err);
     if (rc == E_NOTFOUND) return image_from_registry(im, w, out, pulled, reason, err);
-    if (rc == 0) rc = image_bring(im, w->request, w->full, &there, pulled, err);
+    if (rc == 0) rc = image_import_from_layout(im, w->request, w->full, &there, pulled, err);
     if (rc == E_GONE) return rc;
     if (rc < 0) return error_wrap(err, rc, "image %s of the layout %s", w->full, im->layout);
-    rc = image_look(im, there.id, out, err);
+    rc = image_lookup(im, there.id, out, err);
     return rc == E_NOTFOUND ? error_set(err, rc, "%s was removed just now", w->full) : rc;
 }
 

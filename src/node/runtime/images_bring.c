@@ -15,7 +15,7 @@ enum { NOTICE_MS = 10000, NOTICE_STEP_MS = 5, LOOK_MS = 200 };
 static bool image_is(const struct images *im, const char *name, const char *id)
 {
     struct image there = {0};
-    bool same = image_look(im, name, &there, NULL) == 0 && !strcmp(there.ref, id);
+    bool same = image_lookup(im, name, &there, NULL) == 0 && !strcmp(there.ref, id);
     image_free(&there);
     return same;
 }
@@ -133,14 +133,15 @@ static int image_import(const struct images *im, const char *full, const struct 
                         int cancel, struct error *err)
 {
     int rc = 0;
-    bool known = image_look(im, there->id, NULL, NULL) == 0;
+    bool known = image_lookup(im, there->id, NULL, NULL) == 0;
     if (!known || image_tag(im, there->id, full, NULL) < 0)
         rc = layout_import(im->layout, there, full, im->cri, cancel, err);
     return rc ? rc : image_await(im, full, there->id, err);
 }
 
-int image_bring(struct images *im, const struct image_request *request, const char *full,
-                const struct layout_image *there, unsigned *took_ms, struct error *err)
+int image_import_from_layout(struct images *im, const struct image_request *request,
+                             const char *full, const struct layout_image *there, unsigned *took_ms,
+                             struct error *err)
 {
     uint64_t start_ms = clock_now_ms();
     bool is_there = image_is(im, full, there->id);

@@ -30,13 +30,14 @@ int64_t images_excess(int64_t capacity, int64_t available);
 
 /* Looks up an image in the runtime by its full name or ID. `out` may be NULL. Returns E_NOTFOUND if the runtime does
  * not have the image. */
-int image_look(const struct images *i, const char *name, struct image *out, struct error *err);
+int image_lookup(const struct images *i, const char *name, struct image *out, struct error *err);
 
 /* Imports the layout's version of the image into the runtime's store and unpacks it, unless that has already been done.
  * Only one thread does this for each image, while others wait. If the image was missing from the store, *took_ms is set
  * to the time spent; otherwise it is left unchanged. */
-int image_bring(struct images *i, const struct image_request *request, const char *full,
-                const struct layout_image *there, unsigned *took_ms, struct error *err);
+int image_import_from_layout(struct images *i, const struct image_request *request,
+                             const char *full, const struct layout_image *there, unsigned *took_ms,
+                             struct error *err);
 
 /* Returns the usage record of an image, creating it if necessary. The caller must hold the lock. */
 struct image_use *image_use_of(struct images *i, const char *id);

@@ -88,7 +88,7 @@ int runtime_remove_pod(struct runtime *r, const char *uid, struct error *err)
     const struct runtime_pod pod = {.runtime = r, .brief = &brief};
     struct pod_environment v;
     snprintf(brief.uid, sizeof brief.uid, "%s", uid);
-    int rc = sandboxes_end(&pod, false, err);
+    int rc = sandboxes_stop(&pod, false, err);
     if (rc == 0) rc = cgroups_remove(r, uid, err);
     if (rc < 0) return rc;
     pod_environment_open(&pod, &v);

@@ -139,7 +139,7 @@ int runtime_open(struct runtime **out, const struct runtime_options *options, st
     mem_auto char *run = mem_printf("%s/run", real), *layout = options->images
                                                                    ? mem_strdup(options->images)
                                                                    : mem_printf("%s/images", real);
-    conmon_pods_end(real);
+    conmon_pods_remove(real);
     rc = mount_tmpfs(run, "mode=0700", err);
     if (rc == 0) rc = runtime_connect(r, options, err);
     if (rc < 0) {

@@ -95,7 +95,7 @@ int image_volumes_mount(const struct image_volume_request *request, const char *
                         struct error *err);
 
 /* Stops all sandboxes of a pod along with their containers, and removes them unless `keep` is set. */
-int sandboxes_end(const struct runtime_pod *p, bool keep, struct error *err);
+int sandboxes_stop(const struct runtime_pod *p, bool keep, struct error *err);
 
 /* Returns the path of the host file that is mounted into a container for its termination message. The caller frees the
  * result with mem_free. */

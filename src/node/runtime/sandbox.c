@@ -22,7 +22,7 @@ static int sandbox_call(const struct runtime_pod *p, enum cri_method method, cha
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-int sandboxes_end(const struct runtime_pod *p, bool keep, struct error *err)
+int sandboxes_stop(const struct runtime_pod *p, bool keep, struct error *err)
 {
     struct label_filter labels;
     Cri__SandboxFilter filter = CRI__SANDBOX_FILTER__INIT;
@@ -44,7 +44,7 @@ int sandboxes_end(const struct runtime_pod *p, bool keep, struct error *err)
 
 int runtime_release(const struct runtime_pod *p, struct error *err)
 {
-    int rc = sandboxes_end(p, true, err);
+    int rc = sandboxes_stop(p, true, err);
     if (rc < 0) return rc;
     struct pod_environment v;
     struct buf buf_auto cgroup = BUF_INIT;
@@ -58,7 +58,7 @@ int runtime_release(const struct runtime_pod *p, struct error *err)
 
 int runtime_teardown(const struct runtime_pod *p, struct error *err)
 {
-    int rc = sandboxes_end(p, false, err);
+    int rc = sandboxes_stop(p, false, err);
     if (rc == 0) rc = runtime_release(p, err);
     if (rc < 0) return rc;
     mem_auto char *dir = mem_printf("%s/pods/%s", p->runtime->dir, p->brief->uid);
@@ -189,7 +189,7 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
     struct pod_environment v;
     *out = (struct pod_sandbox_made){0};
     *reason = "FailedCreatePodSandBox";
-    int rc = sandboxes_end(p, false, err);
+    int rc = sandboxes_stop(p, false, err);
     if (rc < 0) return rc;
     pod_environment_open(p, &v);
     rc = path_make_dir(v.dir, 0755, err);

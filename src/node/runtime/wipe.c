@@ -24,7 +24,7 @@ int node_wipe(const char *dir, struct error *err)
     allocatable_withdraw(ALLOCATABLE_DIR, real);
     int rc = containerd_stop(real, err);
     if (rc == E_NOTFOUND) rc = 0;
-    conmon_pods_end(real);
+    conmon_pods_remove(real);
     mount_detach(run);
     csi_root_wipe(real);
     network_remove(real);

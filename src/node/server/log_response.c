@@ -213,7 +213,7 @@ void serve_container_log(struct node_server *server, struct http_exchange *x,
     response_send(s);
 }
 
-void server_logs_break(struct node_server *server)
+void server_logs_abort(struct node_server *server)
 {
     list_each_safe(it, &server->logs)
     {

@@ -138,7 +138,7 @@ static void server_handle(void *ctx, struct http_exchange *x)
     if (server_client_is_master(x))
         server_dispatch(ctx, x);
     else
-        server_ask_access(ctx, x);
+        server_authorize(ctx, x);
 }
 
 /* --- start and stop --- */
@@ -184,7 +184,7 @@ int node_server_move(struct node_server *s, const char *address, struct error *e
         s->options.address = before;
         return rc;
     }
-    server_logs_break(s);
+    server_logs_abort(s);
     http_server_stop(s->http, NULL, NULL);
     s->http = http;
     return 0;
@@ -215,7 +215,7 @@ unsigned node_server_port(const struct node_server *s)
 
 void node_server_stop(struct node_server *s)
 {
-    server_logs_break(s);
+    server_logs_abort(s);
     if (s->http) http_server_stop(s->http, NULL, NULL);
     s->http = NULL;
 }

@@ -158,7 +158,7 @@ static struct access_request *asked_new(struct node_server *s, struct http_excha
     return q;
 }
 
-void server_ask_access(struct node_server *s, struct http_exchange *x)
+void server_authorize(struct node_server *s, struct http_exchange *x)
 {
     struct access_request *q = asked_new(s, x);
     if (!question_take_client(q)) {

@@ -33,7 +33,7 @@ int server_load_certificate(struct node_server *s, struct error *err)
     const char *names[4];
     int rc = 0;
     names_find(o, other, names);
-    if (!path_exists(cert) || !path_exists(key) || pki_self_signed_lacks(cert, names)) {
+    if (!path_exists(cert) || !path_exists(key) || pki_self_signed_needs_reissue(cert, names)) {
         struct pki_request request = {.common_name = o->name, .names = names, .days = VALID_DAYS};
         rc = pki_self_sign(&request, cert, key, err);
     }

@@ -48,7 +48,7 @@ bool server_client_is_master(const struct http_exchange *x);
 bool server_flag(struct http_exchange *x, const char *name);
 
 /* Checks whether the client may make this request, and then dispatches or rejects it. */
-void server_ask_access(struct node_server *s, struct http_exchange *x);
+void server_authorize(struct node_server *s, struct http_exchange *x);
 void server_access_free(struct node_server *s);
 /* Passes the request to the handler for its path. */
 void server_dispatch(struct node_server *s, struct http_exchange *x);
@@ -64,6 +64,6 @@ server_handler serve_pod_proxy, serve_pod_connect; /* These are defined in serve
 server_handler serve_pods_page, serve_metrics_page, serve_health_page, serve_config_page,
     serve_stats_page, serve_running_page;
 server_handler serve_container_log; /* This is defined in log_response.c. */
-void server_logs_break(struct node_server *s);
+void server_logs_abort(struct node_server *s);
 
 #endif

@@ -34,7 +34,7 @@ static void stream_ended(void *ctx)
 }
 
 /* The runtime should have upgraded the connection. Any other response is withheld, and stream_refused reports it. */
-static enum http_forward_way stream_on_response(void *ctx, int status, struct buf *headers)
+static enum http_forward_action stream_on_response(void *ctx, int status, struct buf *headers)
 {
     (void)ctx, (void)status, (void)headers;
     return FORWARD_REFUSE;

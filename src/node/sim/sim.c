@@ -89,7 +89,7 @@ static void sim_send_node_status(struct sim_node *node)
     struct buf buf_auto status = BUF_INIT;
     sim_put_status(node, &status);
     struct node_message m = {.type = NODE_MESSAGE_NODE_STATUS, .status = {status.data, status.len}};
-    master_link_say(&node->link, &m);
+    master_link_send(&node->link, &m);
 }
 
 static void sim_on_beat(struct master_link *l, struct node_message *m)
@@ -114,7 +114,7 @@ static void sim_on_message(struct master_link *l, const struct node_message *m)
     struct sim_node *node = sim_node_of(l);
     switch (m->type) {
     case NODE_MESSAGE_POD:
-        sim_pod_told(node, m);
+        sim_pod_apply_message(node, m);
         break;
     case NODE_MESSAGE_POD_REMOVED:
         sim_pod_removed(node, &m->uid);
@@ -126,7 +126,7 @@ static void sim_on_message(struct master_link *l, const struct node_message *m)
         if (uid_equal(&m->uid, &zero)) {
             sim_send_node_status(node);
         } else {
-            sim_pod_again(node, &m->uid);
+            sim_pod_resend_status(node, &m->uid);
         }
         break;
     default:

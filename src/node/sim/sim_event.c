@@ -27,10 +27,10 @@ static void send_event(struct sim_pod *pod, struct str container, const char *re
                              .ns = event.ns,
                              .name = str_of(name),
                              .body = {body.data, body.len}};
-    master_link_say(&pod->node->link, &m);
+    master_link_send(&pod->node->link, &m);
 }
 
-void sim_tell(struct sim_pod *pod, const char *reason, const char *verb)
+void sim_send_events(struct sim_pod *pod, const char *reason, const char *verb)
 {
     struct sim *sim = pod->node->sim;
     for (struct mp_iter it = mp_items(doc_path(pod->body, "spec.containers")); mp_iter_next(&it);) {

@@ -56,7 +56,7 @@ struct sim {
     /* Deduplicates documents, so that the pods of one template share their body. */
     struct docs docs;
     struct doc *last_body; /* The body of the most recently received pod. */
-    bool last_is_measured; /* The value of sim_play.is_measured for last_body. */
+    bool last_is_measured; /* The value of sim_behavior.is_measured for last_body. */
     struct sim_wheel wheel;
     uv_timer_t ticker;
     uv_signal_t signals[2];
@@ -101,12 +101,12 @@ struct sim_pod {
     uint32_t slot;  /* The index of the pod's address, which is a bit in node->slots. */
     uint32_t restarts;
     enum sim_state state;
-    bool is_measured; /* A cached copy of sim_play.is_measured for the pod's body. */
+    bool is_measured; /* A cached copy of sim_behavior.is_measured for the pod's body. */
 };
 
 /* The simulated behavior of a pod's containers, as set by the annotations sim.logship/ready, sim.logship/ready-ms,
  * sim.logship/runs-ms, sim.logship/exit-code, sim.logship/cpu, sim.logship/memory and sim.logship/node-lost-ms. */
-struct sim_play {
+struct sim_behavior {
     /* Whether the containers never become ready, whether they exit, and whether restartPolicy then restarts them. */
     bool unready, ends, restarts;
     unsigned ready_ms, runs_ms;
@@ -117,7 +117,7 @@ struct sim_play {
     uint64_t memory;
     bool is_measured; /* The annotations specify a CPU or memory usage. */
 };
-struct sim_play sim_play_of(struct mp body);
+struct sim_behavior sim_behavior_of(struct mp body);
 /* Appends the status of a pod that is running or has exited. It is defined in sim_status.c. */
 void sim_pod_put_status(const struct sim_pod *pod, struct buf *out);
 
@@ -129,9 +129,9 @@ static inline uint32_t sim_node_slots(const struct sim_node *node)
 void sim_node_address(const struct sim_node *node, char out[16]);
 /* These four functions handle the messages from the masters. In order, the messages carry a pod's desired state, report
  * that a Pod object was removed, request a pod's status again, and signal that all pods have been sent. */
-void sim_pod_told(struct sim_node *node, const struct node_message *m);
+void sim_pod_apply_message(struct sim_node *node, const struct node_message *m);
 void sim_pod_removed(struct sim_node *node, const struct uid *uid);
-void sim_pod_again(struct sim_node *node, const struct uid *uid);
+void sim_pod_resend_status(struct sim_node *node, const struct uid *uid);
 void sim_pods_synced(struct sim_node *node);
 void sim_pods_free(struct sim_node *node);
 /* Returns a spec with the resources that are allocated to the pod. It is defined in sim_resize.c. */
@@ -143,7 +143,7 @@ bool sim_resize_try(struct sim_pod *pod);
 void sim_resize_forget(struct sim_pod *pod);
 /* Sends an Event for each container of the pod, with the given reason and the message "VERB container NAME
  * (simulated)". It is defined in sim_event.c. */
-void sim_tell(struct sim_pod *pod, const char *reason, const char *verb);
+void sim_send_events(struct sim_pod *pod, const char *reason, const char *verb);
 /* Returns the encoded resource usage of the node's pods, which is valid until the next call. It is defined in
  * sim_usage.c. */
 struct str sim_usage(struct sim_node *node);

@@ -38,7 +38,7 @@ static void sim_pod_send_status(struct sim_pod *pod)
     } else if (pod->state != SIM_GONE) {
         return;
     }
-    master_link_say(&pod->node->link, &m);
+    master_link_send(&pod->node->link, &m);
 }
 
 /* Retries the pending resizes after a pod may have freed resources. It loops, because each resize can free capacity for
@@ -91,7 +91,7 @@ static void sim_pod_wait_next(struct sim_pod *pod)
 
 static void sim_pod_run(struct sim_pod *pod)
 {
-    struct sim_play play = sim_play_of(doc_root(pod->body));
+    struct sim_behavior play = sim_behavior_of(doc_root(pod->body));
     uint64_t now = uv_now(&pod->node->sim->loop);
     pod->state = SIM_RUNNING;
     pod->started_s = clock_wall_s();
@@ -103,12 +103,12 @@ static void sim_pod_run(struct sim_pod *pod)
 static void sim_pod_delay_over(struct sim_pod *pod)
 {
     if (pod->state == SIM_STARTING) {
-        if (!pod->started_s) sim_tell(pod, "Started", "Started");
+        if (!pod->started_s) sim_send_events(pod, "Started", "Started");
         sim_pod_run(pod);
     } else if (pod->state == SIM_RUNNING &&
                (!pod->end_ms || uv_now(&pod->node->sim->loop) < pod->end_ms)) {
         sim_pod_wait_next(pod);
-    } else if (pod->state == SIM_RUNNING && sim_play_of(doc_root(pod->body)).restarts) {
+    } else if (pod->state == SIM_RUNNING && sim_behavior_of(doc_root(pod->body)).restarts) {
         pod->restarts++;
         sim_pod_run(pod);
     } else if (pod->state == SIM_RUNNING) {
@@ -177,7 +177,7 @@ static struct doc *sim_intern_body(struct sim *sim, struct str raw)
         return doc_ref(sim->last_body);
     doc_unref(sim->last_body);
     sim->last_body = sim_intern(sim, raw);
-    sim->last_is_measured = sim_play_of(doc_root(sim->last_body)).is_measured;
+    sim->last_is_measured = sim_behavior_of(doc_root(sim->last_body)).is_measured;
     return doc_ref(sim->last_body);
 }
 
@@ -226,7 +226,7 @@ static unsigned sim_start_delay(const struct simnodes_options *o)
     return o->start_ms + jitter;
 }
 
-void sim_pod_told(struct sim_node *node, const struct node_message *m)
+void sim_pod_apply_message(struct sim_node *node, const struct node_message *m)
 {
     const struct simnodes_options *o = &node->sim->options;
     struct mp status = mp_read(m->status.p, m->status.n), phase = mp_get(status, "phase");
@@ -252,7 +252,7 @@ void sim_pod_told(struct sim_node *node, const struct node_message *m)
     pod->sync = node->sync;
     if (m->deleted_s != 0) {
         if (pod->state != SIM_STOPPING && pod->state != SIM_GONE) {
-            if (pod->state == SIM_RUNNING) sim_tell(pod, "Killing", "Stopping");
+            if (pod->state == SIM_RUNNING) sim_send_events(pod, "Killing", "Stopping");
             sim_pod_delay(pod, SIM_STOPPING, o->stop_ms);
         } else if (pod->state == SIM_GONE) {
             sim_pod_send_status(pod);
@@ -265,7 +265,7 @@ void sim_pod_told(struct sim_node *node, const struct node_message *m)
         sim_pod_delay(pod, SIM_STARTING, 0);
     } else if (fresh) {
         sim_pod_delay(pod, SIM_STARTING, sim_start_delay(o));
-        struct sim_play play = sim_play_of(doc_root(pod->body));
+        struct sim_behavior play = sim_behavior_of(doc_root(pod->body));
         if (play.lost_ms) master_link_leave(&node->link, play.lost_ms);
     } else if ((pod->state == SIM_RUNNING || pod->state == SIM_EXITED) &&
                (from_scratch || changed || !mp_is(phase, "Running"))) {
@@ -283,7 +283,7 @@ void sim_pod_removed(struct sim_node *node, const struct uid *uid)
     sim_retry_resizes(node);
 }
 
-void sim_pod_again(struct sim_node *node, const struct uid *uid)
+void sim_pod_resend_status(struct sim_node *node, const struct uid *uid)
 {
     struct sim_pod *pod = sim_pod_find(node, uid);
     if (pod) sim_pod_send_status(pod);

@@ -11,16 +11,16 @@ static unsigned play_ms(struct mp notes, const char *key)
                                                                                  : 0;
 }
 
-struct sim_play sim_play_of(struct mp body)
+struct sim_behavior sim_behavior_of(struct mp body)
 {
     struct mp notes = mp_path(body, "metadata.annotations"), spec = mp_get(body, "spec");
     struct str runs = mp_str(mp_get(notes, "sim.logship/runs-ms")),
                code = mp_str(mp_get(notes, "sim.logship/exit-code"));
-    struct sim_play play = {.unready = mp_is(mp_get(notes, "sim.logship/ready"), "false"),
-                            .ends = runs.n || code.n,
-                            .ready_ms = play_ms(notes, "sim.logship/ready-ms"),
-                            .runs_ms = play_ms(notes, "sim.logship/runs-ms"),
-                            .lost_ms = play_ms(notes, "sim.logship/node-lost-ms")};
+    struct sim_behavior play = {.unready = mp_is(mp_get(notes, "sim.logship/ready"), "false"),
+                                .ends = runs.n || code.n,
+                                .ready_ms = play_ms(notes, "sim.logship/ready-ms"),
+                                .runs_ms = play_ms(notes, "sim.logship/runs-ms"),
+                                .lost_ms = play_ms(notes, "sim.logship/node-lost-ms")};
     struct mp cpu = mp_get(notes, "sim.logship/cpu"), memory = mp_get(notes, "sim.logship/memory");
     uint64_t number = 0;
     int64_t amount;
@@ -46,14 +46,14 @@ static void pod_address(const struct sim_pod *pod, char out[16])
     RECORD(FIELD_TIME("lastTransitionTime", since_s),                                              \
            FIELD_TEXT("status", (value) ? "True" : "False"), FIELD_TEXT("type", type))
 
-static bool is_ready(const struct sim_pod *pod, const struct sim_play *play)
+static bool is_ready(const struct sim_pod *pod, const struct sim_behavior *play)
 {
     return !play->unready && uv_now(&pod->node->sim->loop) >= pod->ready_ms;
 }
 
 /* Adds one container's status. An init container has completed before the others started, unless it is a sidecar, which
  * runs as long as the pod. */
-static void add_container(const struct sim_pod *pod, const struct sim_play *play,
+static void add_container(const struct sim_pod *pod, const struct sim_behavior *play,
                           struct mp container, bool init, struct record_list *list)
 {
     struct mp resources = mp_get(container, "resources"), requests = mp_get(resources, "requests");
@@ -80,7 +80,7 @@ static void add_container(const struct sim_pod *pod, const struct sim_play *play
 void sim_pod_put_status(const struct sim_pod *pod, struct buf *out)
 {
     char ip[16], host_ip[16];
-    struct sim_play play = sim_play_of(doc_root(pod->body));
+    struct sim_behavior play = sim_behavior_of(doc_root(pod->body));
     bool runs = pod->state == SIM_RUNNING;
     pod_address(pod, ip);
     sim_node_address(pod->node, host_ip);

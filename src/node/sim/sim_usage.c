@@ -9,7 +9,7 @@ struct stats {
     size_t count, cap;
 };
 
-static void add_pod(const struct sim_pod *pod, const struct sim_play *play, struct stats *f)
+static void add_pod(const struct sim_pod *pod, const struct sim_behavior *play, struct stats *f)
 {
     struct mp containers = doc_path(pod->body, "spec.containers");
     if (pod->state != SIM_RUNNING || containers.type != MP_ARRAY) return;
@@ -27,14 +27,14 @@ struct str sim_usage(struct sim_node *node)
     static struct buf report; /* The caller sends the report after this function returns. */
     /* Pods of one template share their body, so it is parsed only once. */
     const struct doc *last = NULL;
-    struct sim_play play = {0};
+    struct sim_behavior play = {0};
     struct stats f = {0};
     struct sim_pod *pod;
     mem_grow(f.at, f.count, f.cap, 16);
     f.at[f.count++] = (struct usage_sample){0};
     for (size_t i = 0; (pod = map_next(&node->pods, &i));) {
         if (!pod->is_measured) continue;
-        if (pod->body != last) play = sim_play_of(doc_root(pod->body));
+        if (pod->body != last) play = sim_behavior_of(doc_root(pod->body));
         last = pod->body;
         add_pod(pod, &play, &f);
     }

@@ -15,7 +15,7 @@ enum { CALL_MS = 10000 };
 static bool is_ours_and_over(struct mp pv, const char *node)
 {
     return str_is(local_path_node(pv), node) &&
-           local_path_is_over(pv, mp_str(mp_path(pv, "status.phase")));
+           local_path_should_delete(pv, mp_str(mp_path(pv, "status.phase")));
 }
 
 /* For a path such as "disk2/pvc-1", checks that disk2 exists. It is missing if that disk is not mounted, in which case

@@ -78,7 +78,7 @@ static int check_node(const struct volumes *v, struct mp pv, struct error *err)
     if (rc < 0) return error_wrap(err, rc, "MountVolume.NodeAffinity check failed");
     struct ident *id = ident_new(kind_node, NULL, parts.name);
     struct object *object = object_new(id, parts.body, parts.status);
-    bool matches = affinity_has_term(required, object);
+    bool matches = affinity_matches_any_term(required, object);
     object_unref(object);
     if (matches) return 0;
     return error_set(err, E_CONFLICT,

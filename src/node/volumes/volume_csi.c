@@ -46,7 +46,7 @@ int volume_make_csi(const struct volumes *v, const struct volume *vol, struct mp
     struct csi_mounted mounted;
     int rc = csi_mount(v->csi, &mount_request, v->cancel, &mounted, err);
     if (rc < 0) return rc;
-    if (mounted.needs_group) rc = volume_give_to_group(v->pod->body, mounted.path, err);
+    if (mounted.needs_group) rc = volume_apply_fs_group(v->pod->body, mounted.path, err);
     if (rc == 0 && symlink(mounted.path, link) < 0) rc = files_errno(err, "create", link);
     mem_free(mounted.path);
     return rc;

@@ -52,7 +52,7 @@ static int give_one(void *data, int parent, const char *name, const struct statx
     return 0;
 }
 
-int volume_give_to_group(struct mp pod, const char *path, struct error *err)
+int volume_apply_fs_group(struct mp pod, const char *path, struct error *err)
 {
     int64_t group = pod_fs_group(pod);
     if (group == NOBODY) return 0;

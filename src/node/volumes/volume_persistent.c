@@ -158,9 +158,9 @@ static int make_local(const struct volumes *v, const struct volume *vol, struct 
         struct buf buf_auto flags = BUF_INIT;
         put_options(mp_get(spec, "mountOptions"), readonly, &flags);
         rc = mount_from(path, type.n ? type : STR("auto"), &flags, dir, err);
-        return rc < 0 || readonly ? rc : volume_give_to_group(v->pod->body, dir, err);
+        return rc < 0 || readonly ? rc : volume_apply_fs_group(v->pod->body, dir, err);
     }
-    if (!readonly && !raw) rc = volume_give_to_group(v->pod->body, path, err);
+    if (!readonly && !raw) rc = volume_apply_fs_group(v->pod->body, path, err);
     return rc < 0 ? rc : link_to(v, vol->name, spec, path, err);
 }
 

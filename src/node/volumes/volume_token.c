@@ -80,7 +80,7 @@ int volume_token(const struct volumes *v, struct str volume, unsigned index, str
     struct token t = {0};
     int64_t now = clock_wall_s();
     bool known = files_read_all(path, &file, NULL) == 0 && token_parse(&file, &t);
-    if (!known || now >= t.renew_s || (v->api && node_api_finds_outdated(v->api, t.text))) {
+    if (!known || now >= t.renew_s || (v->api && node_api_token_is_outdated(v->api, t.text))) {
         int rc = token_request(v, source, &file, err);
         if (rc == 0) {
             rc = path_make_dir(dir, 0700, err);
@@ -88,7 +88,7 @@ int volume_token(const struct volumes *v, struct str volume, unsigned index, str
             if (rc < 0) return rc;
             token_parse(&file, &t);
             /* During a key rotation, one master may still sign with the old key while another uses the new one. */
-            if (node_api_finds_outdated(v->api, t.text)) t.renew_s = now + RETRY_S;
+            if (node_api_token_is_outdated(v->api, t.text)) t.renew_s = now + RETRY_S;
         } else if (!known || now >= t.expires_s) {
             return error_wrap(err, rc, "failed to fetch token");
         } else {

@@ -39,7 +39,7 @@ int64_t pod_fs_group(struct mp pod); /* Returns the pod's fsGroup, or NOBODY if 
  * user. */
 int64_t pod_common_user(struct mp pod);
 /* Makes the pod's fsGroup, if it has one, the group of all files in a volume. It honors fsGroupChangePolicy. */
-int volume_give_to_group(struct mp pod, const char *path, struct error *err);
+int volume_apply_fs_group(struct mp pod, const char *path, struct error *err);
 
 /* --- the volume types --- */
 

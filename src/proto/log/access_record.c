@@ -47,7 +47,7 @@ static void put_beginning(const struct access_record *a, struct buf *out)
                    str_is(a->verb, "attach") ? "attached to" : "ran a command in");
 }
 
-void access_put_words(const struct access_record *a, struct buf *out)
+void access_put_description(const struct access_record *a, struct buf *out)
 {
     put_beginning(a, out);
     buf_append(out, a->ns.p, a->ns.n);
@@ -85,7 +85,7 @@ struct doc *access_record_write(const struct access_record *given)
     a.detail = fitted(a.detail, DETAIL_BYTES, &detail);
     buf_append(&message, a.user.p, a.user.n);
     buf_putc(&message, ' ');
-    access_put_words(&a, &message);
+    access_put_description(&a, &message);
     if (a.detail.n) buf_printf(&message, ": %.*s", STR_ARGS(a.detail));
     struct record_field notes =
         FIELD_MAP("annotations", OMIT_EMPTY(FIELD_TEXT(NOTE_WORKLOAD, a.workload)),

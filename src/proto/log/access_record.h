@@ -38,7 +38,7 @@ const char *access_reason(enum access_type type);
 /* Returns the kind of object that this type of access is about. */
 const struct kind *access_kind(enum access_type type);
 /* Appends a description such as "ran a command in the pod shop/db-0". It includes neither the user nor the detail. */
-void access_put_words(const struct access_record *a, struct buf *out);
+void access_put_description(const struct access_record *a, struct buf *out);
 
 /* Returns a new reference to the body of the Event, without its timestamps and count. Long strings are truncated. */
 struct doc *access_record_write(const struct access_record *a);

@@ -174,7 +174,7 @@ static struct doc *replacement_of(const struct applying *a, struct mp named, str
         return is_status ? erasure_keep_status(now) : erasure_keep_body(a->erasure, now);
     /* The named document is not in the entry, because the fold derives it from the event's document. None of its
      * content is kept. */
-    struct doc *made = doc_new_sign(&was);
+    struct doc *made = doc_new_placeholder(&was);
     struct doc *kept = is_status ? erasure_keep_status(made) : erasure_keep_body(a->erasure, made);
     doc_unref(made);
     return kept;

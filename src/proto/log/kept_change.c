@@ -1,6 +1,6 @@
 #include "proto/log/kept_change.h"
 
-bool base_record_is(struct mp tag)
+bool base_record_is_tag(struct mp tag)
 {
     return mp_is(tag, BASE_RECORD_CHANGE) || mp_is(tag, BASE_RECORD_CALLER) ||
            mp_is(tag, BASE_RECORD_DROP);

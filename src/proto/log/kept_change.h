@@ -19,7 +19,7 @@
 #define BASE_RECORD_CHANGE "k"
 
 /* Returns whether the tag is one of the three BASE_RECORD tags, in which case the record is not part of the state. */
-bool base_record_is(struct mp tag);
+bool base_record_is_tag(struct mp tag);
 
 struct kept_change {
     uint64_t revision;

@@ -40,7 +40,7 @@ struct str local_path_node(struct mp volume)
     return mp_str(annotation(volume, LOCAL_PATH_NODE));
 }
 
-bool local_path_is_over(struct mp volume, struct str phase)
+bool local_path_should_delete(struct mp volume, struct str phase)
 {
     return local_path_node(volume).n && str_is(phase, "Released") &&
            mp_is(mp_path(volume, "spec.persistentVolumeReclaimPolicy"), "Delete");

@@ -19,7 +19,7 @@
  *
  *   1. The node creates pvc-UID when it first mounts the volume.
  *   2. When the claim is deleted, the volume's phase becomes Released. If the reclaim policy is Delete
- *      (local_path_is_over), the node removes the directory if it exists, and then deletes the object with its
+ *      (local_path_should_delete), the node removes the directory if it exists, and then deletes the object with its
  *      UID as a precondition. The node retries until both steps have succeeded.
  *   3. If the Node object has been missing for longer than pods may outlive it (40 s), the masters delete the
  *      object instead. They also do so for simulated nodes, which have no directories.
@@ -45,6 +45,6 @@ struct str local_path_directory(struct mp volume);
 struct str local_path_node(struct mp volume);
 /* Returns whether the volume has been released with the reclaim policy Delete, so that its directory and its object
  * should be deleted. `phase` is the volume's status.phase. */
-bool local_path_is_over(struct mp volume, struct str phase);
+bool local_path_should_delete(struct mp volume, struct str phase);
 
 #endif

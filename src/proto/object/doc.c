@@ -79,7 +79,7 @@ struct doc *doc_empty(void)
     return doc_new("\x80", 1);
 }
 
-struct doc *doc_new_sign(const struct digest *of)
+struct doc *doc_new_placeholder(const struct digest *of)
 {
     struct doc *d = doc_empty();
     doc_set_digest(d, of);

@@ -52,7 +52,7 @@ void doc_store(const struct doc *d, struct buf *out);
 struct doc *doc_load(struct str stored);
 /* Returns a new placeholder for the document with this digest, for code that never reads the content. Its bytes are an
  * empty map. */
-struct doc *doc_new_sign(const struct digest *of);
+struct doc *doc_new_placeholder(const struct digest *of);
 
 enum doc_digest_state { DOC_DIGEST_NONE, DOC_DIGEST_BEGUN, DOC_DIGEST_DONE };
 const struct digest *doc_make_digest(const struct doc *d);

@@ -57,7 +57,7 @@ bool uid_equal(const struct uid *a, const struct uid *b)
     return memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
 }
 
-struct ident *ident_new_behind(size_t before, const struct kind *kind, istr ns, struct str name)
+struct ident *ident_new_embedded(size_t before, const struct kind *kind, istr ns, struct str name)
 {
     assert(name.n <= IDENT_NAME_MAX && before <= UINT16_MAX);
     char *all = mem_zalloc(before + sizeof(struct ident) + name.n + 1);
@@ -73,7 +73,7 @@ struct ident *ident_new_behind(size_t before, const struct kind *kind, istr ns, 
 
 struct ident *ident_new(const struct kind *kind, istr ns, struct str name)
 {
-    return ident_new_behind(0, kind, ns, name);
+    return ident_new_embedded(0, kind, ns, name);
 }
 
 struct ident *ident_ref(struct ident *id)

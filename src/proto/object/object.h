@@ -54,7 +54,7 @@ enum { IDENT_NAME_MAX = UINT16_MAX };
 struct ident *ident_new(const struct kind *kind, istr ns, struct str name);
 /* Creates an ident that is preceded by `before` zeroed bytes in the same allocation. Those bytes are freed with the
  * ident. */
-struct ident *ident_new_behind(size_t before, const struct kind *kind, istr ns, struct str name);
+struct ident *ident_new_embedded(size_t before, const struct kind *kind, istr ns, struct str name);
 struct ident *ident_ref(struct ident *);
 void ident_unref(struct ident *);
 
@@ -100,7 +100,7 @@ static inline void objects_prefetch(struct object *const *objects, size_t i, siz
     __builtin_prefetch(&objects[i + AHEAD]->node);
 }
 /* Returns whether the caller holds the only reference to the object, and may therefore still modify it. */
-static inline bool object_is_alone(struct object *o)
+static inline bool object_is_unshared(struct object *o)
 {
     return atomic_load_explicit(&o->refs, memory_order_acquire) == 1;
 }

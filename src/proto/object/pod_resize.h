@@ -38,7 +38,7 @@ struct doc *resize_held_body(const struct object *pod, struct doc *body);
 
 /* Returns whether the pod may have been resized. A pod whose spec has never changed occupies exactly the resources in
  * its spec. */
-static inline bool resize_is_possible(const struct object *pod)
+static inline bool resize_may_have_occurred(const struct object *pod)
 {
     return pod->generation > 0;
 }

@@ -56,12 +56,12 @@ struct amount amount_of_containers(struct mp spec, const char *which, struct str
 struct amount amount_of_pod(struct mp spec, const char *which, struct str resource)
 {
     struct amount whole = amount_of_container(spec, which, resource);
-    return whole.given && resource_is_of_pods(resource)
+    return whole.given && resource_is_pod_level(resource)
                ? whole
                : amount_of_containers(spec, which, resource);
 }
 
-bool resource_is_of_pods(struct str resource)
+bool resource_is_pod_level(struct str resource)
 {
     return str_is(resource, "cpu") || str_is(resource, "memory") ||
            str_starts(resource, "hugepages-");
@@ -73,6 +73,6 @@ bool pod_has_resources(struct mp spec)
     struct mp resources = mp_get(spec, "resources");
     for (unsigned i = 0; i < 2; i++)
         for (struct mp_iter it = mp_items(mp_get(resources, parts[i])); mp_iter_next(&it);)
-            if (resource_is_of_pods(it.key)) return true;
+            if (resource_is_pod_level(it.key)) return true;
     return false;
 }

@@ -28,7 +28,7 @@ struct amount amount_of_pod(struct mp spec, const char *which, struct str resour
 
 /* Returns whether the resource can be set at the pod level in spec.resources. That applies to CPU, memory and huge
  * pages. */
-bool resource_is_of_pods(struct str resource);
+bool resource_is_pod_level(struct str resource);
 /* Returns whether spec.resources sets a pod-level resource. If so, it takes precedence over the containers'
  * resources. */
 bool pod_has_resources(struct mp spec);

@@ -86,7 +86,7 @@ bool ip_is_loopback(struct ip ip)
     return ip.size == 4 ? ip.bytes[0] == 127 : ip_equal(ip, six);
 }
 
-bool ip_range_holds(struct ip_range range, struct ip ip)
+bool ip_range_contains(struct ip_range range, struct ip ip)
 {
     if (!ip.size || ip.size != range.first.size) return false;
     ip_clear_after(&ip, range.bits);

@@ -36,10 +36,10 @@ enum { IP_TEXT = 46, IP_RANGE_TEXT = 50 };
 /* Formats the address into `out` and returns `out`. The text is empty if ip.size is 0. */
 const char *ip_text(struct ip ip, char out[IP_TEXT]);
 const char *ip_range_text(struct ip_range range, char out[IP_RANGE_TEXT]);
-bool ip_range_holds(struct ip_range range, struct ip ip);
+bool ip_range_contains(struct ip_range range, struct ip ip);
 static inline bool ip_ranges_overlap(struct ip_range a, struct ip_range b)
 {
-    return ip_range_holds(a, b.first) || ip_range_holds(b, a.first);
+    return ip_range_contains(a, b.first) || ip_range_contains(b, a.first);
 }
 static inline bool ip_equal(struct ip a, struct ip b)
 {

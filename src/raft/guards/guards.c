@@ -7,7 +7,7 @@ static bool guard_on(const struct quorum *q, unsigned number)
     return !(q->options.guards_off & (1u << (number - 1)));
 }
 
-bool guard_members(const struct quorum *q, uint32_t rule)
+bool guard_rule_is_enabled(const struct quorum *q, uint32_t rule)
 {
     return !(q->options.guards_off & rule);
 }
@@ -16,7 +16,7 @@ bool guard_members(const struct quorum *q, uint32_t rule)
  * term and a later leader may still replace it. A new leader therefore appends a barrier immediately (leadership.c),
  * and no acknowledgment reaches libraft until that barrier is on disk. The entry that is counted is then always from
  * the leader's own term. */
-bool guard_s1_holds(struct quorum *q)
+bool guard_s1_delays_acks(struct quorum *q)
 {
     if (!guard_on(q, 1) || !is_leader(q)) return false;
     bool durable = q->barrier_term == q->raft.current_term && q->barrier_index != 0 &&
@@ -93,7 +93,7 @@ void guard_s9_new_term(struct quorum *q)
     struct error err;
     bool alone = libraft_voters(q) == 1 && libraft_is_voter(q, q->options.id);
     bool had_others = q->history.count || r->voted_for == q->options.id;
-    if (!alone || !had_others || is_leader(q) || !guard_members(q, GUARD_S9)) return;
+    if (!alone || !had_others || is_leader(q) || !guard_rule_is_enabled(q, GUARD_S9)) return;
     if (store_hard_state_set(q->options.disk->store, r->current_term + 1, q->options.id, &err))
         trace_fatal("quorum", "cannot store a new term: %s", err.text);
     r->current_term++;

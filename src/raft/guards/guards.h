@@ -32,7 +32,7 @@ struct raft_request_vote;
 struct raft_request_vote_result;
 
 /* Returns true if acknowledgments must be held back until this leader's barrier is on its disk. */
-bool guard_s1_holds(struct quorum *q);
+bool guard_s1_delays_acks(struct quorum *q);
 void guard_s2_clamp(struct quorum *q, struct raft_append_entries_result *result);
 void guard_s3_other_term(struct quorum *q, struct raft_append_entries_result *result);
 bool guard_s4_withholds_tick(struct quorum *q);
@@ -70,6 +70,6 @@ enum {
     GUARD_MEMBERS_CUT = 1 << 19,
 };
 /* Returns whether the rule is enforced, which it is unless its bit is set in guards_off. */
-bool guard_members(const struct quorum *q, uint32_t rule);
+bool guard_rule_is_enabled(const struct quorum *q, uint32_t rule);
 
 #endif

@@ -2,7 +2,7 @@
  *
  * A master whose data disk is not mounted finds an empty directory, just as on its first start. If that happened to a
  * majority, they would elect each other and the cluster's data would be lost. With options.founds_when_told, an empty
- * master therefore neither campaigns nor votes for another empty master until quorum_found is called. The application
+ * master therefore neither campaigns nor votes for another empty master until quorum_allow_founding is called. The application
  * calls it when all masters are connected and empty.
  *
  * An empty master still follows a leader, and votes for a candidate that has entries. That is safe because their
@@ -16,7 +16,7 @@
 /* A log counts as empty if it has only this entry, which every founding master writes itself. */
 enum { FIRST_ENTRY = 1 };
 
-/* Returns whether this master has an empty log and must still wait for quorum_found. */
+/* Returns whether this master has an empty log and must still wait for quorum_allow_founding. */
 bool founding_waits(const struct quorum *q);
 
 #endif

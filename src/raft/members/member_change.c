@@ -30,7 +30,7 @@ static bool change_is_pending(const struct quorum *q)
 {
     const struct member_list *last = member_history_last(&q->history);
     if (q->replacement.active || q->promotion.active) return true;
-    if (!guard_members(q, GUARD_MEMBERS_PENDING)) return false;
+    if (!guard_rule_is_enabled(q, GUARD_MEMBERS_PENDING)) return false;
     if (last && last->step) return last->index > q->raft.last_applied;
     for (unsigned i = 0, k = 0; i < q->options.server_count; i++) {
         if (i == q->self) continue;
@@ -42,7 +42,7 @@ static bool change_is_pending(const struct quorum *q)
 
 static int change_check_leader(const struct quorum *q, struct error *err)
 {
-    bool ready = guard_members(q, GUARD_MEMBERS_OWN_TERM) ? is_ready(q) : is_leader(q);
+    bool ready = guard_rule_is_enabled(q, GUARD_MEMBERS_OWN_TERM) ? is_ready(q) : is_leader(q);
     if (q->closing || !q->started || !ready)
         return error_set(err, E_NOTLEADER, "this master does not lead");
     /* If the cluster already uses member lists, all masters supported them when the first one was written. */
@@ -159,7 +159,7 @@ static void change_promoted(void *arg, int status, uint64_t index)
 static bool change_has_caught_up(struct quorum *q, struct peer *p)
 {
     const struct raft_progress *progress = libraft_progress(q, p->id);
-    if (!guard_members(q, GUARD_MEMBERS_CATCH_UP)) return true;
+    if (!guard_rule_is_enabled(q, GUARD_MEMBERS_CATCH_UP)) return true;
     if (!progress || !p->up || !membership_is_admitted(q, p) || p->abstains) {
         p->round_index = 0;
         return false;
@@ -218,8 +218,8 @@ uint64_t quorum_slot(const struct quorum *q, uint64_t id, struct str hello)
         hello.n > NUMBERS ? (struct str){hello.p + NUMBERS, hello.n - NUMBERS} : (struct str){0};
     struct member_list told;
     if (!id) return 0;
-    if (roster_is_told(members)) {
-        uint64_t slot = roster_read_told(members, &told) ? 0 : member_list_find(&told, id);
+    if (roster_hello_has_list(members)) {
+        uint64_t slot = roster_read_hello(members, &told) ? 0 : member_list_find(&told, id);
         return slot ? slot : member_slot_of(id);
     }
     uint64_t slot = q->lists_members ? member_list_find(&q->members, id) : 0;

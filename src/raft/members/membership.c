@@ -79,7 +79,7 @@ bool membership_is_catching_up(const struct quorum *q)
 {
     bool founder = !q->lists_members && membership_is_founder(q, q->member);
     return !founder && !q->stale_disk.known.slot_entry_applied &&
-           guard_members(q, GUARD_MEMBERS_CATCH_UP);
+           guard_rule_is_enabled(q, GUARD_MEMBERS_CATCH_UP);
 }
 
 bool membership_is_admitted(const struct quorum *q, const struct peer *p)
@@ -199,7 +199,7 @@ static int membership_admit(struct quorum *q, unsigned position, uint64_t member
 int membership_learn(struct quorum *q, struct str bytes, uint64_t *known_as, struct error *err)
 {
     *known_as = 0;
-    if (roster_is_told(bytes)) return roster_learn(q, bytes, known_as, err);
+    if (roster_hello_has_list(bytes)) return roster_learn(q, bytes, known_as, err);
     struct slot_holder own;
     size_t at = q->self * sizeof own, n = bytes.n / sizeof own;
     if (bytes.n % sizeof own || n > MEMBERS_MAX ||
@@ -215,7 +215,7 @@ int membership_receive(struct quorum *q, uint64_t from, struct str bytes, bool *
                        struct error *err)
 {
     if (q->lists_members) return from ? roster_admit(q, from, bytes, err) : 0;
-    if (roster_is_told(bytes))
+    if (roster_hello_has_list(bytes))
         return error_set(
             err, E_DENIED,
             "it has not been added to the cluster yet: 'logship master add' does that");

@@ -158,7 +158,7 @@ void roster_appended(struct quorum *q, uint64_t index, struct str payload)
     struct member_list l, before;
     struct error err;
     if (member_list_read(payload, &l, &err)) trace_fatal("quorum", "%s", err.text);
-    if (store_identity_raise(q->options.disk->store, STORE_FORMAT_MEMBER_LISTS, &err))
+    if (store_identity_raise_format(q->options.disk->store, STORE_FORMAT_MEMBER_LISTS, &err))
         trace_warn("quorum", "%s", err.text);
     if (!q->history.count) {
         /* Save the members that apply again if this first list is truncated. */
@@ -185,7 +185,7 @@ void roster_replaced(struct quorum *q, uint64_t index)
 void roster_cut(struct quorum *q, uint64_t from)
 {
     unsigned before = q->history.count;
-    if (!guard_members(q, GUARD_MEMBERS_CUT)) return;
+    if (!guard_rule_is_enabled(q, GUARD_MEMBERS_CUT)) return;
     member_history_cut(&q->history, from);
     if (q->history.count != before) mark(q, MARK_members_cut);
 }
@@ -342,7 +342,7 @@ bool roster_may_campaign(const struct quorum *q)
  * leading 0 therefore marks a member list. */
 enum { TOLD_HEADER = 16 }; /* The header is a 0 followed by the sender's ID. */
 
-bool roster_is_told(struct str bytes)
+bool roster_hello_has_list(struct str bytes)
 {
     uint64_t first = 1;
     if (bytes.n > TOLD_HEADER) memcpy(&first, bytes.p, sizeof first);
@@ -356,7 +356,7 @@ void roster_write(const struct quorum *q, struct buf *out)
     member_list_write(&q->members, out);
 }
 
-int roster_read_told(struct str bytes, struct member_list *out)
+int roster_read_hello(struct str bytes, struct member_list *out)
 {
     return member_list_read((struct str){bytes.p + TOLD_HEADER, bytes.n - TOLD_HEADER}, out, NULL);
 }
@@ -364,7 +364,7 @@ int roster_read_told(struct str bytes, struct member_list *out)
 int roster_learn(struct quorum *q, struct str bytes, uint64_t *known_as, struct error *err)
 {
     struct member_list l;
-    if (roster_read_told(bytes, &l)) return error_set(err, E_INVALID, "damaged hello");
+    if (roster_read_hello(bytes, &l)) return error_set(err, E_INVALID, "damaged hello");
     *known_as = l.slots[q->self].id;
     if (l.index && (!q->lists_members || l.index > q->members.index)) {
         mark(q, MARK_members_told);
@@ -377,7 +377,7 @@ int roster_learn(struct quorum *q, struct str bytes, uint64_t *known_as, struct 
  * ID and the entry that assigned the slot. So do the masters of a restored cluster. */
 static uint64_t roster_sender(uint64_t from, struct str bytes, uint64_t *entry)
 {
-    bool listed = roster_is_told(bytes);
+    bool listed = roster_hello_has_list(bytes);
     uint64_t pair[2] = {0};
     size_t at = listed ? sizeof *pair : (from - 1) * sizeof pair,
            n = listed ? sizeof *pair : sizeof pair;

@@ -182,7 +182,7 @@ int quorum_hello_check(struct quorum *q, uint64_t from, struct str bytes, bool a
     if (q->lists_members && from == q->options.id)
         return error_set(err, E_GONE, "it was removed from the cluster");
     if (!peer_find(q, from))
-        return roster_is_told(members)
+        return roster_hello_has_list(members)
                    ? error_set(
                          err, E_DENIED,
                          "it has not been added to the cluster yet: 'logship master add' does that")

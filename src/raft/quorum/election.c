@@ -76,7 +76,7 @@ void election_peer_found(struct quorum *q)
 
 /* The campaign waits two extra heartbeats, because the other masters learn at about the same time that all are empty,
  * and do not vote before then. */
-void election_founds(struct quorum *q)
+void election_start_founding(struct quorum *q)
 {
     if (is_leader(q) || libraft_leader(q) != 0) return;
     election_hasten(q, 0);

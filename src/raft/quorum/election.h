@@ -9,7 +9,7 @@
 void election_peer_lost(struct quorum *q, uint64_t id);
 void election_peer_found(struct quorum *q); /* Called when a peer connects. */
 /* Called when all masters are empty and may elect their first leader. */
-void election_founds(struct quorum *q);
+void election_start_founding(struct quorum *q);
 void election_vote_refused(struct quorum *q, uint64_t term);
 void election_tick(struct quorum *q);
 

@@ -97,12 +97,12 @@ void quorum_peer_up(struct quorum *q, uint64_t id, bool up)
     dispatch_end(q);
 }
 
-void quorum_found(struct quorum *q)
+void quorum_allow_founding(struct quorum *q)
 {
     if (q->founds || q->closing) return;
     q->founds = true;
     dispatch_begin(q);
-    election_founds(q);
+    election_start_founding(q);
     dispatch_end(q);
 }
 

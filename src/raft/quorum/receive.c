@@ -86,7 +86,7 @@ static bool receive_must_wait(struct quorum *q, const struct raft_message *m)
 {
     if (m->type == RAFT_IO_APPEND_ENTRIES) return m->append_entries.n_entries > 0 && q->cuts > 0;
     if (m->type == RAFT_IO_APPEND_ENTRIES_RESULT)
-        return m->append_entries_result.term == q->raft.current_term && guard_s1_holds(q);
+        return m->append_entries_result.term == q->raft.current_term && guard_s1_delays_acks(q);
     return false;
 }
 

@@ -31,7 +31,8 @@ static void backfill_place(struct quorum *q, struct backfill *b)
     mark(q, MARK_backfill_begun);
 }
 
-bool backfill_ask(struct quorum *q, struct backfill *b, const struct peer *to, uint64_t stream)
+bool backfill_send_request(struct quorum *q, struct backfill *b, const struct peer *to,
+                           uint64_t stream)
 {
     if (q->writes || q->cuts || q->storing || q->installing || is_leader(q)) return false;
     if (q->raft.current_term < b->last_term) return false;
@@ -141,13 +142,14 @@ static enum backfill_next backfill_follows(struct quorum *q, struct backfill *b,
     return BACKFILL_STORE;
 }
 
-enum backfill_next backfill_take(struct quorum *q, struct backfill *b, const struct wire *w)
+enum backfill_next backfill_handle_response(struct quorum *q, struct backfill *b,
+                                            const struct wire *w)
 {
     if (!b->asked || w->log.after != b->after) return BACKFILL_WAIT;
     switch ((enum wire_verdict)w->log.verdict) {
     case RECORDS_GONE:
         mark(q, MARK_backfill_without);
-        return BACKFILL_WITHOUT;
+        return BACKFILL_UNAVAILABLE;
     case RECORDS_DIFFER:
         return backfill_differs(q, b);
     case RECORDS_FOLLOW:

@@ -49,7 +49,7 @@ enum backfill_next {
     BACKFILL_ASK,
     BACKFILL_STORE, /* Run backfill_store as a disk job, and then call backfill_stored. */
     BACKFILL_DONE,
-    BACKFILL_WITHOUT,
+    BACKFILL_UNAVAILABLE,
     BACKFILL_REFUSED,
 };
 
@@ -58,8 +58,10 @@ void backfill_restart(struct backfill *b);
 void backfill_free(struct backfill *b);
 /* Sends the next request. Returns false if that is not possible yet, because the log must not be changing, and because
  * the term of every record must be stored before the record. */
-bool backfill_ask(struct quorum *q, struct backfill *b, const struct peer *to, uint64_t stream);
-enum backfill_next backfill_take(struct quorum *q, struct backfill *b, const struct wire *w);
+bool backfill_send_request(struct quorum *q, struct backfill *b, const struct peer *to,
+                           uint64_t stream);
+enum backfill_next backfill_handle_response(struct quorum *q, struct backfill *b,
+                                            const struct wire *w);
 /* Writes the fetched records to the log. It runs on the disk's thread. */
 int backfill_store(struct backfill *b, struct store *s, struct error *err);
 void backfill_stored(struct backfill *b);

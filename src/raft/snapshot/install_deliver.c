@@ -100,7 +100,8 @@ void install_receive_offer(struct quorum *q, struct peer *from, const struct wir
         t->stream = w->offer.stream;
         t->heard_ms = now_ms(q);
         mark(q, MARK_install_resumed);
-        if (t->state == TARGET_PULLING || t->state == TARGET_FETCHING) install_target_ask(q, t);
+        if (t->state == TARGET_PULLING || t->state == TARGET_FETCHING)
+            install_target_send_request(q, t);
         return;
     }
     install_target_abandon(q);

@@ -42,6 +42,6 @@ void install_target_free(struct keyframe_target *t);
 /* Starts the next step, which is a request to the leader, a disk job, or the delivery to libraft. */
 void install_target_next(struct quorum *q, struct keyframe_target *t);
 /* Requests the next records or chunk from the leader. It also repeats a request whose response was lost. */
-void install_target_ask(struct quorum *q, struct keyframe_target *t);
+void install_target_send_request(struct quorum *q, struct keyframe_target *t);
 
 #endif

@@ -146,7 +146,7 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
     install_source_offer(q, s);
 }
 
-int install_source_go_back(struct quorum *q, struct peer *to)
+int install_source_offer_base(struct quorum *q, struct peer *to)
 {
     const struct raft_progress *progress = libraft_progress(q, to->id);
     struct keyframe_source *old = to->source;

@@ -25,10 +25,11 @@ void install_target_abandon(struct quorum *q)
 
 /* While a disk job is running or records cannot be requested yet, a pull at the end of the file shows the leader that
  * this follower is alive. */
-void install_target_ask(struct quorum *q, struct keyframe_target *t)
+void install_target_send_request(struct quorum *q, struct keyframe_target *t)
 {
     t->pulled_ms = now_ms(q);
-    if (t->state == TARGET_FETCHING && backfill_ask(q, &t->backfill, t->from, t->stream)) return;
+    if (t->state == TARGET_FETCHING && backfill_send_request(q, &t->backfill, t->from, t->stream))
+        return;
     struct wire w = {.type = WIRE_PULL};
     w.chunk.stream = t->stream;
     w.chunk.offset = t->state == TARGET_PULLING ? t->offset : t->size;
@@ -79,7 +80,7 @@ void install_target_next(struct quorum *q, struct keyframe_target *t)
 {
     if (!t->log_done) {
         t->state = TARGET_FETCHING;
-        install_target_ask(q, t);
+        install_target_send_request(q, t);
     } else if (t->received) {
         t->state = TARGET_READY;
         install_try_deliver(q);
@@ -89,7 +90,7 @@ void install_target_next(struct quorum *q, struct keyframe_target *t)
         install_target_submit(t, STEP_FINISH);
     } else {
         t->state = TARGET_PULLING;
-        install_target_ask(q, t);
+        install_target_send_request(q, t);
     }
 }
 
@@ -131,7 +132,7 @@ void install_receive_records(struct quorum *q, struct peer *from, const struct w
     if (!t || t->from != from || t->stream != w->log.stream) return;
     t->heard_ms = now_ms(q);
     if (t->state != TARGET_FETCHING) return;
-    enum backfill_next next = backfill_take(q, &t->backfill, w);
+    enum backfill_next next = backfill_handle_response(q, &t->backfill, w);
     if (next == BACKFILL_WAIT) return;
     if (next == BACKFILL_REFUSED) {
         install_target_refuse(q, t);
@@ -139,7 +140,7 @@ void install_receive_records(struct quorum *q, struct peer *from, const struct w
         install_target_submit(t, STEP_STORE);
     } else {
         t->log_done = next != BACKFILL_ASK;
-        t->log_settled = next == BACKFILL_WITHOUT;
+        t->log_settled = next == BACKFILL_UNAVAILABLE;
         install_target_next(q, t);
     }
 }
@@ -179,6 +180,6 @@ void install_target_tick(struct quorum *q)
         mark(q, MARK_install_stalled);
         install_target_abandon(q);
     } else if (now - t->pulled_ms >= election_ms(q) / 2) {
-        install_target_ask(q, t);
+        install_target_send_request(q, t);
     }
 }

@@ -139,8 +139,8 @@ static int check_through_lmdb(const struct check_job *job, bool lock, struct che
     return rc;
 }
 
-int check_joint(const struct segment *newer, const struct record_base *end,
-                const struct record_base *base, struct error *err)
+int check_segment_boundary(const struct segment *newer, const struct record_base *end,
+                           const struct record_base *base, struct error *err)
 {
     if (end->index == base->index && end->term == base->term &&
         digest_equal(&end->chain, &base->chain))

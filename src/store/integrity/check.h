@@ -27,8 +27,8 @@ struct check_job {
 int check_segment(struct store *s, const void *ctx, struct check_result *out, struct error *err);
 /* Returns E_CORRUPT unless the segment `newer`, which starts after `base`, continues exactly where the previous segment
  * ended (`end`). */
-int check_joint(const struct segment *newer, const struct record_base *end,
-                const struct record_base *base, struct error *err);
+int check_segment_boundary(const struct segment *newer, const struct record_base *end,
+                           const struct record_base *base, struct error *err);
 /* Distinguishes a failing disk from damaged data, which look the same through LMDB's memory map. If `found` is
  * E_CORRUPT, it reads the file with pread and returns E_IO if that fails. Otherwise it returns `found`. */
 int check_disk(const struct segment *seg, int found, struct error *err);

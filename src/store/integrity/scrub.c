@@ -111,7 +111,7 @@ static int scrub_joint(struct scrub *c, uint64_t first, struct error *err)
     rc = reader_point(&r, first - 1, &end, err);
     reader_end(&r);
     if (rc || (rc = reader_begin(c->s, first, &r, err))) return rc;
-    rc = check_joint(r.seg, &end, &r.base, err);
+    rc = check_segment_boundary(r.seg, &end, &r.base, err);
     reader_end(&r);
     return rc;
 }
@@ -174,7 +174,7 @@ static uint64_t scrub_records(struct scrub *c)
         bytes += r.payload.n + ENTRY_BYTES;
         c->at = r.index + 1;
     }
-    store_cursor_rest(c->cursor);
+    store_cursor_release_buffer(c->cursor);
     if (!rc && c->at < c->end) return bytes;
     if (!rc && c->before_newest) rc = scrub_joint(c, c->end, &err);
     scrub_leave(c, rc, &err);

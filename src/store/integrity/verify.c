@@ -39,7 +39,7 @@ static int verify_segment(struct store *s, const struct check_job *job, bool *kn
     struct error joint = {0};
     bool whole = !rc || result.damaged;
     if (rc) report(ctx, true, err.text);
-    if (whole && *known && check_joint(seg, end, &result.base, &joint)) {
+    if (whole && *known && check_segment_boundary(seg, end, &result.base, &joint)) {
         report(ctx, true, joint.text);
         rc = E_CORRUPT;
     }

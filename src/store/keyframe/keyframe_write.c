@@ -45,7 +45,7 @@ int keyframe_create(struct store *s, const struct keyframe_meta *meta, struct ke
     w->meta.configuration.p = w->configuration;
     unlink(w->path);
     int rc = segment_env_open(w->path, MDB_NOLOCK | MDB_NOSYNC, writer_map, &w->env, err);
-    if (rc == E_IO && space_nearly_none(s->keyframe_dir)) rc = E_FULL;
+    if (rc == E_IO && space_is_exhausted(s->keyframe_dir)) rc = E_FULL;
     if (!rc) {
         int begun = mdb_txn_begin(w->env, NULL, 0, &w->txn);
         if (begun) rc = writer_lmdb(w, begun, err);

@@ -166,7 +166,7 @@ static int store_check_one(struct store *s, const void *ctx, struct check_result
                                   .at_rest = s->no_fork || (newest && !s->read_only)};
     struct check_result result = {0};
     int rc = check_segment(s, &job, &result, err);
-    if (!rc && !newest) rc = check_joint(at[1], &result.last, &newer->base, err);
+    if (!rc && !newest) rc = check_segment_boundary(at[1], &result.last, &newer->base, err);
     *newer = result;
     return rc;
 }
@@ -199,7 +199,7 @@ static int store_check_end(struct store *s, struct error *err)
     return rc ? rc : all;
 }
 
-int store_check_rest(struct store *s, uint64_t first, uint64_t last, struct error *err)
+int store_finish_check(struct store *s, uint64_t first, uint64_t last, struct error *err)
 {
     if (!s->check_later) return 0;
     s->check_later = false;

@@ -97,7 +97,7 @@ static int drop_before(struct store *s, struct segment *seg, uint64_t first, str
 {
     struct record_base end;
     mem_auto char *copy = first > seg->first ? mem_printf("%s/rest.tmp", s->log_dir) : NULL;
-    int rc = copy ? segment_copy_rest(s, seg, first, copy, &end, err) : 0;
+    int rc = copy ? segment_copy_tail(s, seg, first, copy, &end, err) : 0;
     pthread_mutex_lock(&s->names);
     if (!rc) rc = check_unchanged(s, seg, copy ? &end : NULL, err);
     if (!rc) rc = begin_at(s, first, copy, err);
@@ -154,7 +154,7 @@ static uint64_t bytes_before(struct store *s, const struct segment *seg)
     return bytes;
 }
 
-int store_check_drop_room(struct store *s, uint64_t index, uint64_t freed_bytes, struct error *err)
+int store_check_drop_space(struct store *s, uint64_t index, uint64_t freed_bytes, struct error *err)
 {
     /* LMDB's own pages and the end of the caller's keyframe need this much. */
     enum { OVERHEAD_BYTES = 64 << 10 };
@@ -167,7 +167,7 @@ int store_check_drop_room(struct store *s, uint64_t index, uint64_t freed_bytes,
     uint64_t room = disk.disk_free_bytes + freed_bytes + bytes_before(s, r.seg), rest = 0;
     bool is_tight = disk.disk_bytes && index > r.seg->first && room < r.limit + OVERHEAD_BYTES;
     for (uint64_t i = index; is_tight && !rc && i <= r.last; i++)
-        if (!(rc = reader_get(&r, i, &record, &previous, err))) rest += record_room(&record);
+        if (!(rc = reader_get(&r, i, &record, &previous, err))) rest += record_disk_size(&record);
     if (!rc && is_tight && rest + OVERHEAD_BYTES > room)
         rc = error_set(err, E_FULL, "the disk has no room for a copy of the rest of %s",
                        r.seg->name);
@@ -186,10 +186,10 @@ static int find_in_segment(struct store *s, uint64_t first, double share, uint64
     int rc = reader_begin(s, first, &r, err);
     if (rc) return rc;
     for (uint64_t i = first; i <= r.last && !(rc = reader_get(&r, i, &record, &previous, err)); i++)
-        all += (double)record_room(&record);
+        all += (double)record_disk_size(&record);
     for (*out = first - 1; !rc && *out < r.last && gone < all * (1 - share);)
         if (!(rc = reader_get(&r, ++*out, &record, &previous, err)))
-            gone += (double)record_room(&record);
+            gone += (double)record_disk_size(&record);
     reader_end(&r);
     return rc;
 }

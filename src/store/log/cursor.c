@@ -37,11 +37,11 @@ int store_cursor_open(struct store *s, uint64_t index, struct store_cursor **out
     return 0;
 }
 
-void store_cursor_hurry(struct store_cursor *c)
+void store_cursor_use_large_batches(struct store_cursor *c)
 {
     struct buf *bytes = &c->batch.bytes;
     c->longest = BATCH_BYTES;
-    /* The buffer is allocated once, on the caller's thread, where malloc may use huge pages (mem_expect_much). That is
+    /* The buffer is allocated once, on the caller's thread, where malloc may use huge pages (mem_use_huge_pages). That is
      * not possible while it still holds records to return. */
     if (c->at == c->batch.count && bytes->cap <= BATCH_BYTES) {
         buf_free(bytes);
@@ -67,7 +67,7 @@ void store_cursor_skip(struct store_cursor *c)
     c->chain_known = false;
 }
 
-void store_cursor_rest(struct store_cursor *c)
+void store_cursor_release_buffer(struct store_cursor *c)
 {
     if (c->at < c->batch.count) {
         c->next = c->batch.links[c->at].record.index;

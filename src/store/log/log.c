@@ -26,7 +26,7 @@ static int log_failed(struct store *s, int rc, struct error *err, const struct s
 }
 
 /* A large record takes dedicated pages, and small records fill at least two thirds of a page. */
-size_t record_room(const struct record *r)
+size_t record_disk_size(const struct record *r)
 {
     size_t n = record_size(r) + 32;
     return n > 1300 ? (n + 4095) / 4096 * 4096 : n * 3 / 2;
@@ -51,7 +51,7 @@ static int append_check(const struct store *s, const struct record *records, siz
             return error_set(err, E_INVALID,
                              "entry %" PRIu64 ": term %" PRIu64 " after term %" PRIu64, r->index,
                              r->term, term);
-        *bytes += record_room(r);
+        *bytes += record_disk_size(r);
         if (r->payload.n > RECORD_MAX || *bytes > STORE_BATCH_MAX)
             return error_set(err, E_TOOBIG, "entry %" PRIu64 ": the batch is too large", r->index);
         index = r->index;
@@ -84,7 +84,7 @@ static int log_roll(struct store *s, struct segment **seg, size_t bytes, struct 
     int fd;
     if (mdb_env_get_fd((*seg)->env, &fd) == 0 && ftruncate(fd, (off_t)used))
         trace_debug("store", "%s: cannot be shortened", (*seg)->name);
-    segment_distrust(s, *seg); /* The segment was empty when its pages were last checked. */
+    segment_require_check(s, *seg); /* The segment was empty when its pages were last checked. */
     segment_release(s, *seg);
     *seg = NULL;
     return segment_hold(s, UINT64_MAX, seg, err);
@@ -204,7 +204,7 @@ static int truncate_segments(struct store *s, uint64_t from, struct error *err)
         store_mark(STORE_MARK_segment_cut);
         /* The previous segment may be written next, so its pages must be checked again: unlike reads, writes are not
          * guarded against damaged pages. */
-        segment_distrust(s, s->segments[s->count - 2]);
+        segment_require_check(s, s->segments[s->count - 2]);
         int rc = segment_unlink(s, s->segments[s->count - 1], err);
         if (!rc && !s->no_sync) rc = files_sync_dir(s->log_dir, err);
         if (rc) return rc;

@@ -10,7 +10,7 @@ enum {
     SEGMENT_OPEN_MAX = 16, /* At most this many idle old segments are kept open. */
     /* The address space mapped beyond segment_bytes, so that one append always fits. */
     SEGMENT_ROOM = 1 << 30,
-    /* The limit for one store_append, in bytes as counted by record_room. */
+    /* The limit for one store_append, in bytes as counted by record_disk_size. */
     STORE_BATCH_MAX = 256 << 20
 };
 
@@ -51,7 +51,7 @@ struct segment *segment_hold_touched(struct store *s, uint64_t from);
 void segment_release_untouched(struct store *s, struct segment *seg);
 /* Makes the next reader check the segment's pages first. It does nothing for the newest segment, which is being
  * written. */
-void segment_distrust(struct store *s, struct segment *seg);
+void segment_require_check(struct store *s, struct segment *seg);
 void segment_free(struct segment *seg);
 /* Gives the caller exclusive access to the segment, so that it can replace the file. It waits until only the caller
  * holds the segment, closes it, and blocks other users until segment_yield. `end` describes the expected last entry.
@@ -111,13 +111,13 @@ void store_set_bounds(struct store *s, const struct record_base *last);
 /* Completes a pending store_reset, including one that a crash interrupted (log.c). */
 int log_finish_reset(struct store *s, struct error *err);
 /* Returns an upper bound for the space that the record takes in LMDB's pages. */
-size_t record_room(const struct record *r);
+size_t record_disk_size(const struct record *r);
 /* Returns the size of the used pages of a segment, which must be open. */
 size_t segment_bytes_used(const struct segment *seg);
 
 /* Writes the entries of `seg` from `first` on to a new segment file at `path` (segment_rewrite.c). Sets *end to the
  * index, term and chain value of the last entry. */
-int segment_copy_rest(struct store *s, struct segment *seg, uint64_t first, const char *path,
+int segment_copy_tail(struct store *s, struct segment *seg, uint64_t first, const char *path,
                       struct record_base *end, struct error *err);
 
 /* log_count_dropped counts how many of the `n` segments that start at `firsts` have been dropped, which are always the

@@ -52,7 +52,7 @@ static int reader_guard(int (*read)(void *arg), struct map_read *m)
 {
     int rc;
     if (map_guard_run(read, m, &rc)) return rc;
-    if (m->r->s) segment_distrust(m->r->s, m->r->seg);
+    if (m->r->s) segment_require_check(m->r->s, m->r->seg);
     return error_set(m->err, E_CORRUPT, "%s: a page is damaged or cannot be read",
                      reader_name(m->r));
 }

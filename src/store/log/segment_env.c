@@ -40,7 +40,7 @@ int lmdb_code(int rc)
 int lmdb_write_code(const char *dir, int rc)
 {
     int code = lmdb_code(rc);
-    return rc == EIO && space_nearly_none(dir) ? E_FULL : code;
+    return rc == EIO && space_is_exhausted(dir) ? E_FULL : code;
 }
 
 int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out, struct error *err)
@@ -96,7 +96,7 @@ int segment_create(struct store *s, const struct record_base *base, const char *
         if (mrc)
             rc = error_set(err, lmdb_write_code(s->log_dir, mrc), "cannot write %s: %s", path,
                            mdb_strerror(mrc));
-    } else if (space_nearly_none(s->log_dir)) {
+    } else if (space_is_exhausted(s->log_dir)) {
         rc = E_FULL;
     }
     if (!rc && rename(temporary, path)) rc = files_errno(err, "rename to", path);

@@ -232,7 +232,7 @@ void segment_yield(struct store *s, struct segment *seg)
     pthread_mutex_unlock(&s->lock);
 }
 
-void segment_distrust(struct store *s, struct segment *seg)
+void segment_require_check(struct store *s, struct segment *seg)
 {
     pthread_mutex_lock(&s->lock);
     if (s->count && seg != s->segments[s->count - 1]) seg->unchecked = true;

@@ -171,7 +171,7 @@ static int rewriting_room(const struct rewriting *w, struct reader *r, struct er
         if (i > r->last) return 0;
         int rc = reader_get(r, i, &record, &previous, err);
         if (rc) return rc;
-        rest += record_room(&record);
+        rest += record_disk_size(&record);
     }
     return error_set(err, E_FULL, "%s: no space for a second copy of it", r->seg->name);
 }
@@ -228,7 +228,7 @@ static int check_closed(struct store *s, const struct segment *seg, struct error
     return newest ? error_set(err, E_BUSY, "%s still grows", seg->name) : 0;
 }
 
-int segment_copy_rest(struct store *s, struct segment *seg, uint64_t first, const char *path,
+int segment_copy_tail(struct store *s, struct segment *seg, uint64_t first, const char *path,
                       struct record_base *end, struct error *err)
 {
     struct rewriting w = {.s = s, .first = first, .path = path};

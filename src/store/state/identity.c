@@ -70,7 +70,7 @@ static int identity_write(struct store *s, const struct store_identity *identity
     return store_replace_file(s, "identity", b.data, b.len, err);
 }
 
-int store_identity_raise(struct store *s, uint64_t wanted, struct error *err)
+int store_identity_raise_format(struct store *s, uint64_t wanted, struct error *err)
 {
     struct store_identity now;
     uint64_t format = 0;

@@ -42,7 +42,7 @@ static bool evidence_decode(const unsigned char *bytes, struct evidence_bytes *o
            crc == crc32c(0, bytes, EVIDENCE_CRC) && out->evidence.count <= STORE_PEERS_MAX;
 }
 
-bool stale_disk_is_whole(const unsigned char *copy)
+bool stale_disk_copy_is_intact(const unsigned char *copy)
 {
     struct evidence_bytes ignored;
     return evidence_decode(copy, &ignored);

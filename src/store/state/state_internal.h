@@ -18,7 +18,7 @@ int hard_state_decode(const unsigned char *bytes, struct hard_state_value *out);
 
 /* --- stale_disk.c --- */
 enum { STALE_DISK_SIZE = 512 }; /* The size of each of the two copies. */
-bool stale_disk_is_whole(const unsigned char *copy);
+bool stale_disk_copy_is_intact(const unsigned char *copy);
 
 /* --- identity.c --- */
 int identity_read(const char *dir, struct store_identity *out, struct error *err);

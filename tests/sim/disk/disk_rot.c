@@ -41,7 +41,8 @@ void disk_rot_copy(struct sim *s, struct sim_master *m)
     if (fd >= 0) close(fd);
     struct hard_state_value value;
     const unsigned char *other = bytes + (size_t)(1 - copy) * HARD_STATE_SIZE;
-    if (read && (slots ? hard_state_decode(other, &value) == 0 : stale_disk_is_whole(other))) {
+    if (read &&
+        (slots ? hard_state_decode(other, &value) == 0 : stale_disk_copy_is_intact(other))) {
         m->copy_damaged = true;
         disk_flip_bit(s, m, path, copy * HARD_STATE_SIZE + random_below(s, HARD_STATE_SIZE));
     }

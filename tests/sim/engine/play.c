@@ -52,7 +52,7 @@ static void sim_form_cluster(struct sim *s)
     s->faults_over = false;
 }
 
-void sim_play(struct sim *s)
+void sim_behavior(struct sim *s)
 {
     schema_init();
     sim_form_cluster(s);

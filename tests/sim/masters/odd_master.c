@@ -37,7 +37,7 @@ static struct doc *odd_master_issue(const struct token_issuer *base, const struc
     mp_put_str(&data, (struct str){token.data, token.len});
     struct doc *filled = edit_doc(body, "data", buf_str(&data));
     bool seals = g && g->odd_start == ODD_SEAL_KEY;
-    return seals ? seal_close(odd_master_seal_key(issuer->m), filled, NULL) : filled;
+    return seals ? seal_encrypt(odd_master_seal_key(issuer->m), filled, NULL) : filled;
 }
 
 static struct str odd_master_root_ca(const struct token_issuer *base)
@@ -49,7 +49,7 @@ static struct str odd_master_root_ca(const struct token_issuer *base)
 static bool odd_master_opens(void *key, struct object *secret)
 {
     struct error err;
-    struct object *open = seal_open(key, secret, &err);
+    struct object *open = seal_decrypt(key, secret, &err);
     object_unref(open);
     return open != NULL;
 }

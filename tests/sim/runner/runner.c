@@ -65,7 +65,7 @@ static void child_play(const struct run *run, uint64_t seed)
     profile_choose(s, run->profile, seed);
     child_clean(getpid());
     sim_open(s, seed);
-    sim_play(s);
+    sim_behavior(s);
     child_ended(s);
     if (run->one) printf("trace hash %016llx\n", (unsigned long long)s->hash);
 }

@@ -178,13 +178,13 @@ static inline void audit_resident(struct scheduler *s, struct world *w, istr nod
     const struct pending *p = queue_find(&s->queue, &uid);
     assert_ptr_equal(p ? (p->assumed ? p->assumed : p->nominated) : pod->node, node);
     if (p) {
-        assert_int_equal(r->state, p->assumed ? RESIDENT_STAYS : RESIDENT_COMES);
+        assert_int_equal(r->state, p->assumed ? RESIDENT_UNEVICTABLE : RESIDENT_NOMINATED);
         return;
     }
     struct resident now = pod_resident(s, pod);
     assert_int_equal(r->start_s, now.start_s);
     assert_ptr_equal(r->pod, now.pod);
-    if (r->state != now.state) assert_true(r->state == RESIDENT_ENDS && !pod->deleted_s);
+    if (r->state != now.state) assert_true(r->state == RESIDENT_TERMINATING && !pod->deleted_s);
     uint32_t guards = 0;
     for (struct actor *b = world_first(w, s->kind_budget, pod->id->ns); b;
          b = world_next(b, pod->id->ns)) {
@@ -204,7 +204,7 @@ static inline void audit_levels(const struct node_residents *on)
         struct resident_level sum = {.priority = on->levels[i].priority};
         if (i) assert_true(on->levels[i - 1].priority < sum.priority);
         for (uint32_t k = 0; k < on->count; k++) {
-            if (on->at[k].pod->priority != sum.priority || on->at[k].state != RESIDENT_RUNS)
+            if (on->at[k].pod->priority != sum.priority || on->at[k].state != RESIDENT_RUNNING)
                 continue;
             sum.pods++;
             for (unsigned r = 0; r < RESOURCE_MAX; r++)
@@ -214,7 +214,7 @@ static inline void audit_levels(const struct node_residents *on)
         assert_memory_equal(&on->levels[i].requests, &sum.requests, sizeof sum.requests);
         running += sum.pods;
     }
-    for (uint32_t k = 0; k < on->count; k++) running -= on->at[k].state == RESIDENT_RUNS;
+    for (uint32_t k = 0; k < on->count; k++) running -= on->at[k].state == RESIDENT_RUNNING;
     assert_int_equal(running, 0);
 }
 
@@ -228,8 +228,8 @@ static inline void audit_residents(struct scheduler *s, struct world *w)
         audit_levels(&on);
         for (uint32_t k = 0; k < on.count; k++) {
             audit_resident(s, w, t->rows[i].name, &on.at[k]);
-            coming += on.at[k].state == RESIDENT_COMES;
-            ending += on.at[k].state == RESIDENT_ENDS;
+            coming += on.at[k].state == RESIDENT_NOMINATED;
+            ending += on.at[k].state == RESIDENT_TERMINATING;
             guarded += on.at[k].guards != NULL;
             if (k) assert_true(on.at[k - 1].pod->priority >= on.at[k].pod->priority);
         }

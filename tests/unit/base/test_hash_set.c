@@ -39,7 +39,7 @@ static void an_empty_set_has_nothing(void **state)
     assert_null(hash_set_find(&s, 1, has_key, &(uint32_t){1}));
     assert_null(hash_set_guess(&s, 1));
     assert_null(hash_set_next(&s, &at));
-    hash_set_near(&s, 1);
+    hash_set_prefetch(&s, 1);
     hash_set_free(&s);
 }
 

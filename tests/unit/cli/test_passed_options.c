@@ -70,7 +70,7 @@ static bool keep(struct passed_options *kept, char *option, char *value)
 {
     assert_int_equal(parse(PASSED_BY_UP, option, value), 0);
     const struct passed_options given = passed_options_given();
-    return passed_options_keep(kept, &given, true);
+    return passed_options_save(kept, &given, true);
 }
 
 static void only_another_value_changes_what_is_kept(void **state)

@@ -63,7 +63,7 @@ static void check(const char *before, const char *now, size_t moved, const char 
         placements_add(&p, w, side);
         world_free(w);
     }
-    placements_sum(&p);
+    placements_merge(&p);
     placements_write(&p, (const char *const[]){"BEGIN", "NOW"}, &text);
     assert_int_equal(placements_moved(&p), moved);
     for (unsigned side = 0; side < 2; side++)

@@ -25,15 +25,15 @@ static void a_new_token_in_the_file_counts_at_the_next_join(void **state)
     struct error err = {0};
     write_file("old\n");
     assert_int_equal(node_token_open(&t, NULL, file, &err), 0);
-    assert_string_equal(node_token_now(&t, 1), "old");
+    assert_string_equal(node_token_current(&t, 1), "old");
     write_file("new\nold\n");
-    assert_string_equal(node_token_now(&t, 2), "new");
+    assert_string_equal(node_token_current(&t, 2), "new");
     write_file(""); /* somebody is just writing it */
-    assert_string_equal(node_token_now(&t, 3), "new");
+    assert_string_equal(node_token_current(&t, 3), "new");
     unlink(file);
-    assert_string_equal(node_token_now(&t, 4), "new");
+    assert_string_equal(node_token_current(&t, 4), "new");
     write_file("newer");
-    assert_string_equal(node_token_now(&t, 5), "newer");
+    assert_string_equal(node_token_current(&t, 5), "newer");
 }
 
 static void a_token_on_the_command_line_stays(void **state)
@@ -43,7 +43,7 @@ static void a_token_on_the_command_line_stays(void **state)
     struct error err = {0};
     write_file("other");
     assert_int_equal(node_token_open(&t, "given", file, &err), 0);
-    assert_string_equal(node_token_now(&t, 9), "given");
+    assert_string_equal(node_token_current(&t, 9), "given");
 }
 
 static void a_token_is_read_as_people_save_it(void **state)
@@ -58,7 +58,7 @@ static void a_token_is_read_as_people_save_it(void **state)
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         write_file(texts[i]);
         assert_int_equal(node_token_open(&t, NULL, file, &err), 0);
-        assert_string_equal(node_token_now(&t, 1), "secret");
+        assert_string_equal(node_token_current(&t, 1), "secret");
     }
 }
 

@@ -150,7 +150,7 @@ static void lost_files_do_not_reset_the_restart_count(void **state)
         "\"restartCount\":4,\"state\":{\"running\":{}}}]}";
     fixture_open(&f, ONE_CONTAINER);
     assert_int_equal(json_parse(status, strlen(status), &told, NULL), 0);
-    pod_worker_recall(&f.w, mp_read(told.data, told.len));
+    pod_worker_restore_counts(&f.w, mp_read(told.data, told.len));
     set_up_sandbox(&f);
     start_container(&f, 0);
     status_json(&f, &info, ONE_BODY, "{}", &json);

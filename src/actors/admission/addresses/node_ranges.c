@@ -109,7 +109,7 @@ bool node_ranges_choose(struct node_ranges *n, unsigned i, struct ip_range *out)
     struct ip_range range = {c->next, bits};
     for (unsigned rounds = 0; !c->full && rounds < 2;) {
         const struct used_range *u = find(n, range);
-        if (!ip_range_holds(c->range, range.first)) {
+        if (!ip_range_contains(c->range, range.first)) {
             range.first = c->range.first;
             rounds++;
         } else if (u) {
@@ -128,7 +128,7 @@ bool node_ranges_choose(struct node_ranges *n, unsigned i, struct ip_range *out)
 static void range_note_given(struct node_ranges *n, struct ip_range range)
 {
     for (unsigned i = 0; i < n->cluster_count; i++)
-        if (ip_range_holds(n->cluster[i].range, range.first))
+        if (ip_range_contains(n->cluster[i].range, range.first))
             n->cluster[i].next = range_behind(ip_range_last(range),
                                               range.first.size == 4 ? NODE_BITS_4 : NODE_BITS_6)
                                      .first;

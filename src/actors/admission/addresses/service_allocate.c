@@ -163,7 +163,7 @@ bool admit_service_allocation(struct admission_request *r)
     bool good =
         admit_addresses(&n) && allocation_admit_ports(&n) && allocation_admit_health_port(&n);
     if (good) write_allocation(&n);
-    allocation_give_back(&n);
+    allocation_cleanup(&n);
     return good;
 }
 

@@ -43,6 +43,6 @@ bool allocation_refuse(struct allocation *n, const char *why);
 bool allocation_admit_ports(struct allocation *n);
 bool allocation_admit_health_port(struct allocation *n);
 /* Releases the node ports that this admission took, and frees the buffers of `n`. */
-void allocation_give_back(struct allocation *n);
+void allocation_cleanup(struct allocation *n);
 
 #endif

@@ -146,7 +146,7 @@ bool allocation_admit_health_port(struct allocation *n)
     return allocation_refuse(n, text);
 }
 
-void allocation_give_back(struct allocation *n)
+void allocation_cleanup(struct allocation *n)
 {
     for (uint32_t i = 0; n->taken && i < SERVICE_PORT_COUNT; i++)
         if (n->ports[i] & TAKEN) number_pool_release(&n->all->ports, i);

@@ -40,7 +40,7 @@ static uint32_t last_bytes(struct ip ip)
 uint32_t service_address_index(struct ip_range range, struct str text)
 {
     struct ip ip;
-    if (!ip_parse(text, &ip) || !ip_range_holds(range, ip)) return NUMBER_POOL_NONE;
+    if (!ip_parse(text, &ip) || !ip_range_contains(range, ip)) return NUMBER_POOL_NONE;
     uint32_t index = last_bytes(ip) - last_bytes(range.first) - 1;
     return index < service_range_size(range) ? index : NUMBER_POOL_NONE;
 }

@@ -50,10 +50,10 @@ void quota_measure(struct quota *q, const struct kind *kind, const struct doc *b
 {
     if (kind == kind_pod && q->measured == body) return;
     struct mp root = doc_root(body);
-    bool mine = scope_takes(doc_path(q->object->body, "spec"), kind, root);
+    bool mine = scope_matches(doc_path(q->object->body, "spec"), kind, root);
     for (unsigned i = 0; i < q->count; i++) {
         struct quota_entry *entry = &q->entries[i];
-        bool counts = mine && measure_takes(&entry->measure, kind);
+        bool counts = mine && measure_applies_to(&entry->measure, kind);
         entry->amount = counts ? measure_amount(&entry->measure, root) : 0;
     }
     doc_unref(q->measured);
@@ -70,7 +70,7 @@ void quota_put_amount(struct buf *out, quota_sum milli, struct str like)
  * that the pod actually holds. */
 static struct doc *counted_body(const struct object *o)
 {
-    bool resized = o->id->kind == kind_pod && resize_is_possible(o);
+    bool resized = o->id->kind == kind_pod && resize_may_have_occurred(o);
     return resized ? resize_held_body(o, o->body) : doc_ref(o->body);
 }
 
@@ -100,7 +100,7 @@ quota_sum quota_entry_reported(const struct quota_entry *entry)
 static bool quota_counts(const struct quota *q, const struct kind *kind)
 {
     for (unsigned i = 0; i < q->count; i++)
-        if (measure_takes(&q->entries[i].measure, kind)) return true;
+        if (measure_applies_to(&q->entries[i].measure, kind)) return true;
     return false;
 }
 

@@ -100,7 +100,7 @@ bool quotas_allow_update(const struct quotas *q, const struct actor *a, struct d
 
 /* Returns whether an update of an object of this kind can increase its quota usage. Other kinds are checked only on
  * creation. */
-bool quotas_watch_updates(const struct kind *kind);
+bool quotas_apply_to_updates(const struct kind *kind);
 
 /* Returns NULL if the namespace has no quotas or reservations. */
 struct quota_namespace *quotas_namespace(const struct quotas *q, istr ns);

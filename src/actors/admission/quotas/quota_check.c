@@ -45,7 +45,8 @@ static bool has_required(const struct quota *q, const struct actor *a, struct mp
 {
     buf_auto struct buf missing = BUF_INIT;
     struct mp spec = mp_get(body, "spec");
-    if (!scope_takes(doc_path(q->object->body, "spec"), kind_pod, body) || pod_has_resources(spec))
+    if (!scope_matches(doc_path(q->object->body, "spec"), kind_pod, body) ||
+        pod_has_resources(spec))
         return true;
     for (unsigned i = 0; i < COUNT_OF(required); i++)
         for (unsigned k = 0; k < q->count; k++)
@@ -101,7 +102,7 @@ static bool has_room(struct quota *q, const struct actor *a, struct mp before,
     /* If an update moves an object into the quota's scope, the object's full usage must fit, and not only the
      * increase. */
     bool counted =
-        before.type != MP_END && scope_takes(doc_path(q->object->body, "spec"), a->kind, before);
+        before.type != MP_END && scope_matches(doc_path(q->object->body, "spec"), a->kind, before);
     bool finished = a->kind == kind_pod && before.type != MP_END && pod_is_finished(a->object);
     quota_measure(q, a->kind, after);
     for (unsigned i = 0; i < q->count && n < SHORTAGES_MAX; i++) {
@@ -117,7 +118,7 @@ static bool has_room(struct quota *q, const struct actor *a, struct mp before,
     return n == 0;
 }
 
-bool quotas_watch_updates(const struct kind *kind)
+bool quotas_apply_to_updates(const struct kind *kind)
 {
     return kind == kind_service || kind == kind_pvc || kind == kind_pod;
 }

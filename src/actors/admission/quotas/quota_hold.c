@@ -8,14 +8,14 @@
  * no quota until it is folded. */
 static void hold_apply(struct quota *q, const struct quota_hold *hold, int sign)
 {
-    bool counted = hold->before && scope_takes(doc_path(q->object->body, "spec"), hold->kind,
-                                               doc_root(hold->before));
+    bool counted = hold->before && scope_matches(doc_path(q->object->body, "spec"), hold->kind,
+                                                 doc_root(hold->before));
     quota_measure(q, hold->kind, hold->after);
     for (unsigned i = 0; i < q->count; i++) {
         struct quota_entry *entry = &q->entries[i];
         int64_t more = entry->amount;
         if (counted)
-            more -= measure_takes(&entry->measure, hold->kind)
+            more -= measure_applies_to(&entry->measure, hold->kind)
                         ? measure_amount(&entry->measure, doc_root(hold->before))
                         : 0;
         if (more > 0) entry->held += sign * (quota_sum)more;
@@ -29,7 +29,7 @@ void quota_apply_holds(struct quota *q)
 
 void quotas_hold(struct quotas *all, struct command *c, struct doc *after)
 {
-    bool grows = c->op == COMMAND_UPDATE && quotas_watch_updates(c->kind);
+    bool grows = c->op == COMMAND_UPDATE && quotas_apply_to_updates(c->kind);
     struct quota_namespace *qn = c->ns && after ? quotas_namespace(all, c->ns) : NULL;
     if (!qn || (c->op != COMMAND_CREATE && !grows)) return;
     struct quota_hold *hold = mem_new(struct quota_hold);

@@ -61,7 +61,7 @@ struct measure measure_parse(struct str name)
     return measure_of_class(name);
 }
 
-bool measure_takes(const struct measure *m, const struct kind *kind)
+bool measure_applies_to(const struct measure *m, const struct kind *kind)
 {
     switch (m->of) {
     case MEASURE_NOTHING:

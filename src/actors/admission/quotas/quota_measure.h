@@ -28,8 +28,8 @@ struct measure {
 
 struct measure measure_parse(struct str name);
 /* Returns whether objects of this kind count toward the measure. */
-bool measure_takes(const struct measure *m, const struct kind *kind);
-/* Returns the amount that an object uses, in thousandths. measure_takes must be true for the object's kind. */
+bool measure_applies_to(const struct measure *m, const struct kind *kind);
+/* Returns the amount that an object uses, in thousandths. measure_applies_to must be true for the object's kind. */
 int64_t measure_amount(const struct measure *m, struct mp body);
 /* Returns the amount that measure_amount omits for a generated token Secret, or 0 for any other object. Kubernetes does
  * not generate such Secrets, so quotas are not sized to include them. */

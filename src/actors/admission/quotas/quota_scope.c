@@ -3,7 +3,7 @@
 #include "actors/objects/command/decision.h"
 #include "proto/object/pod.h"
 
-bool scope_is_narrow(struct mp quota)
+bool scope_is_restricted(struct mp quota)
 {
     return mp_get(quota, "scopes").count || mp_path(quota, "scopeSelector.matchExpressions").count;
 }
@@ -58,9 +58,9 @@ static bool takes(const struct kind *kind, struct mp spec, struct str scope, str
            takes_class(mp_get(spec, "volumeAttributesClassName"), requirement);
 }
 
-bool scope_takes(struct mp quota, const struct kind *kind, struct mp body)
+bool scope_matches(struct mp quota, const struct kind *kind, struct mp body)
 {
-    if (!scope_is_narrow(quota)) return true;
+    if (!scope_is_restricted(quota)) return true;
     struct mp spec = mp_get(body, "spec"), none = {0};
     for (struct mp_iter it = mp_items(mp_get(quota, "scopes")); mp_iter_next(&it);)
         if (!takes(kind, spec, mp_str(it.value), none)) return false;

@@ -7,9 +7,9 @@
 
 /* Returns whether the quota has any scopes. `quota` is the spec of the ResourceQuota. A quota with scopes counts only
  * pods or only claims. */
-bool scope_is_narrow(struct mp quota);
+bool scope_is_restricted(struct mp quota);
 /* Returns whether an object with this body matches all scopes of the quota. `quota` is the spec of the
  * ResourceQuota. */
-bool scope_takes(struct mp quota, const struct kind *kind, struct mp body);
+bool scope_matches(struct mp quota, const struct kind *kind, struct mp body);
 
 #endif

@@ -198,7 +198,7 @@ static void attach_answered(struct reconciler *r, struct work_item *item,
 {
     (void)item;
     if (command->kind == kind_node && result->http < 400 && command->held && result->object)
-        detach_listed(attacher_of(r), command->held, result->object);
+        detach_report_attached(attacher_of(r), command->held, result->object);
 }
 
 static void attach_init(struct reconciler *r, const struct controller_times *times)

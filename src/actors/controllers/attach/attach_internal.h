@@ -49,6 +49,7 @@ void attach_volume(struct attacher *a, struct work_item *item, const struct obje
 void detach_from_node(struct attacher *a, struct work_item *item);
 /* Records a SuccessfulAttachVolume Event for the pods whose volumes were just added to the Node's
  * status.volumesAttached. */
-void detach_listed(struct attacher *a, const struct object *before, const struct object *after);
+void detach_report_attached(struct attacher *a, const struct object *before,
+                            const struct object *after);
 
 #endif

@@ -138,7 +138,8 @@ static bool write_attached(const struct node_view *v, struct work_item *item,
     return true;
 }
 
-void detach_listed(struct attacher *a, const struct object *before, const struct object *after)
+void detach_report_attached(struct attacher *a, const struct object *before,
+                            const struct object *after)
 {
     const struct attachment_set *set = attachments_of(&a->by_node, object_name(after));
     struct listed_volumes was = listed_read(before, "volumesAttached");

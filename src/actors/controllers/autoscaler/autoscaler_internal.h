@@ -75,7 +75,7 @@ void scaler_select(struct autoscaler *c, struct scaler *s, struct selector *sele
 void scalers_rebuild(struct autoscaler *c);
 void scalers_pod_changed(struct autoscaler *c, const struct object *before, struct object *after);
 /* Returns another scaler whose selector matches one of this scaler's pods, or NULL. */
-const struct scaler *scaler_rival(struct autoscaler *c, const struct scaler *s);
+const struct scaler *scaler_find_overlapping(struct autoscaler *c, const struct scaler *s);
 /* Returns false if a node that runs one of the pods has not reported its usage to this leader yet, and may still do
  * so. */
 bool scaler_knows_nodes(struct autoscaler *c, const struct scaler *s, uint64_t now_ms);

@@ -176,7 +176,7 @@ static bool check_selector(struct evaluation *e, const struct scaler *s)
                     "the HPA target's scale is missing a selector");
         return false;
     }
-    const struct scaler *rival = scaler_rival(e->controller, s);
+    const struct scaler *rival = scaler_find_overlapping(e->controller, s);
     if (!rival) return true;
     mem_auto char *why =
         mem_printf("pods by selector %.*s are controlled by multiple HPAs: [%s/%s %s/%s]",

@@ -148,7 +148,7 @@ static void on_rival(void *ctx, struct selector_index_entry *entry)
     if (!search->found || strcmp(s->id->name, search->found->id->name) < 0) search->found = s;
 }
 
-const struct scaler *scaler_rival(struct autoscaler *c, const struct scaler *s)
+const struct scaler *scaler_find_overlapping(struct autoscaler *c, const struct scaler *s)
 {
     struct rival_search search = {.self = s};
     const struct doc *last = NULL; /* Pods that share a body have the same labels. */

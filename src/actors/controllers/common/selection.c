@@ -35,7 +35,7 @@ static bool is_without(struct str word, const char *name)
            selection_names((struct str){word.p + 1, word.n - 1}, name);
 }
 
-bool selection_leaves(const char *selection, const char *name)
+bool selection_disables(const char *selection, const char *name)
 {
     struct str rest = str_of(selection ? selection : ""), word;
     while (str_split(&rest, ',', &word))
@@ -64,10 +64,10 @@ bool controller_is_selected(const struct controller *c, const char *selection)
     return all;
 }
 
-unsigned controller_duties_left(const struct controller *c, const char *selection)
+unsigned controller_duties_disabled(const struct controller *c, const char *selection)
 {
     unsigned left = 0;
     for (unsigned i = 0; i < 2; i++)
-        if (c->duties[i] && selection_leaves(selection, c->duties[i])) left |= 1u << i;
+        if (c->duties[i] && selection_disables(selection, c->duties[i])) left |= 1u << i;
     return left;
 }

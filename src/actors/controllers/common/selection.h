@@ -8,11 +8,11 @@
 /* Returns whether `word` is `name` or one of the Kubernetes aliases for the same controller. */
 bool selection_names(struct str word, const char *name);
 /* Returns whether the selection disables the controller with "-NAME". */
-bool selection_leaves(const char *selection, const char *name);
+bool selection_disables(const char *selection, const char *name);
 
 bool controller_has_name(const struct controller *c, struct str word);
 bool controller_is_selected(const struct controller *c, const char *selection);
 /* Returns the duties that the selection disables, as a mask in which bit k stands for duties[k]. */
-unsigned controller_duties_left(const struct controller *c, const char *selection);
+unsigned controller_duties_disabled(const struct controller *c, const char *selection);
 
 #endif

@@ -175,7 +175,7 @@ static void delete_job(struct work_item *item, const struct object *job)
 
 static bool is_active(const struct object *job)
 {
-    return !cronjob_end_of(job) && cronjob_run_of(job);
+    return !cronjob_finished_condition(job) && cronjob_scheduled_time(job);
 }
 
 /* Deletes the oldest Jobs with the condition `end` that exceed the history limit at the path `limit`. Returns their
@@ -186,11 +186,11 @@ static unsigned delete_finished(struct work_item *item, const struct object *o,
     int64_t extra = -mp_i64(doc_path(o->body, limit), INT32_MAX);
     unsigned deleted = 0;
     for (size_t i = 0; i < jobs->count; i++) {
-        const char *has = cronjob_end_of(jobs->at[i]);
+        const char *has = cronjob_finished_condition(jobs->at[i]);
         extra += has && !strcmp(has, end) && !jobs->at[i]->deleted_s;
     }
     for (size_t i = 0; i < jobs->count && extra > 0; i++) {
-        const char *has = cronjob_end_of(jobs->at[i]);
+        const char *has = cronjob_finished_condition(jobs->at[i]);
         if (!has || strcmp(has, end) != 0 || jobs->at[i]->deleted_s) continue;
         delete_job(item, jobs->at[i]);
         deleted++;
@@ -288,7 +288,8 @@ static void report_foreign(struct cronjobs *c, const struct change *change)
 {
     const struct object *job = change->after;
     struct uid uid;
-    if (change->before || cronjob_run_of(job) || !body_controller_uid(job->body, &uid)) return;
+    if (change->before || cronjob_scheduled_time(job) || !body_controller_uid(job->body, &uid))
+        return;
     struct actor *a = world_by_uid(c->reconciler.world, &uid);
     if (a && a->object && a->kind == kind_cronjob)
         recorder_event(c->recorder, a->object, "Warning", "UnexpectedJob",

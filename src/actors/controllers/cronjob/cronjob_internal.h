@@ -15,10 +15,10 @@
 struct doc *cronjob_status(const struct object *cronjob, const struct object_list *jobs,
                            struct recorder *recorder);
 /* Returns the scheduled time for which the controller started this Job, or 0 if someone else created the Job. */
-int64_t cronjob_run_of(const struct object *job);
+int64_t cronjob_scheduled_time(const struct object *job);
 /* Returns a time field from the status of a CronJob or Job in seconds since 1970, or 0 if the field is not set. */
 int64_t cronjob_status_s(const struct object *o, const char *field);
 /* Returns "Complete" or "Failed" for a finished Job, and NULL for a Job that is still running. */
-const char *cronjob_end_of(const struct object *job);
+const char *cronjob_finished_condition(const struct object *job);
 
 #endif

@@ -3,13 +3,13 @@
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
 
-int64_t cronjob_run_of(const struct object *job)
+int64_t cronjob_scheduled_time(const struct object *job)
 {
     struct mp annotations = doc_path(job->body, "metadata.annotations");
     return time_parse_s(mp_str(mp_get(annotations, CRON_TIME_ANNOTATION)));
 }
 
-const char *cronjob_end_of(const struct object *job)
+const char *cronjob_finished_condition(const struct object *job)
 {
     static const char *const ends[] = {"Complete", "Failed"};
     for (unsigned i = 0; i < 2; i++)
@@ -50,12 +50,12 @@ static void list_active(struct record_list *active, const struct object *cronjob
     struct mp before = status_path(cronjob->status, "active");
     for (size_t i = 0; i < jobs->count; i++) {
         const struct object *job = jobs->at[i];
-        const char *end = cronjob_end_of(job);
+        const char *end = cronjob_finished_condition(job);
         bool listed = is_listed(before, job);
         if (end && listed)
             recorder_event(recorder, cronjob, "Normal", "SawCompletedJob",
                            "Saw completed job: %s, condition: %s", job->id->name, end);
-        if (end || (!listed && !cronjob_run_of(job))) continue;
+        if (end || (!listed && !cronjob_scheduled_time(job))) continue;
         record_list_add(active,
                         RECORD(FIELD_IDENTITY(job),
                                FIELD_TEXT("apiVersion", job->id->kind->versions[0].api_version),
@@ -78,7 +78,7 @@ struct doc *cronjob_status(const struct object *cronjob, const struct object_lis
     int64_t started_s = cronjob_status_s(cronjob, "lastScheduleTime"),
             succeeded_s = cronjob_status_s(cronjob, "lastSuccessfulTime");
     for (size_t i = 0; i < jobs->count; i++) {
-        int64_t run_s = cronjob_run_of(jobs->at[i]),
+        int64_t run_s = cronjob_scheduled_time(jobs->at[i]),
                 done_s = cronjob_status_s(jobs->at[i], "completionTime");
         if (run_s > started_s) started_s = run_s;
         if (done_s > succeeded_s) succeeded_s = done_s;

@@ -67,11 +67,11 @@ void daemon_rules_apply(const struct daemon_rules *r, const struct object *node,
 {
     *wanted = *allowed = false;
     if (!node || (r->node.n && !str_eq(r->node, object_name(node))) ||
-        !affinity_selects(r->selector, node) || !affinity_allows(r->affinity, node))
+        !affinity_matches_node_selector(r->selector, node) || !affinity_allows(r->affinity, node))
         return;
     struct mp taints = doc_path(node->body, "spec.taints"),
               tolerations = mp_whole(r->tolerations.data, r->tolerations.len);
-    *wanted = taints_repelling(taints, tolerations).type == MP_END;
+    *wanted = taints_first_untolerated(taints, tolerations).type == MP_END;
     *allowed = true;
     for (struct mp_iter it = mp_items(taints); !*wanted && mp_iter_next(&it);)
         if (mp_is(mp_get(it.value, "effect"), "NoExecute") &&

@@ -149,7 +149,7 @@ static void deployment_reconcile(struct reconciler *r, struct work_item *item)
     object_list_auto list = dependents_list(&d->sets, o);
     rollout_auto rollout = {0};
     rollout_read(&rollout, o, &list);
-    rollout.halted = !rollout_current(&rollout)->object && halt_holds(r->world, o);
+    rollout.halted = !rollout_current(&rollout)->object && halt_still_applies(r->world, o);
     if (!o->deleted_s) {
         rollout.old_pods = rollout.recreate && has_old_pods(r->world, &rollout);
         rollout_plan(&rollout);
@@ -247,7 +247,7 @@ static void deployment_changed(struct reconciler *r, const struct change *change
     dependents_changed(&deployments_of(r)->sets, change);
     if (!halt_depends_on((change->after ? change->after : change->before)->id->kind)) return;
     for (struct actor *a = world_first(r->world, kind_deployment, NULL); a; a = world_next(a, NULL))
-        if (halt_is_noted(a->object))
+        if (halt_is_recorded(a->object))
             work_queue_add(&r->queue, kind_deployment, a->ns, actor_name(a), change->revision);
 }
 

@@ -40,9 +40,9 @@ bool rollout_has_template(const struct object *deployment, const struct doc *set
 void halt_put_message(struct world *w, const struct object *deployment, const struct result *result,
                       struct buf *out);
 /* Returns whether the Deployment's ReplicaFailure condition records a halted rollout. */
-bool halt_is_noted(const struct object *deployment);
+bool halt_is_recorded(const struct object *deployment);
 /* Returns whether the status records a halted rollout and another attempt would end in the same way. */
-bool halt_holds(struct world *w, const struct object *deployment);
+bool halt_still_applies(struct world *w, const struct object *deployment);
 /* Returns whether objects of this kind configure mutating admission, so that changing one may end a halt. */
 bool halt_depends_on(const struct kind *kind);
 

@@ -58,15 +58,15 @@ void halt_put_message(struct world *w, const struct object *deployment, const st
     put_attempt(w, deployment, out);
 }
 
-bool halt_is_noted(const struct object *deployment)
+bool halt_is_recorded(const struct object *deployment)
 {
     return mp_is(mp_get(status_condition(deployment->status, "ReplicaFailure"), "reason"),
                  HALT_REASON);
 }
 
-bool halt_holds(struct world *w, const struct object *deployment)
+bool halt_still_applies(struct world *w, const struct object *deployment)
 {
-    if (!halt_is_noted(deployment)) return false;
+    if (!halt_is_recorded(deployment)) return false;
     buf_auto struct buf attempt = BUF_INIT;
     struct str rest =
         mp_str(mp_get(status_condition(deployment->status, "ReplicaFailure"), "message"));

@@ -42,7 +42,7 @@ static void count_route(const struct gateway_controller *c, struct gateway_name 
     uint64_t attached = 0;
     for (struct mp_iter it = mp_items(mp_get(spec, "parentRefs")); mp_iter_next(&it);) {
         struct gateway_fault why;
-        if (parent_is(it.value, ns, g.ns, g.name))
+        if (parent_ref_names_gateway(it.value, ns, g.ns, g.name))
             attached |=
                 gateway_attach(&c->lookup, g.ns, listeners, count, ns, spec, it.value, &why);
     }

@@ -8,8 +8,10 @@ static const struct object *gateway_of(const struct gateway_controller *c,
     struct mp other = mp_get(parent_ref, "namespace");
     istr ns = other.type == MP_STR ? istr_find(other.s) : route->id->ns;
     const struct object *o = gateway_served(c, ns, mp_str(mp_get(parent_ref, "name")));
-    return o && parent_is(parent_ref, istr_str(route->id->ns), istr_str(ns), object_name(o)) ? o
-                                                                                             : NULL;
+    return o && parent_ref_names_gateway(parent_ref, istr_str(route->id->ns), istr_str(ns),
+                                         object_name(o))
+               ? o
+               : NULL;
 }
 
 static struct gateway_fault check_parent(const struct gateway_controller *c,

@@ -120,7 +120,7 @@ void ingress_paths_add(struct ingress_paths *p, const struct object *ingress,
     for (struct path_iter it = paths_of(ingress); path_next(&it);) {
         struct path_owner *own = owner_need(path_need(p, &it.key), ingress->id);
         const struct tree_node *next = own->uses++ || !overtaken ? NULL : tree_next(&own->node);
-        for (unsigned n = 0; next && n < INGRESS_PATHS_ASKED; n++)
+        for (unsigned n = 0; next && n < INGRESS_PATHS_CHECKED_MAX; n++)
             next = overtaken(arg, owner_at(next)->id) ? NULL : tree_next(next);
     }
 }
@@ -158,7 +158,7 @@ static const struct path_owner *owner_before(const struct shared_path *path, con
                                              ingress_visit *serves, void *arg)
 {
     const struct tree_node *at = path ? tree_first(&path->owners) : NULL;
-    for (unsigned n = 0; at && n < INGRESS_PATHS_ASKED && by_age(id, at) > 0; n++) {
+    for (unsigned n = 0; at && n < INGRESS_PATHS_CHECKED_MAX && by_age(id, at) > 0; n++) {
         if (serves(arg, owner_at(at)->id)) return owner_at(at);
         at = tree_next(at);
     }

@@ -13,7 +13,7 @@ struct ingress_paths {
 
 /* The maximum number of Ingresses with the same path that are checked for being served. The limit is needed because
  * thousands may belong to other controllers' classes. */
-enum { INGRESS_PATHS_ASKED = 100 };
+enum { INGRESS_PATHS_CHECKED_MAX = 100 };
 
 typedef bool ingress_visit(void *arg, const struct ident *other);
 /* Adds the paths of an Ingress. Of several Ingresses with the same path, the first one is served. For each path,

@@ -71,7 +71,7 @@ int64_t index_ranges_total(const struct index_ranges *r)
     return total;
 }
 
-bool index_ranges_have(const struct index_ranges *r, int32_t index)
+bool index_ranges_contain(const struct index_ranges *r, int32_t index)
 {
     size_t low = 0, high = r->count;
     while (low < high) {

@@ -21,7 +21,7 @@ struct index_ranges index_ranges_parse(struct str text, int32_t limit);
 void index_ranges_put(const struct index_ranges *r, struct buf *out);
 
 int64_t index_ranges_total(const struct index_ranges *r);
-bool index_ranges_have(const struct index_ranges *r, int32_t index);
+bool index_ranges_contain(const struct index_ranges *r, int32_t index);
 /* Returns the number of indexes that are in both sets. */
 int64_t index_ranges_common(const struct index_ranges *a, const struct index_ranges *b);
 /* Adds the indexes, which may contain duplicates, to the set. The `indexes` array is sorted in place. */

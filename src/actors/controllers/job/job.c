@@ -48,7 +48,7 @@ static struct doc *without_tracking(struct jobs *j, const struct object *pod)
                        body_without_finalizer(pod->body, JOB_TRACKING_FINALIZER));
 }
 
-void job_free_pod(struct jobs *j, struct work_item *item, const struct object *pod)
+void job_untrack_pod(struct jobs *j, struct work_item *item, const struct object *pod)
 {
     struct command *c =
         command_on_version(COMMAND_UPDATE, pod, j->reconciler.queue.user, item->cause);
@@ -129,8 +129,8 @@ static void look(struct jobs *j, struct work_item *item, const struct object *jo
     for (size_t i = 0; i < v.count; i++) {
         if (plan.deletes[i])
             send_delete(j, item, v.pods[i].object, job_outcome_fails(&outcome));
-        else if (job_pod_is_free(&v, &outcome, &v.pods[i]))
-            job_free_pod(j, item, v.pods[i].object);
+        else if (job_pod_can_untrack(&v, &outcome, &v.pods[i]))
+            job_untrack_pod(j, item, v.pods[i].object);
     }
     send_creates(j, item, &v, &plan);
     if (outcome.check_s)
@@ -144,7 +144,7 @@ static void free_all(struct jobs *j, struct work_item *item, const struct object
 {
     object_list_auto list = dependents_list(&j->pods, job);
     for (size_t i = 0; i < list.count; i++)
-        if (pod_is_tracked(list.at[i])) job_free_pod(j, item, list.at[i]);
+        if (pod_is_tracked(list.at[i])) job_untrack_pod(j, item, list.at[i]);
 }
 
 static bool is_managed_elsewhere(const struct object *job)

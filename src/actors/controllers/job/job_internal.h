@@ -140,8 +140,8 @@ struct doc *job_status_next(const struct job_view *v, const struct job_plan *pla
                             const struct job_outcome *outcome);
 /* Returns whether the pod's tracking finalizer may be removed, because its result has been recorded or does not
  * count. */
-bool job_pod_is_free(const struct job_view *v, const struct job_outcome *outcome,
-                     const struct job_pod *p);
+bool job_pod_can_untrack(const struct job_view *v, const struct job_outcome *outcome,
+                         const struct job_pod *p);
 
 /* Builds the pods that one sync of a Job creates (job_pod_body.c). */
 struct job_pod_maker {
@@ -179,7 +179,7 @@ struct jobs {
 };
 
 /* Sends a command that removes the tracking finalizer from the pod. */
-void job_free_pod(struct jobs *j, struct work_item *item, const struct object *pod);
+void job_untrack_pod(struct jobs *j, struct work_item *item, const struct object *pod);
 
 /* --- job_report.c --- */
 void job_report_pod(struct jobs *j, struct job_state *state, const struct object *job,

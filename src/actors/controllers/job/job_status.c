@@ -31,7 +31,8 @@ static enum pod_end end_of(const struct job_view *v, const struct job_outcome *o
     return over ? END_UNCOUNTED : END_OPEN;
 }
 
-bool job_pod_is_free(const struct job_view *v, const struct job_outcome *o, const struct job_pod *p)
+bool job_pod_can_untrack(const struct job_view *v, const struct job_outcome *o,
+                         const struct job_pod *p)
 {
     enum pod_end end = p->tracked ? end_of(v, o, p) : END_OPEN;
     return end == END_UNCOUNTED || (end != END_OPEN && p->recorded);

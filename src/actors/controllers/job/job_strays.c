@@ -22,7 +22,7 @@ void job_strays_reconcile(struct jobs *j, struct work_item *item)
 {
     const struct object *pod =
         world_get(j->reconciler.world, kind_pod, item->ns, work_item_name(item));
-    if (pod && is_stray(j, pod)) job_free_pod(j, item, pod);
+    if (pod && is_stray(j, pod)) job_untrack_pod(j, item, pod);
 }
 
 static void stray_put(struct jobs *j, struct object *pod, uint64_t revision)

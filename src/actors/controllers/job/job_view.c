@@ -164,7 +164,7 @@ static void choose_replaced(struct job_view *v)
     for (size_t i = 0; i < v->count; i++) {
         struct job_pod *p = &v->pods[i];
         if (!p->failed || !p->tracked || p->recorded || p->index < 0 ||
-            index_ranges_have(&settled, p->index))
+            index_ranges_contain(&settled, p->index))
             continue;
         struct job_pod *other = map_get(&last, &p->index, sizeof p->index);
         if (other && job_pod_failures(other->object, true) > job_pod_failures(p->object, true))
@@ -184,7 +184,7 @@ static void read_indexes(struct job_view *v)
     v->completed_before = index_ranges_parse(mp_str(mp_get(v->status, "completedIndexes")), limit);
     for (size_t i = 0; i < v->count; i++) {
         struct job_pod *p = &v->pods[i];
-        if (p->succeeded && p->index >= 0 && index_ranges_have(&v->completed_before, p->index))
+        if (p->succeeded && p->index >= 0 && index_ranges_contain(&v->completed_before, p->index))
             p->recorded = true;
     }
     index_ranges_add_all(&v->completed, &v->completed_before);

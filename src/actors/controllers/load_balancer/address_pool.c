@@ -68,7 +68,7 @@ static bool span_holds(const struct address_span *s, struct ip ip)
     return ip.size == s->first.size && ip_order(s->first, ip) <= 0 && ip_order(ip, s->last) <= 0;
 }
 
-bool address_pool_holds(const struct address_pool *p, struct ip ip)
+bool address_pool_contains(const struct address_pool *p, struct ip ip)
 {
     for (unsigned i = 0; i < p->count; i++)
         if (span_holds(&p->spans[i], ip)) return true;

@@ -18,7 +18,7 @@ struct address_pool {
  * all of its addresses. Returns E_INVALID, with a message that names the offending part, if the text is malformed. */
 int address_pool_parse(struct str text, struct address_pool *out, struct error *err);
 void address_pool_free(struct address_pool *p);
-bool address_pool_holds(const struct address_pool *p, struct ip ip);
+bool address_pool_contains(const struct address_pool *p, struct ip ip);
 
 /* The position of an iteration over the pool's addresses of one family. Initialize it with {.ip_size = 4} or {.ip_size
  * = 16}. */

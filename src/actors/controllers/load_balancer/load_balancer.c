@@ -152,7 +152,8 @@ static bool choose_one(const struct load_balancer *b, const struct object *servi
     struct addresses has = addresses_of(service);
     for (unsigned i = 0; i < has.count; i++) {
         *out = has.ips[i];
-        if (out->size == family && address_pool_holds(&b->pool, *out) && is_free(b, service, *out))
+        if (out->size == family && address_pool_contains(&b->pool, *out) &&
+            is_free(b, service, *out))
             return true;
     }
     struct pool_place at = {.ip_size = family};
@@ -173,7 +174,7 @@ static const char *choose(const struct load_balancer *b, const struct object *se
     uint8_t families[2];
     unsigned count = families_of(service, families);
     if (b->pool_error.code) return b->pool_error.text;
-    if (text.n && (!ip_parse(text, &needs) || !address_pool_holds(&b->pool, needs)))
+    if (text.n && (!ip_parse(text, &needs) || !address_pool_contains(&b->pool, needs)))
         return "spec.loadBalancerIP is not in the pool";
     if (text.n && needs.size != families[0] && (count < 2 || needs.size != families[1]))
         return "spec.loadBalancerIP and the cluster IP are of different IP families";

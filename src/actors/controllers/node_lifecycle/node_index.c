@@ -47,7 +47,7 @@ struct object **node_pods(const struct watched_node *n, size_t *count)
     return pods;
 }
 
-void node_heard(struct watched_node *n, uint64_t now_ms)
+void node_record_heartbeat(struct watched_node *n, uint64_t now_ms)
 {
     struct node_lifecycle *l = n->controller;
     bool was_silent = node_is_silent(n);

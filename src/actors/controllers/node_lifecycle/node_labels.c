@@ -20,7 +20,7 @@ static struct doc *body_with_label(const struct doc *body, const char *key, stru
     return edit_field(body, FIELD_MAP("metadata.labels", FIELD_PAIRS(&labels)));
 }
 
-struct doc *node_labelled_body(const struct object *node, struct doc *changed)
+struct doc *node_labeled_body(const struct object *node, struct doc *changed)
 {
     for (size_t i = 0; i < COUNT_OF(label_pairs); i++) {
         const struct doc *body = changed ? changed : node->body;

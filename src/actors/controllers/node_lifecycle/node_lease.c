@@ -26,7 +26,7 @@ static struct object *lease_of(const struct watched_node *n)
                      istr_str(n->name));
 }
 
-void node_lease_make(const struct watched_node *n)
+void node_lease_create(const struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
     if (lease_of(n)) return;

@@ -22,8 +22,8 @@ void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms)
     struct node_lifecycle *l = container_of(s, struct node_lifecycle, reconciler.subscriber);
     struct watched_node *n = map_get(&l->nodes, node, strlen(node));
     if (!n || !n->object) return;
-    node_heard(n, now_ms);
-    node_lease_make(n);
+    node_record_heartbeat(n, now_ms);
+    node_lease_create(n);
 }
 
 size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names)
@@ -89,7 +89,7 @@ static void update_node(struct watched_node *n)
     bool no_execute =
         node_lacks_no_execute(n->object) ? node_may_be_evicted(n) : !lifecycle_is_disrupted(l);
     struct doc *body =
-        node_labelled_body(n->object, node_tainted_body(n->object, no_execute, now_s));
+        node_labeled_body(n->object, node_tainted_body(n->object, no_execute, now_s));
     if (!body) return;
     struct command *c =
         command_on_version(COMMAND_UPDATE, n->object, l->reconciler.queue.user, n->cause);
@@ -107,7 +107,7 @@ static void lifecycle_reconcile(struct reconciler *r, struct work_item *item)
     n->item = item;
     if (n->object) {
         update_node(n);
-        if (!work_item_has_sent(item) && n->marks_pods) node_mark_pods(n);
+        if (!work_item_has_sent(item) && n->marks_pods) node_mark_pods_not_ready(n);
         if (!work_item_has_sent(item)) node_abandon_pods(n);
         if (!work_item_has_sent(item) && node_has_no_execute(n->object)) node_evict_pods(n);
     } else if (n->pods.count) {
@@ -194,12 +194,13 @@ static void lifecycle_changed(struct reconciler *r, const struct change *c)
             c->type == EVENT_CREATED ||
             (!is_own_write(l, c) && (c->type == EVENT_STATUS || c->type == EVENT_CONDITION));
         node_object_changed(l, n, c->before != NULL, c->after, c->revision);
-        if (c->after && is_heartbeat) node_heard(n, controller_now_ms(l->reconciler.system));
+        if (c->after && is_heartbeat)
+            node_record_heartbeat(n, controller_now_ms(l->reconciler.system));
         node_release(n);
     } else if (any->id->kind == kind_lease && c->after && !is_own_write(l, c) &&
                str_is(istr_str(any->id->ns), "kube-node-lease")) {
         struct watched_node *n = map_get(&l->nodes, any->id->name, any->id->name_len);
-        if (n && n->object) node_heard(n, controller_now_ms(l->reconciler.system));
+        if (n && n->object) node_record_heartbeat(n, controller_now_ms(l->reconciler.system));
     }
 }
 
@@ -212,13 +213,13 @@ static void lifecycle_restored(struct reconciler *r)
          a = world_next(a, NULL)) {
         struct watched_node *n = node_find_or_make(l, istr_get(actor_name(a)));
         node_object_changed(l, n, false, a->object, a->object->revision);
-        node_heard(n, now_ms);
+        node_record_heartbeat(n, now_ms);
     }
 }
 
 static void node_await(struct watched_node *n)
 {
-    node_heard(n, n->controller->now_ms);
+    node_record_heartbeat(n, n->controller->now_ms);
     list_remove(&n->by_heartbeat);
     list_push(&n->controller->awaited, &n->by_heartbeat);
     n->awaited = true;

@@ -70,7 +70,7 @@ void node_release(struct watched_node *n);
 /* Queues the node. `revision` is the change that caused this, or 0 if no change did. */
 void node_enqueue(struct watched_node *n, uint64_t revision);
 /* Records a heartbeat of the node, and queues the node if it was silent. */
-void node_heard(struct watched_node *n, uint64_t now_ms);
+void node_record_heartbeat(struct watched_node *n, uint64_t now_ms);
 static inline bool node_is_silent(const struct watched_node *n)
 {
     return list_empty(&n->by_heartbeat);
@@ -117,17 +117,17 @@ int64_t node_tolerated_s(const struct object *node, const struct object *pod);
 /* Returns the node's body with its beta labels updated, or NULL if nothing has to be written (node_labels.c). `changed`
  * is an already modified body to start from, whose reference the function takes over, or NULL to start from the node's
  * own body. */
-struct doc *node_labelled_body(const struct object *node, struct doc *changed);
+struct doc *node_labeled_body(const struct object *node, struct doc *changed);
 
 /* --- node_lease.c --- */
 /* Creates the node's Lease unless it already exists. */
-void node_lease_make(const struct watched_node *n);
+void node_lease_create(const struct watched_node *n);
 /* Writes the time of the last heartbeat to the Lease of a node that has gone silent. */
 void node_lease_end(const struct watched_node *n);
 
 /* --- pod_eviction.c --- */
 /* Sets the Ready condition of the node's pods to False. */
-void node_mark_pods(struct watched_node *n);
+void node_mark_pods_not_ready(struct watched_node *n);
 void node_evict_pods(struct watched_node *n);
 /* Force-deletes the pods of a node that is not ready and has the out-of-service taint. */
 void node_abandon_pods(struct watched_node *n);

@@ -10,7 +10,7 @@
 enum { RETRY_MS = 1000 };
 
 /* The pods are marked as not ready, because ReplicaSets and endpoints must not count pods whose state is unknown. */
-void node_mark_pods(struct watched_node *n)
+void node_mark_pods_not_ready(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
     size_t count;

@@ -13,7 +13,7 @@ bool replica_pod_is_busy(const struct replica_controller *c, const struct object
     return map_get(&c->commands, &pod->id->uid, sizeof pod->id->uid) != NULL;
 }
 
-bool replica_backs_off(struct replica_set *s, const struct replica_backoff *b)
+bool replica_in_backoff(struct replica_set *s, const struct replica_backoff *b)
 {
     struct replica_controller *c = s->controller;
     if (c->now_ms >= b->until_ms) return false;
@@ -107,7 +107,7 @@ static void claim_each(struct replica_set *s, struct map *pods, bool adopt)
 
 void replica_claim_pods(struct replica_set *s)
 {
-    if (s->object->deleted_s || !s->selector || replica_backs_off(s, &s->claim_backoff)) return;
+    if (s->object->deleted_s || !s->selector || replica_in_backoff(s, &s->claim_backoff)) return;
     if (s->may_adopt) {
         s->may_adopt = false;
         claim_each(s, &s->ns->orphans, true);

@@ -141,7 +141,7 @@ static void choose_victims(struct replica_set *s, uint64_t extra)
 static unsigned delete_extra(struct replica_set *s, uint64_t extra, unsigned budget)
 {
     struct replica_controller *c = s->controller;
-    if (replica_backs_off(s, &s->delete_backoff)) return 0;
+    if (replica_in_backoff(s, &s->delete_backoff)) return 0;
     if (s->victim_at == s->victim_count) choose_victims(s, extra);
     unsigned sent = 0;
     while (sent < extra && sent < budget && s->victim_at < s->victim_count) {

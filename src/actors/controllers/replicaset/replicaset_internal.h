@@ -143,6 +143,6 @@ void replica_forget_victims(struct replica_set *s);
 void replica_write_status(struct replica_set *s);
 /* Returns true if the backoff is still running, and then requeues the set for the time when it ends
  * (replica_claim.c). */
-bool replica_backs_off(struct replica_set *s, const struct replica_backoff *b);
+bool replica_in_backoff(struct replica_set *s, const struct replica_backoff *b);
 
 #endif

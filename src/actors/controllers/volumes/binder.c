@@ -44,8 +44,8 @@ struct told {
     uint64_t at_ms;
 };
 
-void binder_tell(const struct binder_work *w, const char *type, const char *reason,
-                 const char *format, ...)
+void binder_record_event(const struct binder_work *w, const char *type, const char *reason,
+                         const char *format, ...)
 {
     struct binder *b = w->binder;
     const struct uid *uid = &w->object->id->uid;
@@ -68,7 +68,7 @@ void binder_tell(const struct binder_work *w, const char *type, const char *reas
     recorder_event(b->recorder, w->object, type, reason, "%s", text.data);
 }
 
-void binder_forget_told(struct binder *b, const struct object *o)
+void binder_forget_event(struct binder *b, const struct object *o)
 {
     if (b->told.count) mem_free(map_del(&b->told, &o->id->uid, sizeof o->id->uid));
 }
@@ -112,7 +112,7 @@ static void claim_changed(struct binder_change *c, const struct change *change)
 {
     const struct object *claim = change_object(change);
     struct str volume = mp_str(doc_path(claim->body, "spec.volumeName"));
-    if (!change->after || claim_is_bound(claim)) binder_forget_told(c->binder, claim);
+    if (!change->after || claim_is_bound(claim)) binder_forget_event(c->binder, claim);
     add_claim(c, claim->id->ns, object_name(claim));
     if (volume.n) work_queue_add(&c->binder->reconciler.queue, kind_pv, NULL, volume, c->revision);
     volume_index_named(&c->binder->volumes, claim->id->ns, object_name(claim), add_volume, c);
@@ -122,7 +122,7 @@ static void volume_changed(struct binder_change *c, const struct change *change)
 {
     struct object *volume = change->after ? change->after : change->before;
     c->binder->wakes |= volume_index_changed(&c->binder->volumes, change);
-    if (!change->after) binder_forget_told(c->binder, volume);
+    if (!change->after) binder_forget_event(c->binder, volume);
     add_volume(c, volume);
     add_claim_of(c, change->before);
     add_claim_of(c, change->after);
@@ -197,9 +197,9 @@ static void binder_answered(struct reconciler *r, struct work_item *item,
     struct binder_work w = {binder_of(r), item, claim};
     if (!claim) return;
     if (result->http < 400)
-        binder_tell(&w, "Normal", "ProvisioningSucceeded",
-                    "Successfully provisioned volume %s using " LOCAL_PATH_PROVISIONER,
-                    command->name);
+        binder_record_event(&w, "Normal", "ProvisioningSucceeded",
+                            "Successfully provisioned volume %s using " LOCAL_PATH_PROVISIONER,
+                            command->name);
     else if (result->http != 409)
         claim_provision_failed(&w, result->message);
 }

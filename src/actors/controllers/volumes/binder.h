@@ -47,9 +47,9 @@ void binder_update(const struct binder_work *w, const struct object *o, struct d
 void binder_set_status(const struct binder_work *w, struct doc *status);
 /* Records an Event about the object that is being reconciled. A message that equals the previous one is suppressed for
  * ten minutes. */
-void binder_tell(const struct binder_work *w, const char *type, const char *reason,
-                 const char *format, ...) __attribute__((format(printf, 4, 5)));
-void binder_forget_told(struct binder *b, const struct object *o);
+void binder_record_event(const struct binder_work *w, const char *type, const char *reason,
+                         const char *format, ...) __attribute__((format(printf, 4, 5)));
+void binder_forget_event(struct binder *b, const struct object *o);
 
 void claim_reconcile(const struct binder_work *w);
 void volume_reconcile(const struct binder_work *w);

@@ -37,7 +37,7 @@ static void claim_is_pending(const struct binder_work *w)
 static void claim_is_lost(const struct binder_work *w, const char *reason, const char *why)
 {
     if (mp_is(status_path(w->object->status, "phase"), "Lost")) return;
-    binder_tell(w, "Warning", reason, "%s", why);
+    binder_record_event(w, "Warning", reason, "%s", why);
     set_phase(w, "Lost", NULL);
 }
 
@@ -74,12 +74,12 @@ static void claim_expand(const struct binder_work *w, const struct object *volum
     struct mp have = status_path(w->object->status, "capacity.storage");
     if (bytes_of(wanted) <= bytes_of(have)) return;
     if (!local_path_directory(doc_root(volume->body)).n) {
-        binder_tell(w, "Normal", "ExternalExpanding",
-                    "waiting for an external controller to expand this PVC");
+        binder_record_event(w, "Normal", "ExternalExpanding",
+                            "waiting for an external controller to expand this PVC");
     } else if (volume_bytes(volume) < bytes_of(wanted)) {
         binder_update(w, volume, edit_doc(volume->body, "spec.capacity.storage", wanted.raw));
     } else {
-        binder_tell(w, "Normal", "VolumeResizeSuccessful", "Resize volume succeeded");
+        binder_record_event(w, "Normal", "VolumeResizeSuccessful", "Resize volume succeeded");
         set_phase(w, "Bound", volume);
     }
 }
@@ -89,9 +89,10 @@ static void claim_expand(const struct binder_work *w, const struct object *volum
 static void claim_check_attributes(const struct binder_work *w, const struct object *volume)
 {
     if (attributes_class_of(w->object).n && !volume_driver(volume).n)
-        binder_tell(w, "Warning", "VolumeModifyFailed",
-                    "volumeAttributesClassName has no effect: only volumes of CSI drivers have "
-                    "attributes");
+        binder_record_event(
+            w, "Warning", "VolumeModifyFailed",
+            "volumeAttributesClassName has no effect: only volumes of CSI drivers have "
+            "attributes");
 }
 
 /* Performs the next missing step of the binding. The claim is reconciled again when that step's command has
@@ -153,8 +154,8 @@ static void claim_with_needs(const struct binder_work *w, struct str name)
             claim_bind(w, volume);
             return;
         }
-        binder_tell(w, "Warning", "VolumeMismatch", "Cannot bind to requested volume \"%s\": %s",
-                    volume->id->name, unmet);
+        binder_record_event(w, "Warning", "VolumeMismatch",
+                            "Cannot bind to requested volume \"%s\": %s", volume->id->name, unmet);
     }
     claim_is_pending(w);
 }
@@ -174,11 +175,12 @@ static void tell_who_is_awaited(const struct binder_work *w, struct object **pod
     unsigned named = 0;
     put_pod_names(&names, pods, count, &named);
     if (named)
-        binder_tell(w, "Normal", "WaitForPodScheduled", "waiting for pod%s %s to be scheduled",
-                    named > 1 ? "s" : "", names.data);
+        binder_record_event(w, "Normal", "WaitForPodScheduled",
+                            "waiting for pod%s %s to be scheduled", named > 1 ? "s" : "",
+                            names.data);
     else
-        binder_tell(w, "Normal", "WaitForFirstConsumer",
-                    "waiting for first consumer to be created before binding");
+        binder_record_event(w, "Normal", "WaitForFirstConsumer",
+                            "waiting for first consumer to be created before binding");
 }
 
 /* Returns the node of a scheduled pod that already uses the claim, or NULL if there is none. Such a pod either had its
@@ -253,8 +255,9 @@ static void unbound_claim(const struct binder_work *w)
         claim_provision(w, class);
         if (!work_item_has_sent(w->item)) claim_is_pending(w);
     } else {
-        binder_tell(w, "Normal", "FailedBinding",
-                    "no persistent volumes available for this claim and no storage class is set");
+        binder_record_event(
+            w, "Normal", "FailedBinding",
+            "no persistent volumes available for this claim and no storage class is set");
         claim_is_pending(w);
     }
 }

@@ -16,9 +16,9 @@
 void claim_provision_failed(const struct binder_work *w, const char *why)
 {
     struct str class = storage_class_name(doc_root(w->object->body));
-    binder_tell(w, "Warning", "ProvisioningFailed",
-                "Failed to provision volume with StorageClass \"%.*s\": %s", (int)class.n, class.p,
-                why);
+    binder_record_event(w, "Warning", "ProvisioningFailed",
+                        "Failed to provision volume with StorageClass \"%.*s\": %s", (int)class.n,
+                        class.p, why);
 }
 
 /* --- external provisioners --- */
@@ -35,11 +35,12 @@ static void external_provision(const struct binder_work *w, struct str provision
         doc_unref(one);
         return;
     }
-    binder_tell(w, "Normal", "ExternalProvisioning",
-                "Waiting for a volume to be created either by the external provisioner '%.*s' or "
-                "manually by the system administrator. If volume creation is delayed, please "
-                "verify that the provisioner is running and correctly registered.",
-                (int)provisioner.n, provisioner.p);
+    binder_record_event(
+        w, "Normal", "ExternalProvisioning",
+        "Waiting for a volume to be created either by the external provisioner '%.*s' or "
+        "manually by the system administrator. If volume creation is delayed, please "
+        "verify that the provisioner is running and correctly registered.",
+        (int)provisioner.n, provisioner.p);
 }
 
 /* --- local directories on nodes --- */
@@ -140,13 +141,14 @@ void claim_provision(const struct binder_work *w, const struct object *class)
     struct str provisioner = class ? mp_str(doc_path(class->body, "provisioner")) : STR("");
     struct str name = storage_class_name(doc_root(w->object->body));
     if (!class)
-        binder_tell(w, "Warning", "ProvisioningFailed",
-                    "storageclass.storage.k8s.io \"%.*s\" not found", (int)name.n, name.p);
+        binder_record_event(w, "Warning", "ProvisioningFailed",
+                            "storageclass.storage.k8s.io \"%.*s\" not found", (int)name.n, name.p);
     else if (str_is(provisioner, LOCAL_PATH_PROVISIONER))
         local_provision(w, class);
     else if (str_starts(provisioner, "kubernetes.io/"))
-        binder_tell(w, "Warning", "ProvisioningFailed", "no volume plugin matched name: %.*s",
-                    (int)provisioner.n, provisioner.p);
+        binder_record_event(w, "Warning", "ProvisioningFailed",
+                            "no volume plugin matched name: %.*s", (int)provisioner.n,
+                            provisioner.p);
     else
         external_provision(w, provisioner);
 }

@@ -7,7 +7,7 @@
 static void volume_fails(const struct binder_work *w, const char *reason, const char *why)
 {
     if (mp_is(status_path(w->object->status, "phase"), "Failed")) return;
-    binder_tell(w, "Warning", reason, "%s", why);
+    binder_record_event(w, "Warning", reason, "%s", why);
     volume_set_phase(w, "Failed", str_of(why));
 }
 
@@ -54,7 +54,7 @@ static bool nobody_has_directory(const struct binder_work *w)
 static void volume_delete(const struct binder_work *w)
 {
     struct str provisioner = object_annotation(w->object, PROVISIONED_BY);
-    if (local_path_is_over(doc_root(w->object->body), STR("Released"))) {
+    if (local_path_should_delete(doc_root(w->object->body), STR("Released"))) {
         if (nobody_has_directory(w))
             work_item_send(w->item, command_on(COMMAND_DELETE, w->object, w->item->queue->user,
                                                w->item->cause));

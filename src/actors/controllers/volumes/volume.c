@@ -28,7 +28,7 @@ static bool awaits_unmount(const struct binder_work *w)
         return false;
     istr node = mounted_volumes_await(&w->binder->mounted, w->object);
     if (!node) return false;
-    binder_tell(
+    binder_record_event(
         w, "Normal", "WaitingForUnmount",
         "The volume is released when node %s has unmounted it. If that machine is off, give "
         "the Node the taint node.kubernetes.io/out-of-service:NoExecute, or delete it",
@@ -64,10 +64,11 @@ static void unbind(const struct binder_work *w)
 static void tell_mismatch(const struct binder_work *w, const struct object *claim)
 {
     if (volume_is_block(w->object) == volume_is_block(claim)) return;
-    binder_tell(w, "Warning", "VolumeMismatch",
-                "Cannot bind PersistentVolume to requested PersistentVolumeClaim \"%s\" due to "
-                "incompatible volumeMode.",
-                claim->id->name);
+    binder_record_event(
+        w, "Warning", "VolumeMismatch",
+        "Cannot bind PersistentVolume to requested PersistentVolumeClaim \"%s\" due to "
+        "incompatible volumeMode.",
+        claim->id->name);
 }
 
 static const struct object *claim_of(const struct binder_work *w, struct mp ref)

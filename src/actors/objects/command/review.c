@@ -46,7 +46,7 @@ void command_review_note(struct command_review *v, struct doc *notes)
     v->notes = both;
 }
 
-void command_review_sign(struct command *c)
+void command_review_record_mutators(struct command *c)
 {
     struct mp names = doc_path(c->review->notes, "changedBy");
     if (!names.count) return;

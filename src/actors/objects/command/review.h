@@ -112,7 +112,7 @@ struct command_review {
 void command_review_free(struct command_review *v);
 /* Adds the names of the webhooks and policies that mutated the object to c->client, which the log records. Call it
  * before the command is written. */
-void command_review_sign(struct command *c);
+void command_review_record_mutators(struct command *c);
 /* Merges the notes of another review into v->notes. */
 void command_review_note(struct command_review *v, struct doc *notes);
 

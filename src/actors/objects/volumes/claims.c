@@ -137,10 +137,10 @@ struct doc *volume_body_claimed(const struct object *volume, const struct object
     return marked;
 }
 
-bool volume_reaches(const struct object *volume, const struct object *node)
+bool volume_is_accessible_from(const struct object *volume, const struct object *node)
 {
     struct mp required = doc_path(volume->body, "spec.nodeAffinity.required");
-    return required.type != MP_MAP || affinity_has_term(required, node);
+    return required.type != MP_MAP || affinity_matches_any_term(required, node);
 }
 
 unsigned access_modes_of(struct mp spec)

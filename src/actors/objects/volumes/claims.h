@@ -46,7 +46,7 @@ void put_claim_ref(struct buf *b, const struct object *claim);
 /* Returns a new reference to a copy of the volume's body that binds the volume to the claim. */
 struct doc *volume_body_claimed(const struct object *volume, const struct object *claim);
 /* Returns whether the volume's node affinity allows this node to use it. */
-bool volume_reaches(const struct object *volume, const struct object *node);
+bool volume_is_accessible_from(const struct object *volume, const struct object *node);
 
 /* The requirements that a PersistentVolumeClaim places on a volume. */
 struct claim_needs {

@@ -260,7 +260,7 @@ struct object *volume_index_each(const struct volume_index *x, const struct clai
 static bool is_reached(void *ctx, struct object *volume)
 {
     const struct object *node = ctx;
-    return !node || volume_reaches(volume, node);
+    return !node || volume_is_accessible_from(volume, node);
 }
 
 struct object *volume_index_find(const struct volume_index *x, const struct claim_needs *needs,

@@ -198,7 +198,7 @@ static void trail_see(struct fast_replay *s, struct place p, const struct event_
 static void fetch_ahead(struct fast_replay *s, const struct event_summary *e, uint32_t left)
 {
     enum { NEAR = 12, FAR = 24 };
-    if (left > FAR) hash_set_near(trails_of(s, e[FAR].kind), e[FAR].hash);
+    if (left > FAR) hash_set_prefetch(trails_of(s, e[FAR].kind), e[FAR].hash);
     if (left <= NEAR) return;
     __builtin_prefetch(e[NEAR].name);
     __builtin_prefetch(e[NEAR].name + e[NEAR].name_len);

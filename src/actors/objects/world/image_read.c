@@ -87,7 +87,7 @@ static int restore_other(struct world *w, struct str record, struct error *err)
         w->drop.revision = (uint64_t)mp_i64(value, 0);
         return 0;
     }
-    if (base_record_is(tag)) return 0;
+    if (base_record_is_tag(tag)) return 0;
     return error_set(err, E_CORRUPT, "the keyframe holds a record of an unknown type");
 }
 
@@ -150,7 +150,7 @@ int world_restore_pieces(struct world *w, uint64_t revision, uint64_t index, int
                          "the loaded state has digest %s, but the keyframe was written with %s",
                          got, want);
     }
-    world_tell_restored(w);
+    world_notify_restored(w);
     return 0;
 }
 

@@ -83,7 +83,7 @@ void image_keep(struct world_image *image, const struct actor *a)
     image->objects[--image->kept] = object_ref(a->object);
 }
 
-void image_lose(struct world *w)
+void image_abandon(struct world *w)
 {
     if (!w->image) return;
     w->image->lost = true;
@@ -100,7 +100,7 @@ struct world_image *world_image_take(struct world *w)
 
 bool world_image_free_some(struct world_image *image, size_t most)
 {
-    if (image->world) image_lose(image->world);
+    if (image->world) image_abandon(image->world);
     for (; most && image->taken; most--) object_unref(image->objects[--image->taken]);
     for (; most && image->kept < image->count; most--) object_unref(image->objects[image->kept++]);
     if (image->taken || image->kept < image->count) return false;

@@ -44,7 +44,7 @@ static void actor_free(struct actor *a)
 
 void world_clear(struct world *w)
 {
-    image_lose(w);
+    image_abandon(w);
     for (unsigned i = 0; i < w->kind_count; i++) {
         struct kind_actors *k = &w->kinds[i];
         struct actor *a;
@@ -105,7 +105,7 @@ void world_adopt(struct world *w, struct world *other)
     list_init(&other->subscribers);
     world_free(other);
     if (!list_empty(&w->subscribers)) learn_uids(w);
-    world_tell_restored(w);
+    world_notify_restored(w);
 }
 
 static bool any_is_behind(const struct world *w)
@@ -143,10 +143,10 @@ struct actor *actor_find(const struct world *w, const struct kind *kind,
     return actors ? hash_set_find(&actors->by_key, hash, actor_has_key, key) : NULL;
 }
 
-void actor_near(const struct world *w, const struct kind *kind, uint64_t hash)
+void actor_prefetch_slot(const struct world *w, const struct kind *kind, uint64_t hash)
 {
     const struct kind_actors *actors = kind_actors_of(w, kind);
-    if (actors) hash_set_near(&actors->by_key, hash);
+    if (actors) hash_set_prefetch(&actors->by_key, hash);
 }
 
 struct actor *actor_guess(const struct world *w, const struct kind *kind, uint64_t hash)
@@ -238,7 +238,7 @@ struct actor *actor_make(struct world *w, const struct kind *kind, const struct 
     assert(key->name.n <= ACTOR_NAME_MAX);
     if (kind->index >= w->kind_count) kinds_grow(w, kind->index + 1u);
     struct kind_actors *actors = &w->kinds[kind->index];
-    struct ident *id = ident_new_behind(offsetof(struct actor, id), kind, key->ns, key->name);
+    struct ident *id = ident_new_embedded(offsetof(struct actor, id), kind, key->ns, key->name);
     struct actor *a = container_of(id, struct actor, id);
     list_init(&a->mailbox);
     hash_set_add(&actors->by_key, hash, a);

@@ -90,7 +90,8 @@ void world_subscribe(struct world *w, struct subscriber *s);
 bool world_catch_up(struct world *w, unsigned count);
 /* Returns whether the pod has been delivered to this subscriber. The world may already contain pods that have not been.
  * A subscriber must not index those, because it would not be notified of their removal. */
-bool world_has_told(const struct world *w, const struct subscriber *s, const struct actor *pod);
+bool world_has_delivered(const struct world *w, const struct subscriber *s,
+                         const struct actor *pod);
 
 /* Folds one command entry of the log. Returns E_CORRUPT if the entry is malformed or does not start at the next
  * revision. That error leaves the world unchanged, and is fatal for a master. Only an entry without events may start at

@@ -1,7 +1,7 @@
 /* Delivers the existing pods, in batches, to subscribers that were started late. */
 #include "actors/objects/world/world_internal.h"
 
-void world_tell_restored(struct world *w)
+void world_notify_restored(struct world *w)
 {
     w->catch_up.ns = NULL;
     list_each(it, &w->subscribers)
@@ -18,7 +18,7 @@ static struct str last_name(const struct world *w)
     return buf_str(&w->catch_up.name);
 }
 
-bool world_has_told(const struct world *w, const struct subscriber *s, const struct actor *pod)
+bool world_has_delivered(const struct world *w, const struct subscriber *s, const struct actor *pod)
 {
     return !s->behind || (w->catch_up.ns && order_compare(pod, w->catch_up.ns, last_name(w)) <= 0);
 }

@@ -30,7 +30,7 @@ static int world_skip(struct world *w, uint64_t index, const struct entry_head *
                          (unsigned long long)last);
     w->revision = last;
     world_entry_done(w, index, head);
-    world_tell_restored(w);
+    world_notify_restored(w);
     return 0;
 }
 
@@ -69,7 +69,7 @@ static int run_add(void *ctx, const struct entry_head *head, const struct txn *t
     struct fold_step *s = &r->steps[r->count++];
     *s = (struct fold_step){*e, *txn, revision, {run_namespace(r, e->ns), e->name}, 0};
     s->hash = actor_key_hash(&s->key);
-    actor_near(r->w, e->kind, s->hash);
+    actor_prefetch_slot(r->w, e->kind, s->hash);
     if (r->count == ACTORS_FETCHED) run_fold(r, head);
     return 0;
 }

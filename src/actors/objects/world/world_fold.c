@@ -131,7 +131,7 @@ static void world_notify(struct world *w, const struct actor *a, const struct ch
     list_each(it, &w->subscribers)
     {
         struct subscriber *s = container_of(it, struct subscriber, link);
-        if (a->kind != kind_pod || world_has_told(w, s, a)) s->changed(s, c);
+        if (a->kind != kind_pod || world_has_delivered(w, s, a)) s->changed(s, c);
     }
 }
 
@@ -196,7 +196,7 @@ void world_fold_step(struct world *w, const struct entry_head *head, const struc
         known.status = w->bound.after;
     else if (binds)
         unbound = status_whole(a->object->status);
-    if (w->bulk && !created && e->type != EVENT_REMOVED && object_is_alone(a->object))
+    if (w->bulk && !created && e->type != EVENT_REMOVED && object_is_unshared(a->object))
         world_change_alone(w, a->object, &known, s->revision, head->time_ms);
     else
         world_next_version(w, a, &s->txn, &known, s->revision, head->time_ms);

@@ -26,9 +26,9 @@ struct actor *actor_find(const struct world *w, const struct kind *kind,
 /* Creates an actor, which must not exist yet. */
 struct actor *actor_make(struct world *w, const struct kind *kind, const struct actor_key *key,
                          uint64_t hash);
-/* Prefetches the hash slot of an actor. To look up many actors, call actor_near for all of them, and then actor_guess,
+/* Prefetches the hash slot of an actor. To look up many actors, call actor_prefetch_slot for all of them, and then actor_guess,
  * which returns a likely match that may be the wrong actor. */
-void actor_near(const struct world *w, const struct kind *kind, uint64_t hash);
+void actor_prefetch_slot(const struct world *w, const struct kind *kind, uint64_t hash);
 struct actor *actor_guess(const struct world *w, const struct kind *kind, uint64_t hash);
 
 /* In a large cluster, almost every access to an object is a cache miss. actors_fetch therefore prefetches a batch of up
@@ -71,12 +71,12 @@ struct actor *order_after(struct kind_actors *k, istr ns, struct str name);
 int order_compare(const struct actor *a, istr ns, struct str name);
 
 /* Makes all subscribers rebuild their indexes. */
-void world_tell_restored(struct world *w);
+void world_notify_restored(struct world *w);
 
 /* Saves the actor's current version if the image in progress still needs it. Call it before the object changes. */
 void image_keep(struct world_image *image, const struct actor *a);
 /* Abandons the image that is being taken, if there is one. */
-void image_lose(struct world *w);
+void image_abandon(struct world *w);
 
 /* Splits a pod's status into a shared form and the pod's own values (object_status.h). Call it for a status that no
  * other pod shares as a whole. */

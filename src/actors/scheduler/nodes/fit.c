@@ -24,12 +24,12 @@ bool fit_allowed(const struct node_row *row, const struct pod_view *p)
 {
     if (!row->object || !fit_ready(row, p)) return false;
     if (row->unschedulable && !taints_tolerate_cordon(p->tolerations)) return false;
-    if (!affinity_selects(p->selector, row->object)) return false;
+    if (!affinity_matches_node_selector(p->selector, row->object)) return false;
     if (!affinity_allows(p->affinity, row->object)) return false;
     if (p->volumes && !volumes_allow(p->volumes, row->object)) return false;
     if (!row->tainted) return true;
     struct mp taints = doc_path(row->object->body, "spec.taints");
-    return taints_repelling(taints, p->tolerations).type == MP_END;
+    return taints_first_untolerated(taints, p->tolerations).type == MP_END;
 }
 
 /* A single taint outweighs any amount of preferred affinity. */
@@ -39,7 +39,8 @@ uint32_t fit_penalty(const struct node_row *row, const struct pod_view *p)
     if (!row->object) return FIT_PENALTY_MAX;
     unsigned taints = 0;
     if (row->tainted)
-        taints = taints_to_avoid(doc_path(row->object->body, "spec.taints"), p->tolerations);
+        taints = taints_count_untolerated_soft(doc_path(row->object->body, "spec.taints"),
+                                               p->tolerations);
     if (taints > TAINTS_MAX) taints = TAINTS_MAX;
     int64_t preference = affinity_weight(p->affinity, row->object);
     if (preference > PREFERENCE_MAX) preference = PREFERENCE_MAX;

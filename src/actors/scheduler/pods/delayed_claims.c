@@ -50,7 +50,7 @@ bool delayed_claim_read(const struct volume_source *from, const struct object *c
         add_candidate(out, reserved);
         return true;
     }
-    if (!node.n && provisions && driver_tells_room(from->drivers, class))
+    if (!node.n && provisions && driver_reports_capacity(from->drivers, class))
         out->rooms = from->drivers;
     if (!node.n && provisions && !out->rooms && !doc_path(class->body, "allowedTopologies").count)
         return false;
@@ -107,17 +107,17 @@ static const struct object *take_of_host(const struct delayed_claim *c, struct s
     for (uint32_t i = candidates_of(c, host); i < c->count && str_eq(c->candidates[i].host, host);
          i++) {
         const struct object *volume = c->candidates[i].volume;
-        bool free = volume_reaches(volume, node);
+        bool free = volume_is_accessible_from(volume, node);
         for (uint32_t k = 0; free && k < taken_count; k++) free = taken[k] != volume;
         if (free) return volume;
     }
     return NULL;
 }
 
-bool delayed_claim_lacks_room(const struct delayed_claim *c, const struct object *node)
+bool delayed_claim_lacks_capacity(const struct delayed_claim *c, const struct object *node)
 {
     return c->rooms && storage_class_allows(c->class, node) &&
-           !driver_has_room(c->rooms, c->class, c->bytes, node);
+           !driver_has_capacity(c->rooms, c->class, c->bytes, node);
 }
 
 static bool claim_allows(const struct delayed_claim *c, const struct object **taken,
@@ -125,7 +125,7 @@ static bool claim_allows(const struct delayed_claim *c, const struct object **ta
 {
     struct str host = mp_str(mp_get(object_labels(node), HOSTNAME_LABEL));
     bool makes =
-        c->class && storage_class_allows(c->class, node) && !delayed_claim_lacks_room(c, node);
+        c->class && storage_class_allows(c->class, node) && !delayed_claim_lacks_capacity(c, node);
     taken[taken_count] = NULL;
     if (c->node) return makes && str_eq(istr_str(c->node), object_name(node));
     const struct object *volume = host.n ? take_of_host(c, host, taken, taken_count, node) : NULL;

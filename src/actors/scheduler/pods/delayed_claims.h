@@ -49,7 +49,7 @@ bool delayed_claims_allow(const struct delayed_claim *claims, uint32_t count,
                           const struct object **taken, const struct object *node);
 /* Returns whether the claim's class could provision a volume for this node, except that its CSI driver lacks the
  * capacity there. */
-bool delayed_claim_lacks_room(const struct delayed_claim *c, const struct object *node);
+bool delayed_claim_lacks_capacity(const struct delayed_claim *c, const struct object *node);
 struct digest delayed_claim_digest(const struct delayed_claim *c);
 
 #endif

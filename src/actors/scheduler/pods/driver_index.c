@@ -217,7 +217,7 @@ static void room_count(struct driver_index *x, const struct object *capacity, bo
     room_free(room);
 }
 
-bool driver_tells_room(const struct driver_index *x, const struct object *class)
+bool driver_reports_capacity(const struct driver_index *x, const struct object *class)
 {
     const struct object *driver =
         world_get(x->world, x->kinds.driver, NULL, mp_str(doc_path(class->body, "provisioner")));
@@ -232,8 +232,8 @@ static bool any_room(const struct tally *t, int64_t bytes, struct mp labels)
     return false;
 }
 
-bool driver_has_room(const struct driver_index *x, const struct object *class, int64_t bytes,
-                     const struct object *node)
+bool driver_has_capacity(const struct driver_index *x, const struct object *class, int64_t bytes,
+                         const struct object *node)
 {
     buf_auto struct buf key = BUF_INIT;
     struct mp labels = object_labels(node);

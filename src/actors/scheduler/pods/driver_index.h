@@ -45,8 +45,8 @@ enum driver_obstacle driver_obstacle(const struct driver_index *x, const struct 
                                      const struct object *node);
 
 /* Returns whether the class's CSI driver publishes its storage capacity. */
-bool driver_tells_room(const struct driver_index *x, const struct object *class);
-bool driver_has_room(const struct driver_index *x, const struct object *class, int64_t bytes,
-                     const struct object *node);
+bool driver_reports_capacity(const struct driver_index *x, const struct object *class);
+bool driver_has_capacity(const struct driver_index *x, const struct object *class, int64_t bytes,
+                         const struct object *node);
 
 #endif

@@ -124,7 +124,7 @@ const struct pod_view *pod_view_on_node(struct resource_names *names, const stru
 {
     istr ns = pod->id->ns;
     const struct pod_view *desired = pod_view(names, ns, pod->body);
-    if (!resize_is_possible(pod)) return desired;
+    if (!resize_may_have_occurred(pod)) return desired;
     struct resource_row requests;
     struct doc *held = resize_held_body(pod, pod->body);
     (void)resource_row_of_pod(names, doc_path(held, "spec"), &requests);

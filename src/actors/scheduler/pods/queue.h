@@ -29,7 +29,7 @@ struct pod_group {
     bool blocked;     /* The pods fit on no node, and the group waits for queue_wake. */
     uint64_t order;   /* The order of the group's first pod, valid while the group is ready. */
     struct tree pods; /* The group's pods, sorted by order. A group is never empty. */
-    /* These two fields describe the last scheduling attempt, for placer_helped. */
+    /* These two fields describe the last scheduling attempt, for placer_may_fit_now. */
     bool tried;        /* The last attempt found no node. */
     uint64_t tried_at; /* The node table's sequence number at the last attempt. */
     /* The remaining fields track the FailedScheduling message and how far it has been reported (report.c). */

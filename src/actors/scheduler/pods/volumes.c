@@ -237,7 +237,7 @@ bool volumes_allow_affinity(const struct pod_volumes *v, const struct object *no
     if (v->problem) return false;
     for (uint32_t i = 0; i < v->count; i++) {
         struct mp required = doc_path(v->places[i], "spec.nodeAffinity.required");
-        if (required.type == MP_MAP && !affinity_has_term(required, node)) return false;
+        if (required.type == MP_MAP && !affinity_matches_any_term(required, node)) return false;
     }
     return true;
 }

@@ -57,7 +57,7 @@ void budgets_unguard(struct budgets *b, struct guards *g);
 
 /* Starts evaluating the pods of one node. This resets the counts of budgets_violated to the disruptions that each
  * budget allows. */
-static inline void budgets_look(struct budgets *b)
+static inline void budgets_begin_node(struct budgets *b)
 {
     b->look++;
 }

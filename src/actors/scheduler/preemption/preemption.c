@@ -80,7 +80,7 @@ void preemption_remove(struct preemption *e, istr node, const struct resident *l
 {
     uint32_t index = preemption_node(e, node);
     struct resident *one = residents_find(&e->residents, index, like);
-    if (one->state == RESIDENT_RUNS) guards_count(e, one->guards, -1);
+    if (one->state == RESIDENT_RUNNING) guards_count(e, one->guards, -1);
     budgets_unguard(&e->budgets, one->guards);
     residents_remove(&e->residents, index, one);
     /* This comes last, because removing the last pod may free the node's row. */
@@ -93,13 +93,13 @@ void preemption_update(struct preemption *e, istr node, const struct resident *l
     uint32_t index = preemption_node(e, node);
     struct resident *one = residents_find(&e->residents, index, like);
     /* A chosen victim already counts as terminating, even though its deletion is not committed yet. */
-    bool chosen = one->state == RESIDENT_ENDS && now->state == RESIDENT_RUNS;
+    bool chosen = one->state == RESIDENT_TERMINATING && now->state == RESIDENT_RUNNING;
     enum resident_state state = chosen ? one->state : now->state;
     if (one->start_s == now->start_s && one->state == state) return;
     struct resident changed = *one;
     changed.start_s = now->start_s;
     changed.state = (uint8_t)state;
-    guards_count(e, one->guards, (state == RESIDENT_RUNS) - (one->state == RESIDENT_RUNS));
+    guards_count(e, one->guards, (state == RESIDENT_RUNNING) - (one->state == RESIDENT_RUNNING));
     residents_remove(&e->residents, index, one);
     residents_add(&e->residents, index, &changed);
     preemption_touch(e, index);
@@ -110,7 +110,7 @@ void preemption_guard(struct preemption *e, istr node, const struct resident *li
 {
     uint32_t index = preemption_node(e, node);
     struct resident *one = residents_find(&e->residents, index, like);
-    int runs = one->state == RESIDENT_RUNS;
+    int runs = one->state == RESIDENT_RUNNING;
     if (one->guards || e->budgets.by_uid.count) preemption_touch(e, index);
     guards_count(e, one->guards, -runs);
     budgets_unguard(&e->budgets, one->guards);
@@ -134,7 +134,7 @@ bool preemption_budget_changed(struct preemption *e, const struct object *before
 
 void preemption_choose(struct preemption *e, uint32_t node, struct resident *victim)
 {
-    resident_set_state(&e->residents, node, victim, RESIDENT_ENDS);
+    resident_set_state(&e->residents, node, victim, RESIDENT_TERMINATING);
     guards_count(e, victim->guards, -1);
     preemption_touch(e, node);
 }
@@ -143,7 +143,8 @@ void preemption_spare(struct preemption *e, istr node, const struct resident *li
 {
     uint32_t index = preemption_node(e, node);
     struct resident *one = residents_find(&e->residents, index, like);
-    guards_count(e, one->guards, (like->state == RESIDENT_RUNS) - (one->state == RESIDENT_RUNS));
+    guards_count(e, one->guards,
+                 (like->state == RESIDENT_RUNNING) - (one->state == RESIDENT_RUNNING));
     resident_set_state(&e->residents, index, one, (enum resident_state)like->state);
     preemption_touch(e, index);
 }
@@ -163,11 +164,11 @@ bool preemption_done(struct preemption *e, uint32_t node, const struct resident 
     return victims_are_gone(&in, node, residents_find(&e->residents, node, like));
 }
 
-bool preemption_goes_on(const struct preemption *e, uint32_t node, int32_t priority)
+bool preemption_is_in_progress(const struct preemption *e, uint32_t node, int32_t priority)
 {
     const struct node_residents on = residents_on(&e->residents, node);
     for (uint32_t i = residents_below(&e->residents, node, priority); i < on.count; i++)
-        if (on.at[i].state == RESIDENT_ENDS) return true;
+        if (on.at[i].state == RESIDENT_TERMINATING) return true;
     return false;
 }
 
@@ -219,12 +220,12 @@ int64_t preemption_best(struct preemption *e, const struct pod_view *pod)
     return node;
 }
 
-bool preemption_helped(struct preemption *e, const struct pod_view *pod, uint64_t since)
+bool preemption_may_help_now(struct preemption *e, const struct pod_view *pod, uint64_t since)
 {
     const struct node_table *t = &e->placer->nodes;
     struct preemption_input in = preemption_input_for(e, pod);
     uint64_t behind = t->sequence - since;
-    if (in.demands && topology_spilled(in.topology, in.demands, since)) return true;
+    if (in.demands && topology_affects_other_nodes(in.topology, in.demands, since)) return true;
     if (pod->only_node || behind > t->count || behind >= NODE_LOG) return true;
     for (; since < t->sequence; since++) {
         uint32_t node = t->changed[since & (NODE_LOG - 1)];

@@ -60,10 +60,10 @@ void preemption_spare(struct preemption *e, istr node, const struct resident *li
  * less important nominated pods counts as free. */
 bool preemption_done(struct preemption *e, uint32_t node, const struct resident *like);
 /* Returns whether a pod of lower priority is still terminating on this node. */
-bool preemption_goes_on(const struct preemption *e, uint32_t node, int32_t priority);
+bool preemption_is_in_progress(const struct preemption *e, uint32_t node, int32_t priority);
 /* Returns whether preemption might succeed for a pod for which it failed when the node table's sequence number was
  * `since`. */
-bool preemption_helped(struct preemption *e, const struct pod_view *pod, uint64_t since);
+bool preemption_may_help_now(struct preemption *e, const struct pod_view *pod, uint64_t since);
 
 /* Appends the reason why preemption does not help, in Kubernetes' wording: " preemption: 0/5 nodes are available: ...".
  * This examines all pods of lower priority. */

@@ -25,7 +25,7 @@ static void reasons_of_rest(struct reasons *r, struct preemption *e, uint32_t no
     struct node_row rest = t->rows[node];
     uint32_t first = residents_below(&e->residents, node, pod->priority);
     for (uint32_t i = first; i < on.count; i++) {
-        if (on.at[i].state == RESIDENT_STAYS) continue;
+        if (on.at[i].state == RESIDENT_UNEVICTABLE) continue;
         rest.pods--;
         for (unsigned k = 0; k < t->names.count; k++)
             rest.used.amount[k] -= on.at[i].pod->requests.amount[k];
@@ -53,7 +53,7 @@ static void reasons_of_node(struct reasons *r, struct preemption *e, uint32_t no
     const struct demands *d = topology_demands(&e->placer->topology, pod);
     if ((pod->volumes && pod->volumes->problem) || !fit_allowed(&t->rows[node], pod) ||
         node_is_too_small(t, &t->rows[node], pod) ||
-        (d && obstacle_stays(demands_obstacle(d, node))))
+        (d && obstacle_survives_eviction(demands_obstacle(d, node))))
         reasons_add(r, "%s", NO_HELP);
     else if (residents_below(&e->residents, node, pod->priority) == on.count)
         reasons_add(r, "No preemption victims found for incoming pod");

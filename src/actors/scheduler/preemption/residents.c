@@ -95,10 +95,10 @@ static struct resident_level *level_make(struct node_residents *on, int32_t prio
 /* Adds a resident to its node's totals if `sign` is 1, or subtracts it if `sign` is -1. */
 static void count_state(struct node_residents *on, const struct resident *one, int sign)
 {
-    on->coming += one->state == RESIDENT_COMES ? (uint32_t)sign : 0;
-    on->ending += one->state == RESIDENT_ENDS ? (uint32_t)sign : 0;
+    on->coming += one->state == RESIDENT_NOMINATED ? (uint32_t)sign : 0;
+    on->ending += one->state == RESIDENT_TERMINATING ? (uint32_t)sign : 0;
     on->guarded += one->guards ? (uint32_t)sign : 0;
-    if (one->state != RESIDENT_RUNS) return;
+    if (one->state != RESIDENT_RUNNING) return;
     struct resident_level *level = level_make(on, one->pod->priority);
     level->pods += (uint32_t)sign;
     for (unsigned i = 0; i < RESOURCE_MAX; i++)

@@ -10,14 +10,14 @@
 #include "actors/scheduler/pods/pod_view.h"
 
 enum resident_state {
-    RESIDENT_RUNS, /* The pod is running, and must be evicted to free its capacity. */
-    RESIDENT_ENDS, /* The pod is terminating, so its capacity will be freed anyway. */
+    RESIDENT_RUNNING,     /* The pod is running, and must be evicted to free its capacity. */
+    RESIDENT_TERMINATING, /* The pod is terminating, so its capacity will be freed anyway. */
     /* The pod cannot be evicted at present. Either its binding is in flight, or it was deleted but a finalizer keeps it
      * for an unknown time. */
-    RESIDENT_STAYS,
+    RESIDENT_UNEVICTABLE,
     /* The pod is nominated for the node (status.nominatedNodeName). Its capacity is reserved while other pods are
      * evicted for it. */
-    RESIDENT_COMES,
+    RESIDENT_NOMINATED,
 };
 
 struct guards; /* Defined in budgets.h. */

@@ -76,7 +76,8 @@ uint64_t victim_ranking_catch_up(struct victim_ranking *c, const struct preempti
 {
     const struct node_table *t = in->nodes;
     uint64_t behind = t->sequence - c->sequence, looked = 0;
-    bool spilled = in->demands && topology_spilled(in->topology, in->demands, c->sequence);
+    bool spilled =
+        in->demands && topology_affects_other_nodes(in->topology, in->demands, c->sequence);
     if (c->count != t->count || behind >= NODE_LOG || behind > t->count || spilled) {
         c->sequence = t->sequence;
         return victim_ranking_build(c, in, pod, scratch);

@@ -47,7 +47,7 @@ static void room_give_back(struct room *room, const struct pod_view *pod)
 static bool room_is_allowed(const struct room *room)
 {
     if (!room->demands) return true;
-    demands_look(room->demands);
+    demands_refresh(room->demands);
     return !demands_obstacle(room->demands, room->node);
 }
 
@@ -87,7 +87,7 @@ static bool clear_node(const struct node_residents *on, const struct pod_view *p
                        struct room *room, struct victims *out)
 {
     for (uint32_t i = out->first; i < on->count; i++) {
-        out->goes[i] = on->at[i].state != RESIDENT_STAYS;
+        out->goes[i] = on->at[i].state != RESIDENT_UNEVICTABLE;
         if (out->goes[i]) room_give_back(room, on->at[i].pod);
     }
     if (!room_suffices(room)) return false;
@@ -113,10 +113,10 @@ static uint32_t spare_guarded(struct budgets *budgets, const struct node_residen
                               const struct pod_view *pod, struct room *room, struct victims *out)
 {
     uint32_t violations = 0;
-    budgets_look(budgets);
+    budgets_begin_node(budgets);
     for (uint32_t i = out->first; i < on->count; i++) {
         const struct resident *r = &on->at[i];
-        if (!r->guards || r->state != RESIDENT_RUNS || !budgets_violated(budgets, r->guards))
+        if (!r->guards || r->state != RESIDENT_RUNNING || !budgets_violated(budgets, r->guards))
             continue;
         out->goes[i] = pods_clash(pod, r->pod) || !room_take(room, r->pod);
         violations += out->goes[i];
@@ -130,7 +130,7 @@ static struct victims_cost cost_of(const struct node_residents *on, const struct
     struct victims_cost cost = victims_none;
     for (uint32_t i = v->first; i < on->count; i++) {
         const struct resident *r = &on->at[i];
-        if (!v->goes[i] || r->state != RESIDENT_RUNS) continue;
+        if (!v->goes[i] || r->state != RESIDENT_RUNNING) continue;
         uint64_t priority = (uint64_t)((int64_t)r->pod->priority - INT32_MIN);
         if (!cost.count_and_age) { /* The first victim is the most important one. */
             cost.violations_and_highest = (uint64_t)violations << 32 | priority;
@@ -180,10 +180,10 @@ static struct victims_cost choose_last(const struct node_residents *on, const st
     out->first = on->count;
     while (!room_suffices(room)) {
         const struct resident *r = &on->at[--out->first];
-        out->goes[out->first] = r->state == RESIDENT_RUNS;
-        if (r->state == RESIDENT_RUNS) room_give_back(room, r->pod);
+        out->goes[out->first] = r->state == RESIDENT_RUNNING;
+        if (r->state == RESIDENT_RUNNING) room_give_back(room, r->pod);
     }
-    spare(on, pod, room, RESIDENT_RUNS, out);
+    spare(on, pod, room, RESIDENT_RUNNING, out);
     return cost_of(on, out, 0);
 }
 
@@ -197,7 +197,7 @@ struct victims_cost victims_choose(const struct preemption_input *in, uint32_t n
     if (out->first == on.count || pod->unplaced.p) return none_possible;
     struct room room = room_beside(in, node, pod);
     /* The constraints are satisfied, and removing pods cannot change that. */
-    if (room_is_allowed(&room) && room.demands && !demands_company(room.demands))
+    if (room_is_allowed(&room) && room.demands && !demands_need_peers(room.demands))
         room.demands = NULL;
     if (!on.coming && !on.ending) {
         if (room_is_out_of_reach(&on, pod, room)) {
@@ -213,8 +213,8 @@ struct victims_cost victims_choose(const struct preemption_input *in, uint32_t n
     }
     uint32_t violations = 0;
     if (in->budgets->by_uid.count) violations = spare_guarded(in->budgets, &on, pod, &room, out);
-    spare(&on, pod, &room, RESIDENT_RUNS, out);
-    if (on.coming) spare(&on, pod, &room, RESIDENT_COMES, out);
+    spare(&on, pod, &room, RESIDENT_RUNNING, out);
+    if (on.coming) spare(&on, pod, &room, RESIDENT_NOMINATED, out);
     restore(&on, &room, out);
     return cost_of(&on, out, violations);
 }
@@ -224,12 +224,13 @@ enum obstacle victims_obstacle(const struct preemption_input *in, uint32_t node,
     const struct node_residents on = residents_on(in->residents, node);
     if (!in->demands) return OBSTACLE_NONE;
     for (uint32_t i = first; i < on.count; i++)
-        if (on.at[i].state != RESIDENT_STAYS)
+        if (on.at[i].state != RESIDENT_UNEVICTABLE)
             topology_suppose(in->topology, node, on.at[i].pod, -1);
-    demands_look(in->demands);
+    demands_refresh(in->demands);
     enum obstacle o = demands_obstacle(in->demands, node);
     for (uint32_t i = first; i < on.count; i++)
-        if (on.at[i].state != RESIDENT_STAYS) topology_suppose(in->topology, node, on.at[i].pod, 1);
+        if (on.at[i].state != RESIDENT_UNEVICTABLE)
+            topology_suppose(in->topology, node, on.at[i].pod, 1);
     return o;
 }
 
@@ -243,14 +244,15 @@ bool victims_are_gone(const struct preemption_input *in, uint32_t node,
     bool clash = false;
     for (uint32_t i = 0; i < on.count; i++) {
         const struct resident *r = &on.at[i];
-        if (i >= own && r->state == RESIDENT_COMES)
+        if (i >= own && r->state == RESIDENT_NOMINATED)
             room_give_back(&room, r->pod);
         else
             clash |= pods_clash(pod, r->pod);
     }
     bool gone = !clash && room_suffices(&room);
     for (uint32_t i = own; room.demands && i < on.count; i++)
-        if (on.at[i].state == RESIDENT_COMES) topology_suppose(in->topology, node, on.at[i].pod, 1);
+        if (on.at[i].state == RESIDENT_NOMINATED)
+            topology_suppose(in->topology, node, on.at[i].pod, 1);
     return gone;
 }
 

@@ -42,7 +42,7 @@ static bool reasons_of_storage(struct reasons *r, const struct pod_volumes *v,
     if (obstacle != DRIVER_FITS) return true;
     if (volumes_allow_delayed(v, node)) return false;
     for (uint32_t i = 0; i < v->delayed_count; i++)
-        lacks_room |= delayed_claim_lacks_room(&v->delayed[i], node);
+        lacks_room |= delayed_claim_lacks_capacity(&v->delayed[i], node);
     reasons_add(r, lacks_room ? "node(s) did not have enough free storage"
                               : "node(s) didn't find available persistent volumes to bind");
     return true;
@@ -70,7 +70,8 @@ static void reasons_of_node(struct reasons *r, const struct question *q, uint32_
         reasons_add(r, "node(s) didn't have free ports for the requested pod ports");
         return;
     }
-    if (!affinity_selects(p->selector, row->object) || !affinity_allows(p->affinity, row->object)) {
+    if (!affinity_matches_node_selector(p->selector, row->object) ||
+        !affinity_allows(p->affinity, row->object)) {
         reasons_add(r, "node(s) didn't match Pod's node affinity/selector");
         return;
     }
@@ -83,7 +84,8 @@ static void reasons_of_node(struct reasons *r, const struct question *q, uint32_
         return;
     }
     if (p->volumes && reasons_of_storage(r, p->volumes, row->object)) return;
-    struct mp taint = taints_repelling(doc_path(row->object->body, "spec.taints"), p->tolerations);
+    struct mp taint =
+        taints_first_untolerated(doc_path(row->object->body, "spec.taints"), p->tolerations);
     if (taint.type != MP_END)
         reason_taint(r, mp_str(mp_get(taint, "key")), mp_str(mp_get(taint, "value")));
     else if (!fit_ready(row, p)) /* An unready node will get this taint shortly. */

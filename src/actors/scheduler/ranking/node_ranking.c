@@ -249,7 +249,7 @@ uint32_t ranking_catch_up(struct ranking *c, const struct nodes_and_pods *w,
     const struct node_table *t = w->nodes;
     uint64_t behind = t->sequence - c->sequence, looked = behind;
     bool moved = c->partition && c->partition->layout != c->partition->topology->layout;
-    if (c->partition && c->partition->fine) demands_look(c->partition->fine);
+    if (c->partition && c->partition->fine) demands_refresh(c->partition->fine);
     if (c->count != t->count || behind >= NODE_LOG || behind > t->count || moved) {
         ranking_build(c, w, pod);
         c->sequence = t->sequence;

@@ -144,12 +144,12 @@ int64_t placer_best_again(struct placer *p, const struct pod_view *pod, istr nod
     return best;
 }
 
-bool placer_helped(struct placer *p, const struct pod_view *pod, uint64_t since)
+bool placer_may_fit_now(struct placer *p, const struct pod_view *pod, uint64_t since)
 {
     const struct node_table *t = &p->nodes;
     uint64_t behind = t->sequence - since;
     const struct demands *d = topology_demands(&p->topology, pod);
-    if (d && topology_helped(&p->topology, d, since)) return true;
+    if (d && topology_may_unblock(&p->topology, d, since)) return true;
     /* Trying the one node is cheaper than searching the changes. */
     if (pod->only_node) return true;
     if (behind > t->count || behind >= NODE_LOG) return true;

@@ -76,12 +76,14 @@ static bool counted_nodes_wants(const struct counted_nodes *n, const struct obje
     struct mp labels = object_labels(node);
     for (uint32_t i = 0; i < n->key_count; i++)
         if (mp_get_str(labels, istr_str(n->keys[i])).type != MP_STR) return false;
-    if (!affinity_selects(n->selector, node) || !affinity_allows(n->affinity, node)) return false;
+    if (!affinity_matches_node_selector(n->selector, node) || !affinity_allows(n->affinity, node))
+        return false;
     if (!n->honors_taints) return true;
     if (mp_bool(doc_path(node->body, "spec.unschedulable"), false) &&
         !taints_tolerate_cordon(n->tolerations))
         return false;
-    return taints_repelling(doc_path(node->body, "spec.taints"), n->tolerations).type == MP_END;
+    return taints_first_untolerated(doc_path(node->body, "spec.taints"), n->tolerations).type ==
+           MP_END;
 }
 
 static void counted_nodes_make_room(struct counted_nodes *n, uint32_t node, uint32_t domain)

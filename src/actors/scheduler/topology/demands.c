@@ -29,7 +29,7 @@ static bool is_first(const struct demands *all)
     return self && !pods;
 }
 
-void demands_look(struct demands *all)
+void demands_refresh(struct demands *all)
 {
     bool first = is_first(all);
     for (uint32_t i = 0; i < all->count; i++) {
@@ -42,7 +42,7 @@ void demands_look(struct demands *all)
     }
 }
 
-bool demands_company(const struct demands *all)
+bool demands_need_peers(const struct demands *all)
 {
     for (uint32_t i = 0; i < all->count; i++)
         if (all->of[i].kind == RULE_AFFINITY || all->of[i].kind == RULE_SPREAD) return true;

@@ -13,7 +13,7 @@ struct demand {
     bool self; /* The pod is itself one of the peers. */
     /* The topology key has too many domains for a heap per domain (ranking_partition.h). */
     bool many_domains;
-    /* For RULE_AFFINITY, whether no peer is running yet and the pod may be the first one. demands_look computes this
+    /* For RULE_AFFINITY, whether no peer is running yet and the pod may be the first one. demands_refresh computes this
      * field, `most` and `each`. */
     bool first;
     /* For RULE_SPREAD, the most peers that a domain may have and still accept the pod. */
@@ -40,17 +40,17 @@ enum obstacle {
 /* Returns the message that Kubernetes reports for nodes with this obstacle. */
 const char *obstacle_text(enum obstacle o);
 /* Returns whether the obstacle would remain even if pods were evicted from the node. */
-static inline bool obstacle_stays(enum obstacle o)
+static inline bool obstacle_survives_eviction(enum obstacle o)
 {
     return o == OBSTACLE_NO_LABEL || o == OBSTACLE_AFFINITY;
 }
 
 /* Recomputes the values that are the same for all nodes (`first`, `most` and `each`). Call it before each search for a
  * node. */
-void demands_look(struct demands *d);
+void demands_refresh(struct demands *d);
 /* Returns whether removing pods could violate one of the demands, which is the case for required affinity and required
  * topology spread. Demands that only keep the pod away from other pods cannot fail that way. */
-bool demands_company(const struct demands *d);
+bool demands_need_peers(const struct demands *d);
 /* Returns whether the demand allows a domain with these counts. `domain` is NULL for a node that is in no domain. */
 bool demand_allows(const struct demand *d, const struct domain_count *domain);
 /* Returns the cost of a domain with these counts under a preferred rule, or 0 for a required rule. The higher the cost,

@@ -208,6 +208,6 @@ struct demands *topology_demands(struct topology *t, const struct pod_view *pod)
         g->demands_version = t->rules_version;
     }
     if (!g->demands->count) return NULL;
-    demands_look(g->demands);
+    demands_refresh(g->demands);
     return g->demands;
 }

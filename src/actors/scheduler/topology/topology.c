@@ -44,7 +44,7 @@ bool topology_count(struct topology *t, uint32_t node, const struct pod_view *po
     return rule_group_count(t, same->group, &(struct pods_change){node, pods, leaving});
 }
 
-bool topology_helped(const struct topology *t, const struct demands *d, uint64_t since)
+bool topology_may_unblock(const struct topology *t, const struct demands *d, uint64_t since)
 {
     if (t->laid_out_at >= since) return true;
     for (uint32_t i = 0; i < d->count; i++) {
@@ -57,7 +57,7 @@ bool topology_helped(const struct topology *t, const struct demands *d, uint64_t
     return false;
 }
 
-bool topology_spilled(const struct topology *t, const struct demands *d, uint64_t since)
+bool topology_affects_other_nodes(const struct topology *t, const struct demands *d, uint64_t since)
 {
     if (t->laid_out_at >= since) return true;
     for (uint32_t i = 0; i < d->count; i++) {

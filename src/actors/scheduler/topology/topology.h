@@ -54,13 +54,14 @@ bool topology_count(struct topology *t, uint32_t node, const struct pod_view *po
 struct demands *topology_demands(struct topology *t, const struct pod_view *pod);
 /* Returns whether anything has changed since the logical time `since` that may make a pod with these demands
  * schedulable. */
-bool topology_helped(const struct topology *t, const struct demands *d, uint64_t since);
+bool topology_may_unblock(const struct topology *t, const struct demands *d, uint64_t since);
 
 /* Returns whether, since the logical time `since`, the outcome of these demands may have changed for a node that has
  * not changed itself. */
-bool topology_spilled(const struct topology *t, const struct demands *d, uint64_t since);
+bool topology_affects_other_nodes(const struct topology *t, const struct demands *d,
+                                  uint64_t since);
 /* Temporarily counts a pod with this view as removed from the node (`pods` is -1), or puts it back (1). Until all such
- * pods have been put back, only demands_look and demands_obstacle may be called. Pods that are being deleted are
+ * pods have been put back, only demands_refresh and demands_obstacle may be called. Pods that are being deleted are
  * removed first. */
 void topology_suppose(struct topology *t, uint32_t node, const struct pod_view *pod, int pods);
 

@@ -134,7 +134,8 @@ static bool allows_volume(const struct node_index *x, struct str node, const str
     if (!volume) return false;
     struct mp body = doc_root(volume->body);
     bool here = str_eq(local_path_node(body), node);
-    if (over) return here && local_path_is_over(body, mp_str(status_path(volume->status, "phase")));
+    if (over)
+        return here && local_path_should_delete(body, mp_str(status_path(volume->status, "phase")));
     return here || uses_volume(x, node, volume);
 }
 
@@ -154,7 +155,7 @@ bool node_allows(const struct node_index *x, struct str node, const struct rbac_
     return node_index_uses(x, node, kind_by_key(a->resource), a->ns, a->name);
 }
 
-bool node_right_is_relative(const struct rbac_access *a)
+bool node_permission_is_scoped(const struct rbac_access *a)
 {
     const struct node_right *r = find_right(a);
     return r && r->scope != ALL;

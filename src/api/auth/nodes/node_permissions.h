@@ -20,6 +20,6 @@ struct str node_of_user(const struct rbac_user *u);
 bool node_allows(const struct node_index *x, struct str node, const struct rbac_access *a);
 /* Returns whether a node's permission for this access depends on its relationship to the object, such as having a pod
  * that uses it. */
-bool node_right_is_relative(const struct rbac_access *a);
+bool node_permission_is_scoped(const struct rbac_access *a);
 
 #endif

@@ -64,15 +64,15 @@ static bool is_called(const struct api_type *t, const char *word)
     return api_group_is_called(dot + 1, t->group, slash ? slash + 1 : t->api_version);
 }
 
-const struct api_type *catalog_called(const struct catalog *c, const char *word)
+const struct api_type *catalog_find_by_name(const struct catalog *c, const char *word)
 {
     for (size_t i = 0; i < c->count; i++)
         if (is_called(&c->types[i], word)) return &c->types[i];
     return NULL;
 }
 
-const struct api_type *catalog_kind(const struct catalog *c, struct str api_version,
-                                    struct str kind)
+const struct api_type *catalog_find_by_kind(const struct catalog *c, struct str api_version,
+                                            struct str kind)
 {
     for (size_t i = 0; i < c->count; i++)
         if (str_is(kind, c->types[i].kind) && str_is(api_version, c->types[i].api_version))
@@ -90,7 +90,7 @@ void catalog_free(struct catalog *c)
 static int get(struct session *s, const char *path, struct session_answer *out, struct error *err)
 {
     const struct session_call call = {.method = "GET", .path = path};
-    int rc = session_ask(s, &call, out, err);
+    int rc = session_request(s, &call, out, err);
     if (rc || out->status == 200) return rc;
     return session_refusal(s, out, NULL, err);
 }

@@ -31,10 +31,10 @@ struct catalog {
 void catalog_add(struct catalog *c, struct mp list);
 /* Finds a type by a name that a user enters, such as "po", "Pod", "pods", "deployments.apps" or "deployments.v1.apps".
  * Returns NULL if the name is unknown. */
-const struct api_type *catalog_called(const struct catalog *c, const char *word);
+const struct api_type *catalog_find_by_name(const struct catalog *c, const char *word);
 /* Finds a type by a manifest's apiVersion and kind. Returns NULL if there is none. */
-const struct api_type *catalog_kind(const struct catalog *c, struct str api_version,
-                                    struct str kind);
+const struct api_type *catalog_find_by_kind(const struct catalog *c, struct str api_version,
+                                            struct str kind);
 void catalog_free(struct catalog *c);
 
 /* Fetches the discovery documents and adds their types. `prefix` is "" for the current state, or "/logship/at/MOMENT"

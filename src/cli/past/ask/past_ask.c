@@ -44,7 +44,7 @@ void past_cli_close(struct past_cli *p)
 
 int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *err)
 {
-    const struct kind *kind = t->type ? kind_called(t->type, NULL) : NULL;
+    const struct kind *kind = t->type ? kind_find_by_name(t->type, NULL) : NULL;
     struct catalog now = {0};
     if (!t->type) return 0;
     if (kind && !kind->custom) {
@@ -53,7 +53,7 @@ int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *er
         return 0;
     }
     int rc = catalog_load(&now, p->session, "", err);
-    const struct api_type *type = rc ? NULL : catalog_called(&now, t->type);
+    const struct api_type *type = rc ? NULL : catalog_find_by_name(&now, t->type);
     if (type) t->cluster_wide = !type->namespaced;
     if (type || kind) /* A custom resource's CRD may have been deleted. */
         t->key = mem_strdup(type ? type->key : kind->key);
@@ -105,11 +105,12 @@ static const char *missing_right(const struct session_answer *a)
     struct mp status = mp_read_buf(&a->packed);
     mem_auto char *message = object_text(status, "message");
     if (strstr(message, "secrets/past"))
-        return RIGHT_OF_ITS_OWN("Reading old Secrets", "old-secrets",
-                                "--verb=get --resource=secrets/past");
+        return SEPARATE_PERMISSION_HINT("Reading old Secrets", "old-secrets",
+                                        "--verb=get --resource=secrets/past");
     if (strstr(message, "/logship/"))
-        return RIGHT_OF_ITS_OWN("Reading the past", "past",
-                                "--verb=get --non-resource-url='/logship/past/*,/logship/at/*'");
+        return SEPARATE_PERMISSION_HINT(
+            "Reading the past", "past",
+            "--verb=get --non-resource-url='/logship/past/*,/logship/at/*'");
     return NULL;
 }
 
@@ -117,7 +118,7 @@ int past_cli_ask(struct past_cli *p, const char *target, struct session_answer *
                  struct error *err)
 {
     const struct session_call call = {.method = "GET", .path = target};
-    int rc = session_ask(p->session, &call, out, err);
+    int rc = session_request(p->session, &call, out, err);
     if (rc || out->status == 200) return rc;
     if (session_lacks_path(out))
         return error_set(

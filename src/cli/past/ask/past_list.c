@@ -52,8 +52,8 @@ int past_cli_list(struct past_cli *p, const char *target, unsigned long long lim
     return 0;
 }
 
-int past_cli_never_was(const struct past_cli *p, const struct past_target *t, struct mp answer,
-                       struct error *err)
+int past_cli_error_never_existed(const struct past_cli *p, const struct past_target *t,
+                                 struct mp answer, struct error *err)
 {
     const char *ns = past_cli_namespace(p, t);
     if (mp_get(answer, "notKept").type == MP_STR)
@@ -72,5 +72,5 @@ int past_cli_check_existed(struct past_cli *p, const struct past_target *t, stru
     past_cli_target_params(p, t, &target);
     int rc = past_cli_list(p, target.data, 1, &list, err);
     if (rc || mp_get(mp_read_buf(&list), "items").count) return rc;
-    return past_cli_never_was(p, t, mp_read_buf(&list), err);
+    return past_cli_error_never_existed(p, t, mp_read_buf(&list), err);
 }

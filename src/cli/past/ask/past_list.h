@@ -13,7 +13,7 @@ int past_cli_list(struct past_cli *p, const char *target, unsigned long long lim
 int past_cli_check_existed(struct past_cli *p, const struct past_target *t, struct error *err);
 /* Sets the error for an object that is not in the log, and returns E_NOTFOUND. If `answer` reports dropped history, the
  * message mentions that. */
-int past_cli_never_was(const struct past_cli *p, const struct past_target *t, struct mp answer,
-                       struct error *err);
+int past_cli_error_never_existed(const struct past_cli *p, const struct past_target *t,
+                                 struct mp answer, struct error *err);
 
 #endif

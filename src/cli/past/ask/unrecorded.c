@@ -19,13 +19,13 @@ static unsigned words_of(struct mp master)
     return all;
 }
 
-void past_cli_say_unrecorded(struct past_cli *p, unsigned words)
+void past_cli_warn_unrecorded(struct past_cli *p, unsigned words)
 {
     const struct session_call call = {.method = "GET", .path = "/logship/status"};
     session_answer_auto struct session_answer answer = {0};
     buf_auto struct buf names = BUF_INIT, lacking = BUF_INIT;
     unsigned lacked = 0;
-    bool known = !session_ask(p->session, &call, &answer, NULL) && answer.status == 200;
+    bool known = !session_request(p->session, &call, &answer, NULL) && answer.status == 200;
     struct mp masters = known ? mp_get(mp_read_buf(&answer.packed), "masters") : (struct mp){0};
     for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
         unsigned lacks = words & ~words_of(it.value);
@@ -45,7 +45,7 @@ void past_cli_say_unrecorded(struct past_cli *p, unsigned words)
                 names.data, lacking.data);
 }
 
-void past_cli_say_hidden(struct mp answer, const char *count, const char *things)
+void past_cli_warn_hidden(struct mp answer, const char *count, const char *things)
 {
     int64_t hidden = mp_i64(mp_get(answer, count), 0);
     if (hidden) fprintf(stderr, "%s that you may not read: %" PRId64 ".\n", things, hidden);

@@ -140,7 +140,7 @@ static int halve(const struct bisecting *b, struct search *s, size_t stretch, st
     enum search_result result = t.skipped                ? SEARCH_SKIP
                                 : t.holds == turn->holds ? SEARCH_BAD
                                                          : SEARCH_GOOD;
-    if (!rc) search_tell(s, stretch, revision_of(middle), result);
+    if (!rc) search_record_result(s, stretch, revision_of(middle), result);
     if (!rc && t.moment.len && result == SEARCH_BAD) {
         buf_clear(&turn->moment);
         buf_append(&turn->moment, t.moment.data, t.moment.len);
@@ -191,7 +191,7 @@ int bisect_find(const struct bisect_question *q, struct buf *out, struct error *
     int rc = q->command ? 0 : predicate_parse(memory, str_of(q->condition), &b.predicate, err);
     if (!rc) rc = ask_master(q, q->good, q->bad, &answer, err);
     if (!rc && lists) rc = catalog_load(&types, q->past->session, "", err);
-    if (!rc && lists && !(b.type = catalog_called(&types, q->target.key)))
+    if (!rc && lists && !(b.type = catalog_find_by_name(&types, q->target.key)))
         rc = error_set(err, E_INVALID, "the cluster has no %s any more: name one of them",
                        q->target.key);
     if (!rc && q->target.name)

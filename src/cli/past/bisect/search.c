@@ -20,7 +20,8 @@ bool search_next(const struct search *s, size_t *stretch)
     return widest > 1;
 }
 
-void search_tell(struct search *s, size_t stretch, uint64_t revision, enum search_result result)
+void search_record_result(struct search *s, size_t stretch, uint64_t revision,
+                          enum search_result result)
 {
     size_t at = stretch + 1, size = sizeof *s->marks;
     if (!revision) {

@@ -26,6 +26,7 @@ struct search search_begin(uint64_t good, uint64_t bad);
 bool search_next(const struct search *s, size_t *stretch);
 /* Records the result for a revision inside the interval `stretch`. A revision of 0 means that the interval contains
  * none. */
-void search_tell(struct search *s, size_t stretch, uint64_t revision, enum search_result result);
+void search_record_result(struct search *s, size_t stretch, uint64_t revision,
+                          enum search_result result);
 
 #endif

@@ -52,7 +52,7 @@ int restore_send(struct restore_run *r, const char *method, const char *path, st
     json_write(body, &json);
     const struct session_call call = {
         .method = method, .path = path, .content_type = type, .body = buf_str(&json)};
-    return session_ask(r->from->past->session, &call, out, err);
+    return session_request(r->from->past->session, &call, out, err);
 }
 
 static void object_path(const struct restore_item *i, bool named, struct buf *out)
@@ -92,7 +92,7 @@ static const char *claim_volume(struct restore_run *r, const struct restore_item
 {
     session_answer_auto struct session_answer answer = {0}, changed = {0};
     mem_auto char *name = object_text(i->past, "spec.volumeName");
-    const struct api_type *t = catalog_called(&r->from->now, "persistentvolumes");
+    const struct api_type *t = catalog_find_by_name(&r->from->now, "persistentvolumes");
     if (!*name || !t) return NULL;
     if (restore_fetch(r->from->past, "", t, NULL, name, &answer, NULL))
         return "with a new volume: the old one is gone, with its data";

@@ -25,7 +25,7 @@ static int find_deletion(struct past_cli *p, const struct past_target *t, struct
     if (rc) return rc;
     struct mp changes = mp_get(mp_read_buf(&list), "items");
     struct mp deletion = find_last_deletion(changes);
-    if (!changes.count) return past_cli_never_was(p, t, mp_read_buf(&list), err);
+    if (!changes.count) return past_cli_error_never_existed(p, t, mp_read_buf(&list), err);
     if (deletion.type == MP_END)
         return error_set(err, E_INVALID,
                          "%s/%s was not deleted. To get an earlier state back, add --as-of TIME; "
@@ -102,9 +102,9 @@ static void add_once(struct restore_from *f, const struct api_type *t, struct mp
 static int add_definition(struct restore_from *f, const struct api_type *t,
                           struct restore_plan *plan, struct error *err)
 {
-    if (catalog_kind(&f->now, str_of(t->api_version), str_of(t->kind))) return 0;
+    if (catalog_find_by_kind(&f->now, str_of(t->api_version), str_of(t->kind))) return 0;
     const struct api_type *definitions =
-        catalog_called(&f->then, "customresourcedefinitions.apiextensions.k8s.io");
+        catalog_find_by_name(&f->then, "customresourcedefinitions.apiextensions.k8s.io");
     return definitions ? add_object(f, definitions, NULL, t->key, plan, err) : 0;
 }
 
@@ -131,7 +131,7 @@ static int add_type(struct restore_from *f, const struct api_type *t, const char
     struct mp object;
     int rc = listing_fetch(&then, f->past, f->prefix, t, ns, err);
     if (!rc && then.by_name.count) rc = add_definition(f, t, plan, err);
-    bool served = catalog_kind(&f->now, str_of(t->api_version), str_of(t->kind)) != NULL;
+    bool served = catalog_find_by_kind(&f->now, str_of(t->api_version), str_of(t->kind)) != NULL;
     if (!rc && served) rc = listing_fetch(&now, f->past, "", t, ns, err);
     for (size_t i = 0; !rc && listing_next(&then, &i, &object);)
         add_once(f, t, object, listing_get(&now, mp_str(mp_path(object, "metadata.name"))), plan);
@@ -178,7 +178,7 @@ static int add_new_types(struct restore_from *f, const char *ns, struct restore_
     for (size_t i = 0; !rc && i < f->now.count; i++) {
         const struct api_type *t = &f->now.types[i];
         struct listing then = {0}, now = {0};
-        if (!is_wanted(&f->now, i) || catalog_called(&f->then, t->key)) continue;
+        if (!is_wanted(&f->now, i) || catalog_find_by_name(&f->then, t->key)) continue;
         rc = listing_fetch(&now, f->past, "", t, ns, err);
         if (!rc) add_added(f, t, &then, &now, plan);
         if (rc == E_DENIED || rc == E_NOTFOUND) rc = 0;
@@ -208,7 +208,7 @@ int restore_wait(struct restore_from *f, const struct past_target *t, struct err
 {
     enum { TRIES = 600, PAUSE_NS = 100 * 1000 * 1000 };
     session_answer_auto struct session_answer now = {0};
-    const struct api_type *type = catalog_called(&f->now, t->type);
+    const struct api_type *type = catalog_find_by_name(&f->now, t->type);
     for (int n = 0; type && n < TRIES; n++) {
         int rc = restore_fetch(f->past, "", type, namespace_of(f), t->name, &now, err);
         if (rc) return rc == E_NOTFOUND ? 0 : rc;
@@ -227,7 +227,7 @@ int restore_wait(struct restore_from *f, const struct past_target *t, struct err
 int restore_gather(struct restore_from *f, const struct past_target *t, struct restore_plan *plan,
                    struct error *err)
 {
-    const struct api_type *type = catalog_called(&f->then, t->type);
+    const struct api_type *type = catalog_find_by_name(&f->then, t->type);
     if (!type)
         return error_set(err, E_INVALID, "the cluster had no type called '%s' then", t->type);
     int rc = add_definition(f, type, plan, err);

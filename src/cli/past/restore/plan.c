@@ -172,7 +172,7 @@ static bool was_added(struct restore_plan *p, const struct map *services, struct
 static void decide(struct restore_plan *p, const struct map *services, struct restore_item *i)
 {
     i->reason = reason_to_leave(p, services, i);
-    i->action = i->reason                ? RESTORE_LEAVE
+    i->action = i->reason                ? RESTORE_SKIP
                 : i->live.type == MP_END ? RESTORE_CREATE
                 : restore_differs(i)     ? RESTORE_CHANGE
                                          : RESTORE_SAME;

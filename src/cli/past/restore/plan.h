@@ -11,7 +11,7 @@ enum restore_action {
     RESTORE_SAME, /* The live object already matches its earlier version. */
     /* The object is skipped, because something else recreates it or because it must not come back. `reason` says
      * which. */
-    RESTORE_LEAVE,
+    RESTORE_SKIP,
     /* The object did not exist at the restore point. If `reason` is set, it says why the object must not be deleted. */
     RESTORE_ADDED,
 };

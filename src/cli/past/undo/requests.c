@@ -17,7 +17,7 @@ static int post_review(struct past_cli *p, const char *path, struct record_field
     record_write_json(&json, review);
     const struct session_call call = {
         .method = "POST", .path = path, .content_type = "application/json", .body = buf_str(&json)};
-    return session_ask(p->session, &call, out, err);
+    return session_request(p->session, &call, out, err);
 }
 
 /* Skips the step unless the user is permitted to perform `action` on its object. */
@@ -43,7 +43,7 @@ static int check_right(struct past_cli *p, struct undo_step *step, enum undo_act
                                    FIELD_IF(named, FIELD_TEXT("name", step->name))))),
         &answer, err);
     if (!rc && !mp_bool(mp_path(mp_read_buf(&answer.packed), "status.allowed"), true))
-        undo_step_leave(step, needs[action].refusal, true);
+        undo_step_skip(step, needs[action].refusal, true);
     return rc;
 }
 

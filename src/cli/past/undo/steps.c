@@ -36,7 +36,7 @@ static bool is_of(const struct undo_step *step, const char *key)
     return strcmp(step->type->key, key) == 0;
 }
 
-void undo_step_leave(struct undo_step *step, const char *reason, bool impossible)
+void undo_step_skip(struct undo_step *step, const char *reason, bool impossible)
 {
     step->action = UNDO_NONE;
     step->reason = reason;
@@ -96,8 +96,8 @@ static void fit_to_successor(struct undo_steps *s, struct undo_step *step)
     if (!values_same(mp_path(step->wanted, "spec.volumeName"),
                      mp_path(step->now, "spec.volumeName")) &&
         is_of(step, "persistentvolumeclaims")) {
-        undo_step_leave(step, "it was made again, with another volume: delete it and restore it",
-                        true);
+        undo_step_skip(step, "it was made again, with another volume: delete it and restore it",
+                       true);
         return;
     }
     if (may_be_replaced(step)) step->replacement = step->wanted;
@@ -105,7 +105,7 @@ static void fit_to_successor(struct undo_steps *s, struct undo_step *step)
     set_wanted(s, step, &body);
     undo_step_fields(step, count_field, &fields);
     if (!fields && values_same(mp_get(step->wanted, "spec"), mp_get(step->now, "spec")))
-        undo_step_leave(step, NULL, false);
+        undo_step_skip(step, NULL, false);
 }
 
 static void fit_change(struct undo_steps *s, struct undo_step *step)
@@ -145,7 +145,7 @@ static void ask_restore(struct undo_steps *s, struct undo_step *step)
     restore_plan_make(&plan);
     for (size_t i = 0; i < plan.count; i++)
         if (plan.items[i].type == step->type) reason = plan.items[i].reason;
-    if (reason) undo_step_leave(step, arena_text(s->memory, str_of(reason)), false);
+    if (reason) undo_step_skip(step, arena_text(s->memory, str_of(reason)), false);
     restore_plan_free(&plan);
 }
 
@@ -155,9 +155,9 @@ static void decide(struct undo_steps *s, struct undo_step *step)
     if (step->action == UNDO_CHANGE)
         fit_change(s, step);
     else if (is_of(step, "nodes"))
-        undo_step_leave(step, "a machine registers its node", false);
+        undo_step_skip(step, "a machine registers its node", false);
     else if (step->action == UNDO_DELETE && is_of(step, "persistentvolumes"))
-        undo_step_leave(step, "its data could be lost: delete it yourself", false);
+        undo_step_skip(step, "its data could be lost: delete it yourself", false);
     else
         ask_restore(s, step);
 }

@@ -37,7 +37,7 @@ struct undo_steps {
 void undo_steps_make(struct undo_steps *s, struct mp plan);
 void undo_steps_free(struct undo_steps *s);
 /* Turns the step into UNDO_NONE, so that its object is skipped. */
-void undo_step_leave(struct undo_step *step, const char *reason, bool impossible);
+void undo_step_skip(struct undo_step *step, const char *reason, bool impossible);
 size_t undo_steps_count(const struct undo_steps *s, enum undo_action action);
 
 /* Calls `fn` for each field that the step changes, as restore_fields does. */

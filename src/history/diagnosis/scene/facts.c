@@ -65,7 +65,7 @@ static void release_object(void *o)
 struct mp object_contents(struct scene *s, const struct object *o)
 {
     if (!o || o->id->kind != kind_secret) return doc_root(o ? o->body : NULL);
-    struct object *open = seal_open(s->describer->q->reader->seal_key, (struct object *)o, NULL);
+    struct object *open = seal_decrypt(s->describer->q->reader->seal_key, (struct object *)o, NULL);
     if (open) arena_on_free(s->arena, open, release_object);
     return doc_root(open ? open->body : NULL);
 }
@@ -98,8 +98,9 @@ bool node_accepts(const struct object *node, struct mp pod)
     return node_is_ready(node) && !node->deleted_s &&
            (!mp_bool(object_field(node, "spec.unschedulable"), false) ||
             taints_tolerate_cordon(tolerations)) &&
-           taints_repelling(object_field(node, "spec.taints"), tolerations).type == MP_END &&
-           affinity_selects(mp_get(spec, "nodeSelector"), node) &&
+           taints_first_untolerated(object_field(node, "spec.taints"), tolerations).type ==
+               MP_END &&
+           affinity_matches_node_selector(mp_get(spec, "nodeSelector"), node) &&
            affinity_allows(mp_path(spec, "affinity.nodeAffinity"), node);
 }
 

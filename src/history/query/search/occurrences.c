@@ -148,7 +148,7 @@ void occurrences_settle(struct occurrences *all, const struct searched_version *
     look_at_version(&(struct version_look){all, v, .settles = true});
 }
 
-void occurrences_lose(struct occurrences *all, const struct event *of)
+void occurrences_end_open(struct occurrences *all, const struct event *of)
 {
     struct holder *h = holder_find(all, of);
     for (; h && h->open; h->open = h->open->next_open) h->open->end = END_GONE;

@@ -39,7 +39,7 @@ void occurrences_add(struct occurrences *all, const struct searched_version *v);
  * end or continue, and starts no new ones. */
 void occurrences_settle(struct occurrences *all, const struct searched_version *v);
 /* Ends the object's open occurrences at an unknown time. It is used when the object's next version is not known. */
-void occurrences_lose(struct occurrences *all, const struct event *of);
+void occurrences_end_open(struct occurrences *all, const struct event *of);
 /* Adds all occurrences to `out` as JSON. Those that are still open are reported as present. */
 void occurrences_put_json(const struct occurrences *all, struct record_list *out);
 void occurrences_free(struct occurrences *all);

@@ -77,7 +77,7 @@ static struct doc *secret_in_clear(struct search *s, const struct searched_versi
         return NULL;
     struct object *sealed = object_new(ident_new(e->kind, istr_get(e->ns), e->name),
                                        doc_ref((struct doc *)v->body), NULL);
-    struct object *open = seal_open(s->q->reader->seal_key, sealed, NULL);
+    struct object *open = seal_decrypt(s->q->reader->seal_key, sealed, NULL);
     struct doc *clear = open ? doc_ref(open->body) : NULL;
     object_unref(open);
     object_unref(sealed);
@@ -127,7 +127,7 @@ static void search_older(struct search *s, const struct object *o, int64_t time_
     search_version(s, (struct searched_version){&e, o->body, status, o->revision, time_ms, {0}},
                    false);
     doc_unref(status);
-    if (!last) occurrences_lose(&s->found, &e);
+    if (!last) occurrences_end_open(&s->found, &e);
 }
 
 static int search_kept_changes(struct search *s, struct past_log *log)

@@ -57,7 +57,7 @@ void access_put_json(const struct access_record *a, struct mp body, bool details
                      struct record_field first, struct record_list *items)
 {
     buf_auto struct buf text = BUF_INIT;
-    access_put_words(a, &text);
+    access_put_description(a, &text);
     if (details && a->detail.n) buf_printf(&text, ": %.*s", STR_ARGS(a->detail));
     record_list_add_json(
         items,

@@ -79,8 +79,8 @@ static bool is_direct(struct undo_selection *s, const struct txn *txn, uint64_t 
            is_in_place(&s->filter, e) && is_wanted_anywhere(s, txn, e);
 }
 
-bool undo_takes_back(struct undo_selection *s, const struct txn *txn, uint64_t revision,
-                     const struct event *e)
+bool undo_reverts_change(struct undo_selection *s, const struct txn *txn, uint64_t revision,
+                         const struct event *e)
 {
     return map_get(&s->followers, &revision, sizeof revision) || is_direct(s, txn, revision, e);
 }
@@ -106,7 +106,7 @@ static bool scan_event(void *ctx, const struct txn *txn, uint64_t revision, cons
     return false;
 }
 
-int undo_refuse_size(struct past_question *q)
+int undo_error_too_big(struct past_question *q)
 {
     return error_set(&q->err, E_TOOBIG,
                      "too much was changed since then: ask for a namespace, a user, a resource, or "
@@ -126,7 +126,7 @@ static int scan_log(struct scan *scan, const struct past_filter *f, uint64_t end
         rc = past_log_read(f->log, from > f->since ? from : f->since, to, scan_event, NULL, scan,
                            &s->q->err);
         if (!rc && (s->by_name.count > OBJECTS_MAX || clock_now_ms() > end_ms))
-            rc = undo_refuse_size(s->q);
+            rc = undo_error_too_big(s->q);
     }
     return rc;
 }
@@ -307,7 +307,7 @@ static int read_selection(struct undo_selection *s, struct past_log *log)
     q->params.user = NULL;
     int rc = past_filter_read(q, log, &s->filter);
     q->params.user = users;
-    return !rc && q->not_kept ? kept_past_refuse(log->store, &q->err) : rc;
+    return !rc && q->not_kept ? kept_past_set_error(log->store, &q->err) : rc;
 }
 
 int undo_select(struct undo_selection *s, struct past_question *q, struct past_log *log)
@@ -336,7 +336,7 @@ static void see_content(struct scan *scan, const struct txn *txn, uint64_t revis
     struct undo_selection *s = scan->selection;
     bool inside = c->kind == kind_crd ? str_is(c->name, e->kind->key) : str_eq(e->ns, c->name);
     if (!inside || !is_write(txn, e) || is_deletion(e)) return;
-    if (undo_takes_back(s, txn, revision, e))
+    if (undo_reverts_change(s, txn, revision, e))
         scan->found |= e->kind == kind_pvc || object_of(s, revision, e)->hidden;
     else
         scan->found |= e->kind == kind_pvc || undo_is_by_person(s, txn, e);

@@ -38,8 +38,8 @@ struct undo_selection {
 };
 
 int undo_select(struct undo_selection *s, struct past_question *q, struct past_log *log);
-bool undo_takes_back(struct undo_selection *s, const struct txn *txn, uint64_t revision,
-                     const struct event *e);
+bool undo_reverts_change(struct undo_selection *s, const struct txn *txn, uint64_t revision,
+                         const struct event *e);
 bool undo_is_by_person(struct undo_selection *s, const struct txn *txn, const struct event *e);
 /* For a namespace or CRD that was created at revision `created`, sets *out to whether deleting it would also delete
  * anything that the undo does not revert. */
@@ -47,6 +47,6 @@ int undo_holds_more(struct undo_selection *s, const struct undo_object *o, uint6
                     bool *out);
 void undo_selection_free(struct undo_selection *s);
 /* Sets and returns the E_TOOBIG error for an undo that covers too many changes. */
-int undo_refuse_size(struct past_question *q);
+int undo_error_too_big(struct past_question *q);
 
 #endif

@@ -95,7 +95,7 @@ static int add_change(struct story *s, const struct past_event *e)
     buf_auto struct buf earlier = s->now;
     s->now = BUF_INIT;
     int rc = put_version(s, s->state, &s->now);
-    bool taken = undo_takes_back(selection, &e->txn, e->revision, &e->event);
+    bool taken = undo_reverts_change(selection, &e->txn, e->revision, &e->event);
     revert_add(&s->revert, mp_read_buf(&earlier), mp_read_buf(&s->now), e->revision,
                taken                                              ? REVERT_TAKEN_BACK
                : undo_is_by_person(selection, &e->txn, &e->event) ? REVERT_OTHER_PERSON
@@ -284,7 +284,7 @@ int past_undo(struct past_question *q, struct past_log *log)
     for (size_t i = 0; !rc && i < s->count; i++) {
         rc = plan_object(&p, s->objects[i]);
         if (!rc && (p.items.count > ITEMS_MAX || p.items.items.len > BYTES_MAX))
-            rc = undo_refuse_size(q);
+            rc = undo_error_too_big(q);
     }
     if (!rc)
         record_write_json(

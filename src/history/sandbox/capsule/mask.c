@@ -90,7 +90,8 @@ struct capsule *capsule_mask(const struct capsule *c, const char *const *words,
 {
     buf_auto struct buf ns = BUF_INIT;
     struct masking m = {stand_ins_new(), NULL};
-    for (; words && *words; words++) stand_ins_look_for(m.stand_ins, STAND_IN_WORD, str_of(*words));
+    for (; words && *words; words++)
+        stand_ins_register_word(m.stand_ins, STAND_IN_WORD, str_of(*words));
     mask_all(&m, c);
     stand_ins_begin(m.stand_ins);
     m.to = capsule_new(&c->head, c->state->cluster, c->state->revision);

@@ -107,7 +107,7 @@ void mask_credential(struct stand_ins *s, struct str value, struct buf *out)
         buf_append(out, value.p, value.n);
         return;
     }
-    stand_ins_look_for(s, STAND_IN_CREDENTIAL, value);
+    stand_ins_register_word(s, STAND_IN_CREDENTIAL, value);
     stand_in_put(s, STAND_IN_CREDENTIAL, value, out);
 }
 

@@ -50,7 +50,7 @@ void mask_user(struct stand_ins *s, struct str user, struct buf *out)
         mask_text(s, user, out);
         return;
     }
-    stand_ins_look_for(s, STAND_IN_PERSON, user);
+    stand_ins_register_word(s, STAND_IN_PERSON, user);
     stand_in_put(s, STAND_IN_PERSON, user, out);
 }
 
@@ -82,7 +82,7 @@ static bool is_private(struct ip ip)
                                              {.first = {4, {100, 64}}, .bits = 10},
                                              {.first = {16, {0xfc}}, .bits = 7}};
     for (size_t i = 0; i < COUNT_OF(ranges); i++)
-        if (ip_range_holds(ranges[i], ip)) return true;
+        if (ip_range_contains(ranges[i], ip)) return true;
     return false;
 }
 

@@ -141,7 +141,7 @@ static void add_word(struct stand_ins *s, struct stand_in *one, struct str word,
     if (word.n > s->longest_word) s->longest_word = word.n;
 }
 
-void stand_ins_look_for(struct stand_ins *s, enum stand_in_class class, struct str text)
+void stand_ins_register_word(struct stand_ins *s, enum stand_in_class class, struct str text)
 {
     char space[STAND_IN_WORD_MAX];
     struct stand_in *one = stand_in_of(s, class, text);

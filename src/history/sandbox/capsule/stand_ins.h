@@ -41,7 +41,7 @@ void stand_in_put_address(struct stand_ins *s, struct ip ip, struct buf *out);
 /* Registers a text to be replaced wherever it appears as a word. For a person, the short name is registered too, such
  * as alice for oidc:alice@example.com. Common names such as "admin", and credentials that could be ordinary words, are
  * not registered. */
-void stand_ins_look_for(struct stand_ins *s, enum stand_in_class class, struct str text);
+void stand_ins_register_word(struct stand_ins *s, enum stand_in_class class, struct str text);
 /* If the text starts with a registered word, appends the word's placeholder and returns the word's length. Otherwise
  * returns 0. */
 size_t stand_in_put_word(struct stand_ins *s, struct str text, struct buf *out);

@@ -25,11 +25,11 @@ bool play_binding(struct pass *p, struct played *e)
     }
     const struct oddity *odd = oddity_of(p, key_of(e));
     if (odd && odd->node == node) return true;
-    pass_find(p, e,
-              (struct trial_finding){.outcome = node ? TRIAL_MOVED : TRIAL_NO_NODE,
-                                     .verb = "bind",
-                                     .from = real,
-                                     .to = node});
+    pass_add_finding(p, e,
+                     (struct trial_finding){.outcome = node ? TRIAL_MOVED : TRIAL_NO_NODE,
+                                            .verb = "bind",
+                                            .from = real,
+                                            .to = node});
     e->event.node = istr_str(node);
     return node != NULL;
 }

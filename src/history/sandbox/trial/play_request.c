@@ -138,8 +138,8 @@ static void find(struct pass *p, const struct played *e, enum command_op op,
                  enum trial_outcome outcome, struct buf *why)
 {
     const char *verb = op == COMMAND_CREATE ? "create" : op == COMMAND_DELETE ? "delete" : "update";
-    pass_find(p, e,
-              (struct trial_finding){.outcome = outcome, .verb = verb, .why = buf_detach(why)});
+    pass_add_finding(
+        p, e, (struct trial_finding){.outcome = outcome, .verb = verb, .why = buf_detach(why)});
 }
 
 /* Compares the result with the baseline and records any differences. Returns false if the changed rules reject the

@@ -159,7 +159,7 @@ void trial_rules_free(struct trial_rules *r)
     mem_free(r->items);
 }
 
-bool trial_rules_place(const struct trial_rules *r)
+bool trial_rules_affect_placement(const struct trial_rules *r)
 {
     for (size_t i = 0; i < r->count; i++)
         if (rule_kind_of(r->items[i].kind)->places) return true;
@@ -222,7 +222,7 @@ void trial_rules_impose(struct trial_rules *r, struct world *w)
     w->revision = revision;
 }
 
-const struct trial_rule *trial_rules_meet(struct trial_rules *r, const struct event *e)
+const struct trial_rule *trial_rules_match_event(struct trial_rules *r, const struct event *e)
 {
     struct trial_rule *found = rule_find(r, e->kind, e->ns, e->name);
     if (found) found->met = true;
@@ -248,7 +248,7 @@ static bool rule_lacks_policy(const struct trial_rule *one, struct world *w)
     return false;
 }
 
-void trial_rules_put_idle(const struct trial_rules *r, struct world *w, struct buf *out)
+void trial_rules_put_ineffective(const struct trial_rules *r, struct world *w, struct buf *out)
 {
     for (size_t i = 0; i < r->count; i++) {
         const struct trial_rule *one = &r->items[i];

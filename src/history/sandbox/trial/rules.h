@@ -30,17 +30,17 @@ int trial_rules_add(struct trial_rules *r, struct mp manifest, const char *ns, s
                     struct error *err);
 void trial_rules_free(struct trial_rules *r);
 /* Returns whether the rules can change where pods are placed, other than by rejecting some of them. */
-bool trial_rules_place(const struct trial_rules *r);
+bool trial_rules_affect_placement(const struct trial_rules *r);
 
 /* Applies the rules to the state at the start of the trial. */
 void trial_rules_impose(struct trial_rules *r, struct world *w);
 /* Returns the rule for the event's object, or NULL. It also sets `met` on the rules that the event concerns. */
-const struct trial_rule *trial_rules_meet(struct trial_rules *r, const struct event *e);
+const struct trial_rule *trial_rules_match_event(struct trial_rules *r, const struct event *e);
 /* Returns a new reference to `d` with `patch` merged into it. Either argument may be NULL. */
 struct doc *trial_rule_merge(struct doc *d, const struct doc *patch);
 
 /* Appends a line for each rule that is probably a mistake, mostly because it cannot have had any effect. `w` is the
  * state at the end of the trial. */
-void trial_rules_put_idle(const struct trial_rules *r, struct world *w, struct buf *out);
+void trial_rules_put_ineffective(const struct trial_rules *r, struct world *w, struct buf *out);
 
 #endif

@@ -30,7 +30,7 @@ static istr origin_of(const struct pass *p, uint64_t revision)
     return o->revision == revision ? o->user : NULL;
 }
 
-void pass_find(struct pass *p, const struct played *e, struct trial_finding f)
+void pass_add_finding(struct pass *p, const struct played *e, struct trial_finding f)
 {
     struct trial_result *r = p->result;
     r->outcomes[f.outcome]++;
@@ -76,7 +76,7 @@ static void pass_play(struct pass *p, const struct entry_head *head, const struc
 {
     struct played e = {head, txn, revision, *original,
                        original->ns.p ? istr_get(original->ns) : NULL};
-    const struct trial_rule *rule = p->rules ? trial_rules_meet(p->rules, original) : NULL;
+    const struct trial_rule *rule = p->rules ? trial_rules_match_event(p->rules, original) : NULL;
     if (rule && !rule->merges) return;
     e.event.body = trial_rule_merge(original->body, rule ? rule->body : NULL);
     e.event.status = trial_rule_merge(original->status, rule ? rule->status : NULL);
@@ -118,7 +118,7 @@ static int pass_run(struct pass p, const struct trial_past *past,
     if (strategy) p.scheduler = scheduler_start(dry_run_system(p.dry_run), *strategy);
     while (world_catch_up(p.world, UINT32_MAX)) continue;
     rc = past->read(past->ctx, pass_wants, pass_event, &p, err);
-    if (p.rules) trial_rules_put_idle(p.rules, p.world, &p.result->idle_rules);
+    if (p.rules) trial_rules_put_ineffective(p.rules, p.world, &p.result->idle_rules);
     pass_forget_missing(&p);
     scheduler_free(p.scheduler);
     dry_run_free(p.dry_run);

@@ -53,7 +53,7 @@ struct trial_result {
     uint64_t unclear_requests, unclear_bindings;
     /* The scoring strategy that best explains the real bindings. */
     enum scoring_strategy strategy;
-    struct buf idle_rules; /* The output of trial_rules_put_idle. */
+    struct buf idle_rules; /* The output of trial_rules_put_ineffective. */
 };
 void trial_result_free(struct trial_result *r);
 

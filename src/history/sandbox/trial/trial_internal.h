@@ -60,7 +60,7 @@ struct oddity *oddity_add(struct pass *p, uint64_t revision);
 /* Returns the baseline's record for this revision, or NULL. */
 const struct oddity *oddity_of(const struct pass *p, uint64_t revision);
 /* Records a finding, and completes it from the event. Takes ownership of f.why. */
-void pass_find(struct pass *p, const struct played *e, struct trial_finding f);
+void pass_add_finding(struct pass *p, const struct played *e, struct trial_finding f);
 
 static inline bool is_of_client(const struct txn *txn)
 {

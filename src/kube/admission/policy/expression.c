@@ -48,12 +48,12 @@ OBJECT(namespace_object, FIELD("metadata", metadata), FIELD("spec", namespace_sp
 
 /* --- compiling --- */
 
-bool expression_is_stored(const struct expression_terms *terms, struct str text_of)
+bool expression_is_stored(const struct expression_options *terms, struct str text_of)
 {
     return terms->stored && text_of.n && map_get(terms->stored, text_of.p, text_of.n);
 }
 
-int expression_compile(const struct expression_terms *terms, struct str text_of,
+int expression_compile(const struct expression_options *terms, struct str text_of,
                        struct cel_program **out, struct error *err)
 {
     /* Entries that stay without a name are variables that the expression cannot use. */

@@ -23,7 +23,7 @@ enum policy_variable {
 };
 
 /* The variables and language features that are available to an expression. */
-struct expression_terms {
+struct expression_options {
     bool authorizer, params;
     /* The types of `object` and `params`, or NULL if they are not known. */
     const struct cel_type *object_type, *params_type;
@@ -39,11 +39,11 @@ struct expression_terms {
 
 /* Compiles an expression. If it is invalid, returns E_INVALID with a message such as "compilation failed: ERROR:
  * <input>:1:5: ...". */
-int expression_compile(const struct expression_terms *terms, struct str text,
+int expression_compile(const struct expression_options *terms, struct str text,
                        struct cel_program **out, struct error *err);
 
 /* Returns whether the text is in terms->stored. Such an expression was accepted before and must remain valid. */
-bool expression_is_stored(const struct expression_terms *terms, struct str text);
+bool expression_is_stored(const struct expression_options *terms, struct str text);
 
 /* Fills `out` with the values of the variables for one request. The policy's own `variables` object is set to null. */
 void expression_values(struct cel_run *run, const struct policy_input *in,

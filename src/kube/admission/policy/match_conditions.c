@@ -20,7 +20,7 @@ struct match_conditions {
 struct match_conditions *match_conditions_of_policy(struct mp list, bool has_params,
                                                     struct error *err)
 {
-    const struct expression_terms terms = {.authorizer = true, .params = has_params};
+    const struct expression_options terms = {.authorizer = true, .params = has_params};
     unsigned count = list.type == MP_ARRAY ? list.count : 0;
     if (err) err->code = 0;
     if (!count) return NULL;

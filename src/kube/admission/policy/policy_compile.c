@@ -9,7 +9,7 @@ static struct str keep(struct arena *memory, struct mp text)
 }
 
 static struct policy_expression compile(struct arena *memory, struct mp text,
-                                        const struct expression_terms *terms)
+                                        const struct expression_options *terms)
 {
     struct policy_expression e = {.text = keep(memory, text)};
     struct error err = {0};
@@ -29,7 +29,7 @@ static const char *reason_of(struct mp reason)
     return "Invalid";
 }
 
-static void compile_validations(struct policy *p, struct mp list, struct expression_terms terms)
+static void compile_validations(struct policy *p, struct mp list, struct expression_options terms)
 {
     p->validations = arena_array(p->memory, struct policy_validation, list.count + 1);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
@@ -44,7 +44,7 @@ static void compile_validations(struct policy *p, struct mp list, struct express
 }
 
 static void compile_annotations(struct policy *p, struct mp list,
-                                const struct expression_terms *terms)
+                                const struct expression_options *terms)
 {
     p->annotations = arena_array(p->memory, struct policy_annotation, list.count + 1);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
@@ -53,7 +53,7 @@ static void compile_annotations(struct policy *p, struct mp list,
             compile(p->memory, mp_get(it.value, "valueExpression"), terms)};
 }
 
-static void compile_mutations(struct policy *p, struct mp list, struct expression_terms terms)
+static void compile_mutations(struct policy *p, struct mp list, struct expression_options terms)
 {
     terms.changes = true;
     p->mutations = arena_array(p->memory, struct policy_mutation, list.count + 1);
@@ -75,8 +75,8 @@ struct policy *policy_compile(struct str name, struct mp spec)
 {
     struct arena *memory = arena_new();
     struct policy *p = arena_new_of(memory, struct policy);
-    struct expression_terms terms = {.authorizer = true,
-                                     .params = mp_get(spec, "paramKind").type == MP_MAP};
+    struct expression_options terms = {.authorizer = true,
+                                       .params = mp_get(spec, "paramKind").type == MP_MAP};
     struct error err = {0};
     p->memory = memory;
     p->name = (struct str){arena_text(memory, name), name.n};

@@ -34,7 +34,7 @@ static const struct cel_type *type_of(const struct cel_program *p)
 }
 
 /* Compiles one variable and sets the type of its field, which makes it visible to the variables after it. */
-static void compile(struct arena *memory, struct str text, const struct expression_terms *terms,
+static void compile(struct arena *memory, struct str text, const struct expression_options *terms,
                     struct variable *out, struct cel_field *field)
 {
     struct error err = {0};
@@ -45,7 +45,7 @@ static void compile(struct arena *memory, struct str text, const struct expressi
     field->type = type_of(out->program);
 }
 
-void variables_compile(struct arena *memory, struct mp list, struct expression_terms *terms,
+void variables_compile(struct arena *memory, struct mp list, struct expression_options *terms,
                        struct variables *out)
 {
     uint32_t count = list.type == MP_ARRAY ? list.count : 0, i = 0;
@@ -75,7 +75,7 @@ void variables_compile(struct arena *memory, struct mp list, struct expression_t
                 &fields[place[i]]);
 }
 
-const char *variables_wrong(const struct variables *v, struct str name)
+const char *variables_compile_error(const struct variables *v, struct str name)
 {
     const struct cel_field *f = cel_type_field(v->type, name);
     return f ? v->fields[f - v->type->fields].why : NULL;
@@ -98,7 +98,7 @@ static struct cel_value evaluate(struct cel_run *run, struct variables_run *v, u
                     STR_ARGS(value.s));
 }
 
-static void compute(struct cel_run *run, struct cel_late *late, uint32_t i)
+static void compute(struct cel_run *run, struct cel_lazy_object *late, uint32_t i)
 {
     struct variables_run *v = (struct variables_run *)late;
     /* This placeholder catches a variable that refers to itself, which is possible through dyn(variables). */

@@ -14,16 +14,16 @@ struct variables {
 
 /* Compiles a policy's spec.variables, given as `list`, and sets terms->variables so that other expressions can use
  * them. A variable that does not compile causes an error only when it is used. */
-void variables_compile(struct arena *memory, struct mp list, struct expression_terms *terms,
+void variables_compile(struct arena *memory, struct mp list, struct expression_options *terms,
                        struct variables *out);
 
 /* Returns the compilation error of the named variable, or NULL if it has none. */
-const char *variables_wrong(const struct variables *v, struct str name);
+const char *variables_compile_error(const struct variables *v, struct str name);
 
 /* The values of the variables during one evaluation. */
 struct variables_run {
     /* This must be the first member, because its address is cast back to the enclosing struct. */
-    struct cel_late late;
+    struct cel_lazy_object late;
     const struct variables *variables;
     const struct cel_value *values;
     /* The number of variables whose evaluation is in progress, each waiting for the next. */

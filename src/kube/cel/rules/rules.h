@@ -16,7 +16,7 @@
 struct cel_rules;
 
 /* The options for compiling validation rules. */
-struct cel_rules_terms {
+struct cel_rules_options {
     /* `version` and `strict` have the same meaning as in struct cel_environment. `strict` also enforces the limits on
      * estimated cost. */
     unsigned version;
@@ -31,11 +31,11 @@ struct cel_rules_terms {
  * `memory` and points into the schema. */
 const struct cel_rules *cel_rules_compile(struct arena *memory, struct mp schema,
                                           const struct structural *structural,
-                                          const struct cel_rules_terms *terms, const char *path,
+                                          const struct cel_rules_options *terms, const char *path,
                                           struct causes *wrong);
 /* Adds the texts of all expressions in a schema, or in a list of schemas, to the set `out`. The keys point into
  * `schema`. */
-void cel_rules_texts(struct mp schema, struct map *out);
+void cel_rules_collect_expressions(struct mp schema, struct map *out);
 
 /* Checks an object against the rules. The object must already conform to its schema. `old` is the object before the
  * update, or MP_END for a new object. */

@@ -15,7 +15,7 @@ enum { NAMED_COST_MIN = TOTAL_COST_MAX / 100 };
 
 struct compiler {
     struct arena *memory;
-    const struct cel_rules_terms *terms;
+    const struct cel_rules_options *terms;
     struct buf path;
     struct causes *wrong;
     uint64_t total; /* The estimated cost of all rules together. */
@@ -278,7 +278,7 @@ static const struct cel_rules *compile_node(struct compiler *c, struct mp schema
 
 const struct cel_rules *cel_rules_compile(struct arena *memory, struct mp schema,
                                           const struct structural *structural,
-                                          const struct cel_rules_terms *terms, const char *path,
+                                          const struct cel_rules_options *terms, const char *path,
                                           struct causes *wrong)
 {
     struct compiler c = {.memory = memory, .terms = terms, .wrong = wrong};
@@ -291,7 +291,7 @@ const struct cel_rules *cel_rules_compile(struct arena *memory, struct mp schema
     return rules;
 }
 
-void cel_rules_texts(struct mp schema, struct map *out)
+void cel_rules_collect_expressions(struct mp schema, struct map *out)
 {
     static const char *const fields[] = {"rule", "messageExpression"};
     for (struct mp_iter it = mp_items(mp_get(schema, "x-kubernetes-validations"));
@@ -300,5 +300,6 @@ void cel_rules_texts(struct mp schema, struct map *out)
             struct str text = mp_str(mp_get(it.value, fields[i]));
             if (text.n) map_put(out, text.p, text.n, out);
         }
-    for (struct mp_iter it = mp_items(schema); mp_iter_next(&it);) cel_rules_texts(it.value, out);
+    for (struct mp_iter it = mp_items(schema); mp_iter_next(&it);)
+        cel_rules_collect_expressions(it.value, out);
 }

@@ -27,16 +27,16 @@ static void check_type(struct checker *c, const char *sub, struct mp text,
     check_invalid(c, sub, text, why);
 }
 
-void check_compiled(struct checker *c, const char *sub, struct mp text, const char *wrong)
+void check_compile_error(struct checker *c, const char *sub, struct mp text, const char *wrong)
 {
     check_add(c, "FieldValueInvalid", sub, "Invalid value: %s: %s", check_quote(c, mp_str(text)),
               wrong);
 }
 
 void check_expression(struct checker *c, const char *sub, struct mp text,
-                      const struct expression_terms *terms, const char *wanted)
+                      const struct expression_options *terms, const char *wanted)
 {
-    struct expression_terms now = *terms;
+    struct expression_options now = *terms;
     struct cel_program *p = NULL;
     struct error err = {0};
     now.is_new = true;
@@ -46,7 +46,7 @@ void check_expression(struct checker *c, const char *sub, struct mp text,
         if (!stored) check_type(c, sub, text, cel_program_type(p), wanted);
         cel_program_free(p);
     } else if (!stored) {
-        check_compiled(c, sub, text, err.text);
+        check_compile_error(c, sub, text, err.text);
     }
 }
 
@@ -56,7 +56,7 @@ check_fn check_match_conditions;
 void check_match_conditions(struct checker *c, const struct check_scope *at)
 {
     enum { CONDITIONS_MAX = 64 };
-    const struct expression_terms terms = {
+    const struct expression_options terms = {
         .authorizer = true, .params = mp_get(at->object, "paramKind").type == MP_MAP};
     unsigned i = 0;
     char path[64];

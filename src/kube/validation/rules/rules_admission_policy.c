@@ -10,7 +10,7 @@
 
 struct expressions {
     struct checker *c;
-    struct expression_terms terms;
+    struct expression_options terms;
 };
 
 static void check_each(struct expressions *e, struct mp list, const char *at, const char *field,
@@ -31,10 +31,10 @@ static void check_variables(struct expressions *e, struct arena *memory, struct 
     variables_compile(memory, list, &e->terms, &variables);
     for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++) {
         struct mp text = mp_get(it.value, "expression");
-        const char *wrong = variables_wrong(&variables, mp_str(mp_get(it.value, "name")));
+        const char *wrong = variables_compile_error(&variables, mp_str(mp_get(it.value, "name")));
         mem_auto char *sub = mem_printf("variables[%u].expression", i);
         if (wrong && !expression_is_blank(text) && !expression_is_stored(&e->terms, mp_str(text)))
-            check_compiled(e->c, sub, text, wrong);
+            check_compile_error(e->c, sub, text, wrong);
     }
 }
 

@@ -89,8 +89,8 @@ static void version_rules(struct checker *c, const char *field, struct mp schema
     struct map stored = {0};
     struct arena *memory = arena_new();
     const struct structural *s;
-    const struct cel_rules_terms terms = {CEL_VERSION_NEW, true, &stored};
-    cel_rules_texts(old_versions, &stored);
+    const struct cel_rules_options terms = {CEL_VERSION_NEW, true, &stored};
+    cel_rules_collect_expressions(old_versions, &stored);
     size_t before = c->causes->count;
     const struct cel_rules *rules =
         structural_compile(memory, schema, &s, NULL) == 0

@@ -163,7 +163,7 @@ static void check_device_expression(struct checker *c, struct mp text)
     struct error err = {0};
     if (cel_compile(&env, mp_str(text), &p, &err)) {
         (void)error_wrap(&err, err.code, "compilation failed");
-        check_compiled(c, "expression", text, err.text);
+        check_compile_error(c, "expression", text, err.text);
         return;
     }
     enum cel_kind made = cel_program_type(p)->kind;

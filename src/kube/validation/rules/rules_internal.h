@@ -73,9 +73,9 @@ void check_driver_name(struct checker *c, const char *sub, struct mp name);
 /* Checks that a CEL expression of a webhook or admission policy compiles and has the result type `wanted`. The type is
  * spelled as in error messages, and "" accepts any type (rules_admission.c). */
 void check_expression(struct checker *c, const char *sub, struct mp text,
-                      const struct expression_terms *terms, const char *wanted);
+                      const struct expression_options *terms, const char *wanted);
 /* Reports that the expression `text` does not compile. `wrong` is the compiler's error message. */
-void check_compiled(struct checker *c, const char *sub, struct mp text, const char *wrong);
+void check_compile_error(struct checker *c, const char *sub, struct mp text, const char *wrong);
 bool expression_is_blank(struct mp text);
 
 #define ISCSI_TOO_LONG                                                                             \

@@ -174,7 +174,7 @@ void check_ip_block(struct checker *c, const struct check_scope *at)
         wrong = name_check_cidr(mp_str(it.value));
         if (wrong) check_invalid(c, sub, it.value, wrong);
         if (ip_range_parse(mp_str(it.value), &except) &&
-            (except.bits <= block.bits || !ip_range_holds(block, except.first)))
+            (except.bits <= block.bits || !ip_range_contains(block, except.first)))
             check_invalid(c, sub, it.value, "must be a strict subset of `cidr`");
     }
 }

@@ -16,7 +16,7 @@ static void pod_resource_names(struct checker *c, struct mp resources, const cha
         mem_auto char *sub = mem_printf("resources.%s[%.*s]", which, STR_ARGS(it.key));
         size_t before = c->causes->count;
         check_resource_name(c, sub, it.key);
-        if (c->causes->count == before && !resource_is_of_pods(it.key))
+        if (c->causes->count == before && !resource_is_pod_level(it.key))
             check_unsupported(c, sub, it.key, supported);
     }
 }

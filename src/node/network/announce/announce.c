@@ -98,7 +98,7 @@ static void on_look(uv_timer_t *timer)
     if (a->changed || (!connected && a->own.count)) choose(a, connected);
     a->changed = !connected;
     for (size_t i = 0; (n = map_next(&a->own, &i));)
-        if (*n->interface && n->tells && n->tells--) neighbours_tell(n->ip, n->interface, &err);
+        if (*n->interface && n->tells && n->tells--) neighbours_announce(n->ip, n->interface, &err);
 }
 
 /* --- the view --- */

@@ -25,7 +25,7 @@ static bool shares_network(const struct ifaddrs *i, struct ip ip)
 {
     struct ip own = ip_of_socket(i->ifa_addr), mask = ip_of_socket(i->ifa_netmask);
     uint8_t bits = ip_mask_bits(mask);
-    return mask.size && bits < 8 * mask.size && ip_range_holds(ip_range_around(own, bits), ip);
+    return mask.size && bits < 8 * mask.size && ip_range_contains(ip_range_around(own, bits), ip);
 }
 
 int neighbours_interface(struct ip ip, char name[INTERFACE_NAME], struct error *err)
@@ -147,7 +147,7 @@ static int tell_six(struct ip ip, const char *interface, const uint8_t mac[ETH_A
                : 0;
 }
 
-int neighbours_tell(struct ip ip, const char *interface, struct error *err)
+int neighbours_announce(struct ip ip, const char *interface, struct error *err)
 {
     uint8_t mac[ETH_ALEN];
     int rc = interface_mac(interface, mac, err);

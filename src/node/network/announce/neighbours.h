@@ -17,6 +17,6 @@ void neighbours_stop(struct ip ip, const char *interface, const char *device);
 void neighbours_stop_all(const char *device);
 /* Announces to all neighbors that the address is now at this interface, by gratuitous ARP or an unsolicited neighbor
  * advertisement. */
-int neighbours_tell(struct ip ip, const char *interface, struct error *err);
+int neighbours_announce(struct ip ip, const char *interface, struct error *err);
 
 #endif

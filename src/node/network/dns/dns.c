@@ -136,7 +136,7 @@ static void waiting_follow(struct waiting *w, const struct dns_name *name)
     struct str text = {message.data, message.len};
     struct dns_answer inner;
     struct dns_name next;
-    switch (dns_zone_ask(w->dns->zone, &q, text, true, &out, &inner, &next)) {
+    switch (dns_zone_resolve(w->dns->zone, &q, text, true, &out, &inner, &next)) {
     case ZONE_ANSWERED:
         alias_on_answer(w, buf_str(&out));
         break;
@@ -148,7 +148,7 @@ static void waiting_follow(struct waiting *w, const struct dns_name *name)
             alias_on_answer(w, (struct str){0});
         break;
     case ZONE_FOREIGN:
-        dns_forward_ask(w->dns->forward, &q, text, w->client.stream, alias_on_answer, w);
+        dns_forward_query(w->dns->forward, &q, text, w->client.stream, alias_on_answer, w);
         break;
     }
 }
@@ -180,15 +180,15 @@ static void dns_on_message(void *arg, struct dns_client *client, struct str mess
     if (code)
         dns_answer_empty(&q, message, (enum dns_code)code, &d->out);
     else
-        result = dns_zone_ask(d->zone, &q, message, client->stream, &d->out, &a, &alias);
+        result = dns_zone_resolve(d->zone, &q, message, client->stream, &d->out, &a, &alias);
     if (result == ZONE_ANSWERED) {
         dns_client_send(client, buf_str(&d->out));
     } else if (result == ZONE_ALIAS) {
         dns_follow_alias(d, client, &q, message, &a, &alias);
     } else {
         d->counts.forwarded++;
-        dns_forward_ask(d->forward, &q, message, client->stream, dns_on_forwarded,
-                        waiting_new(d, client, &q, message));
+        dns_forward_query(d->forward, &q, message, client->stream, dns_on_forwarded,
+                          waiting_new(d, client, &q, message));
     }
 }
 

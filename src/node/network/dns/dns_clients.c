@@ -21,7 +21,7 @@ struct dns_clients {
     struct dns_socket sockets[2];
     struct list streams;
     unsigned stream_count;
-    dns_clients_ask *ask;
+    dns_clients_query_fn *ask;
     void *arg;
     bool closing;
     char packet[DNS_MESSAGE_MAX];
@@ -238,7 +238,7 @@ static int socket_open(struct dns_clients *c, struct dns_socket *s, struct ip ip
 }
 
 int dns_clients_open(struct dns_clients **out, struct uv_loop_s *loop, const struct ip addresses[2],
-                     unsigned port, dns_clients_ask *ask, void *arg, struct error *err)
+                     unsigned port, dns_clients_query_fn *ask, void *arg, struct error *err)
 {
     struct dns_clients *c = mem_new(struct dns_clients);
     int rc = 0;

@@ -22,12 +22,12 @@ struct dns_client {
 
 /* Called for each message received. `client` is valid only during the call. To respond later, copy it and call
  * dns_client_keep. */
-typedef void dns_clients_ask(void *arg, struct dns_client *client, struct str message);
+typedef void dns_clients_query_fn(void *arg, struct dns_client *client, struct str message);
 
 /* Listens for UDP and TCP on the addresses, which need not exist yet. Other processes may listen on the same port,
  * because a new agent starts before the one that it replaces has exited. */
 int dns_clients_open(struct dns_clients **out, struct uv_loop_s *loop, const struct ip addresses[2],
-                     unsigned port, dns_clients_ask *ask, void *arg, struct error *err);
+                     unsigned port, dns_clients_query_fn *ask, void *arg, struct error *err);
 void dns_clients_close(struct dns_clients *c);
 
 void dns_client_keep(struct dns_client *client);

@@ -193,8 +193,8 @@ static struct forward_question *question_new(struct dns_forward *f, struct str m
     return q;
 }
 
-void dns_forward_ask(struct dns_forward *f, const struct dns_question *asked, struct str message,
-                     bool over_tcp, dns_forward_done *done, void *arg)
+void dns_forward_query(struct dns_forward *f, const struct dns_question *asked, struct str message,
+                       bool over_tcp, dns_forward_done *done, void *arg)
 {
     const struct str none = {0};
     forward_read_servers(f);

@@ -29,8 +29,8 @@ void dns_forward_close(struct dns_forward *f);
 typedef void dns_forward_done(void *arg, struct str answer);
 /* Resolves a query from the cache or an upstream server. `message` is the client's complete query. `done` may be called
  * before this function returns. */
-void dns_forward_ask(struct dns_forward *f, const struct dns_question *q, struct str message,
-                     bool over_tcp, dns_forward_done *done, void *arg);
+void dns_forward_query(struct dns_forward *f, const struct dns_question *q, struct str message,
+                       bool over_tcp, dns_forward_done *done, void *arg);
 
 /* --- helpers that do no I/O --- */
 

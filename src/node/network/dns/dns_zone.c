@@ -337,9 +337,9 @@ static enum dns_zone_result ask_reverse(struct zone_question *k, const struct st
     return ZONE_ANSWERED;
 }
 
-enum dns_zone_result dns_zone_ask(struct dns_zone *z, const struct dns_question *q,
-                                  struct str message, bool over_tcp, struct buf *out,
-                                  struct dns_answer *a, struct dns_name *alias)
+enum dns_zone_result dns_zone_resolve(struct dns_zone *z, const struct dns_question *q,
+                                      struct str message, bool over_tcp, struct buf *out,
+                                      struct dns_answer *a, struct dns_name *alias)
 {
     struct str labels[DNS_LABELS_MAX], domain[DNS_LABELS_MAX];
     unsigned n = dns_name_labels(&q->name, labels), own = dns_name_labels(&z->domain, domain);

@@ -28,9 +28,9 @@ enum dns_zone_result {
     ZONE_ALIAS,
     ZONE_FOREIGN, /* The name does not belong to the cluster, and nothing was written. */
 };
-enum dns_zone_result dns_zone_ask(struct dns_zone *z, const struct dns_question *q,
-                                  struct str message, bool over_tcp, struct buf *out,
-                                  struct dns_answer *a, struct dns_name *alias);
+enum dns_zone_result dns_zone_resolve(struct dns_zone *z, const struct dns_question *q,
+                                      struct str message, bool over_tcp, struct buf *out,
+                                      struct dns_answer *a, struct dns_name *alias);
 
 enum { DNS_TTL_S = 5 }; /* The TTL of all records for cluster names. */
 

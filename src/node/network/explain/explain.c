@@ -118,7 +118,7 @@ static bool is_admitted(const struct frontend_plan *p, enum frontend_kind kind, 
 {
     if (!p->is_guarded || kind != FRONTEND_BALANCER_IP) return true;
     for (unsigned i = 0; i < p->source_count; i++)
-        if (ip_range_holds(p->sources[i], from)) return true;
+        if (ip_range_contains(p->sources[i], from)) return true;
     return false;
 }
 

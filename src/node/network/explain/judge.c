@@ -31,8 +31,8 @@ static bool peer_is(struct judge *j, const struct policy_peer *p, struct ip ip)
 {
     if (p->key.n) return group_holds(j, p->key, ip, 0, 0);
     for (unsigned i = 0; i < p->except_count; i++)
-        if (ip_range_holds(p->except[i], ip)) return false;
-    return ip_range_holds(p->range, ip);
+        if (ip_range_contains(p->except[i], ip)) return false;
+    return ip_range_contains(p->range, ip);
 }
 
 static bool port_is(struct judge *j, const struct policy_port *p, const struct judged_connection *c)
@@ -70,8 +70,8 @@ static enum verdict policy_says(struct judge *j, const struct view_policy *polic
     return verdict;
 }
 
-struct judgement judge_ask(struct judge *j, const struct view_pod *pod, enum policy_direction d,
-                           const struct judged_connection *c)
+struct judgement judge_decide(struct judge *j, const struct view_pod *pod, enum policy_direction d,
+                              const struct judged_connection *c)
 {
     struct judgement all = {VERDICT_OPEN, NULL, NULL};
     struct view_policy *policy;

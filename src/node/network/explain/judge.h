@@ -29,7 +29,7 @@ void judge_init(struct judge *j, struct view *v);
 void judge_free(struct judge *j); /* This must be called before the view is freed. */
 
 /* Decides whether the pod may open the connection (EGRESS) or accept it (INGRESS). */
-struct judgement judge_ask(struct judge *j, const struct view_pod *pod, enum policy_direction d,
-                           const struct judged_connection *c);
+struct judgement judge_decide(struct judge *j, const struct view_pod *pod, enum policy_direction d,
+                              const struct judged_connection *c);
 
 #endif

@@ -18,7 +18,7 @@ static const struct view_node *node_at(const struct view *v, struct ip ip, bool 
         for (unsigned k = 0; k < n->ip_count; k++)
             if (ip_equal(n->ips[k], ip)) return *is_pod = false, n;
         for (unsigned k = 0; k < n->range_count; k++)
-            if (ip_range_holds(n->ranges[k], ip)) return *is_pod = true, n;
+            if (ip_range_contains(n->ranges[k], ip)) return *is_pod = true, n;
     }
     return NULL;
 }
@@ -28,7 +28,7 @@ enum place place_of(const struct explaining *x, struct ip ip)
     bool is_pod;
     for (unsigned i = 0; i < 2; i++) {
         if (ip_equal(x->self->ips[i], ip)) return PLACE_NODE;
-        if (!x->self->ranges[i].first.size || !ip_range_holds(x->self->ranges[i], ip)) continue;
+        if (!x->self->ranges[i].first.size || !ip_range_contains(x->self->ranges[i], ip)) continue;
         return ip_equal(ip_range_at(x->self->ranges[i], 1), ip) ? PLACE_NODE : PLACE_OWN_POD;
     }
     return node_at(x->view, ip, &is_pod) && is_pod ? PLACE_POD : PLACE_OUTSIDE;
@@ -59,7 +59,7 @@ static bool side_is_open(struct explaining *x, struct ip pod_ip, enum policy_dir
     static const char *const does[] = {"takes", "opens"};
     const struct view_pod *pod = pod_at(x->view, pod_ip);
     if (!pod) return true; /* The masters send no pods while there are no policies. */
-    struct judgement j = judge_ask(&x->judge, pod, d, c);
+    struct judgement j = judge_decide(&x->judge, pod, d, c);
     if (j.verdict == VERDICT_ALLOWED)
         buf_printf(x->out, "      pod %s/%s %s it by network policy %s/%s\n", pod->ns, pod->name,
                    does[d], j.ns, j.name);

@@ -275,7 +275,7 @@ const struct certificate *certificates_find(const struct certificates *all,
     return map_get(&all->by_file, file, strlen(file));
 }
 
-void certificates_tidy(const struct certificates *all, const char *dir)
+void certificates_remove_unused(const struct certificates *all, const char *dir)
 {
     DIR *d = opendir(dir);
     for (const struct dirent *e; d && (e = readdir(d));) {

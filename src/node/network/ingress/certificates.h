@@ -34,7 +34,7 @@ int certificates_update(struct certificates *all, const char *dir, const struct 
 const struct certificate *certificates_find(const struct certificates *all,
                                             const struct route_certificate *wanted);
 /* Deletes the files of all certificates that are not usable, so that private keys are not kept longer than needed. */
-void certificates_tidy(const struct certificates *all, const char *dir);
+void certificates_remove_unused(const struct certificates *all, const char *dir);
 /* Frees all certificates. The struct can be used again afterwards. */
 void certificates_free(struct certificates *all);
 

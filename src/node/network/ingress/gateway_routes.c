@@ -35,7 +35,7 @@ static void add_hosts(struct builder *b, const struct gateway_listener *l,
     struct mp hostnames = mp_get(doc_root(route->spec), "hostnames");
     struct mp_iter it = mp_items(hostnames);
     for (bool any = !hostnames.count; any || mp_iter_next(&it); any = false) {
-        struct str name = hostname_common(l->hostname, any ? STR("") : mp_str(it.value));
+        struct str name = hostname_intersection(l->hostname, any ? STR("") : mp_str(it.value));
         struct gateway_host *h =
             name.p && host_belongs_to(&b->hosts, l, name) ? host_need(&b->hosts, l, name) : NULL;
         if (h) host_add_rules(h, route, order);
@@ -50,7 +50,7 @@ static const struct gateway *parent_of(const struct builder *b, const struct vie
     struct mp other = mp_get(parent_ref, "namespace");
     struct str ns = other.type == MP_STR ? other.s : istr_str(route->ns);
     struct str name = mp_str(mp_get(parent_ref, "name"));
-    if (!parent_is(parent_ref, istr_str(route->ns), ns, name)) return NULL;
+    if (!parent_ref_names_gateway(parent_ref, istr_str(route->ns), ns, name)) return NULL;
     mem_auto char *key = mem_printf("%.*s/%.*s", STR_ARGS(ns), STR_ARGS(name));
     return map_get(&b->gateways, key, strlen(key));
 }
@@ -181,9 +181,9 @@ void routes_add_gateways(struct routes *r, struct view *v, const struct map *ref
     gateway_ports_init(b->ports);
     for (size_t i = 0; i < count; i++) gateway_ports_add(b->ports, doc_root(gateways[i]->spec));
     for (size_t i = 0; i < count; i++)
-        if (!routes_leave_out(r, refusals, &gateways[i]->entry)) add_gateway(b, gateways[i]);
+        if (!routes_skip_refused(r, refusals, &gateways[i]->entry)) add_gateway(b, gateways[i]);
     for (size_t i = 0; i < route_count; i++) {
-        if (!routes_leave_out(r, refusals, &routes[i]->entry)) add_route(b, routes[i], order);
+        if (!routes_skip_refused(r, refusals, &routes[i]->entry)) add_route(b, routes[i], order);
         order += count_matches(routes[i]);
     }
     hosts_group(&b->hosts);

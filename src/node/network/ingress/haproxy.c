@@ -172,7 +172,7 @@ int haproxy_serve(struct haproxy *h, const struct routes *r, struct notices *not
     rc = proxy_load(h, dir, &files, err);
     proxy_files_free(&files);
     if (rc) return rc;
-    certificates_tidy(&h->certificates, dir);
+    certificates_remove_unused(&h->certificates, dir);
     if (!busy.len) return 0;
     return error_set(err, E_BUSY, "other programs of this node use port%s", busy.data);
 }

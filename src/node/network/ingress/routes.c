@@ -136,7 +136,7 @@ static int by_age_of_owner(const void *a, const void *b)
     return order ? order : (x->position > y->position) - (x->position < y->position);
 }
 
-bool routes_leave_out(struct routes *r, const struct map *refusals, const struct view_entry *e)
+bool routes_skip_refused(struct routes *r, const struct map *refusals, const struct view_entry *e)
 {
     const struct route_refusal *refusal =
         refusals->count ? map_get(refusals, e->record, e->record_len) : NULL;
@@ -221,7 +221,7 @@ struct routes *routes_new_without(struct view *v, const struct map *refusals)
     struct buf *const texts[] = ROUTES_TEXTS(w.routes);
     for (unsigned i = 0; i < ROUTES_TEXT_COUNT; i++) buf_puts(texts[i], "");
     for (size_t i = 0; i < count; i++)
-        if (!routes_leave_out(w.routes, refusals, &all[i]->entry)) put_ingress(&w, all[i]);
+        if (!routes_skip_refused(w.routes, refusals, &all[i]->entry)) put_ingress(&w, all[i]);
     routes_add_gateways(w.routes, v, refusals, &w.claims);
     if (w.routes->certificate_count)
         qsort(w.routes->certificates, w.routes->certificate_count, sizeof *w.routes->certificates,

@@ -67,6 +67,6 @@ void routes_add_port(struct routes *r, uint16_t port, bool tls);
 void routes_add_certificate(struct routes *r, const struct view_entry *owner, uint16_t port,
                             struct str ns, struct str secret, struct str hosts);
 /* Returns whether the object is in `refusals`, and adds a notice if so. */
-bool routes_leave_out(struct routes *r, const struct map *refusals, const struct view_entry *e);
+bool routes_skip_refused(struct routes *r, const struct map *refusals, const struct view_entry *e);
 
 #endif

@@ -125,7 +125,7 @@ static void removals_send(struct mnl_socket *socket, const struct buf *removals)
     }
 }
 
-int connections_forget(uint8_t protocol, connection_ends_fn *ends, void *arg, struct error *err)
+int connections_delete(uint8_t protocol, connection_ends_fn *ends, void *arg, struct error *err)
 {
     struct connection_search s = {protocol, ends, arg, BUF_INIT};
     struct mnl_socket *socket = mnl_socket_open2(NETLINK_NETFILTER, SOCK_CLOEXEC);

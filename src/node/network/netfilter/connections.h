@@ -15,6 +15,6 @@ typedef bool connection_ends_fn(void *arg, const struct tracked_connection *c);
 
 /* Deletes the conntrack entries of this protocol for which `ends` returns true, so that their next packet starts a new
  * connection. The call blocks, for a few milliseconds with 10,000 connections. */
-int connections_forget(uint8_t protocol, connection_ends_fn *ends, void *arg, struct error *err);
+int connections_delete(uint8_t protocol, connection_ends_fn *ends, void *arg, struct error *err);
 
 #endif

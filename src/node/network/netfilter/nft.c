@@ -69,7 +69,7 @@ struct nft_batch nft_batch_new(const struct nft *n)
     return b;
 }
 
-int nft_refusal(int number, struct error *err)
+int nft_errno_error(int number, struct error *err)
 {
     /* EINTR means that a set changed while it was being read. */
     int code = number == ENOENT   ? E_NOTFOUND
@@ -99,7 +99,7 @@ static int answers_read(struct nft *n, struct error *err)
             if (e->error && !failed) failed = -e->error;
         }
     }
-    if (failed) return nft_refusal(failed, err);
+    if (failed) return nft_errno_error(failed, err);
     return answered ? 0 : error_set(err, E_UNKNOWN, "nftables: the kernel did not answer");
 }
 
@@ -129,7 +129,7 @@ int nft_batch_commit(struct nft *n, struct nft_batch *b, struct error *err)
     n->sequence = b->sequence;
     send_space(n, b->messages.len);
     ssize_t sent = mnl_socket_sendto(n->socket, b->messages.data, b->messages.len);
-    int rc = sent < 0 ? nft_refusal(errno, err) : answers_read(n, err);
+    int rc = sent < 0 ? nft_errno_error(errno, err) : answers_read(n, err);
     buf_free(&b->messages);
     return rc;
 }

@@ -19,7 +19,7 @@ struct nft {
     char answer[NFT_ANSWER_MAX];
 };
 /* Sets `err` from an errno value that the kernel returned, and returns the error code. */
-int nft_refusal(int number, struct error *err);
+int nft_errno_error(int number, struct error *err);
 
 /* A transaction that is being built, as a sequence of netlink messages. */
 struct nft_batch {

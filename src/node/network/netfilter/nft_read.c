@@ -27,7 +27,7 @@ static int ask(struct nft *n, struct nft_batch *b, mnl_cb_t each, void *arg, str
     if (got >= 0 && rc >= 0) return 0;
     int number = errno;
     answers_drop(n);
-    return nft_refusal(number, err);
+    return nft_errno_error(number, err);
 }
 
 struct names_search {

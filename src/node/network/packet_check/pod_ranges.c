@@ -6,11 +6,11 @@ struct ip_range pod_ranges_whole(const struct view *v, const struct ip_range *ma
     const struct view_node *n;
     struct ip_range whole = own;
     for (unsigned i = 0; i < count; i++)
-        if (ip_range_holds(masters[i], own.first)) return masters[i];
+        if (ip_range_contains(masters[i], own.first)) return masters[i];
     for (size_t i = 0; (n = view_next_node(v, &i));)
         for (unsigned k = 0; !n->gone && k < n->range_count; k++)
             while (n->ranges[k].first.size == own.first.size &&
-                   !ip_range_holds(whole, n->ranges[k].first))
+                   !ip_range_contains(whole, n->ranges[k].first))
                 whole = ip_range_around(own.first, (uint8_t)(whole.bits - 1));
     return whole;
 }

@@ -18,7 +18,7 @@ static bool is_own(struct ip ip, const struct own_link *links, size_t count)
 static bool is_near(struct ip ip, const struct own_link *links, size_t count)
 {
     for (size_t i = 0; i < count; i++)
-        if (ip_range_holds(links[i].network, ip)) return true;
+        if (ip_range_contains(links[i].network, ip)) return true;
     return false;
 }
 

@@ -106,7 +106,7 @@ static void session_close(struct session *s)
 }
 
 /* Sends the request, and passes each message of the response to `each`. */
-static void session_ask(struct session *s, const struct nlmsghdr *request, mnl_cb_t each)
+static void session_request(struct session *s, const struct nlmsghdr *request, mnl_cb_t each)
 {
     _Alignas(struct nlmsghdr) char answer[ANSWER_MAX];
     int rc = mnl_socket_sendto(s->socket, request, request->nlmsg_len) < 0 ? -1 : MNL_CB_OK;
@@ -138,7 +138,7 @@ static void route_change(struct session *s, struct ip_range to, bool add)
     mnl_attr_put_u32(h, RTA_OIF, s->device);
     mnl_attr_put_u32(h, RTA_PRIORITY, pod_route_metric(self->ranges[0]));
     if (add) mnl_attr_put(h, RTA_PREFSRC, source.size, source.bytes);
-    session_ask(s, h, NULL);
+    session_request(s, h, NULL);
 }
 
 static struct ip_range range_of(struct ip ip)
@@ -200,7 +200,7 @@ static void routes_list(struct session *s)
     h->nlmsg_type = RTM_GETROUTE;
     h->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
     mnl_nlmsg_put_extra_header(h, sizeof(struct rtmsg));
-    session_ask(s, h, on_route);
+    session_request(s, h, on_route);
 }
 
 void cluster_ip_routes_repair(struct cluster_ip_routes *r)

@@ -43,7 +43,7 @@ static void refs_change(struct map *refs, struct ip ip, bool add, struct fronten
 
 static bool is_own_pod(const struct frontends *f, struct ip ip)
 {
-    return ip_range_holds(f->self->ranges[0], ip) || ip_range_holds(f->self->ranges[1], ip);
+    return ip_range_contains(f->self->ranges[0], ip) || ip_range_contains(f->self->ranges[1], ip);
 }
 
 static enum service_set endpoint_map(uint8_t protocol)

@@ -209,8 +209,8 @@ static void pod_ranges_write(struct frontends *f, struct frontend_writer *w)
     for (unsigned i = 0; i < 2; i++) ranges_add(&pods, f->self->ranges[i]);
     for (size_t i = 0; (n = view_next_node(f->view, &i));)
         for (unsigned k = 0; !n->gone && k < n->range_count; k++) ranges_add(&pods, n->ranges[k]);
-    ranges_tidy(&own);
-    ranges_tidy(&pods);
+    ranges_normalize(&own);
+    ranges_normalize(&pods);
     ranges_write(&f->own, &own, SET_OWN, w);
     ranges_write(&f->pods, &pods, SET_PODS, w);
     mem_free(own.at);
@@ -269,8 +269,8 @@ static const struct frontend_plan *plan_of(const struct frontend *frontend)
     return container_of(frontend->candidates.next, struct candidate, of_frontend)->plan;
 }
 
-bool frontends_keep(const struct frontends *f, const struct frontend_key *key,
-                    const struct target *target)
+bool frontends_allow_endpoint(const struct frontends *f, const struct frontend_key *key,
+                              const struct target *target)
 {
     const struct frontend_plan *p = plan_of(map_get(&f->frontends, key, sizeof *key));
     /* If there are no endpoints at all, connections that still work are kept until a replacement exists. */
@@ -278,15 +278,15 @@ bool frontends_keep(const struct frontends *f, const struct frontend_key *key,
     return plan_has(p, target);
 }
 
-bool frontends_keep_affinity(const struct frontends *f, const struct frontend_key *key,
-                             const struct target *target)
+bool frontends_allow_affinity(const struct frontends *f, const struct frontend_key *key,
+                              const struct target *target)
 {
     const struct frontend *frontend = map_get(&f->frontends, key, sizeof *key);
     const struct frontend_plan *p = plan_of(frontend);
     return p && p->affinity_s && !frontend->forgets_clients && plan_has(p, target);
 }
 
-void frontends_left(struct frontends *f)
+void frontends_clients_moved(struct frontends *f)
 {
     struct frontend *frontend;
     for (size_t i = 0; f->some_forget && (frontend = map_next(&f->frontends, &i));)

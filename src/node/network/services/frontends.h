@@ -96,13 +96,13 @@ bool frontends_find(const struct frontends *f, const struct frontend_key *key,
                     struct frontend_owner *out);
 
 /* Returns whether existing clients of this frontend may keep using this endpoint. */
-bool frontends_keep(const struct frontends *f, const struct frontend_key *key,
-                    const struct target *target);
+bool frontends_allow_endpoint(const struct frontends *f, const struct frontend_key *key,
+                              const struct target *target);
 /* Returns whether a session affinity entry from this frontend to this endpoint is still valid. */
-bool frontends_keep_affinity(const struct frontends *f, const struct frontend_key *key,
-                             const struct target *target);
+bool frontends_allow_affinity(const struct frontends *f, const struct frontend_key *key,
+                              const struct target *target);
 /* Notes that all clients that had to move off an endpoint have done so, and clears forgets_clients. */
-void frontends_left(struct frontends *f);
+void frontends_clients_moved(struct frontends *f);
 
 /* --- elements.c --- */
 

@@ -69,7 +69,7 @@ static void plan_guard(struct frontend_plan *p, const struct view_service *s, ui
     for (unsigned i = 0; i < s->spec.sources.count; i++)
         if (s->spec.sources.at[i].first.size == ip_size)
             ranges_add(&sources, s->spec.sources.at[i]);
-    ranges_tidy(&sources);
+    ranges_normalize(&sources);
     p->is_guarded = s->spec.sources.count && !(sources.count && sources.at[0].bits == 0);
     p->sources = sources.at;
     p->source_count = sources.count;
@@ -85,6 +85,6 @@ struct frontend_plan *plan_other_address(const struct plan_question *q)
 
 bool plan_has(const struct frontend_plan *p, const struct target *target)
 {
-    return targets_hold(&p->targets[PATH_INSIDE], target) ||
-           targets_hold(&p->targets[PATH_OUTSIDE], target);
+    return targets_contain(&p->targets[PATH_INSIDE], target) ||
+           targets_contain(&p->targets[PATH_OUTSIDE], target);
 }

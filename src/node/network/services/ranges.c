@@ -16,11 +16,11 @@ int range_compare(const void *a, const void *b)
     return order ? order : (int)x->bits - (int)y->bits;
 }
 
-void ranges_tidy(struct range_list *l)
+void ranges_normalize(struct range_list *l)
 {
     unsigned kept = 0;
     if (l->count) qsort(l->at, l->count, sizeof *l->at, range_compare);
     for (unsigned i = 0; i < l->count; i++)
-        if (!kept || !ip_range_holds(l->at[kept - 1], l->at[i].first)) l->at[kept++] = l->at[i];
+        if (!kept || !ip_range_contains(l->at[kept - 1], l->at[i].first)) l->at[kept++] = l->at[i];
     l->count = kept;
 }

@@ -11,7 +11,7 @@ struct range_list {
 /* Appends the range, unless it is empty. */
 void ranges_add(struct range_list *l, struct ip_range range);
 /* Sorts the list, and removes ranges that are contained in others. */
-void ranges_tidy(struct range_list *l);
+void ranges_normalize(struct range_list *l);
 int range_compare(const void *a, const void *b); /* A qsort comparator for struct ip_range. */
 
 #endif

@@ -148,7 +148,7 @@ static void clients_leave(struct services *x)
     x->udp_again = f->udp_changed;
     x->affinity_again = f->affinity_changed;
     f->udp_changed = f->affinity_changed = false;
-    if (!x->udp_again && !x->affinity_again) return frontends_left(f);
+    if (!x->udp_again && !x->affinity_again) return frontends_clients_moved(f);
     uv_timer_start(&x->leave, on_leave, LEAVE_MS + (uv_hrtime() - start) / 100000, 0);
 }
 

@@ -10,12 +10,12 @@ static bool udp_ends(void *arg, const struct tracked_connection *c)
 {
     struct frontend_key key = {c->to, IPPROTO_UDP, c->to_port};
     struct target target = {.ip = c->endpoint, .port = c->endpoint_port};
-    return !frontends_keep(arg, &key, &target);
+    return !frontends_allow_endpoint(arg, &key, &target);
 }
 
 int stale_udp_forget(const struct frontends *f, struct error *err)
 {
-    return connections_forget(IPPROTO_UDP, udp_ends, (void *)f, err);
+    return connections_delete(IPPROTO_UDP, udp_ends, (void *)f, err);
 }
 
 /* --- session affinity: lastF maps client . address . protocol . port to endpoint . port --- */
@@ -52,7 +52,7 @@ static void note_found(void *arg, const struct nft_element *e)
     struct target target = {0};
     target.ip = ip_at(e->value.at, size);
     target.port = port_at(e->value.at + size);
-    if (frontends_keep_affinity(notes->frontends, &key, &target) != notes->want_valid) return;
+    if (frontends_allow_affinity(notes->frontends, &key, &target) != notes->want_valid) return;
     mem_grow(notes->found, notes->count, notes->cap, 16);
     notes->found[notes->count++] = *e;
 }

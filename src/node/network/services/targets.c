@@ -86,7 +86,7 @@ static bool has_own_address(const struct ip_range *ranges, unsigned range_count,
 {
     for (unsigned i = 0; i < ip_count; i++)
         for (unsigned k = 0; k < range_count; k++)
-            if (ips[i].size && ip_range_holds(ranges[k], ips[i]) &&
+            if (ips[i].size && ip_range_contains(ranges[k], ips[i]) &&
                 (!wanted.size || ip_equal(ips[i], wanted)))
                 return true;
     return false;
@@ -244,7 +244,7 @@ void targets_free(struct targets *t)
     *t = (struct targets){0};
 }
 
-bool targets_hold(const struct targets *t, const struct target *target)
+bool targets_contain(const struct targets *t, const struct target *target)
 {
     return t->count && bsearch(target, t->at, t->count, sizeof *t->at, target_compare);
 }

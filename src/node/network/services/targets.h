@@ -38,7 +38,7 @@ void targets_stand_ins(struct view *v, const struct network_self *self,
                        struct targets *out);
 
 int target_compare(const void *a, const void *b); /* A qsort comparator for struct target. */
-bool targets_hold(const struct targets *t, const struct target *target);
+bool targets_contain(const struct targets *t, const struct target *target);
 
 /* Returns the number of the Service's ready endpoints on this machine. */
 unsigned targets_count_here(struct view *v, const struct view_service *s);

@@ -144,7 +144,7 @@ static uint64_t drop(struct fixture *s, const char *policy, int64_t later_ms)
     struct past_drop d;
     if (!decide(s, policy, later_ms, &d)) return 0;
     for (int again = 0; again < 2; again++)
-        assert_ok(t, drop_carry_out(t->store, &d, NULL, 0, &t->err));
+        assert_ok(t, drop_apply(t->store, &d, NULL, 0, &t->err));
     assert_int_equal(store_bounds(t->store).first_index, d.revision + 1);
     assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 1);
     assert_ok(t, drop_check(t->store, ignore_line, NULL, &t->err));
@@ -235,7 +235,7 @@ static void a_size_bounds_the_first_drop_of_a_long_log_and_says_so(void **state)
     struct past_drop d;
     struct keep_policy p = policy_of(policy), larger = policy_of("2Mi,people=1y");
     assert_true(decide(&s, policy, 0, &d));
-    assert_ok(t, drop_carry_out(t->store, &d, NULL, 0, &t->err));
+    assert_ok(t, drop_apply(t->store, &d, NULL, 0, &t->err));
     assert_ok(t, keyframe_find_base(t->store, &base, &t->err));
     assert_in_range(base.bytes, 1 << 18, (1 << 19) + BASE_REST);
     assert_in_range(expect_kept(t), 500, d.revision - 100);
@@ -247,7 +247,7 @@ static void a_size_bounds_the_first_drop_of_a_long_log_and_says_so(void **state)
         append_by(&s, "system:controller");
         if (i % 100) continue;
         assert_true(decide(&s, policy, 0, &d) && d.rules[0].since_ms >= cut_ms);
-        assert_ok(t, drop_carry_out(t->store, &d, NULL, 0, &t->err));
+        assert_ok(t, drop_apply(t->store, &d, NULL, 0, &t->err));
     }
     assert_true(d.revision > 1500);
     callers_forget(&s.callers);
@@ -261,10 +261,10 @@ static void another_state_than_the_leaders_drops_nothing(void **state)
     assert_true(decide(&s, "40s", 0, &d));
     struct past_drop other = d;
     other.state = (struct digest){0};
-    assert_int_equal(drop_carry_out(t->store, &other, NULL, 0, &t->err), E_CORRUPT);
+    assert_int_equal(drop_apply(t->store, &other, NULL, 0, &t->err), E_CORRUPT);
     assert_int_equal(store_bounds(t->store).first_index, 1);
     d.decided--; /* a base that the log has not decided on is found */
-    assert_ok(t, drop_carry_out(t->store, &d, NULL, 0, &t->err));
+    assert_ok(t, drop_apply(t->store, &d, NULL, 0, &t->err));
     assert_int_equal(drop_check(t->store, ignore_line, NULL, &t->err), E_CORRUPT);
     callers_forget(&s.callers);
 }
@@ -371,10 +371,10 @@ static void a_drop_that_cannot_finish_leaves_the_room_to_a_later_one(void **stat
     struct fixture s = fixture_begin(t, 400);
     assert_true(decide(&s, "250s,people=forever", 0, &d));
     leave_free(t, 800 << 10);
-    assert_int_equal(drop_carry_out(t->store, &d, NULL, 0, &t->err), E_FULL);
+    assert_int_equal(drop_apply(t->store, &d, NULL, 0, &t->err), E_FULL);
     s.stuck = d.revision;
     assert_true(decide(&s, "1s,size=1Mi,people=forever", 100000, &d));
-    assert_int_equal(drop_carry_out(t->store, &d, NULL, 0, &t->err), E_FULL);
+    assert_int_equal(drop_apply(t->store, &d, NULL, 0, &t->err), E_FULL);
     assert_true(drop(&s, "1s,size=1Mi,people=forever", 100000) >= 400);
     callers_forget(&s.callers);
     scratch_close(t);

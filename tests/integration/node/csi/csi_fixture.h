@@ -115,7 +115,7 @@ static inline void report_in_use(void)
 }
 
 /* The real one would take what stands in for `api` for its own. */
-bool node_api_finds_outdated(struct node_api *api, struct str token)
+bool node_api_token_is_outdated(struct node_api *api, struct str token)
 {
     (void)api, (void)token;
     return false;

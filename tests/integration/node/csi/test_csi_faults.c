@@ -101,7 +101,7 @@ static void a_driver_may_be_missing_or_die_at_any_time(void **state)
     begin("");
     pod_says(&s, "NodePublishVolume got no usable answer: cannot connect");
     driver_start(0, "attaches=");
-    eventually(csi_has_news(node.csi, s.pod.uid));
+    eventually(csi_has_changes(node.csi, s.pod.uid));
     pod_runs(&s);
     unlink(driver_socket(0));
     eventually(api_has(CSI_NODE_PATH, "'drivers':[]"));

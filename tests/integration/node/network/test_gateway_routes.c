@@ -97,7 +97,7 @@ static struct str listener_of(const char *host)
 
 static long rank(const struct rule *r, const struct asked *q, struct str listener)
 {
-    struct str host = hostname_common(listener, str_of(r->host));
+    struct str host = hostname_intersection(listener, str_of(r->host));
     if (!host.p || !hostname_covers(host, str_of(q->host)) || !fits(r, q)) return -1;
     size_t path = strcmp(r->path, "/") ? strlen(r->path) : 0;
     return precision(host) * 10000 + r->exact * 5000 + (long)path * 100 + (r->method ? 50 : 0) +

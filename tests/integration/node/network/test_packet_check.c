@@ -91,7 +91,7 @@ static void the_cure_is_for_the_pods_of_all_nodes(void **state)
     assert_string_equal(ip_range_text(pod_ranges_whole(v, masters, 2, pods), text),
                         "10.244.0.0/16");
     struct ip_range other = range_of("10.9.1.0/24");
-    assert_true(ip_range_holds(pod_ranges_whole(v, masters, 2, other), pods.first));
+    assert_true(ip_range_contains(pod_ranges_whole(v, masters, 2, other), pods.first));
     view_free(v);
 }
 

@@ -16,7 +16,7 @@ static const struct answer *answers; /* ends with an empty one */
 static struct buf calls;             /* a line for each: method, path, body */
 
 /* The real one would take what stands in for `api` for its own. */
-bool node_api_finds_outdated(struct node_api *api, struct str token)
+bool node_api_token_is_outdated(struct node_api *api, struct str token)
 {
     (void)api, (void)token;
     return false;

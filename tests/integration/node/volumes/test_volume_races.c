@@ -69,7 +69,7 @@ static void the_group_gets_nothing_outside(void **state)
     bool runs = changer_start(&c, 6);
     for (int i = 0; runs && i < 100; i++) {
         if (i < 20) changer_allow(&c);
-        int rc = volume_give_to_group(mp_read(pod.data, pod.len), volume, &err);
+        int rc = volume_apply_fs_group(mp_read(pod.data, pod.len), volume, &err);
         if (rc < 0) fail_msg("%s", err.text);
     }
     changer_stop(&c);

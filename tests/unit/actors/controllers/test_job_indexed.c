@@ -193,7 +193,7 @@ static void random_sets_behave(void **state)
             }
         int64_t total = 0, common = 0;
         for (int32_t i = 0; i < SIZE; i++) {
-            assert_int_equal(index_ranges_have(&sets[0], i), in[0][i]);
+            assert_int_equal(index_ranges_contain(&sets[0], i), in[0][i]);
             total += in[0][i];
             common += in[0][i] && in[1][i];
         }

@@ -112,7 +112,7 @@ static void pools_are_walked_from_end_to_end(void **state)
         for (uint8_t size = 4; !rc && size <= 16; size += 12) {
             struct pool_place at = {.ip_size = size};
             while (address_pool_next(&pool, &at) && n++ < 100)
-                assert_true(at.ip.size == size && address_pool_holds(&pool, at.ip));
+                assert_true(at.ip.size == size && address_pool_contains(&pool, at.ip));
         }
         assert_int_equal(n, cases[i].count);
         address_pool_free(&pool);

@@ -19,7 +19,7 @@ static void names_of_all_releases_are_known(void **state)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         buf_auto struct buf known = BUF_INIT;
-        struct str word = controllers_unknown(rows[i].selection, &known);
+        struct str word = controllers_find_unknown(rows[i].selection, &known);
         if (!str_is(word, rows[i].unknown)) fail_msg("%s", rows[i].selection);
         assert_true(!word.n || strstr(known.data, "scheduler, namespace, serviceaccount"));
     }
@@ -83,7 +83,7 @@ static void each_duty_can_be_left_to_others(void **state)
             !fixture_get(s, kind_namespace, "shop") != rows[i].deletes_namespaces)
             fail_msg("%s: %u pods, %u Endpoints, %u slices", rows[i].selection, count(s, kind_pod),
                      count(s, kind_endpoints), count(s, kind_endpointslice));
-        assert_true(controllers_leave_scheduling(s->controllers) == false);
+        assert_true(controllers_scheduler_is_disabled(s->controllers) == false);
         fixture_close(s);
     }
 }

@@ -104,7 +104,7 @@ static void connect(struct fixture *s, struct reader *r)
 {
     r->place = (struct record_reader){0, r->complete};
     if (r->complete && r->complete < s->index.since && draw(s, 3)) recall(s, r->complete);
-    if (r->complete && !record_index_lost(&s->index, &r->place)) return;
+    if (r->complete && !record_index_reader_is_stale(&s->index, &r->place)) return;
     r->place = (struct record_reader){s->index.revision, 0};
     r->complete = 0;
     for (unsigned i = 0; i < PODS; i++) buf_clear(&r->records[i]);
@@ -139,7 +139,7 @@ static void check(const struct fixture *s, const struct reader *r)
 static void read_some(struct fixture *s, struct reader *r)
 {
     buf_auto struct buf bytes = BUF_INIT;
-    if (record_index_lost(&s->index, &r->place)) connect(s, r);
+    if (record_index_reader_is_stale(&s->index, &r->place)) connect(s, r);
     bool all = record_index_read(&s->index, &r->place, 1 + draw(s, 200), &bytes);
     take(r, (struct str){bytes.data, bytes.len});
     if (!all) return;
@@ -214,13 +214,13 @@ static void what_has_gone_does_not_fill_the_memory(void **state)
     for (unsigned i = 0; i < MANY; i++) pass_by(&x, i);
     assert_true(x.by_object.count < MANY / 4);
     assert_int_equal(x.by_object.count, x.gone);
-    assert_true(record_index_lost(&x, &old));
+    assert_true(record_index_reader_is_stale(&x, &old));
     new.unborn = x.revision;
-    assert_false(record_index_lost(&x, &new));
+    assert_false(record_index_reader_is_stale(&x, &new));
     assert_true(record_index_read(&x, &new, 1000, &bytes));
     assert_int_equal(bytes.len, 0);
     record_index_earlier_done(&x, 10); /* nothing is known of those that were forgotten */
-    assert_true(record_index_lost(&x, &old));
+    assert_true(record_index_reader_is_stale(&x, &old));
     record_index_free(&x);
 }
 

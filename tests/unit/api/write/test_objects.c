@@ -48,7 +48,7 @@ static void pods_of_one_template_are_prepared_once(void **state)
     struct local_cluster *c = *state;
     char body[256], path[64], name[16];
     struct mp doc;
-    for (unsigned i = 0; i < 3 || !equal_pods_found(c->api->equal_pods); i++) {
+    for (unsigned i = 0; i < 3 || !equal_pods_hits(c->api->equal_pods); i++) {
         assert_in_range(i, 0, 99); /* some are created within one second */
         snprintf(name, sizeof name, "p-%u", i);
         snprintf(body, sizeof body,

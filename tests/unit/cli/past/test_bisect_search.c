@@ -32,10 +32,10 @@ static struct search run_search(const struct history *h, unsigned *trials)
     for (size_t stretch; search_next(&s, &stretch);) {
         uint64_t r = middle_of(h, s.marks[stretch].revision, s.marks[stretch + 1].revision);
         *trials += r != 0;
-        search_tell(&s, stretch, r,
-                    h->skipped[r]       ? SEARCH_SKIP
-                    : r >= h->first_bad ? SEARCH_BAD
-                                        : SEARCH_GOOD);
+        search_record_result(&s, stretch, r,
+                             h->skipped[r]       ? SEARCH_SKIP
+                             : r >= h->first_bad ? SEARCH_BAD
+                                                 : SEARCH_GOOD);
     }
     return s;
 }

@@ -102,8 +102,8 @@ __attribute__((unused)) static int fixture_backup(const char *path, struct str s
     int rc = backup_writer_open(&w, path, err);
     if (rc) return rc;
     for (size_t at = 0; !rc && at < stream.n; at += piece)
-        rc = backup_writer_take(w, stream.p + at, stream.n - at < piece ? stream.n - at : piece,
-                                err);
+        rc = backup_writer_write(w, stream.p + at, stream.n - at < piece ? stream.n - at : piece,
+                                 err);
     if (!rc) return backup_writer_finish(w, out, err);
     backup_writer_abandon(w);
     return rc;

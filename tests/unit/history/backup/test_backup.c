@@ -74,7 +74,7 @@ static void an_altered_stream_gives_no_other_state(void **state)
         char mask = (char)(1 << dice(&seed, 8));
         stream.data[at] ^= mask;
         assert_ok(t, backup_writer_open(&w, path, &t->err));
-        int rc = backup_writer_take(w, stream.data, stream.len, &t->err);
+        int rc = backup_writer_write(w, stream.data, stream.len, &t->err);
         if (!rc) rc = backup_writer_complete(w, &t->err);
         stream.data[at] ^= mask;
         bool other_cluster = strcmp(w->info.cluster, CLUSTER) != 0; /* objects have other uids */
@@ -133,7 +133,7 @@ static void what_a_crash_left_is_replaced(void **state)
     fixture_master(t, 1, 5);
     fixture_stream(t, 0, &stream);
     assert_ok(t, backup_writer_open(&w, path, &t->err));
-    assert_ok(t, backup_writer_take(w, stream.data, stream.len, &t->err));
+    assert_ok(t, backup_writer_write(w, stream.data, stream.len, &t->err));
     struct backup_writer *second;
     assert_int_equal(backup_writer_open(&second, path, &t->err), E_LOCKED);
     backup_writer_free(w); /* as a process that is killed: the files stay */

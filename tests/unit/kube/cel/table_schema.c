@@ -109,7 +109,7 @@ static void check_rules(struct table_case *c, struct mp document, const struct s
     struct buf text buf_auto = BUF_INIT;
     struct str outcome = c->columns[OUTCOME];
     const struct cel_rules *rules = cel_rules_compile(
-        c->memory, document, schema, &(const struct cel_rules_terms){CEL_VERSION_ALL, true, NULL},
+        c->memory, document, schema, &(const struct cel_rules_options){CEL_VERSION_ALL, true, NULL},
         "", &refused);
     if (!refused.count)
         cel_rules_check(rules, table_json(c->memory, c->columns[OBJECT]),

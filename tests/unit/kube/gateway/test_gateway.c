@@ -43,7 +43,7 @@ static void hostnames_have_hosts_in_common(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         for (int turned = 0; turned < 2; turned++) {
             struct str a = str_of(cases[i].a), b = str_of(cases[i].b);
-            struct str got = turned ? hostname_common(b, a) : hostname_common(a, b);
+            struct str got = turned ? hostname_intersection(b, a) : hostname_intersection(a, b);
             if (!cases[i].common)
                 assert_null(got.p);
             else

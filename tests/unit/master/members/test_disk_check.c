@@ -23,7 +23,7 @@ static void a_disk_is_told_to_fill_up_long_before_it_is_full(void **state)
     static const struct {
         uint64_t free_mib;
         enum disk_level level;
-    } steps[] = {{900, DISK_ROOMY},      {205, DISK_ROOMY}, {204, DISK_FIFTH_FREE},
+    } steps[] = {{900, DISK_AMPLE},      {205, DISK_AMPLE}, {204, DISK_FIFTH_FREE},
                  {102, DISK_TENTH_FREE}, {63, DISK_LOW},    {15, DISK_SCARCE},
                  {0, DISK_SCARCE}};
     struct disk_check c = {0};
@@ -39,7 +39,7 @@ static void a_level_stays_for_a_minute_so_that_the_log_is_not_full_of_it(void **
         assert_int_equal(level_at(&c, ms / 1000 % 2 ? 210 : 200, ms), DISK_FIFTH_FREE);
     uint64_t last = 598000; /* when it was that full */
     assert_int_equal(level_at(&c, 210, last + DISK_LEVEL_STAYS_MS - 1), DISK_FIFTH_FREE);
-    assert_int_equal(level_at(&c, 210, last + DISK_LEVEL_STAYS_MS), DISK_ROOMY);
+    assert_int_equal(level_at(&c, 210, last + DISK_LEVEL_STAYS_MS), DISK_AMPLE);
 }
 
 static void a_level_clears_soon_after_plenty_of_room_was_made(void **state)
@@ -48,7 +48,7 @@ static void a_level_clears_soon_after_plenty_of_room_was_made(void **state)
     struct disk_check c = {0};
     assert_int_equal(level_at(&c, 10, 0), DISK_SCARCE);
     assert_int_equal(level_at(&c, 900, DISK_LEVEL_CLEARS_MS - 1), DISK_SCARCE);
-    assert_int_equal(level_at(&c, 900, DISK_LEVEL_CLEARS_MS), DISK_ROOMY);
+    assert_int_equal(level_at(&c, 900, DISK_LEVEL_CLEARS_MS), DISK_AMPLE);
 }
 
 static void only_a_majority_of_voters_with_room_can_take_over(void **state)
@@ -79,7 +79,7 @@ static void an_unknown_size_is_no_concern(void **state)
 {
     (void)state;
     struct disk_check c = {0};
-    assert_int_equal(disk_check_update(&c, &(struct store_usage){0}, 1), DISK_ROOMY);
+    assert_int_equal(disk_check_update(&c, &(struct store_usage){0}, 1), DISK_AMPLE);
 }
 
 int main(void)

@@ -57,11 +57,11 @@ static void the_cluster_s_secrets_outweigh_all_masters(void **state)
     (void)state;
     struct members wrong = members_with(3, "BB"), alone = members_with(3, "--");
     struct members same = members_with(3, "AA");
-    assert_int_equal(key_check_seal(&(struct key_check){0}, &wrong, EVIDENCE_OPENS, NOW),
+    assert_int_equal(key_check_seal(&(struct key_check){0}, &wrong, EVIDENCE_DECRYPTS, NOW),
                      KEY_RIGHT);
-    assert_int_equal(key_check_seal(&(struct key_check){0}, &alone, EVIDENCE_OPENS, NOW),
+    assert_int_equal(key_check_seal(&(struct key_check){0}, &alone, EVIDENCE_DECRYPTS, NOW),
                      KEY_RIGHT);
-    assert_int_equal(key_check_seal(&(struct key_check){0}, &same, EVIDENCE_STAYS_CLOSED, NOW),
+    assert_int_equal(key_check_seal(&(struct key_check){0}, &same, EVIDENCE_CANNOT_DECRYPT, NOW),
                      KEY_WRONG);
 }
 
@@ -107,13 +107,13 @@ static void a_step_of_a_change_needs_every_master(void **state)
     (void)state;
     const struct fingerprint a = {{'A'}}, b = {{'B'}};
     struct members m = members_changing("AB", "BA", "A");
-    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &a, false), 0);
-    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &a, true), 2);
-    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &b, false), 3);
+    assert_int_equal(key_check_find_lacking_master(&m, KEYS_SEAL, &a, false), 0);
+    assert_int_equal(key_check_find_lacking_master(&m, KEYS_SEAL, &a, true), 2);
+    assert_int_equal(key_check_find_lacking_master(&m, KEYS_SEAL, &b, false), 3);
     m.slots[2].up = false;
-    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &a, false), 3);
+    assert_int_equal(key_check_find_lacking_master(&m, KEYS_SEAL, &a, false), 3);
     members_change(&m, 3, 1u << 2, 2);
-    assert_int_equal(key_check_who_lacks(&m, KEYS_SEAL, &b, false), 0);
+    assert_int_equal(key_check_find_lacking_master(&m, KEYS_SEAL, &b, false), 0);
 }
 
 int main(void)

@@ -130,17 +130,17 @@ static void a_status_goes_out_on_each_connection_on_changes_and_each_second(void
     (void)state;
     struct members m;
     members_init(&m, 2, 3);
-    assert_false(members_take_due(&m, 1, 0)); /* not connected */
+    assert_false(members_take_status_due(&m, 1, 0)); /* not connected */
     members_connection(&m, 1, true, 0);
-    assert_true(members_take_due(&m, 1, 0));
-    assert_false(members_take_due(&m, 1, MEMBERS_PERIOD_MS - 1));
-    assert_true(members_take_due(&m, 1, MEMBERS_PERIOD_MS));
+    assert_true(members_take_status_due(&m, 1, 0));
+    assert_false(members_take_status_due(&m, 1, MEMBERS_PERIOD_MS - 1));
+    assert_true(members_take_status_due(&m, 1, MEMBERS_PERIOD_MS));
     members_changed(&m);
-    assert_true(members_take_due(&m, 1, MEMBERS_PERIOD_MS));
+    assert_true(members_take_status_due(&m, 1, MEMBERS_PERIOD_MS));
     members_connection(&m, 1, false, 1100);
     members_connection(&m, 1, true, 1200);
-    assert_true(members_take_due(&m, 1, 1200));
-    assert_false(members_take_due(&m, 2, 5000) || members_take_due(&m, 4, 5000));
+    assert_true(members_take_status_due(&m, 1, 1200));
+    assert_false(members_take_status_due(&m, 2, 5000) || members_take_status_due(&m, 4, 5000));
 }
 
 static void a_silent_master_is_unknown_and_the_last_status_of_a_master_is_kept(void **state)
@@ -155,9 +155,9 @@ static void a_silent_master_is_unknown_and_the_last_status_of_a_master_is_kept(v
     assert_false(members_receive(&m, 3, STR("?"), 1500));
     const struct member *known = members_get(&m, 2), *silent = members_get(&m, 3);
     assert_true(known->known && !silent->known);
-    assert_false(member_is_silent(silent, 1000 + MEMBERS_SILENT_MS - 1));
-    assert_true(member_is_silent(silent, 1000 + MEMBERS_SILENT_MS));
-    assert_false(member_is_silent(known, 1000 + MEMBERS_SILENT_MS));
+    assert_false(member_sends_no_status(silent, 1000 + MEMBERS_SILENT_MS - 1));
+    assert_true(member_sends_no_status(silent, 1000 + MEMBERS_SILENT_MS));
+    assert_false(member_sends_no_status(known, 1000 + MEMBERS_SILENT_MS));
     members_connection(&m, 2, false, 2000);
     assert_true(!known->known && known->peer_status.revision == 99);
 }

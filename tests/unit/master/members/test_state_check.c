@@ -37,7 +37,7 @@ static void tell_all(struct fixture *s, unsigned from, uint64_t revision, bool w
     for (unsigned to = 0; to < s->count; to++) {
         if (to == from) continue;
         s->members[to].slots[from].peer_status.agreeing = state_check_agreeing(&s->checks[from]);
-        state_check_told(&s->checks[to], from + 1, revision, &d);
+        state_check_peer_reported(&s->checks[to], from + 1, revision, &d);
     }
 }
 
@@ -57,7 +57,7 @@ static void run(struct fixture *s, uint64_t from, uint64_t to, unsigned wrong)
 static void assert_verdicts(struct fixture *s, unsigned wrong, enum state_verdict others)
 {
     for (unsigned i = 0; i < s->count; i++) {
-        enum state_verdict v = state_check_judge(&s->checks[i], &s->members[i]);
+        enum state_verdict v = state_check_evaluate(&s->checks[i], &s->members[i]);
         assert_int_equal(v, wrong & 1u << i ? STATE_IS_WRONG : others);
     }
 }
@@ -103,7 +103,7 @@ static void the_first_word_of_a_wrong_master_does_not_stop_the_others(void **sta
     for (unsigned i = 0; i < 3; i++) state_check_folded(&s.checks[i], 51, i ? &right : &wrong);
     tell_all(&s, 0, 51, true);
     for (unsigned i = 1; i < 3; i++)
-        assert_int_equal(state_check_judge(&s.checks[i], &s.members[i]), STATE_OTHERS_DIFFER);
+        assert_int_equal(state_check_evaluate(&s.checks[i], &s.members[i]), STATE_OTHERS_DIFFER);
     tell_all(&s, 1, 51, false);
     tell_all(&s, 2, 51, false);
     assert_verdicts(&s, 1, STATE_OTHERS_DIFFER);
@@ -117,7 +117,7 @@ static void without_a_majority_nobody_is_wrong(void **state)
     run(&s, 1, 50, 2);
     assert_verdicts(&s, 0, STATE_OTHERS_DIFFER);
     state_check_forget(&s.checks[0], 2);
-    assert_int_equal(state_check_judge(&s.checks[0], &s.members[0]), STATE_AGREES);
+    assert_int_equal(state_check_evaluate(&s.checks[0], &s.members[0]), STATE_AGREES);
 }
 
 static void a_wrong_master_stays_wrong_when_it_is_cut_off(void **state)
@@ -130,7 +130,7 @@ static void a_wrong_master_stays_wrong_when_it_is_cut_off(void **state)
     for (uint64_t slot = 2; slot <= 3; slot++) {
         state_check_forget(&s.checks[0], slot);
         s.members[0].slots[slot - 1].peer_status.agreeing = 1;
-        assert_int_equal(state_check_judge(&s.checks[0], &s.members[0]), STATE_IS_WRONG);
+        assert_int_equal(state_check_evaluate(&s.checks[0], &s.members[0]), STATE_IS_WRONG);
     }
     run(&s, 51, 100, 0);
     run(&s, 101, 110, 0);
@@ -152,8 +152,8 @@ static void a_wrong_master_does_not_serve_again_after_a_restart_with_two_of_thre
     state_check_folded(&s.checks[1], 51, &right);
     tell_all(&s, 0, 51, true);
     tell_all(&s, 1, 51, false);
-    assert_int_equal(state_check_judge(&s.checks[0], &s.members[0]), STATE_IS_WRONG);
-    assert_int_equal(state_check_judge(&s.checks[1], &s.members[1]), STATE_OTHERS_DIFFER);
+    assert_int_equal(state_check_evaluate(&s.checks[0], &s.members[0]), STATE_IS_WRONG);
+    assert_int_equal(state_check_evaluate(&s.checks[1], &s.members[1]), STATE_OTHERS_DIFFER);
 }
 
 static void after_a_keyframe_only_common_revisions_are_compared(void **state)
@@ -164,13 +164,13 @@ static void after_a_keyframe_only_common_revisions_are_compared(void **state)
     struct digest other = state_at(50, true);
     fixture_open(&s, 3);
     state_check_folded(&s.checks[0], 10, &at_10);
-    state_check_told(&s.checks[0], 2, 50, &other); /* waits until this master gets there */
-    state_check_folded(&s.checks[0], 90, &at_90);  /* but a keyframe skips it */
-    assert_int_equal(state_check_judge(&s.checks[0], &s.members[0]), STATE_AGREES);
-    state_check_told(&s.checks[0], 2, 90, &at_90);
+    state_check_peer_reported(&s.checks[0], 2, 50, &other); /* waits until this master gets there */
+    state_check_folded(&s.checks[0], 90, &at_90);           /* but a keyframe skips it */
+    assert_int_equal(state_check_evaluate(&s.checks[0], &s.members[0]), STATE_AGREES);
+    state_check_peer_reported(&s.checks[0], 2, 90, &at_90);
     assert_int_equal(state_check_agreeing(&s.checks[0]), 2);
     state_check_folded(&s.checks[0], 10, &at_10); /* and one takes the state back */
-    state_check_told(&s.checks[0], 3, 10, &at_10);
+    state_check_peer_reported(&s.checks[0], 3, 10, &at_10);
     assert_int_equal(state_check_agreeing(&s.checks[0]), 3);
 }
 

@@ -87,7 +87,7 @@ static struct object *issued(struct place *p, const struct object *account, cons
     struct object *o =
         object_new(ident_new(kind_secret, istr_of("ns"), STR("robot-token-x")), sealed, NULL);
     struct error err = {0};
-    struct object *open = seal_open(seal_key, o, &err);
+    struct object *open = seal_decrypt(seal_key, o, &err);
     if (!open) fail_msg("%s", err.text);
     object_unref(o);
     doc_unref(body);
@@ -131,7 +131,7 @@ static void a_secret_that_cannot_be_decrypted_stays_as_it_is(void **state)
     struct place p = place_open();
     struct object *account = account_named("robot");
     struct doc *sealed =
-        seal_close(other, doc_of("{\"metadata\":{},\"data\":{\"own\":\"eA==\"}}"), NULL);
+        seal_encrypt(other, doc_of("{\"metadata\":{},\"data\":{\"own\":\"eA==\"}}"), NULL);
     assert_null(p.issuer.base.issue(&p.issuer.base, account, STR("robot-token-x"), sealed));
     doc_unref(sealed);
     object_unref(account);
@@ -147,7 +147,7 @@ static bool pair_is_good(struct place *p, const char *certificate, const char *k
         mem_printf("{\"metadata\":{},\"data\":{\"tls.crt\":\"%.*s\",\"tls.key\":\"%.*s\"}}",
                    (int)crt.len, crt.data, (int)private_key.len, private_key.data);
     struct object *o = object_new(ident_new(kind_secret, istr_of("ns"), STR("cert")),
-                                  seal_close(seal_key, doc_of(json), NULL), NULL);
+                                  seal_encrypt(seal_key, doc_of(json), NULL), NULL);
     bool good = p->issuer.base.has_certificate(&p->issuer.base, o);
     object_unref(o);
     return good;

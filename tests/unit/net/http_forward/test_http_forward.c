@@ -163,13 +163,13 @@ static void a_response_that_breaks_off_does_so_for_the_client(void **state)
     fixture_end(&f);
 }
 
-static enum http_forward_way refuse_all(void *ctx, int status, struct buf *headers)
+static enum http_forward_action refuse_all(void *ctx, int status, struct buf *headers)
 {
     (void)ctx, (void)status, (void)headers;
     return FORWARD_REFUSE;
 }
 
-static enum http_forward_way change_all(void *ctx, int status, struct buf *headers)
+static enum http_forward_action change_all(void *ctx, int status, struct buf *headers)
 {
     (void)ctx, (void)status, (void)headers;
     return FORWARD_CHANGE;

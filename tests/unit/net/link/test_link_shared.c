@@ -158,10 +158,10 @@ static void a_peer_may_ask_for_fewer_frames(void **state)
     meeting_greet(&m, 0);
     assert_true(link_pool_shares(m.pool));
     assert_true(link_pool_may_send(m.pool));
-    link_listener_hold(m.listener, true);
+    link_listener_throttle(m.listener, true);
     while (link_pool_may_send(m.pool)) uv_run(&m.loop, UV_RUN_ONCE);
     meeting_greet(&m, 1); /* urgent */
-    link_listener_hold(m.listener, false);
+    link_listener_throttle(m.listener, false);
     while (!link_pool_may_send(m.pool)) uv_run(&m.loop, UV_RUN_ONCE);
     meeting_end(&m);
 }

@@ -54,10 +54,10 @@ static void who_knows_an_old_ca_trusts_the_new_one_but_not_the_other_way_round(v
     for (unsigned round = 1; round <= 5; round++) {
         add_new(&a);
         assert_int_equal(a.trusted.certificate_count, 2);
-        assert_false(authority_finds_due(&a.trusted, &holder, DAYS(0)));
+        assert_false(authority_needs_reissue(&a.trusted, &holder, DAYS(0)));
         assert_int_equal(authority_put_first(&a, 1, NULL), 0);
         assert_true(trusts(&a.trusted, &holder));
-        assert_true(authority_finds_due(&a.trusted, &holder, DAYS(0)));
+        assert_true(authority_needs_reissue(&a.trusted, &holder, DAYS(0)));
         assert_int_equal(authority_issue_again(&a, &holder, NULL, NULL), 0);
         authority_retire(&a);
         assert_true(trusts(&a.trusted, &holder));
@@ -74,17 +74,17 @@ static void certificates_are_due_in_their_last_third(void **state)
     authority_auto struct authority a = {0};
     key_list_auto struct key_list holder = {0};
     add_new(&a);
-    assert_true(authority_finds_due(&a.trusted, &holder, DAYS(0)));
+    assert_true(authority_needs_reissue(&a.trusted, &holder, DAYS(0)));
     assert_int_equal(authority_issue(&a, &request, &holder, NULL), 0);
-    assert_false(authority_finds_due(&a.trusted, &holder, DAYS(240)));
-    assert_true(authority_finds_due(&a.trusted, &holder, DAYS(246)));
+    assert_false(authority_needs_reissue(&a.trusted, &holder, DAYS(240)));
+    assert_true(authority_needs_reissue(&a.trusted, &holder, DAYS(246)));
     assert_false(authority_renew(&a, DAYS(2400)));
     assert_true(authority_renew(&a, DAYS(2500)));
     assert_true(trusts(&a.trusted, &holder));
-    assert_false(authority_finds_due(&a.trusted, &holder, DAYS(0)));
+    assert_false(authority_needs_reissue(&a.trusted, &holder, DAYS(0)));
     key_list_make_key(&holder, KEY_EC); /* as after a crash between writing key and certificate */
     key_list_put_first(&holder, 1);
-    assert_true(authority_finds_due(&a.trusted, &holder, DAYS(0)));
+    assert_true(authority_needs_reissue(&a.trusted, &holder, DAYS(0)));
 }
 
 static void what_a_wrong_clock_has_made_is_valid_or_renewed(void **state)
@@ -94,7 +94,7 @@ static void what_a_wrong_clock_has_made_is_valid_or_renewed(void **state)
     key_list_auto struct key_list holder = {0};
     add_new(&a);
     assert_int_equal(authority_issue(&a, &request, &holder, NULL), 0);
-    assert_true(authority_finds_due(&a.trusted, &holder, DAYS(-2)));
+    assert_true(authority_needs_reissue(&a.trusted, &holder, DAYS(-2)));
     for (int days = 3000; days < 40000; days += 3000) {
         assert_true(authority_renew(&a, DAYS(days)));
         assert_false(authority_renew(&a, DAYS(days + 1)));

@@ -351,15 +351,15 @@ static void a_node_sees_whether_its_certificate_still_fits(void **state)
     struct pki_request request = {.common_name = "node", .names = names, .days = 90};
     mem_auto char *cert = mem_strdup(fixture_file("self.crt"));
     assert_int_equal(pki_self_sign(&request, cert, fixture_file("self.key"), NULL), 0);
-    assert_false(pki_self_signed_lacks(cert, names));
-    assert_true(pki_self_signed_lacks(cert, moved));
-    assert_false(pki_self_signed_lacks(cert, other)); /* it is somebody else's */
+    assert_false(pki_self_signed_needs_reissue(cert, names));
+    assert_true(pki_self_signed_needs_reissue(cert, moved));
+    assert_false(pki_self_signed_needs_reissue(cert, other)); /* it is somebody else's */
     request.days = 9;
     assert_int_equal(pki_self_sign(&request, cert, fixture_file("self.key"), NULL), 0);
-    assert_true(pki_self_signed_lacks(cert, names));
+    assert_true(pki_self_signed_needs_reissue(cert, names));
     static const char *const server[] = {"server", "192.0.2.2", NULL};
-    assert_false(pki_self_signed_lacks(fixture_file("server.crt"), server)); /* of a CA */
-    assert_false(pki_self_signed_lacks("/dev/null", names));
+    assert_false(pki_self_signed_needs_reissue(fixture_file("server.crt"), server)); /* of a CA */
+    assert_false(pki_self_signed_needs_reissue("/dev/null", names));
 }
 
 static void certificates_hold_the_longest_node_name(void **state)

@@ -405,7 +405,7 @@ static void a_bounded_number_of_clients_waits(void **state)
     s->silent = true;
     q.id = 0;
     for (unsigned i = 0; i < FLOOD; i++)
-        dns_forward_ask(f, &q, text, false, count_answer, &answered);
+        dns_forward_query(f, &q, text, false, count_answer, &answered);
     assert_in_range(answered, FLOOD / 2, FLOOD - 1);
     dns_forward_close(f);
     assert_int_equal(answered, FLOOD);

@@ -54,7 +54,7 @@ static void ask(struct dns_zone *z, const char *name, uint16_t type, struct buf 
     put_question(&message, name, type);
     struct str m = {message.data, message.len};
     assert_int_equal(dns_question_read(m, &q), DNS_OK);
-    enum dns_zone_result result = dns_zone_ask(z, &q, m, false, &answer, &a, &alias);
+    enum dns_zone_result result = dns_zone_resolve(z, &q, m, false, &answer, &a, &alias);
     buf_clear(out);
     if (result != ZONE_ANSWERED) {
         buf_puts(out, result == ZONE_ALIAS ? "alias " : "foreign");
@@ -185,7 +185,7 @@ static void long_answers_are_marked_as_cut(void **state)
     struct dns_name alias;
     assert_int_equal(dns_question_read(m, &q), DNS_OK);
     for (int over_tcp = 0; over_tcp < 2; over_tcp++) {
-        dns_zone_ask(z, &q, m, over_tcp, &out, &a, &alias);
+        dns_zone_resolve(z, &q, m, over_tcp, &out, &a, &alias);
         assert_true(over_tcp || out.len <= DNS_UDP_PLAIN);
         assert_int_equal(out.data[2] & 2, over_tcp ? 0 : 2);
         if (over_tcp) assert_int_equal(dns_u16((struct str){out.data, out.len}, 6), 100);

@@ -52,7 +52,7 @@ static void volumes_of_others_are_left_alone(void **state)
     struct mp v = mp_read(volume.data, volume.len);
     assert_int_equal(local_path_directory(v).n, 0);
     assert_int_equal(local_path_node(v).n, 0);
-    assert_false(local_path_is_over(v, STR("Released")));
+    assert_false(local_path_should_delete(v, STR("Released")));
 }
 
 static void a_released_volume_goes_if_its_policy_says_so(void **state)
@@ -60,10 +60,10 @@ static void a_released_volume_goes_if_its_policy_says_so(void **state)
     (void)state;
     buf_auto struct buf goes = volume_of(LOCAL_PATH_PROVISIONER, "pvc-1", "Delete");
     buf_auto struct buf stays = volume_of(LOCAL_PATH_PROVISIONER, "pvc-1", "Retain");
-    assert_true(local_path_is_over(mp_read(goes.data, goes.len), STR("Released")));
-    assert_false(local_path_is_over(mp_read(goes.data, goes.len), STR("Bound")));
-    assert_false(local_path_is_over(mp_read(goes.data, goes.len), STR("")));
-    assert_false(local_path_is_over(mp_read(stays.data, stays.len), STR("Released")));
+    assert_true(local_path_should_delete(mp_read(goes.data, goes.len), STR("Released")));
+    assert_false(local_path_should_delete(mp_read(goes.data, goes.len), STR("Bound")));
+    assert_false(local_path_should_delete(mp_read(goes.data, goes.len), STR("")));
+    assert_false(local_path_should_delete(mp_read(stays.data, stays.len), STR("Released")));
 }
 
 int main(void)

@@ -76,7 +76,7 @@ static void documents_are_found_by_their_keys(void **state)
     struct doc *first = doc_index_add(&all, doc_number(1));
     assert_ptr_equal(doc_index_add(&all, doc_number(1)), first);
     struct digest key = *doc_key(first);
-    struct doc *sign = doc_new_sign(&key);
+    struct doc *sign = doc_new_placeholder(&key);
     assert_ptr_equal(doc_index_find(&all, doc_key(sign)), first);
     struct doc *erased = doc_index_add(&all, doc_new_erased(&key, STR("\x80")));
     assert_ptr_not_equal(erased, first);

@@ -24,7 +24,7 @@ static void ranges_hold_their_addresses(void **state)
         struct ip ip;
         assert_true(ip_range_parse(str_of(cases[i].range), &range));
         assert_true(ip_parse(str_of(cases[i].ip), &ip));
-        assert_int_equal(ip_range_holds(range, ip), cases[i].held);
+        assert_int_equal(ip_range_contains(range, ip), cases[i].held);
     }
 }
 

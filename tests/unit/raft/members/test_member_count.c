@@ -122,7 +122,7 @@ static void an_empty_master_follows_a_corrected_list(void **state)
         master_crash(&c.masters[0]);
         c.options.server_count = 3;
         cluster_start(&c);
-        for (unsigned k = 0; k < 3; k++) quorum_found(c.masters[k].q);
+        for (unsigned k = 0; k < 3; k++) quorum_allow_founding(c.masters[k].q);
         for (unsigned k = 1; k < 3; k++)
             assert_int_equal(hello_exchange(&c.masters[0], &c.masters[k], NULL), 0);
         cluster_commit(&c, 5, 10000);

@@ -82,7 +82,7 @@ static void a_check_that_waits_finds_the_same(void **state)
     log_make(t);
     t->options = (struct store_options){.dir = t->dir, .read_only = true, .check_later = true};
     scratch_open(t);
-    assert_ok(t, store_check_rest(t->store, 1, ENTRIES, &t->err));
+    assert_ok(t, store_finish_check(t->store, 1, ENTRIES, &t->err));
     scratch_close(t);
     mem_auto char *path = segment_path(t, scratch_count(t, "log", ".mdb"));
     entry_spoil(path, ENTRIES - 2);
@@ -90,10 +90,10 @@ static void a_check_that_waits_finds_the_same(void **state)
     const uint64_t ranges[][2] = {{1, 0}, {1, ENTRIES - 3}, {ENTRIES, ENTRIES}};
     for (int i = 0; i < 3; i++) {
         scratch_open(t);
-        assert_int_equal(store_check_rest(t->store, ranges[i][0], ranges[i][1], &t->err),
+        assert_int_equal(store_finish_check(t->store, ranges[i][0], ranges[i][1], &t->err),
                          E_CORRUPT);
         assert_says(t, ".mdb: entry 1498: checksum mismatch; also damaged: 1499");
-        assert_ok(t, store_check_rest(t->store, 1, 0, &t->err)); /* once */
+        assert_ok(t, store_finish_check(t->store, 1, 0, &t->err)); /* once */
         scratch_close(t);
     }
     t->options.check_later = false;

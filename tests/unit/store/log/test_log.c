@@ -174,7 +174,7 @@ static void after_a_reset_the_log_goes_on_behind_the_keyframe(void **state)
         assert_true(digest_equal(&b.chain, &chain));
         if (i == 0) {
             int rc;
-            store_cursor_rest(old);
+            store_cursor_release_buffer(old);
             while ((rc = store_cursor_next(old, &r, &t->err)) == 0) continue;
             assert_int_equal(rc, E_GONE);
             store_cursor_close(old);
@@ -334,7 +334,7 @@ static void a_cursor_follows_the_log_as_it_grows(void **state)
         assert_int_equal(store_cursor_next(c, &r, &t->err), E_NOTFOUND);
         scratch_append(t, n + 1, n + 100, 1, 50);
         cursor_expect(t, c, n + 1, n + 50, 1);
-        store_cursor_rest(c);
+        store_cursor_release_buffer(c);
         cursor_expect(t, c, n + 51, n + 100, 1);
     }
     store_cursor_close(c);

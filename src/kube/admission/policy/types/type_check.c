@@ -15,7 +15,7 @@ struct type_checker {
     unsigned count;
     struct document_types types;
     /* The compilation options for each entry of `kinds`. */
-    struct expression_terms terms[KINDS_MAX];
+    struct expression_options terms[KINDS_MAX];
 };
 
 /* --- the kinds --- */
@@ -114,7 +114,7 @@ static void prepare(struct type_checker *c, struct mp spec)
     qsort(c->kinds, c->count, sizeof(struct kind_version *), by_name);
     for (unsigned i = 0; i < c->count; i++) {
         struct variables variables;
-        c->terms[i] = (struct expression_terms){
+        c->terms[i] = (struct expression_options){
             .authorizer = true,
             .params = has_params,
             .object_type = document_type(&c->types, c->kinds[i]->type),

@@ -54,10 +54,10 @@ static struct doc *pod_body(int priority, int cpu, int port)
 static struct resident resident_of(struct yard *y, unsigned i)
 {
     const struct tenant *t = &y->tenant[i];
-    enum resident_state state = t->state == 'e'   ? RESIDENT_ENDS
-                                : t->state == 's' ? RESIDENT_STAYS
-                                : t->state == 'c' ? RESIDENT_COMES
-                                                  : RESIDENT_RUNS;
+    enum resident_state state = t->state == 'e'   ? RESIDENT_TERMINATING
+                                : t->state == 's' ? RESIDENT_UNEVICTABLE
+                                : t->state == 'c' ? RESIDENT_NOMINATED
+                                                  : RESIDENT_RUNNING;
     return (struct resident){.order = i + 1,
                              .pod = placer_view(&y->placer, NULL, y->body[i]),
                              .start_s = t->state == 'c' ? NOT_STARTED : (uint32_t)t->start,
@@ -110,7 +110,7 @@ static void answer(struct yard *y, int priority, int cpu, int port, char *out, s
     const struct victims *v = &y->preemption.victims;
     at += (size_t)snprintf(out + at, size - at, "%s:", y->placer.nodes.rows[node].name);
     for (uint32_t i = v->first; i < v->count; i++)
-        if (v->goes[i] && y->preemption.residents.nodes[node].at[i].state != RESIDENT_ENDS)
+        if (v->goes[i] && y->preemption.residents.nodes[node].at[i].state != RESIDENT_TERMINATING)
             at += (size_t)snprintf(out + at, size - at, " %d",
                                    (int)y->preemption.residents.nodes[node].at[i].order - 1);
 }

@@ -188,12 +188,12 @@ static void a_changed_node_is_known_to_help(void **state)
     const struct pod_view *view = placer_view(p, NULL, huge);
     assert_int_equal(placer_best(p, view), -1);
     uint64_t since = p->nodes.sequence;
-    assert_false(placer_helped(p, view, since));
+    assert_false(placer_may_fit_now(p, view, since));
     placer_use(p, p->nodes.rows[3].name, placer_view(p, NULL, tiny), 1);
     placer_use(p, p->nodes.rows[3].name, placer_view(p, NULL, tiny), -1);
-    assert_false(placer_helped(p, view, since));
+    assert_false(placer_may_fit_now(p, view, since));
     placer_use(p, p->nodes.rows[7].name, view, -1);
-    assert_true(placer_helped(p, view, since));
+    assert_true(placer_may_fit_now(p, view, since));
     assert_int_equal(placer_best(p, view), 7);
     doc_unref(huge);
     doc_unref(tiny);

@@ -182,7 +182,7 @@ static struct resident resident_of(struct yard *y, const struct ref_pod *p)
 {
     return (struct resident){.order = p->order,
                              .pod = placer_view(&y->placer, p->ns, p->body),
-                             .state = p->leaving ? RESIDENT_ENDS : RESIDENT_RUNS};
+                             .state = p->leaving ? RESIDENT_TERMINATING : RESIDENT_RUNNING};
 }
 
 static void place(struct yard *y, const struct pod_kind *kind)

@@ -200,7 +200,7 @@ static inline bool ref_counts(const struct ref_world *w, const struct ref_pod *p
             ref_domain(w, node, it.value).type != MP_STR)
             return false;
     if (!mp_is(mp_get(constraint, "nodeAffinityPolicy"), "Ignore") &&
-        !(affinity_selects(doc_path(pod->body, "spec.nodeSelector"), o) &&
+        !(affinity_matches_node_selector(doc_path(pod->body, "spec.nodeSelector"), o) &&
           affinity_allows(doc_path(pod->body, "spec.affinity.nodeAffinity"), o)))
         return false;
     struct mp tolerations = doc_path(pod->body, "spec.tolerations");
@@ -208,7 +208,7 @@ static inline bool ref_counts(const struct ref_world *w, const struct ref_pod *p
     if (mp_bool(doc_path(o->body, "spec.unschedulable"), false) &&
         !taints_tolerate_cordon(tolerations))
         return false;
-    return taints_repelling(doc_path(o->body, "spec.taints"), tolerations).type == MP_END;
+    return taints_first_untolerated(doc_path(o->body, "spec.taints"), tolerations).type == MP_END;
 }
 
 /* What a constraint finds, for all nodes. */

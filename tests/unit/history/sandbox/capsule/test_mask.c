@@ -8,9 +8,9 @@
 static struct stand_ins *with_people(void)
 {
     struct stand_ins *s = stand_ins_new();
-    stand_ins_look_for(s, STAND_IN_PERSON, STR("oidc:alice@corp.example"));
-    stand_ins_look_for(s, STAND_IN_PERSON, STR("max"));
-    stand_ins_look_for(s, STAND_IN_PERSON, STR("admin"));
+    stand_ins_register_word(s, STAND_IN_PERSON, STR("oidc:alice@corp.example"));
+    stand_ins_register_word(s, STAND_IN_PERSON, STR("max"));
+    stand_ins_register_word(s, STAND_IN_PERSON, STR("admin"));
     return s;
 }
 

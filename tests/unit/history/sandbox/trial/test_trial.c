@@ -36,8 +36,8 @@ static struct trial_result run(struct story *s, const char *const *manifests,
     struct error err = {0};
     for (; manifests && *manifests; manifests++)
         if (add_rule(&rules, s, *manifests, &err)) fail_msg("%s", err.text);
-    const struct trial_options options = {&rules, !rules.count || trial_rules_place(&rules),
-                                          strategy};
+    const struct trial_options options = {
+        &rules, !rules.count || trial_rules_affect_placement(&rules), strategy};
     assert_int_equal(
         trial_run(&(struct trial_past){story_state, story_read, s}, &options, &result, &err), 0);
     trial_rules_free(&rules);
