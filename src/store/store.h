@@ -109,8 +109,8 @@ void store_close(struct store *s);
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err);
 int store_identity_set(struct store *s, const struct store_identity *identity, struct error *err);
 /* The format versions of the data directory. Higher values, from 5 on, are the formats of the log (proto/log/event.h).
- * store_identity_raise_format raises the stored version to `format`. From then on, versions of Logship that do not know that
- * format refuse to open the directory, before they change anything. */
+ * store_identity_raise_format raises the stored version to `format`. From then on, versions of Logship that do not know
+ * that format refuse to open the directory, before they change anything. */
 enum { STORE_FORMAT_FIRST = 1, STORE_FORMAT_MEMBER_LISTS = 2 };
 int store_identity_raise_format(struct store *s, uint64_t format, struct error *err);
 /* Reads or stores the newest member list, as encoded by raft/members/roster.h. store_members_get appends the list to

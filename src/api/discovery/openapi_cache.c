@@ -64,7 +64,7 @@ static bool cache_is_about(enum openapi_document which, struct str group, struct
 
 /* Returns the combined stamp of the custom resources and aggregated APIs in the document, or 0 if there are none. */
 static uint64_t cache_stamp(enum openapi_document which, struct str group, struct str version,
-                            const struct openapi_custom_kinds *customs)
+                            const struct openapi_crd_kinds *customs)
 {
     uint64_t stamp = customs->others_stamp;
     for (size_t i = 0; i < customs->count; i++)
@@ -87,8 +87,7 @@ static struct openapi_entry *cache_entry(struct openapi_cache *c, enum openapi_d
 }
 
 static struct openapi_text *cache_make(enum openapi_document which, struct str group,
-                                       struct str version,
-                                       const struct openapi_custom_kinds *customs)
+                                       struct str version, const struct openapi_crd_kinds *customs)
 {
     buf_auto struct buf out = BUF_INIT;
     if (which == OPENAPI_V3)
@@ -102,7 +101,7 @@ static struct openapi_text *cache_make(enum openapi_document which, struct str g
 
 struct openapi_text *openapi_cache_get(struct openapi_cache *c, enum openapi_document which,
                                        struct str group, struct str version,
-                                       const struct openapi_custom_kinds *customs)
+                                       const struct openapi_crd_kinds *customs)
 {
     uint64_t stamp = cache_stamp(which, group, version, customs);
     if (which != OPENAPI_V3) group = version = STR("");

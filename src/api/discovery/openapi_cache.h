@@ -24,7 +24,7 @@ void openapi_text_unref(struct openapi_text *t); /* `t` may be NULL. */
 enum openapi_document { OPENAPI_V2_JSON, OPENAPI_V2_PROTOBUF, OPENAPI_V3 };
 
 /* The custom resources that are currently served. Each has a stamp, which changes whenever its CRD does. */
-struct openapi_custom_kinds {
+struct openapi_crd_kinds {
     const struct openapi_kind *kinds;
     const uint64_t *stamps;
     size_t count;
@@ -43,6 +43,6 @@ void openapi_cache_free(struct openapi_cache *l); /* `l` may be NULL. */
  * version, which must be served. Only one thread at a time may use a cache. */
 struct openapi_text *openapi_cache_get(struct openapi_cache *l, enum openapi_document which,
                                        struct str group, struct str version,
-                                       const struct openapi_custom_kinds *customs);
+                                       const struct openapi_crd_kinds *customs);
 
 #endif

@@ -49,7 +49,7 @@ bool openapi_check_method(struct request *r)
 
 /* Lists the custom resources that are currently served. The arrays are allocated from the exchange, and their contents
  * are valid only until control returns to the event loop. */
-static void openapi_custom_kinds(struct request *r, struct openapi_custom_kinds *out)
+static void openapi_crd_kinds(struct request *r, struct openapi_crd_kinds *out)
 {
     const struct definitions *all = r->api->definitions;
     size_t size = 0, n = 0;
@@ -66,10 +66,10 @@ static void openapi_custom_kinds(struct request *r, struct openapi_custom_kinds 
             stamps[n++] = d->revision; /* A revision is unique, so it can serve as the stamp. */
         }
     }
-    *out = (struct openapi_custom_kinds){.kinds = kinds, .stamps = stamps, .count = n};
+    *out = (struct openapi_crd_kinds){.kinds = kinds, .stamps = stamps, .count = n};
 }
 
-static void openapi_add_others(struct request *r, struct openapi_custom_kinds *out)
+static void openapi_add_others(struct request *r, struct openapi_crd_kinds *out)
 {
     size_t count = api_services_count(r->api->api_services);
     struct mp *others = http_alloc(r->x, count * sizeof *others);
@@ -87,14 +87,14 @@ static void openapi_add_others(struct request *r, struct openapi_custom_kinds *o
 void openapi_v2(struct request *r)
 {
     enum openapi_document which;
-    struct openapi_custom_kinds customs;
+    struct openapi_crd_kinds customs;
     if (!openapi_check_method(r)) return;
     const char *type = openapi_choose(http_header(r->x, "Accept"), &which);
     if (!type) {
         reply_error(r, 406, NULL, "only JSON and the protobuf form of OpenAPI can be served");
         return;
     }
-    openapi_custom_kinds(r, &customs);
+    openapi_crd_kinds(r, &customs);
     openapi_add_others(r, &customs);
     customs.without_removed = !legacy_setting_is_enabled(r->api);
     struct openapi_text *text =

@@ -54,7 +54,7 @@ static struct openapi_text *group_version_cached(struct request *r, const struct
         kinds[n] = (struct openapi_kind){all[i], v->list_kind, v->schema};
         stamps[n++] = v->definition->revision;
     }
-    struct openapi_custom_kinds customs = {.kinds = kinds, .stamps = stamps, .count = n};
+    struct openapi_crd_kinds customs = {.kinds = kinds, .stamps = stamps, .count = n};
     return openapi_cache_get(r->api->openapi, OPENAPI_V3, p->group, p->version, &customs);
 }
 

@@ -1,4 +1,4 @@
-/* A table of the Pod Security levels that namespaces require (kube/admission/pod_security.h). The API server uses it
+/* A table of the Pod Security levels that namespaces require (kube/admission/pod_security). The API server uses it
  * for warnings and audit annotations; the core enforces the levels itself.
  *
  * The table belongs to the instance's thread. It is updated from the feed, so it may lag slightly. */

@@ -15,8 +15,8 @@ struct request_metrics *request_metrics_new(void);
 void request_metrics_free(struct request_metrics *m); /* Frees the metrics. `m` may be NULL. */
 
 void request_begins(struct request *r);
-/* Counts the request as in flight, which means waiting for a seat or holding one, until request_unmark_in_flight is called.
- * `changes` says that the request is mutating. */
+/* Counts the request as in flight, which means waiting for a seat or holding one, until request_unmark_in_flight is
+ * called. `changes` says that the request is mutating. */
 void request_mark_in_flight(struct request *r, bool changes);
 void request_unmark_in_flight(struct request *r);
 /* Records the request's status and duration once it was answered or its client disconnected. r->x must still be set. */

@@ -135,17 +135,17 @@ static int put_authorization(const struct kube_access *a, struct str token, stru
 
 static int check_supported(const struct kube_access *a, struct error *err)
 {
-    static const char cure[] = "run 'kubectl proxy' and add --server http://127.0.0.1:8001";
+    static const char remedy[] = "run 'kubectl proxy' and add --server http://127.0.0.1:8001";
     if (a->proxy_url)
         return error_set(err, E_UNSUPPORTED,
                          "cluster '%s' is behind a proxy (proxy-url), which this tool does not "
                          "use: %s",
-                         a->cluster, cure);
+                         a->cluster, remedy);
     if (a->auth_provider && !a->token.text.p && !a->token.file)
         return error_set(err, E_UNSUPPORTED,
                          "user '%s' has the auth-provider '%s', which this tool does not know: "
                          "give --token, or %s",
-                         a->user, a->auth_provider, cure);
+                         a->user, a->auth_provider, remedy);
     return 0;
 }
 

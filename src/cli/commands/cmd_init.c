@@ -135,14 +135,14 @@ static int init_found(struct init_args *w, struct error *err)
     return rc ? rc : files_remove(machine_file(m, UNFINISHED), err);
 }
 
-static int init_check_keys(const struct machine *m, const char *cure, struct error *err)
+static int init_check_keys(const struct machine *m, const char *remedy, struct error *err)
 {
     static const char *const options[] = {"--ca", "--ca-key", "--account-key", "--seal-key"};
     authority_auto struct authority a = {0};
     for (size_t i = 0; i < COUNT_OF(options); i++)
         if (!files_exists(master_setup_option(m, options[i])))
             return error_set(err, E_NOTFOUND, "%s is missing, so nothing was changed. %s",
-                             master_setup_option(m, options[i]), cure);
+                             master_setup_option(m, options[i]), remedy);
     return authority_load(&a, master_setup_option(m, "--ca"), master_setup_option(m, "--ca-key"),
                           err);
 }

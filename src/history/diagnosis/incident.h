@@ -1,6 +1,6 @@
 /* Questions about incidents: what is wrong, and which change did it. They are answered like those of
- * history/query/question.h, in three steps, a folder each: the `scene` is read, its `troubles` are found, and their `causes`
- * are ranked. */
+ * history/query/question.h, in three steps, a folder each: the `scene` is read, its `troubles` are found, and their
+ * `causes` are ranked. */
 #ifndef LOGSHIP_HISTORY_DIAGNOSIS_INCIDENT_H
 #define LOGSHIP_HISTORY_DIAGNOSIS_INCIDENT_H
 

@@ -20,8 +20,8 @@ struct master_places {
 };
 void master_places_collect(struct core *core, struct master_places *out);
 /* Appends the text of the address cache, which has a line "ID API NODE" for each master. Without this cache, a master
- * that starts while the others are down could not give their addresses to nodes and clients. master_places_fill_from_cache fills
- * in missing addresses from such a text. */
+ * that starts while the others are down could not give their addresses to nodes and clients.
+ * master_places_fill_from_cache fills in missing addresses from such a text. */
 void master_places_put(const struct master_places *places, struct buf *text);
 void master_places_fill_from_cache(struct master_places *places, struct str text);
 /* Returns whether this master should be advertised to clients. A master that is currently down is still advertised. */

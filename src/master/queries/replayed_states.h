@@ -53,7 +53,8 @@ struct replayed_state *replayed_state_new(struct core *core, struct world *w, st
 /* Hands the state to the query, and counts its client as a reader until replayed_state_release. */
 void replayed_state_add_reader(struct replayed_state *s, struct past_query *q);
 
-/* Lends the checkpoints to a replay, which returns them with replayed_states_return_checkpoints when it has finished. */
+/* Lends the checkpoints to a replay, which returns them with replayed_states_return_checkpoints when it has
+ * finished. */
 struct checkpoints replayed_states_lend_checkpoints(struct core *core);
 void replayed_states_return_checkpoints(struct core *core, struct checkpoints c, uint64_t erased);
 

@@ -13,41 +13,41 @@ enum { AGAIN_MS = 30 * 1000, OTHER_MS = 5 * 1000 };
 /* The advice for each connection error. The first row whose `reason` occurs in the error text applies. The wording of
  * the errors comes from OpenSSL and libuv. */
 static const struct {
-    const char *reason, *cure;
-} cures[] = {
-    {.reason = "certificate required", .cure = "this is no port for nodes: " NODE_PORT},
-    {.reason = "alert", .cure = "the master refuses this connection: " NODE_PORT},
+    const char *reason, *remedy;
+} remedies[] = {
+    {.reason = "certificate required", .remedy = "this is no port for nodes: " NODE_PORT},
+    {.reason = "alert", .remedy = "the master refuses this connection: " NODE_PORT},
     {.reason = "hostname mismatch",
-     .cure = "its certificate has another name: give --master a name or address that "
-             "is in the certificate"},
+     .remedy = "its certificate has another name: give --master a name or address that "
+               "is in the certificate"},
     {.reason = "IP address mismatch",
-     .cure = "its certificate has another address: give --master a name or address "
-             "that is in the certificate"},
+     .remedy = "its certificate has another address: give --master a name or address "
+               "that is in the certificate"},
     {.reason = "certificate has expired",
-     .cure = "issue the masters a new certificate, or set this machine's clock"},
-    {.reason = "certificate is not yet valid", .cure = "set this machine's clock"},
+     .remedy = "issue the masters a new certificate, or set this machine's clock"},
+    {.reason = "certificate is not yet valid", .remedy = "set this machine's clock"},
     {.reason = "certificate",
-     .cure = "--ca must be the certificate of the CA that signed the master's certificate "
-             "(DIR/pki/ca.crt of 'logship up')"},
-    {.reason = "TLS", .cure = "no master's port for nodes answers there: " NODE_PORT},
+     .remedy = "--ca must be the certificate of the CA that signed the master's certificate "
+               "(DIR/pki/ca.crt of 'logship up')"},
+    {.reason = "TLS", .remedy = "no master's port for nodes answers there: " NODE_PORT},
     {.reason = "refused",
-     .cure = "nothing listens there: start that master, or correct the address; " NODE_PORT},
+     .remedy = "nothing listens there: start that master, or correct the address; " NODE_PORT},
     {.reason = "unknown node or service",
-     .cure = "no such host name: correct --master, or the machine's DNS"},
+     .remedy = "no such host name: correct --master, or the machine's DNS"},
     {.reason = "name resolution",
-     .cure = "the machine's DNS does not answer: repair it, or give --master an IP"},
+     .remedy = "the machine's DNS does not answer: repair it, or give --master an IP"},
     {.reason = "timed out",
-     .cure = "nothing answers: check the address, the network and firewalls"},
+     .remedy = "nothing answers: check the address, the network and firewalls"},
     {.reason = "unreachable",
-     .cure = "there is no way to that address: check it, the network and routes"},
+     .remedy = "there is no way to that address: check it, the network and routes"},
 };
 
 const char *link_problem_advice(const struct error *why)
 {
     if (why->code == E_TOOBIG || why->code == E_INVALID)
         return "no master's port for nodes answers there: " NODE_PORT;
-    for (size_t i = 0; i < COUNT_OF(cures); i++)
-        if (strstr(why->text, cures[i].reason)) return cures[i].cure;
+    for (size_t i = 0; i < COUNT_OF(remedies); i++)
+        if (strstr(why->text, remedies[i].reason)) return remedies[i].remedy;
     return "check that it is a master's address for nodes, and see the master's log";
 }
 
@@ -65,9 +65,9 @@ bool link_problem_is_due(struct link_problem *t, const char *text, uint64_t now_
 void link_problem_report(struct link_problem *t, const char *node, const char *address,
                          const struct error *why, uint64_t now_ms)
 {
-    const char *cure = link_problem_advice(why);
+    const char *remedy = link_problem_advice(why);
     bool named = strstr(why->text, address) != NULL;
-    if (link_problem_is_due(t, cure, now_ms))
+    if (link_problem_is_due(t, remedy, now_ms))
         trace_warn("node", "%s cannot join: %s%s%s; %s. It keeps trying.", node,
-                   named ? "" : address, named ? "" : ": ", why->text, cure);
+                   named ? "" : address, named ? "" : ": ", why->text, remedy);
 }

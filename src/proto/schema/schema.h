@@ -174,7 +174,7 @@ struct kind {
 /* Kinds are numbered: the built-in kinds come first, followed by the identities of custom resources. An identity is a
  * struct kind that holds only what cannot change: the key, group, resource and index. kind_by_key creates it when it
  * first sees the key, and it is never freed. Any thread may look up kinds; only creating an identity takes a lock. */
-enum { CUSTOM_KINDS_MAX = 32768 };
+enum { CRD_KINDS_MAX = 32768 };
 unsigned kind_count(void);
 unsigned kind_builtin_count(void);
 const struct kind *kind_at(unsigned index);

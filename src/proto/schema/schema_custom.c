@@ -9,12 +9,12 @@
 #include <xxhash.h>
 
 /* The size of the hash table. It is a power of two, and the table is never more than a quarter full. */
-enum { CUSTOM_SLOTS = 4 * CUSTOM_KINDS_MAX };
+enum { CUSTOM_SLOTS = 4 * CRD_KINDS_MAX };
 
 /* This lock is held while an identity is created. */
 static pthread_mutex_t custom_lock = PTHREAD_MUTEX_INITIALIZER;
 static atomic_uint custom_count;
-static _Atomic(const struct kind *) custom_kinds[CUSTOM_KINDS_MAX];
+static _Atomic(const struct kind *) crd_kinds[CRD_KINDS_MAX];
 /* The hash table that finds an identity by its key. */
 static _Atomic(const struct kind *) custom_slots[CUSTOM_SLOTS];
 
@@ -25,8 +25,8 @@ unsigned schema_custom_count(void)
 
 const struct kind *schema_custom_at(unsigned i)
 {
-    assert(i < CUSTOM_KINDS_MAX);
-    return atomic_load_explicit(&custom_kinds[i], memory_order_acquire);
+    assert(i < CRD_KINDS_MAX);
+    return atomic_load_explicit(&crd_kinds[i], memory_order_acquire);
 }
 
 /* Returns the kind with this key. If there is none, returns NULL and sets *slot to the free slot where it belongs. */
@@ -82,9 +82,9 @@ const struct kind *schema_custom(struct str key)
     unsigned count = schema_custom_count();
     /* Another thread may have created the identity in the meantime. */
     k = custom_find(key, &slot);
-    if (!k && count < CUSTOM_KINDS_MAX) {
+    if (!k && count < CRD_KINDS_MAX) {
         k = custom_make(key, kind_builtin_count() + count);
-        atomic_store_explicit(&custom_kinds[count], k, memory_order_release);
+        atomic_store_explicit(&crd_kinds[count], k, memory_order_release);
         atomic_store_explicit(&custom_slots[slot], k, memory_order_release);
         atomic_store_explicit(&custom_count, count + 1, memory_order_release);
     }

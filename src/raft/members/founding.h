@@ -2,8 +2,8 @@
  *
  * A master whose data disk is not mounted finds an empty directory, just as on its first start. If that happened to a
  * majority, they would elect each other and the cluster's data would be lost. With options.founds_when_told, an empty
- * master therefore neither campaigns nor votes for another empty master until quorum_allow_founding is called. The application
- * calls it when all masters are connected and empty.
+ * master therefore neither campaigns nor votes for another empty master until quorum_allow_founding is called. The
+ * application calls it when all masters are connected and empty.
  *
  * An empty master still follows a leader, and votes for a candidate that has entries. That is safe because their
  * handshake has shown that it lacks nothing that the candidate has seen from it (stale_disk.h). This code runs on the

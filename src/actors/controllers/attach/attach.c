@@ -56,7 +56,7 @@ static void tell_attached_elsewhere(struct attacher *a, const struct object *vol
     struct str name = attachment_node(attachment);
     const struct object *node = world_get(a->reconciler.world, kind_node, NULL, name);
     bool ready = node && status_condition_is_true(node->status, "Ready");
-    const char *cure =
+    const char *remedy =
         attachment->deleted_s ? "It is being detached there"
         : ready               ? "It is detached when no pod there uses it"
         : node                ? "That node is not ready; if its machine is off, give it the taint "
@@ -65,7 +65,7 @@ static void tell_attached_elsewhere(struct attacher *a, const struct object *vol
     recorder_event(a->recorder, pod, "Warning", "FailedAttachVolume",
                    "Multi-Attach error for volume \"%s\": it can be attached to one node only, and "
                    "%.*s has it (%s). %s",
-                   volume->id->name, STR_ARGS(name), attachment->id->name, cure);
+                   volume->id->name, STR_ARGS(name), attachment->id->name, remedy);
 }
 
 static void tell_attach_error(struct attacher *a, const struct object *volume,

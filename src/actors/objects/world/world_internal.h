@@ -26,8 +26,8 @@ struct actor *actor_find(const struct world *w, const struct kind *kind,
 /* Creates an actor, which must not exist yet. */
 struct actor *actor_make(struct world *w, const struct kind *kind, const struct actor_key *key,
                          uint64_t hash);
-/* Prefetches the hash slot of an actor. To look up many actors, call actor_prefetch_slot for all of them, and then actor_guess,
- * which returns a likely match that may be the wrong actor. */
+/* Prefetches the hash slot of an actor. To look up many actors, call actor_prefetch_slot for all of them, and then
+ * actor_guess, which returns a likely match that may be the wrong actor. */
 void actor_prefetch_slot(const struct world *w, const struct kind *kind, uint64_t hash);
 struct actor *actor_guess(const struct world *w, const struct kind *kind, uint64_t hash);
 

@@ -44,7 +44,7 @@ static const struct rule_kind *rule_kind_of(const struct kind *kind)
 
 /* --- reading manifests --- */
 
-static const struct kind *rule_custom_kind(struct world *w, struct mp manifest, bool *namespaced)
+static const struct kind *rule_crd_kind(struct world *w, struct mp manifest, bool *namespaced)
 {
     struct str version = mp_str(mp_get(manifest, "apiVersion")), group;
     if (!str_split(&version, '/', &group)) return NULL;
@@ -124,7 +124,7 @@ int trial_rules_add(struct trial_rules *r, struct mp manifest, const char *ns, s
         return error_set(err, E_INVALID, "a manifest needs apiVersion, kind and metadata.name");
     const struct kind *kind = kind_by_gvk(api, name, &v);
     bool namespaced = kind && kind->namespaced;
-    if (!kind && !(kind = rule_custom_kind(w, manifest, &namespaced)))
+    if (!kind && !(kind = rule_crd_kind(w, manifest, &namespaced)))
         return error_set(err, E_INVALID, "there is no kind %.*s in %.*s", STR_ARGS(name),
                          STR_ARGS(api));
     if (!rule_kind_of(kind))

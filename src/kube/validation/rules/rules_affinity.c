@@ -139,8 +139,8 @@ void check_topology_spread(struct checker *c, const struct check_scope *at)
     for (struct mp_iter it = mp_items(at->value); mp_iter_next(&it); i++) {
         struct str key = mp_str(mp_get(it.value, "topologyKey"));
         struct str how = mp_str(mp_get(it.value, "whenUnsatisfiable"));
-        struct map *alike = &last[str_is(how, "ScheduleAnyway")];
-        if (!key.n || map_get(alike, key.p, key.n) == it.value.raw.p) continue;
+        struct map *identical = &last[str_is(how, "ScheduleAnyway")];
+        if (!key.n || map_get(identical, key.p, key.n) == it.value.raw.p) continue;
         mem_auto char *sub =
             mem_printf("topologySpreadConstraints[%u].{topologyKey, whenUnsatisfiable}", i);
         mem_auto char *pair = mem_printf("{%.*s, %.*s}", STR_ARGS(key), STR_ARGS(how));

@@ -57,8 +57,8 @@ static void put_pair(const char *command, const char *from, const char *to, cons
     if (way == WAY_FORWARD) buf_printf(out, " && %s %s %s%s", command, to, range, end);
 }
 
-static void put_cure(const struct packet_filters *f, enum way way, const char *range,
-                     struct buf *out)
+static void put_remedy(const struct packet_filters *f, enum way way, const char *range,
+                       struct buf *out)
 {
     char command[sizeof f->chain + 32];
     if (f->firewalld) {
@@ -108,6 +108,6 @@ bool dropping_program_put(struct str chains, bool legacy, enum way way, struct i
                                 : "packets between pods and others");
     put_name(&f, out);
     buf_puts(out, ". To let them pass: ");
-    put_cure(&f, way, ip_range_text(range, text), out);
+    put_remedy(&f, way, ip_range_text(range, text), out);
     return true;
 }

@@ -287,7 +287,7 @@ static void every_kind_with_a_scale_can_be_scaled(void **state)
     fixture_close(s);
 }
 
-static void a_custom_kind_is_scaled_where_its_definition_says(void **state)
+static void a_crd_kind_is_scaled_where_its_definition_says(void **state)
 {
     (void)state;
     struct fixture *s = open_with_web(2);
@@ -422,7 +422,7 @@ int main(void)
         cmocka_unit_test(metrics_that_others_serve_are_refused_in_kubernetes_words),
         cmocka_unit_test(a_missing_target_is_reported_until_it_exists),
         cmocka_unit_test(every_kind_with_a_scale_can_be_scaled),
-        cmocka_unit_test(a_custom_kind_is_scaled_where_its_definition_says),
+        cmocka_unit_test(a_crd_kind_is_scaled_where_its_definition_says),
         cmocka_unit_test(the_autoscaler_takes_the_replicas_from_their_manager),
         cmocka_unit_test(two_autoscalers_of_the_same_pods_stand_still),
         cmocka_unit_test(a_new_leader_waits_for_all_nodes),

@@ -46,7 +46,7 @@ static struct definition *definition_of_versions(const char *versions)
     "'type':'object','x-kubernetes-preserve-unknown-fields':true,'x-kubernetes-map-type':"         \
     "'atomic'}}},'status':{'type':'object','x-kubernetes-preserve-unknown-fields':true}}}}}"
 
-static void a_custom_kind_has_one_identity(void **state)
+static void a_crd_kind_has_one_identity(void **state)
 {
     (void)state;
     const struct kind *one = kind_by_key(STR("crontabs.stable.example.com"));
@@ -367,7 +367,7 @@ static void an_earlier_state_shares_the_definitions_that_have_not_changed(void *
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_custom_kind_has_one_identity),
+        cmocka_unit_test(a_crd_kind_has_one_identity),
         cmocka_unit_test(a_definition_has_names_and_subresources),
         cmocka_unit_test(versions_are_sorted_as_in_kubernetes),
         cmocka_unit_test(the_type_tree_has_shapes_and_list_types),

@@ -166,7 +166,7 @@ static void common_fields_replace_those_of_the_schema(void **state)
     assert_true(mp_is(mp_path(properties, "kind.type"), "string"));
 }
 
-static void a_custom_kind_has_paths_and_a_list(void **state)
+static void a_crd_kind_has_paths_and_a_list(void **state)
 {
     (void)state;
     buf_auto struct buf doc = BUF_INIT;
@@ -225,7 +225,7 @@ int main(void)
         cmocka_unit_test(embedded_objects_have_the_common_fields),
         cmocka_unit_test(a_kind_without_a_schema_is_any_object),
         cmocka_unit_test(common_fields_replace_those_of_the_schema),
-        cmocka_unit_test(a_custom_kind_has_paths_and_a_list),
+        cmocka_unit_test(a_crd_kind_has_paths_and_a_list),
         cmocka_unit_test(other_versions_of_the_group_are_not_in_the_document),
         cmocka_unit_test(the_deepest_schema_is_published),
     };

@@ -268,7 +268,7 @@ static void the_built_in_kinds_are_the_same_in_both_forms(void **state)
     both_forms_say_the_same(NULL, 0);
 }
 
-static void a_custom_kind_is_the_same_in_both_forms(void **state)
+static void a_crd_kind_is_the_same_in_both_forms(void **state)
 {
     (void)state;
     static struct definition_version definition = {
@@ -303,7 +303,7 @@ int main(void)
     schema_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_built_in_kinds_are_the_same_in_both_forms),
-        cmocka_unit_test(a_custom_kind_is_the_same_in_both_forms),
+        cmocka_unit_test(a_crd_kind_is_the_same_in_both_forms),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -150,7 +150,7 @@ static void put_message(struct buf *out, unsigned number, const struct buf *mess
     put_bytes(out, number, (struct str){message->data, message->len});
 }
 
-static void schemas_of_custom_kinds_keep_every_field(void **state)
+static void schemas_of_crd_kinds_keep_every_field(void **state)
 {
     (void)state;
     struct buf raw buf_auto = BUF_INIT, text buf_auto = BUF_INIT, one buf_auto = BUF_INIT;
@@ -355,7 +355,7 @@ int main(void)
         cmocka_unit_test(bodies_of_kubectl_are_read),
         cmocka_unit_test(a_zero_counts_where_the_client_gave_it),
         cmocka_unit_test(maps_lists_times_quantities_and_embedded_messages_are_read),
-        cmocka_unit_test(schemas_of_custom_kinds_keep_every_field),
+        cmocka_unit_test(schemas_of_crd_kinds_keep_every_field),
         cmocka_unit_test(an_empty_message_is_an_empty_object),
         cmocka_unit_test(names_that_differ_from_those_in_json_are_found),
         cmocka_unit_test(endless_schemas_are_refused),

@@ -8,7 +8,7 @@ static unsigned pick(struct fixture *s, unsigned below)
     return (unsigned)(fixture_random64(s) % below);
 }
 
-static void make_custom_kind(struct fixture *s)
+static void make_crd_kind(struct fixture *s)
 {
     fixture_create(
         s, kind_crd,
@@ -52,7 +52,7 @@ static void it_shows_one_moment(void **state)
 {
     (void)state;
     struct fixture *s = fixture_open(&fixture_times);
-    make_custom_kind(s);
+    make_crd_kind(s);
     unsigned kept = 0;
     for (unsigned run = 0; run < RUNS; run++) {
         for (unsigned i = 0; i < NAMES / 2; i++) write_something(s);
