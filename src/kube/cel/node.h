@@ -58,9 +58,6 @@ struct cel_node {
             /* The overloads that match the static types of the arguments. */
             const struct cel_overload *const *overloads;
             uint32_t overload_count;
-            /* Space for the compiled form of a constant pattern argument. It is unused; the program keeps those
-             * patterns in a map. */
-            const struct regex *regex;
         };
         /* The declared field that CEL_OP_SELECT reads, or NULL if it is not known. */
         const struct cel_field *field;
