@@ -221,5 +221,6 @@ static int cmd_backup(int argc, char **argv)
     return backup_run(&w, &err) ? cli_fail("backup", &err) : 0;
 }
 
-const struct verb verb_backup = {"backup", "copies a running cluster, as one verified state",
-                                 cmd_backup};
+const struct verb verb_backup = {.name = "backup",
+                                 .summary = "copies a running cluster, as one verified state",
+                                 .run = cmd_backup};

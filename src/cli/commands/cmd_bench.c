@@ -384,4 +384,5 @@ static int cmd_bench(int argc, char **argv)
     return bench_compare(&(struct comparison){given, argc, against, rounds, places, asked.json});
 }
 
-const struct verb verb_bench = {"bench", "measures scheduling, lists and watches", cmd_bench};
+const struct verb verb_bench = {
+    .name = "bench", .summary = "measures scheduling, lists and watches", .run = cmd_bench};

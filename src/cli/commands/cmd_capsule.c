@@ -109,5 +109,6 @@ static int cmd_capsule(int argc, char **argv)
 }
 
 const struct verb verb_capsule = {
-    "capsule", "writes some hours of a namespace to a file, with personal data masked",
-    cmd_capsule};
+    .name = "capsule",
+    .summary = "writes some hours of a namespace to a file, with personal data masked",
+    .run = cmd_capsule};

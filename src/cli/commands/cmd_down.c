@@ -25,4 +25,4 @@ static int cmd_down(int argc, char **argv)
     return 0;
 }
 
-const struct verb verb_down = {"down", "stops a local cluster", cmd_down};
+const struct verb verb_down = {.name = "down", .summary = "stops a local cluster", .run = cmd_down};

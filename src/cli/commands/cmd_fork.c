@@ -239,5 +239,6 @@ static int cmd_fork(int argc, char **argv)
     return fork_run(&w, &f, &err) ? cli_fail("fork", &err) : fork_start(&w, &f);
 }
 
-const struct verb verb_fork = {"fork", "starts a sandbox from any moment of a cluster's past",
-                               cmd_fork};
+const struct verb verb_fork = {.name = "fork",
+                               .summary = "starts a sandbox from any moment of a cluster's past",
+                               .run = cmd_fork};

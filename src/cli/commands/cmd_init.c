@@ -264,5 +264,5 @@ static int cmd_init(int argc, char **argv)
     return rc ? cli_fail("init", &err) : 0;
 }
 
-const struct verb verb_init = {"init", "begins a cluster of several machines on this one",
-                               cmd_init};
+const struct verb verb_init = {
+    .name = "init", .summary = "begins a cluster of several machines on this one", .run = cmd_init};

@@ -263,7 +263,9 @@ static int cmd_move(int argc, char **argv)
     return 0;
 }
 
-const struct verb verb_join = {"join", "makes this machine a node or a master of a cluster",
-                               cmd_join};
-const struct verb verb_move = {"move", "tells the cluster that this machine has another address",
-                               cmd_move};
+const struct verb verb_join = {.name = "join",
+                               .summary = "makes this machine a node or a master of a cluster",
+                               .run = cmd_join};
+const struct verb verb_move = {.name = "move",
+                               .summary = "tells the cluster that this machine has another address",
+                               .run = cmd_move};

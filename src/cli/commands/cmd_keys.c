@@ -221,5 +221,6 @@ static int cmd_keys(int argc, char **argv)
     return rc ? cli_fail("keys", &err) : 0;
 }
 
-const struct verb verb_keys = {"keys", "changes the CA and the other keys of a running cluster",
-                               cmd_keys};
+const struct verb verb_keys = {.name = "keys",
+                               .summary = "changes the CA and the other keys of a running cluster",
+                               .run = cmd_keys};

@@ -273,4 +273,5 @@ static int cmd_log(int argc, char **argv)
     return rc ? cli_fail("log", &err) : 0;
 }
 
-const struct verb verb_log = {"log", "prints events: who changed what, when and why", cmd_log};
+const struct verb verb_log = {
+    .name = "log", .summary = "prints events: who changed what, when and why", .run = cmd_log};

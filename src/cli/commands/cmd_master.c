@@ -39,4 +39,5 @@ static int cmd_master(int argc, char **argv)
     return rc == MASTER_REMOVED ? EX_CONFIG : status;
 }
 
-const struct verb verb_master = {"master", "runs one master process", cmd_master};
+const struct verb verb_master = {
+    .name = "master", .summary = "runs one master process", .run = cmd_master};

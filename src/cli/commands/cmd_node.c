@@ -184,5 +184,7 @@ static int cmd_simnodes(int argc, char **argv)
     return simnodes_run(&o, &err) ? cli_fail("simnodes", &err) : 0;
 }
 
-const struct verb verb_node = {"node", "runs a node agent, which runs pods", cmd_node};
-const struct verb verb_simnodes = {"simnodes", "joins simulated nodes to a cluster", cmd_simnodes};
+const struct verb verb_node = {
+    .name = "node", .summary = "runs a node agent, which runs pods", .run = cmd_node};
+const struct verb verb_simnodes = {
+    .name = "simnodes", .summary = "joins simulated nodes to a cluster", .run = cmd_simnodes};

@@ -2,5 +2,7 @@
 #include "cli/commands/commands.h"
 #include "cli/past/past.h"
 
-const struct verb verb_past = {"past", "who changed what; the cluster as it was; getting it back",
-                               past_cli_main};
+const struct verb verb_past = {.name = "past",
+                               .summary =
+                                   "who changed what; the cluster as it was; getting it back",
+                               .run = past_cli_main};

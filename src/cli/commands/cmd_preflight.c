@@ -304,5 +304,7 @@ static int cmd_preflight(int argc, char **argv)
     return p.broken || p.bad_rules || p.insecure || p.dead || p.missing;
 }
 
-const struct verb verb_preflight = {
-    "preflight", "checks a running cluster before an upgrade to this build", cmd_preflight};
+const struct verb verb_preflight = {.name = "preflight",
+                                    .summary =
+                                        "checks a running cluster before an upgrade to this build",
+                                    .run = cmd_preflight};

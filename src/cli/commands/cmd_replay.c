@@ -105,5 +105,6 @@ static int cmd_replay(int argc, char **argv)
     return replay_run(&w, &err) ? cli_fail("replay", &err) : 0;
 }
 
-const struct verb verb_replay = {"replay", "shows the cluster as it was at a revision or a time",
-                                 cmd_replay};
+const struct verb verb_replay = {.name = "replay",
+                                 .summary = "shows the cluster as it was at a revision or a time",
+                                 .run = cmd_replay};

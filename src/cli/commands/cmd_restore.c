@@ -213,4 +213,6 @@ static int cmd_restore(int argc, char **argv)
 }
 
 const struct verb verb_restore = {
-    "restore", "makes a new quorum from a backup, or from what is left of one", cmd_restore};
+    .name = "restore",
+    .summary = "makes a new quorum from a backup, or from what is left of one",
+    .run = cmd_restore};

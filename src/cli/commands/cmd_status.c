@@ -109,5 +109,5 @@ static int cmd_status(int argc, char **argv)
     return good ? 0 : 1;
 }
 
-const struct verb verb_status = {"status", "whether all is well, and what to do if not",
-                                 cmd_status};
+const struct verb verb_status = {
+    .name = "status", .summary = "whether all is well, and what to do if not", .run = cmd_status};

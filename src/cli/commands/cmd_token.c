@@ -71,5 +71,6 @@ static int cmd_token(int argc, char **argv)
     return rc ? cli_fail("token", &err) : 0;
 }
 
-const struct verb verb_token = {"token", "makes, lists and revokes tokens for 'logship join'",
-                                cmd_token};
+const struct verb verb_token = {.name = "token",
+                                .summary = "makes, lists and revokes tokens for 'logship join'",
+                                .run = cmd_token};

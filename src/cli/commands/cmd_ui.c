@@ -71,4 +71,5 @@ static int cmd_ui(int argc, char **argv)
     return uv_run(loop, UV_RUN_DEFAULT);
 }
 
-const struct verb verb_ui = {"ui", "shows the cluster and its past in the browser", cmd_ui};
+const struct verb verb_ui = {
+    .name = "ui", .summary = "shows the cluster and its past in the browser", .run = cmd_ui};

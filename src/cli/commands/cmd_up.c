@@ -283,4 +283,6 @@ static int cmd_up(int argc, char **argv)
 }
 
 const struct verb verb_up = {
-    "up", "starts a local cluster, or those of its processes that are not running", cmd_up};
+    .name = "up",
+    .summary = "starts a local cluster, or those of its processes that are not running",
+    .run = cmd_up};

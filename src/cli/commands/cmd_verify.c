@@ -167,4 +167,6 @@ static int cmd_verify(int argc, char **argv)
 }
 
 const struct verb verb_verify = {
-    "verify", "checks all data on disk: checksums, hash chain, digests, signed heads", cmd_verify};
+    .name = "verify",
+    .summary = "checks all data on disk: checksums, hash chain, digests, signed heads",
+    .run = cmd_verify};

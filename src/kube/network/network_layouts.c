@@ -20,7 +20,7 @@ const struct record_layout network_slice_layout = LAYOUT_ARRAY(
     MEMBER(network_slice, node_names, "nodes"), MEMBER_BINARY(network_slice, packed, "endpoints"),
     MEMBER(network_slice, entry_list, "facts"));
 
-const struct record_layout network_record_layout = LAYOUT_ARRAY(
+const struct record_layout network_endpoint_layout = LAYOUT_ARRAY(
     network_endpoint, MEMBER(network_endpoint, index, "index"),
     MEMBER(network_endpoint, hostname, "hostname"), MEMBER(network_endpoint, zones, "zones"),
     MEMBER(network_endpoint, nodes, "nodes"));

@@ -77,7 +77,7 @@ static void slice_next_record(struct network_slice *s)
 {
     s->record = (struct network_endpoint){.index = UINT32_MAX};
     if (mp_iter_next(&s->records))
-        record_read(&network_record_layout, s->records.value, &s->record, NULL);
+        record_read(&network_endpoint_layout, s->records.value, &s->record, NULL);
 }
 
 bool network_slice_read(struct mp body, struct network_slice *out)

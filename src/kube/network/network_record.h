@@ -131,7 +131,7 @@ struct network_document {
 extern const struct record_layout network_node_layout, network_service_layout, network_pod_layout,
     network_class_layout, network_map_layout, network_policy_layout, network_ingress_layout,
     network_gateway_layout, network_slice_layout, network_port_layout, network_service_port_layout,
-    network_record_layout;
+    network_endpoint_layout;
 
 /* These two functions parse a list of strings into an array of addresses or CIDR ranges, which the caller frees with
  * mem_free. Invalid strings are skipped without an error, because the masters have already validated the clients'

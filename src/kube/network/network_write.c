@@ -168,7 +168,7 @@ static void add_records(struct record_list *records, uint32_t index, struct mp e
                                  .hostname = hostname,
                                  .zones = texts_of(zones, "name", &zone_names),
                                  .nodes = texts_of(nodes, "name", &node_names)};
-    record_list_add(records, FIELD_STRUCT(NULL, &network_record_layout, &e));
+    record_list_add(records, FIELD_STRUCT(NULL, &network_endpoint_layout, &e));
 }
 
 static void put_slice(const struct object *o, struct buf *out)
