@@ -1,11 +1,16 @@
 /* Logship is built from three kinds of actors. Each one owns its state and reacts to one message at a time.
  *
- *                commands                   events                  changes
- *     clients -----------> OBJECT ACTORS -----------> Raft log -----------> SUBSCRIBERS
- *                               ^                                            |       |
- *                               |                commands                    |       | pods, over TCP
- *                               +--------------------------------------------'       v
- *                               '------------------ status reports ----------- REMOTE NODES
+ *                commands                  events
+ *     clients -------------> OBJECTS ----------------> Raft log
+ *        ^                    |  ^ ^                      |
+ *        |      changes       |  | '---- fold, once ------'
+ *        '---- (watches) -----+  |       committed
+ *                             |  |
+ *                     changes |  | commands
+ *                             v  |              pods, over TCP
+ *                          SUBSCRIBERS  ------------------------>  REMOTE NODES
+ *              (scheduler, controllers, <------------------------
+ *                     node connections)         status reports
  *
  * 1. Objects (struct actor, actors/objects). Every Pod, Deployment and other API object is an actor with a mailbox.
  *    It decides each command against its current state, and either rejects the command or emits events. Its state
@@ -44,7 +49,7 @@ struct actor {
     struct command *persisting;
     /* On the leader, later commands wait here until `persisting` has been committed. */
     struct list mailbox;
-    /* The length of the mailbox, plus one while a command is being decided. The actor is not freed while it is set. */
+    /* The length of the mailbox, plus one while a command is being decided. Unless it is 0, the actor is kept. */
     uint32_t waiting;
     /* The actor is not in by_name yet, and node.priority holds its position in the kind's `unsorted` array. */
     bool unsorted;
@@ -94,9 +99,10 @@ struct subscriber {
     void (*restored)(struct subscriber *s);
     /* Called when this master gains or loses the leadership. */
     void (*lead)(struct subscriber *s, bool leads);
-    /* Called on the leader only. This is where the subscriber sends its commands. */
+    /* Called in each round of the leader's event loop. This is where the subscriber sends its commands. */
     void (*turn)(struct subscriber *s, uint64_t now_ms);
-    /* `restored` skips the pods. They are delivered afterwards through `changed`, in batches (world_catch_up). */
+    /* If set, the subscriber does not read the existing pods in `restored`, which could take seconds. It receives
+     * them afterwards through `changed`, in batches, as if they had just been created (world_catch_up). */
     bool takes_pods;
     /* Not all pods have been delivered yet. Until they are, the subscriber does not lead and gets no turns. */
     bool behind;
