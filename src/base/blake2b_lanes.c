@@ -6,8 +6,8 @@
 
 #ifdef __x86_64__
 
-/* UNROLL unrolls a loop so that the vectors stay in registers. UNCHECKED turns off the undefined behavior sanitizer,
- * whose checks of each vector element would take minutes to compile. */
+/* UNROLL unrolls a loop so that the vectors stay in registers. With Clang, UNCHECKED turns off the undefined behavior
+ * sanitizer, whose checks of each vector element would take minutes to compile. */
 #ifdef __clang__
 #define UNROLL    _Pragma("unroll 8")
 #define UNCHECKED __attribute__((no_sanitize("undefined")))

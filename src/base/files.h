@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 /* Fills err from errno with the message "cannot WHAT PATH: reason". Returns E_FULL for a full disk, E_DENIED for
- * missing permissions, E_NOTFOUND for a missing file, and E_IO otherwise. */
+ * missing permissions or a read-only file system, E_NOTFOUND for a missing file, and E_IO otherwise. */
 int files_errno(struct error *err, const char *what, const char *path);
 /* Returns whether this errno value means that there is no space left. */
 bool files_is_full(int number);

@@ -4,7 +4,8 @@
 
 #include <assert.h>
 
-/* User-space pointers have 48 bits on x86-64 and arm64, unless the process explicitly requests higher addresses. */
+/* ITEM_BITS is the width of a user-space pointer on x86-64 and arm64, unless the process explicitly requests higher
+ * addresses. REMOVED marks the slot of a removed item. AHEAD is how many slots ahead a rehash prefetches. */
 enum { ITEM_BITS = 48, REMOVED = 1, AHEAD = 8 };
 
 static void *slot_item(uint64_t slot)

@@ -27,7 +27,8 @@ void printable_escape(struct buf *b, size_t from, enum printable_form form);
 void printable_put(struct str text, struct buf *out);
 /* Appends the text in double quotes, escaped as PRINTABLE_QUOTED. */
 void printable_put_quoted(struct str text, struct buf *out);
-/* Appends one field of a space-separated line. The field is quoted if it could be mistaken for several fields. */
+/* Appends one field of a space-separated line. The field is quoted and escaped if it contains a blank character, a
+ * double quote, or a character that needs escaping. */
 void printable_put_word(struct str text, struct buf *out);
 
 #endif

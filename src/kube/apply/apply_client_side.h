@@ -9,7 +9,7 @@
  * a conflict. For any other manager, the set is empty. */
 struct fieldset apply_client_side_fields(struct arena *a, const struct apply *in);
 /* Appends `next`. If kubectl is the applier and `next` has the last-applied-configuration annotation, that annotation
- * is updated to the new configuration. */
+ * is updated to the new configuration, unless the configuration sets the annotation itself. */
 void apply_client_side_update(const struct apply *in, struct mp next, struct buf *out);
 
 #endif

@@ -6,7 +6,8 @@
 
 /* A document together with the API version that it is in. */
 struct versioned {
-    const struct kind_version *version; /* The version, or NULL if the kind has only one. */
+    /* The version, or NULL if the writer has none (writer.served). */
+    const struct kind_version *version;
     struct mp doc;
 };
 
@@ -37,7 +38,8 @@ static struct fieldset prune_unite(const struct prune *p, const struct kind_vers
     return fieldset_combine(p->arena, FIELDSET_UNION, &first, &second);
 }
 
-/* Returns the fields that have an owner in this version, together with their enclosing objects. */
+/* Returns the fields that have an owner in this version, together with their enclosing objects. In the applier's
+ * version, the fields of the new configuration and those in `also` count as owned too. */
 static struct fieldset prune_owned(const struct prune *p, const struct kind_version *version,
                                    const struct fieldset *also)
 {
@@ -121,7 +123,8 @@ static struct fieldset prune_candidates(const struct prune *p, const struct kind
     return typed_with_parents(p->arena, prune_type(p, version), &last);
 }
 
-/* Most applies drop no field, so the rest of the pruning can be skipped. */
+/* Returns whether any field in `last`, the previous configuration, has no owner anymore. Most applies drop no field,
+ * and can skip the rest of the pruning. */
 static bool prune_is_needed(const struct prune *p, const struct kind_version *version,
                             const struct fieldset *last)
 {

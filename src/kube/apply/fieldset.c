@@ -7,7 +7,8 @@
 
 static int step_order(struct step a, struct step b)
 {
-    /* As in Kubernetes, fields come first, then keys, values and indexes. Only the order among keys differs. */
+    /* As in Kubernetes, fields come first, then keys, values and indexes. Only the order among keys differs from that
+     * of Kubernetes. */
     static const char rank[256] = {['f'] = 0, ['k'] = 1, ['v'] = 2, ['i'] = 3};
     int order = rank[(unsigned char)a.kind] - rank[(unsigned char)b.kind];
     return order ? order : str_cmp(a.text, b.text);

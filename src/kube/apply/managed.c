@@ -115,7 +115,8 @@ static void managers_limit_updaters(struct managers *m)
     managers_drop_empty(m);
 }
 
-/* Removes the changed fields from all managers, and returns those fields. */
+/* Takes the fields that the write added, changed or removed away from all managers. Returns the added and changed
+ * ones. */
 static struct fieldset managers_disown_written(struct managers *m, const struct writer *w,
                                                struct mp before, struct mp after)
 {

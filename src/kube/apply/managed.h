@@ -42,7 +42,8 @@ struct version_converter {
 /* The field manager that is making the current write, and the type and version that it writes. */
 struct writer {
     const struct type *type;
-    /* The version that is written, or NULL if the kind has only one version. */
+    /* The version that is written, or NULL to track the write against `type` alone, as for a Scale. Without a version,
+     * nothing is converted and no fields count as reset. */
     const struct kind_version *served;
     struct str manager, api_version;
     /* The subresource that is written, or empty for the main resource. */

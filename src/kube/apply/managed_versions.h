@@ -33,8 +33,8 @@ struct changes {
 /* Returns the changes as seen in this API version. The result is valid until the next call. */
 const struct version_change *changes_in_version(struct changes *c, struct str api_version);
 
-/* Removes all changed fields from all managers except `keep`, which may be NULL. It drops managers that have an unknown
- * version or no fields left, and keeps the order of the others. */
+/* Takes the added, changed and removed fields away from all managers except `keep`, which may be NULL. It drops
+ * managers that have an unknown version or no fields left, and keeps the order of the others. */
 void managers_disown_changes(struct managers *m, const struct manager *keep,
                              struct changes *changes);
 

@@ -32,7 +32,8 @@ const struct cel_type *checker_object(struct checker *c, struct cel_node *n);
  * optional. */
 const struct cel_type *checker_item(struct checker *c, struct cel_node *n);
 
-/* Records an error, unless the environment is unchecked or has an error already. Returns the type dyn. */
+/* Records an error, unless the checker already has one or the environment's `unchecked` flag is set. Returns the type
+ * dyn. */
 const struct cel_type *checker_fail(struct checker *c, uint32_t at, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Records an error such as "found no matching overload for 'f' applied to '(int, string)'", and returns the type

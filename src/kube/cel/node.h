@@ -33,7 +33,8 @@ struct cel_node {
     uint8_t op;
     bool has_receiver;
     bool optional; /* The node is an optional selection or index: a.?b or a[?b]. */
-    /* The item is written as ?a in a list or as ?k: a in a map, so it is omitted if its optional is empty. */
+    /* The item is written as ?a in a list, or as ?k: a in a map or object, so it is omitted if its optional is
+     * empty. */
     bool marked;
     bool is_test; /* The selection is the presence test has(a.b). */
     /* The name has a leading dot, as in .a, so it never refers to a macro variable. */

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 /* Parses comma-separated expressions up to the closing bracket `end`. If `pairs` is set, each item is "key: value" and
- * adds two nodes. */
+ * adds two nodes. `literal` is set for a list or map literal, whose items may be marked with "?". */
 static void parse_items(struct parser *p, struct parser_nodes *list, const char *end, bool pairs,
                         bool literal)
 {
@@ -20,7 +20,7 @@ static void parse_items(struct parser *p, struct parser_nodes *list, const char 
         }
         list->items[list->count - 1]->marked = marked;
         if (!parser_take(p, ",")) break;
-        /* Only list and map literals may have a trailing comma. */
+        /* A literal may have a trailing comma, but the arguments of a call may not. */
         if (parser_next_is(p, end) && !literal) parser_fail_token(p);
     }
     parser_expect(p, end);

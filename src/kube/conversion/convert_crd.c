@@ -31,7 +31,9 @@ static const char *schema_implied_type(struct mp schema, bool root)
     return has_type ? NULL : root || fields ? "object" : items ? "array" : NULL;
 }
 
-/* Appends the schema with x-kubernetes-preserve-unknown-fields set on every object and every untyped value in it. */
+/* Appends the schema with x-kubernetes-preserve-unknown-fields added to every object and every untyped value in it,
+ * except where that key or an additionalProperties schema is already present. It also adds a missing "type" where the
+ * schema implies one. */
 static void schema_preserve_unknown(struct mp schema, bool root, struct buf *out)
 {
     if (schema.type != MP_MAP && !root) {
@@ -66,8 +68,9 @@ static void schema_preserve_unknown(struct mp schema, bool root, struct buf *out
     mp_end_map(out, mark, count + (uint32_t)(implied != NULL) + (uint32_t)(object && !open));
 }
 
-/* Appends the key "schema" with the version's own schema, or otherwise with the one common to all versions. Returns
- * false if there is no schema to append. */
+/* Appends the key "schema" with the version's own schema, or otherwise with the one common to all versions. If
+ * `preserves` is set, the schema is rewritten to preserve unknown fields, and is created if there is none. Returns
+ * false if nothing was appended. */
 static bool put_schema(struct mp own, struct mp common, bool preserves, struct buf *out)
 {
     struct mp validation = own.type == MP_MAP ? own : common;

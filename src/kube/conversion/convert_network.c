@@ -41,8 +41,8 @@ void convert_ingress_backend(enum conversion how, struct mp object, struct buf *
 static const char topology_zone[] = "topology.kubernetes.io/zone";
 static const char topology_host[] = "kubernetes.io/hostname";
 
-/* The beta version has the zone and the hostname as labels in `topology`. The stored form has a field for each of them,
- * and keeps the remaining labels in `deprecatedTopology`. */
+/* Converts a beta endpoint, which has its zone and hostname as labels in `topology`. The zone moves to the field
+ * `zone`, and the hostname is dropped if it equals nodeName. The remaining labels go to `deprecatedTopology`. */
 static void endpoint_put_stored(struct mp object, struct buf *out)
 {
     struct mp labels = mp_get(object, "topology"), host = mp_get(labels, topology_host);

@@ -113,7 +113,8 @@ static inline bool mp_is(struct mp v, const char *text)
 }
 /* Returns the content of a str or bin value, or an empty slice for any other type. */
 struct str mp_str(struct mp v);
-/* Returns the value if it is a whole number, and `otherwise` if it is not. */
+/* Returns the value if it is an integer that fits in an int64, or a double that is a whole number between -9e15 and
+ * 9e15. Returns `otherwise` for any other value. */
 int64_t mp_i64(struct mp v, int64_t otherwise);
 bool mp_bool(struct mp v, bool otherwise);
 /* Returns whether two values are equal. The order of map keys is ignored, and 1 differs from 1.0. */

@@ -25,8 +25,8 @@ struct pairs {
 struct pair *pairs_find(const struct pairs *p, struct str key);
 /* Adds a pair with a copy of this key. The returned pointer is valid until the next pair is added. */
 struct pair *pairs_add(struct pairs *p, struct str key);
-/* Adds the pairs that a merge key (<<) refers to. `from` is a map or a list of maps, in which the first map that has a
- * key wins. Returns false if `from` is anything else. */
+/* Adds the pairs that a merge key (<<) refers to, except for keys that `p` already has. `from` is a map or a list of
+ * maps, in which the first map that has a key wins. Returns false if `from` is anything else. */
 bool pairs_merge(struct pairs *p, struct mp from);
 void pairs_write(const struct pairs *p, struct buf *out);
 void pairs_free(struct pairs *p);

@@ -15,7 +15,8 @@ enum { INDENT = 2, NEVER_WRAP = -1 };
 struct yaml_writer {
     yaml_emitter_t emitter;
     bool failed;
-    /* A string has unprintable characters. They need a second pass, because libyaml escapes only some of them. */
+    /* Whether any string so far has had unprintable characters. The output then needs a second pass, because libyaml
+     * escapes only some of them. */
     bool has_unprintable;
 };
 

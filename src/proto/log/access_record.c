@@ -58,8 +58,9 @@ void access_put_description(const struct access_record *a, struct buf *out)
     if (a->names_only) buf_puts(out, ", without values");
 }
 
-/* Truncates the text to `most` bytes, and replaces control characters and invalid UTF-8 with '?'. Clients choose these
- * strings, and the log may hold only UTF-8. */
+/* Copies at most `most` bytes of the text to `space`, followed by "..." if it was truncated. Control characters become
+ * '?', and so do all non-ASCII bytes if the text is not UTF-8. Clients choose these strings, and the log may hold only
+ * UTF-8. */
 static struct str fitted(struct str text, size_t most, struct buf *space)
 {
     size_t n = text.n < most ? text.n : most;

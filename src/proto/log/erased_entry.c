@@ -65,7 +65,7 @@ struct rewriting {
     struct doc_index needed; /* The documents that the fold still uses. */
     const struct erased_version *versions;
     size_t count, next;
-    /* A document that an event has lost in an earlier erasure does not count as needed. */
+    /* If this is set, an event does not count as needing a document that it has already lost in an earlier erasure. */
     bool shared;
 };
 

@@ -72,7 +72,8 @@ static void put_without(struct mp v, struct str path, struct buf *out)
     size_t mark = mp_begin(out);
     for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) {
         bool enters = v.type == MP_MAP && path_enters(path, it.key, &rest);
-        /* Other types are dropped, because the ERASED_VALUE string would be invalid in their place. */
+        /* An erased field that is not a string is dropped, because the ERASED_VALUE string would be invalid in its
+         * place. */
         if (enters && !rest.n && it.value.type != MP_STR) continue;
         count++;
         if (v.type == MP_MAP) mp_put_str(out, it.key);
@@ -111,7 +112,7 @@ static void put_marked(const struct erasure *e, struct mp body, struct buf *out)
 
 static void put_type(struct mp body, struct buf *out)
 {
-    /* The bodies of custom resources can contain these fields. */
+    /* An erased body keeps these fields if it has them, as the body of a custom resource can. */
     static const char *const names[] = {"apiVersion", "kind"};
     uint32_t count = 0;
     size_t mark = mp_begin(out);

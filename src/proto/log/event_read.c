@@ -337,7 +337,8 @@ int entry_peek(struct str bytes, struct entry_head *out, struct error *err)
     return rc;
 }
 
-/* Reads the parts of an entry that precede its transactions. */
+/* Reads an entry's header and documents, and leaves the cursor at its first transaction. Unless r->uncounted is set, it
+ * also counts the events and reads the callers. */
 static int reader_open(struct reader *r, struct str bytes)
 {
     enum { GUESS_MAX = 4096 };

@@ -36,7 +36,8 @@ int kept_change_find(const struct kept_change *c, entry_wants_fn *wants, entry_e
 /* Decodes the `before` or `after` of a kept change. Stores a new reference in *out, or NULL if the version is nil. */
 int kept_version_read(struct mp version, struct object **out, struct error *err);
 
-/* Appends the single-event log entry of a kept change. txn->client is recorded as its caller. */
+/* Appends the single-event log entry of a kept change, with {} in place of the object's body and status. txn->client is
+ * recorded as its caller. */
 void kept_entry_write(uint64_t revision, int64_t time_ms, const struct txn *txn,
                       const struct event *e, struct buf *out);
 /* Appends the record of a kept change. Only the revision, the time and the entry are taken from `c`. */

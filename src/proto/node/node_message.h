@@ -80,7 +80,7 @@ struct node_message {
     /* The Node's spec.podCIDRs as an encoded array of strings. It may be empty. */
     struct str ranges;
     struct str services; /* The cluster's Service CIDRs as text, such as "10.96.0.0/12". */
-    /* The cluster's pod CIDRs, from which each node's ranges are allocated. The format is that of `services`. */
+    /* The cluster's pod CIDRs as text, such as "10.244.0.0/16". Each node's ranges are allocated from them. */
     struct str pods;
     /* The addresses of the masters' API servers, as an encoded array of "host:port" strings. */
     struct str addresses;

@@ -54,7 +54,8 @@ const struct digest *doc_make_digest(const struct doc *d)
         own->own_digest = digest_of(d->bytes, d->len);
         doc_end_digest(own);
     }
-    /* The other thread needs less than a microsecond for a typical document. */
+    /* If another thread is computing the digest, this loop waits for it, which takes less than a microsecond for a
+     * typical document. */
     while (atomic_load_explicit(&own->has_digest, memory_order_acquire) != DOC_DIGEST_DONE)
         sched_yield();
     return &own->own_digest;

@@ -197,7 +197,8 @@ static bool split_next(struct splitter *s, enum field field)
     return true;
 }
 
-/* Returns false if the status has no pod-specific values, or too many. */
+/* Splits a pod's status into the part that pods can share (`form`) and the pod's own values (`own`), replacing the
+ * contents of both buffers. Returns false if the status has no own values, or too many. */
 static bool split_status(const struct doc *whole, bool for_log, struct buf *form, struct buf *own)
 {
     struct splitter s = {

@@ -76,8 +76,9 @@ bool pod_claim_name(struct str pod, struct mp volume, char out[CLAIM_NAME])
 }
 
 struct qos {
-    bool any;        /* At least one resource has a request or a limit. */
-    bool guaranteed; /* Every resource has a limit, and a request that equals it. */
+    bool any; /* At least one resource has a request or a limit. */
+    /* All CPU and memory limits seen so far are set, and every request that is given equals its limit. */
+    bool guaranteed;
 };
 
 static void qos_add_container(struct mp container, struct qos *q)

@@ -7,7 +7,7 @@
 #include "proto/codec/mp.h"
 
 struct amount {
-    bool given;  /* At least one container specifies the resource. */
+    bool given;  /* The pod or at least one of its containers specifies the resource. */
     bool summed; /* The amount was computed as a sum over containers. */
     int64_t milli;
     /* A quantity whose suffix style should be used to print the amount. It points into the spec. */

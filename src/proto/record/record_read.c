@@ -69,7 +69,8 @@ static bool read_structs(struct first_problem *r, const struct record_member *m,
     return fits;
 }
 
-/* Returns false if the value has the wrong type. */
+/* Stores the value in the member `m` of the struct at `base`. Returns false if the value has the wrong type or does not
+ * fit. */
 static bool read_value(struct first_problem *r, const struct record_member *m, struct mp v,
                        char *base)
 {

@@ -5,7 +5,8 @@
 
 static void put_value(struct buf *out, const struct record_field *f);
 
-/* Returns false if the field is omitted. */
+/* Appends the field's value, preceded by its name if `named` is set. Returns false, and appends nothing, if the field
+ * is omitted. */
 static inline bool put_field(struct buf *out, const struct record_field *f, bool named)
 {
     if (record_is_left_out(f)) return false;

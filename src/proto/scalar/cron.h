@@ -1,9 +1,9 @@
 /* Parses and evaluates CronJob schedules as Kubernetes does (the standard parser of robfig/cron). It does no I/O.
  *
  * A schedule has five fields: minute, hour, day of the month, month and weekday. Each field is a list of numbers, names
- * ("jan", "mon") and ranges with steps, such as "*", "5", "1-5" or "10/15" (every 15, starting at 10). If neither day
- * field starts with a star, one of the two has to match; otherwise both have to. A schedule may also be a descriptor:
- * @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m". */
+ * ("jan", "mon") and ranges with steps, such as "*", "5", "1-5" or "10/15" (every 15, starting at 10). If either day
+ * field has a "*" or "?" without a step above 1, both day fields have to match; otherwise one of the two is enough. A
+ * schedule may also be a descriptor: @hourly, @daily, @weekly, @monthly, @yearly or "@every 1h30m". */
 #ifndef LOGSHIP_PROTO_SCALAR_CRON_H
 #define LOGSHIP_PROTO_SCALAR_CRON_H
 
@@ -12,7 +12,7 @@
 struct cron {
     /* Bit n of each mask is set if the value n matches that field of the schedule. */
     uint64_t minutes, hours, days, months, weekdays;
-    /* Whether the day-of-month field and the weekday field, respectively, start with a star. */
+    /* Whether the day-of-month field and the weekday field, respectively, have a "*" or "?" without a step above 1. */
     bool any_day, any_weekday;
     /* The interval of an "@every" schedule in seconds, or 0 if the schedule uses the five cron fields. */
     int64_t every_s;

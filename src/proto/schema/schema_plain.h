@@ -6,8 +6,8 @@
 #include "proto/schema/schema.h"
 
 /* Appends the document with its keys in alphabetical order. It omits unknown fields and values that count as missing:
- * null and, for most types, "", 0, false and empty lists. Equivalent documents produce identical bytes, unless one of
- * them lacks a default. */
+ * null and, for most types, "", 0, false and empty lists. A missing field that Kubernetes always serializes is written
+ * as its zero value. Equivalent documents produce identical bytes, unless one of them lacks a default. */
 void schema_plain(const struct type *type, struct mp doc, struct buf *out);
 
 #endif

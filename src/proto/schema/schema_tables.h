@@ -75,8 +75,9 @@ struct type_rule {
     /* For RULE_UNIQUE, the field in which the items must differ. For RULE_REQUIRED, the field to report. For
      * RULE_WILDCARD_ALONE, the plural noun that the error message uses for the items. */
     const char *key;
-    /* For RULE_REQUIRED, RULE_RANGE and RULE_IMMUTABLE, a message that replaces the standard one, or NULL. For
-     * RULE_UNSUPPORTED, why the value is not supported and what to do instead. */
+    /* For RULE_REQUIRED, RULE_RANGE and RULE_IMMUTABLE, a message that replaces the standard one, or NULL. RULE_RANGE
+     * may have two messages, as "too low|too high". For RULE_UNSUPPORTED, why the value is not supported and what to do
+     * instead. */
     const char *message;
     name_fn *name;   /* The function that RULE_NAME calls. */
     check_fn *check; /* The function that RULE_CHECK calls. */

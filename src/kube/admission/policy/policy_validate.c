@@ -94,8 +94,9 @@ static void check_rules(struct validation *v)
     }
 }
 
-/* Evaluates the audit annotations. An error that failurePolicy does not ignore denies the request, regardless of the
- * binding's validationActions. */
+/* Evaluates the audit annotations and adds them to the result. An error denies the request unless failurePolicy is
+ * Ignore, and a value that is neither a string nor null always denies it. The binding's validationActions do not
+ * apply. */
 static void annotate(struct validation *v)
 {
     for (unsigned i = 0; i < v->policy->annotation_count; i++) {

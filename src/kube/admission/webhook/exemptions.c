@@ -10,7 +10,9 @@ enum { WRITES = RULE_CREATE | RULE_UPDATE | RULE_DELETE };
 #define POLICIES            "changes of admission policies and their bindings"
 #define REVIEWS             "token and access reviews"
 
-/* Rows with the same description must be adjacent, so that a warning lists each description once. */
+/* The writes that are exempt from admission. The rows with is_own must come first, because exemptions_cover_own_write
+ * stops at the first other row. Rows with the same description must be adjacent, so that a warning lists each
+ * description once. */
 static const struct exemption {
     const char *description;
     const char *kind;

@@ -19,7 +19,7 @@ struct checker {
     struct cel_run *run;
     struct buf path;
     struct causes *errors, *warnings;
-    bool ended; /* The cost budget is used up, so no further rules run. */
+    bool ended; /* A limit on cost, work or memory has been reached, so no further rules run. */
 };
 
 static void check_level(struct checker *c, const struct cel_rules *r, struct level *at);
@@ -65,7 +65,8 @@ static bool is_identity(const struct checker *c)
            strcmp(path_text(&c->path), "kind") == 0;
 }
 
-/* Returns the list that a violation is added to. A violation in an unchanged value is only a warning. */
+/* Returns the list that a violation is added to. A violation in an unchanged value is only a warning, unless the rule
+ * uses oldSelf, the value is the object's apiVersion or kind, or a limit has ended the check. */
 static struct causes *causes_for(struct checker *c, const struct cel_rule *r, struct level *at)
 {
     bool shielded = !r->uses_old && !c->ended && !is_identity(c) && is_unchanged(at);

@@ -22,8 +22,9 @@ struct mutation_target {
     bool has_legacy_behavior;
 };
 
-/* Applies all mutations of the policy to in->object and appends the changed object to `out`. Nothing is appended if the
- * object is unchanged, or if the request has no object. */
+/* If the policy's matchConditions hold, applies all its mutations to in->object and appends the changed object to
+ * `out`. Nothing is appended if the object is unchanged, or if the request has no object. An error in a condition or a
+ * mutation records a denial in `result`, unless failurePolicy is Ignore. */
 void mutation_apply(const struct policy *p, const struct policy_binding *b,
                     const struct policy_input *in, const struct mutation_target *target,
                     struct buf *out, struct policy_result *result);
