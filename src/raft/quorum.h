@@ -136,7 +136,8 @@ void quorum_tick(struct quorum *q); /* Call this every heartbeat_ms. */
 void quorum_turn_ends(struct quorum *q, bool entry_follows);
 /* Handles a frame received from slot `from`. */
 void quorum_deliver(struct quorum *q, uint64_t from, const void *bytes, size_t n);
-/* Reports that the connection to a peer went up or down. This is only a hint. */
+/* Reports that the connection to the master in slot `id` went up or down. Safety does not depend on these reports. They
+ * speed up elections and determine which peers count as connected, for example in quorum_send. */
 void quorum_peer_up(struct quorum *q, uint64_t id, bool up);
 
 /* quorum_propose proposes one entry with a copy of `payload`. `done` runs after a later event. Its status is 0 if
@@ -155,8 +156,8 @@ int quorum_propose(struct quorum *q, struct str payload, uint64_t first_revision
 typedef void quorum_read_fn(void *arg, int status);
 void quorum_read(struct quorum *q, quorum_read_fn *done, void *arg);
 
-/* Sends a message to the application on another master. Messages may be lost, and their order is preserved only within
- * one connection. Returns E_CLOSED if the peer is not connected, and E_TOOBIG for more than 8 MiB. */
+/* Sends a message to the application on the master in slot `to`. Messages may be lost, and their order is preserved
+ * only within one connection. Returns E_CLOSED if the peer is not connected, and E_TOOBIG for more than 8 MiB. */
 int quorum_send(struct quorum *q, uint64_t to, struct str bytes);
 
 /* Removes the entries up to last_index, which must have been applied, from libraft's memory. To do so, it triggers a
@@ -210,7 +211,8 @@ int quorum_change_members(struct quorum *q, const struct quorum_change *change,
 /* Sets whether all masters are known to support membership changes. Older versions would misread such a change, so the
  * first one is rejected until this is set. */
 void quorum_allow_changes(struct quorum *q, bool allowed);
-/* Makes this master step down as leader, provided that another one can be elected. */
+/* Makes this master step down as leader at its next tick, and not campaign for five election timeouts. It has no effect
+ * while too few voters are connected to elect another leader. */
 void quorum_resign(struct quorum *q);
 /* Returns the slot of the master with this ID. `hello` is what that master sent (quorum_hello_write), and may be
  * empty. */

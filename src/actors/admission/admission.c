@@ -277,7 +277,8 @@ static void read_legacy_setting(struct admission *a)
     admission_cache_clear(&a->cache);
 }
 
-/* Drops cached results that depend on the changed object. */
+/* Drops the cached results that depend on the changed object, and passes the change on to the quotas, the address
+ * allocators, the rule index and the role journal. */
 static void admission_changed(struct subscriber *s, const struct change *change)
 {
     struct admission *a = container_of(s, struct admission, subscriber);

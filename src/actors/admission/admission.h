@@ -25,7 +25,8 @@ struct admission_options {
     struct world *world; /* The world whose changes admission subscribes to. */
     /* The token issuer. If it is NULL, no tokens are mounted and a pod's ServiceAccount need not exist. */
     const struct token_issuer *issuer;
-    /* The filter to keep current for other threads, or NULL. */
+    /* The summary of webhook and policy rules (rule_index.h) that admission keeps current for other threads, or
+     * NULL. */
     struct rule_filter *rule_filter;
     /* The cluster's pod ranges (see addresses/node_ranges.h). */
     const struct ip_range *pod_ranges;
@@ -36,7 +37,8 @@ struct admission_options {
 };
 struct admission *admission_new(const struct admission_options *options);
 void admission_free(struct admission *a);
-/* Drops all cached bodies. It is called after an erasure. */
+/* Drops the cached pod bodies and empties the role journal, so that admission holds no old documents. It is called
+ * after an erasure. */
 void admission_forget(struct admission *a);
 
 /* Sets whether Pod Security is enforced and admission webhooks and policies are called. They are switched off while a

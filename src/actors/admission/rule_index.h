@@ -14,12 +14,14 @@ struct rule_target {
     enum rule_operation operation;
 };
 
-/* The part of the index that other threads may read. The index updates it while it folds a change, so it is as
- * current as this master's state. */
+/* The number of kinds that struct rule_filter covers. For a kind with a higher index, any rule may match. */
 enum { RULE_FILTER_KINDS = 2048 };
+/* The part of the rule index that other threads may read. The index updates it while it folds a change, so it is as
+ * current as this master's state. */
 struct rule_filter {
     atomic_bool has_rules;
-    /* The requests that match a rule, by kind index. An element is 0 until the index has examined that kind. */
+    /* For each kind index, a mask of the operations and phases that match a rule (rule_index.c). An element is 0 until
+     * the index has examined that kind. */
     _Atomic uint64_t by_kind[RULE_FILTER_KINDS];
 };
 /* Returns the phases (enum review_phase) for which a rule may match. `f` may be NULL. Any thread may call it. */
@@ -28,7 +30,8 @@ unsigned rule_filter_phases(const struct rule_filter *f, const struct rule_targe
 struct kind_rules;
 struct rule_index {
     struct world *world;
-    struct rule_filter *filter; /* The filter to keep current for other threads, or NULL. */
+    /* The summary of this index that is kept current for other threads, or NULL. */
+    struct rule_filter *filter;
     bool is_enforced;      /* Webhooks and policies are switched on (see admission_set_security). */
     size_t configurations; /* The number of stored webhook configurations and policies. */
     struct kind_rules **by_kind;

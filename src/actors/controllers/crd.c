@@ -103,7 +103,7 @@ static void crd_reconcile(struct reconciler *r, struct work_item *item)
 {
     const struct object *crd = world_get(r->world, kind_crd, NULL, work_item_name(item));
     const struct kind *kind = crd ? kind_by_key(object_name(crd)) : NULL;
-    /* The CRD is gone. Validation rejects a CRD for a built-in kind. */
+    /* There is nothing to do if the CRD is gone or names a built-in kind, which validation rejects anyway. */
     if (!kind || !kind->custom) return;
     const struct group_change *last = group_change_find(r, crd);
     if (last && last->revision > item->cause) item->cause = last->revision;

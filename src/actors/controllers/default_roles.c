@@ -226,7 +226,7 @@ static bool has_additions_after(unsigned edition, const struct kind *kind, istr 
     return false;
 }
 
-/* Takes over the reference to `body`. */
+/* Returns `body` annotated with the current edition of the default roles. Takes over the reference to `body`. */
 static struct doc *with_current_edition(struct doc *body)
 {
     char text[16];

@@ -78,8 +78,8 @@ static void expiry_changed(struct subscriber *s, const struct change *change)
     struct expiry *c = expiry_of(s);
     if (change->after && change->after->id->kind == kind_event)
         expiry_push(c, change->after, change->time_ms);
-    /* Superseded writes are dropped here because a master that does not lead gets no turns, and its queue would
-     * otherwise grow forever. */
+    /* Writes at the head of the queue are dropped without waiting for their expiry if their Event has been written
+     * again or deleted. */
     while (c->count && !expiry_current(c, &c->queue[c->head])) expiry_pop(c);
 }
 

@@ -54,7 +54,8 @@ static bool lacks_legacy_setting(struct reconciler *r, const struct object *hold
            (!holder || mp_get(object_labels(holder), LEGACY_BEHAVIOR_LABEL).type == MP_END);
 }
 
-/* Takes over the reference to `body`. */
+/* Returns `body` with the label that stores this master's legacy behavior option. Takes over the reference to
+ * `body`. */
 static struct doc *with_legacy_setting(struct reconciler *r, struct doc *body)
 {
     const char *setting = system_get_options(r->system)->legacy_behavior;

@@ -31,7 +31,8 @@ struct raft_entry;
 struct raft_request_vote;
 struct raft_request_vote_result;
 
-/* Returns true if acknowledgments must be held back until this leader's barrier is on its disk. */
+/* Returns true if the followers' acknowledgments must be held back, because this leader's barrier (the empty entry that
+ * starts its term) is not on its disk yet. */
 bool guard_s1_delays_acks(struct quorum *q);
 void guard_s2_clamp(struct quorum *q, struct raft_append_entries_result *result);
 void guard_s3_other_term(struct quorum *q, struct raft_append_entries_result *result);
@@ -43,17 +44,22 @@ void guard_s6_clamp(struct quorum *q, struct raft_append_entries *args);
 /* Returns true if the local entry at `index` conflicts with the snapshot's `term`, and libraft would wrongly keep
  * it. */
 bool guard_s7_conflict(struct quorum *q, uint64_t index, uint64_t term);
-/* Returns true if the encoded configuration is damaged, or has different members than the bootstrap configuration. */
+/* Returns true if the encoded configuration is damaged, or has different members than the bootstrap configuration.
+ * Different members are allowed if this master uses member lists (members/roster.h) or if a member list follows the
+ * configuration. */
 bool guard_s8_foreign_configuration(struct quorum *q, struct str configuration);
-/* These functions apply the check of guard_s8_foreign_configuration to one configuration entry of the log, and to all
- * configuration entries among `n` entries that start at `index`. */
+/* Returns true if the libraft configuration entry at `index` must be rejected. Without member lists,
+ * guard_s8_foreign_configuration decides. With them, only the first entry of the log may be a configuration. */
 bool guard_s8_foreign_entry(struct quorum *q, uint64_t index, struct str configuration);
+/* Returns true if guard_s8_foreign_entry rejects any configuration entry among the `n` entries that start at
+ * `index`. */
 bool guard_s8_foreign_change(struct quorum *q, uint64_t index, const struct raft_entry *entries,
                              unsigned n);
 /* Starts a new term if this master is the only voter but others may know its current term. Call it before libraft can
  * make it the leader, which is at startup and before a tick. */
 void guard_s9_new_term(struct quorum *q);
-/* Call this before a membership change. It stores a vote that makes guard_s9_new_term take effect after a crash. */
+/* Call this before a membership change. If this master is the only voter and has not voted in this term, it stores a
+ * vote for itself, which makes guard_s9_new_term start a new term after a crash. */
 int guard_s9_first_list(struct quorum *q, struct error *err);
 void guard_l1_hidden_term(struct quorum *q, struct raft_request_vote_result *result);
 

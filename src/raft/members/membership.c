@@ -15,7 +15,8 @@ struct slot_holder {
     uint64_t index;
 };
 
-/* The evidence's array of peers omits this master, which has a separate field. */
+/* Returns where the stale-disk evidence stores the index of the entry that assigned the slot at `position`. Its array
+ * of peers omits this master, which has a separate field. */
 static uint64_t *membership_entry_index(struct quorum *q, unsigned position)
 {
     if (position == q->self) return &q->stale_disk.known.slot_entry;
@@ -114,7 +115,8 @@ void membership_forget_master(struct quorum *q, struct peer *p)
                    (unsigned long long)p->member);
 }
 
-/* Returns true if `c` contained new information. */
+/* Adopts `c` as the holder of the slot at `position` if it is newer than what is known, and returns whether it did. The
+ * caller saves the change. */
 static bool membership_merge(struct quorum *q, unsigned position, struct slot_holder c)
 {
     struct peer *p = &q->peers[position];

@@ -38,9 +38,10 @@ void membership_write(const struct quorum *q, struct buf *out);
  * hold our slot, or to 0 if there is none. Adopts the peer's member list if it is newer, and terminates the process if
  * this master was removed. Returns E_INVALID if the bytes are damaged. */
 int membership_learn(struct quorum *q, struct str bytes, uint64_t *known_as, struct error *err);
-/* Merges the slot holders from a peer's hello. `from` is the peer's own slot. Sets *changed if there is new
- * information, which the caller must save. Returns E_INVALID if the bytes are damaged, and E_DENIED if the peer or this
- * master does not hold its slot. */
+/* Merges the slot holders from a peer's hello, and admits the peer, whose own slot is `from`. Sets *changed if there is
+ * new information, which the caller must save. Returns E_INVALID if the bytes are damaged, and E_DENIED if the peer or
+ * this master does not hold its slot. Terminates the process if this master's replacement is committed. With member
+ * lists, it only calls roster_admit. */
 int membership_receive(struct quorum *q, uint64_t from, struct str bytes, bool *changed,
                        struct error *err);
 /* Merges the slot holders that come with a keyframe offer, like membership_receive, and saves any change
@@ -58,8 +59,8 @@ void membership_apply(struct quorum *q, uint64_t index, struct str payload);
 bool membership_is_catching_up(const struct quorum *q);
 /* Checks whether this master has caught up, and records it if so. */
 void membership_tick(struct quorum *q);
-/* Returns whether the last hello from this slot came from the master that holds it. If not, frames from the slot are
- * rejected. */
+/* Returns whether frames from this slot are accepted, which they are once a hello has come from the master that holds
+ * it. A founding master needs no such hello while the cluster does not use member lists. */
 bool membership_is_admitted(const struct quorum *q, const struct peer *p);
 /* Discards what is known about the slot's previous master, after the slot has passed to another master or become
  * free. */

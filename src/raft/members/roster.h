@@ -23,17 +23,21 @@
 /* Loads the stored member list, if there is one. quorum_open calls it before it sets up anything else. */
 int roster_open(struct quorum *q, struct error *err);
 
-/* These functions track the member lists in the log. They are called when an entry with a list is appended, when
- * entries are truncated, when a list is applied, and when a keyframe with the given `configuration` has replaced the
- * state. */
+/* These two functions track the member lists in the log. They are called when an entry with a list is appended, and
+ * when the entries from index `from` on are truncated. */
 void roster_appended(struct quorum *q, uint64_t index, struct str payload);
 void roster_cut(struct quorum *q, uint64_t from);
 /* Called when a slot replacement entry is appended. If it follows member lists, the cluster was restored from a backup
  * and uses fixed slots again. */
 void roster_replaced(struct quorum *q, uint64_t index);
+/* Called when the entry with a member list at `index` is applied. Adopts that list as committed, and terminates the
+ * process if it removes this master. */
 void roster_applied(struct quorum *q, uint64_t index);
+/* Called when a keyframe has replaced the state. The member list in its `configuration`, if there is one, replaces the
+ * tracked lists. */
 void roster_restored(struct quorum *q, struct str configuration);
-/* Called when libraft has loaded the log, before any election. */
+/* Puts the loaded member list into effect in libraft and the network, and applies guard S9. It is called when libraft
+ * has loaded the log, before any election. */
 void roster_started(struct quorum *q);
 /* Sets libraft's configuration to the last member list in the local log. */
 void roster_sync(struct quorum *q);

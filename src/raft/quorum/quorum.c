@@ -17,7 +17,7 @@
 enum {
     HEARTBEAT_MS = 100,
     ELECTION_MS = 1000,
-    /* This is libraft's own timeout. install_source.c detects a stall earlier. */
+    /* How long libraft waits for a follower to install a keyframe. install_source.c detects a stall much earlier. */
     INSTALL_TIMEOUT_MS = 10 * 60 * 1000,
     KEYFRAME_BYTES = 32 * 1024 * 1024,
     KEYFRAME_ENTRIES = 100000,
@@ -104,7 +104,7 @@ static void quorum_free(struct quorum *q)
     mem_free(q);
 }
 
-/* Frees `q` once all disk jobs and all of libraft's requests have completed. */
+/* Frees `q` and calls the callback of quorum_close, once all disk jobs and all of libraft's requests have completed. */
 static void quorum_try_close(struct quorum *q)
 {
     if (q->depth > 0 || q->jobs > 0 || !list_empty(&q->deferred) || !q->io_closed) return;

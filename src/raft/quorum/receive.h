@@ -6,7 +6,7 @@
 #include "raft/state/quorum_state.h"
 
 void receive_frame(struct quorum *q, struct peer *from, struct str frame);
-/* Passes the held messages that no longer need to wait to libraft. */
+/* Passes the held messages that no longer need to wait to libraft, followed by a received keyframe if one is ready. */
 void receive_retry_held(struct quorum *q);
 void receive_drop_held(struct quorum *q);
 

@@ -6,7 +6,8 @@
 
 #include "raft/state/quorum_state.h"
 
-/* Call this before each libraft tick. Returns true if the tick must be skipped, so that no election starts. */
+/* Call this before each libraft tick. Returns true if the tick must be skipped, so that no election starts. In that
+ * case it also makes this master step down if it leads. */
 bool stand_back_withholds_tick(struct quorum *q);
 
 #endif

@@ -33,8 +33,9 @@ struct backfill {
     uint64_t after; /* The index after which the pending or next request asks for records. */
     /* The bounds of the search. The logs agree at `low` and differ at `high`, which is 0 if no search is running. */
     uint64_t low, high;
-    bool placed; /* `after` and `low` have been initialized. */
-    bool asked;  /* A request is waiting for its response. */
+    /* `after` and `low` have been initialized from the local log. backfill_restart clears this. */
+    bool placed;
+    bool asked; /* A request is waiting for its response. */
     /* The logs were found to differ, so the tail of the local log may be truncated. */
     bool conflict;
     /* The remaining fields are the input of the disk job, backfill_store. */
@@ -62,12 +63,13 @@ bool backfill_send_request(struct quorum *q, struct backfill *b, const struct pe
                            uint64_t stream);
 enum backfill_next backfill_handle_response(struct quorum *q, struct backfill *b,
                                             const struct wire *w);
-/* Writes the fetched records to the log. It runs on the disk's thread. */
+/* Writes the fetched records to the log, after truncating any local entries in their place and recording where
+ * libraft's part of the log ends. It runs on the disk's thread. */
 int backfill_store(struct backfill *b, struct store *s, struct error *err);
 void backfill_stored(struct backfill *b);
 
-/* Called before libraft writes the log. Returns true if fetched records are in the way, in which case the caller
- * truncates them and then calls backfill_end. */
+/* Called before libraft writes the log. It makes a running backfill determine the end of the log again. Returns true if
+ * fetched records are in the way, in which case the caller truncates them and then calls backfill_end. */
 bool backfill_yield(struct quorum *q);
 /* backfill_end submits a disk job that records in the store that libraft knows the whole log. backfill_run_end is the
  * `call` function of that job, and other jobs may use it too. */

@@ -22,8 +22,9 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
 void install_receive_pull(struct quorum *q, struct peer *from, const struct wire *w);
 void install_sources_tick(struct quorum *q);
 void install_sources_cancel(struct quorum *q);
-/* Completes libraft's request once libraft has seen the install succeed. Call it after each AppendEntries result from
- * the peer. */
+/* Ends the transfer to this peer if the peer has installed the keyframe. libraft's request then succeeds, unless only
+ * the base keyframe was sent; in that case it fails, so that libraft retries with the newest one. Call it after each
+ * AppendEntries result from the peer. */
 void install_source_check_done(struct quorum *q, struct peer *p);
 /* Returns whether `stream` is the current stream to this peer, and if so records that the peer is alive. */
 bool install_source_touch(struct quorum *q, struct peer *from, uint64_t stream);

@@ -14,7 +14,8 @@
 #include <raft.h>
 
 enum {
-    /* The limit for the bytes of entries in one AppendEntries message. */
+    /* The default limit for the bytes of entries in one AppendEntries message, and the limit for one backfill
+     * response. */
     PIECE_BYTES = 1024 * 1024,
     CHUNK_BYTES = 256 * 1024, /* The bytes of a keyframe in one message to a follower. */
     /* The bytes of entries before a keyframe that stay in memory. */
@@ -38,12 +39,13 @@ struct deferred {
 /* The functions through which lower layers of src/raft call higher ones without depending on them. quorum.c fills them
  * in. */
 struct quorum_hooks {
-    void (*after_raft_call)(struct quorum *q); /* Checks for a change of leadership. */
+    /* Checks libraft's invariants and handles a change of leadership (leadership_observe). */
+    void (*after_raft_call)(struct quorum *q);
     /* Serves linearizable reads. Returns true if callbacks ran, which may have created more work. */
     bool (*serve_reads)(struct quorum *q);
     void (*after_event)(struct quorum *q); /* Records a new commit index. */
     void (*try_close)(struct quorum *q);   /* Frees `q` if no work is outstanding. */
-    /* Retries the held messages after a disk write has completed. */
+    /* Retries the messages and the received keyframe that were waiting for a disk write, after one has completed. */
     void (*retry_held)(struct quorum *q);
     void (*drop_held)(struct quorum *q); /* Discards the held messages. */
 };
@@ -51,7 +53,7 @@ struct quorum_hooks {
 /* A member slot, which is a server in Raft's configuration and is held by one master at a time (membership.h). */
 struct peer {
     uint64_t id;     /* The number of the slot, from 1 to n, which is libraft's server ID. */
-    uint64_t member; /* The ID of the master that holds the slot. */
+    uint64_t member; /* The ID of the master that holds the slot, or 0 if the slot is free. */
     /* The ID of the master whose hello from this slot was last accepted, or 0 if there is none. */
     uint64_t admitted;
     char address[MEMBER_ADDRESS_MAX];
@@ -169,9 +171,11 @@ struct quorum {
     uint64_t last_tick_ms;
 
     struct accepted accepted;
-    struct list held; /* The messages (struct held_message) that are waiting for the disk. */
+    /* The received messages (struct held_message) that must wait for a disk write before libraft gets them. */
+    struct list held;
     unsigned held_count;
-    struct proposal proposal; /* The application's entry. */
+    /* The entry that the application is proposing with quorum_propose. */
+    struct proposal proposal;
     /* The entry that replaces a master or changes the membership. */
     struct proposal replacement;
     struct proposal promotion; /* The entry that promotes a learner. */

@@ -57,12 +57,14 @@ struct outgoing {
     /* The ID of the master that holds the slot, or 0 if the log does not list the masters. */
     uint64_t member;
     char *address; /* The peer's address, or NULL if there is no peer to connect to. */
-    /* The slot's master or address has changed, so the next run of the watch timer closes the connection. */
+    /* The slot's master or address has changed, so the next run of the watch timer closes its connections in both
+     * directions. */
     bool changed;
     struct link *link; /* The connection, or NULL while waiting to reconnect. */
     bool up;           /* Both sides have exchanged their hello messages. */
     unsigned backoff_ms;
-    /* Loop times in milliseconds. waiting_since is 0 while no data is queued. */
+    /* When to connect again, when the last attempt started, and since when data has been queued (0 if none is). All
+     * three are uv_now times in milliseconds. */
     uint64_t retry_at, opened_at, waiting_since;
     /* The failure to reach this peer has been logged. A successful connection clears the flag. */
     bool warned;
@@ -121,7 +123,7 @@ void peers_hello(struct peers *p, struct link *l, uint64_t to);
  * E_GONE if the peer was removed from the cluster; the caller must still send our hello so that the peer finds out. */
 int peers_check_hello(struct peers *p, struct link *l, const void *bytes, size_t n, bool answer,
                       struct hello *theirs, struct error *err);
-/* Frees `p` if peers_close was called and all links and handles have closed. */
+/* Frees `p` and calls the callback of peers_close, if peers_close was called and all links and handles have closed. */
 void peers_try_finish(struct peers *p);
 
 /* --- peers_out.c --- */

@@ -62,10 +62,11 @@ unsigned member_list_voters(const struct member_list *l);
 
 /* Each of the following functions applies one step to the list, or fails with a message for the operator. They return
  * E_EXISTS if the step was already applied, E_NOTFOUND if there is no such master, and E_CONFLICT if the last voter
- * would be removed or the address is taken.
+ * would be removed or a master would move to another master's address.
  *
- * member_list_add adds a learner with the next ID, and returns E_FULL if there are already nine masters.
- * member_list_replace removes a master and adds a learner with the next ID at the same address. */
+ * member_list_add adds a learner with the next ID. It returns E_EXISTS and the master's ID if the address is already
+ * listed, and E_FULL if there are already nine masters. member_list_replace removes a master and adds a learner with
+ * the next ID at the same address. */
 int member_list_add(struct member_list *l, const char *address, uint64_t *out_id,
                     struct error *err);
 int member_list_promote(struct member_list *l, uint64_t id, struct error *err);

@@ -29,7 +29,7 @@ struct committer {
     /* When the oldest unfinished job was submitted, or 0 if there is none. */
     uint64_t busy_since_ms;
     /* Only the committer thread uses the remaining fields. */
-    bool gave_up; /* The disk was full when the committer was stopped. */
+    bool gave_up; /* The disk was full during shutdown, so all later jobs fail with E_CLOSED. */
     struct record *merged;
     size_t merged_cap;
     uint64_t traced_ms, ballast_ms;
@@ -40,7 +40,7 @@ static struct disk_job *job_of(struct inbox_task *task)
     return container_of(task, struct disk_job, task);
 }
 
-/* The result is never 0, because 0 stands for "no time". */
+/* Returns the monotonic time plus 1 ms. The result is never 0, which the timestamp fields use for "not set". */
 static uint64_t committer_now_ms(void)
 {
     return clock_now_ms() + 1;

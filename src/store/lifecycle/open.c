@@ -20,7 +20,7 @@ enum {
     BALLAST_BYTES = 16 << 20,
     /* Opening checks the boundaries of this many of the newest segments. store_verify checks all. */
     JOINTS_CHECKED = 8,
-    /* Opening checks this many bytes at the end of the newest segment. */
+    /* Opening checks the records in this many bytes at the end of the newest segment. */
     TAIL_CHECKED = 64 << 20,
 };
 

@@ -14,7 +14,8 @@ struct store_cursor {
     uint64_t next;       /* The index at which the next cursor_fill starts. */
     struct digest chain; /* The hash chain value after entry next - 1. */
     bool chain_known;
-    /* The last cursor_fill found a gap. Either entries are missing, or it raced with the writer. */
+    /* Set when cursor_fill finds a gap between two segments. The gap may come from a race with the writer, so it counts
+     * as damage only if the next cursor_fill finds it too. */
     bool hole;
     /* How many bytes the next cursor_fill copies, and the limit to which that number grows. */
     size_t stretch, longest;

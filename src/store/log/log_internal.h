@@ -34,7 +34,8 @@ int segment_metas_check(const char *path, const char *name, struct error *err);
 int segments_scan(struct store *s, struct error *err);
 /* Appends a newly created segment to the table, without listing the directory again. */
 void segments_add(struct store *s, uint64_t first);
-/* Removes the segments before index `first` from the table, and adds the segment that starts there if it is new. */
+/* Removes the segments before index `first` from the table, adds the segment that starts there if it is new, and makes
+ * `first` the first index of the log. */
 void segments_begin_at(struct store *s, uint64_t first);
 int segment_unlink(struct store *s, struct segment *seg, struct error *err);
 void segments_close(struct store *s);
@@ -55,7 +56,7 @@ void segment_require_check(struct store *s, struct segment *seg);
 void segment_free(struct segment *seg);
 /* Gives the caller exclusive access to the segment, so that it can replace the file. It waits until only the caller
  * holds the segment, closes it, and blocks other users until segment_yield. `end` describes the expected last entry.
- * Returns E_BUSY if the segment stays in use for too long, has been written to, or is the newest one. */
+ * Returns E_BUSY if the segment stays in use for 10 seconds, has been written to or removed, or is the newest one. */
 int segment_seize(struct store *s, struct segment *seg, const struct record_base *end,
                   struct error *err);
 void segment_yield(struct store *s, struct segment *seg);
@@ -120,17 +121,20 @@ size_t segment_bytes_used(const struct segment *seg);
 int segment_copy_tail(struct store *s, struct segment *seg, uint64_t first, const char *path,
                       struct record_base *end, struct error *err);
 
-/* log_count_dropped counts how many of the `n` segments that start at `firsts` have been dropped, which are always the
- * oldest. log_finish_drop deletes their files (beginning.c). */
+/* Counts how many of the `n` segments that start at `firsts` have been dropped from the log but still have files. These
+ * are always the oldest (beginning.c). */
 int log_count_dropped(struct store *s, const uint64_t *firsts, size_t n, size_t *out,
                       struct error *err);
+/* Deletes the files of the dropped segments, and then the marker files that recorded the drop. */
 int log_finish_drop(struct store *s, struct error *err);
 
 /* Reads the header fields of a record and leaves its payload empty (find.c). */
 int find_record(struct store *s, uint64_t index, struct record *out, struct error *err);
 
-/* The file of backward clock steps (clock_steps.c). Call clock_steps_note before the records are written. */
+/* The file `clock-steps` lists at most this many entries whose timestamp is earlier than the previous entry's. */
 enum { CLOCK_STEPS_MAX = 1024 };
+/* Adds each record whose timestamp goes backward to the file `clock-steps` (clock_steps.c). Call it before the records
+ * are written. */
 void clock_steps_note(struct store *s, const struct record *records, size_t n);
 int clock_steps_read(struct store *s, uint64_t steps[], size_t max, size_t *count);
 

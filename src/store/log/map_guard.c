@@ -5,7 +5,7 @@
 #include <setjmp.h>
 #include <signal.h>
 
-/* This is NULL outside a guarded function. */
+/* The point to which a fault jumps while this thread is inside map_guard_run, or NULL at other times. */
 static _Thread_local sigjmp_buf *volatile guard_exit;
 
 static const int guarded_signals[] = {SIGSEGV, SIGBUS};

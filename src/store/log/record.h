@@ -40,13 +40,14 @@ int record_decode(const void *bytes, size_t n, uint64_t index, struct record *ou
 /* Returns the hash chain value after this record. For an entry from which documents were erased, that is the value of
  * the original entry, which the payload stores (proto/log/erased_entry.h). */
 struct digest record_chain(const struct digest *previous, const struct record *r);
-/* record_chains computes record_chain for many records together, which takes a fraction of the time. Each link holds a
- * record and its own previous chain value. */
+/* A record together with its hash chain values, for record_chains. */
 struct chain_link {
     struct record record;
     /* The chain values before and after the record. record_chains sets `chain`. */
     struct digest previous, chain;
 };
+/* Computes record_chain for `n` links together, which is much faster than one at a time. The caller sets `record` and
+ * `previous` in each link. */
 void record_chains(struct chain_link *links, size_t n);
 
 void record_base_seal(struct record_base *base);

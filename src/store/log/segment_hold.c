@@ -120,7 +120,7 @@ static void segment_unref(struct store *s, struct segment *seg)
 {
     assert(seg->refs > 0);
     seg->refs--;
-    /* segment_seize may be waiting for the other references to be released. */
+    /* segment_seize sets `checking` too, and may be waiting for the other references to be released. */
     if (seg->checking) pthread_cond_broadcast(&s->pages_checked);
     if (seg->refs) return;
     if (seg->removed) {

@@ -6,7 +6,8 @@
 #include "store/store_internal.h"
 
 /* --- hard_state.c --- */
-enum { HARD_STATE_SIZE = 512 }; /* The size of each of the two copies. */
+/* The size of each of the two copies of term and vote in the file `slots`. */
+enum { HARD_STATE_SIZE = 512 };
 struct hard_state_value {
     uint64_t sequence, term, vote;
 };
@@ -17,7 +18,8 @@ void hard_state_encode(const struct hard_state_value *v, unsigned char out[HARD_
 int hard_state_decode(const unsigned char *bytes, struct hard_state_value *out);
 
 /* --- stale_disk.c --- */
-enum { STALE_DISK_SIZE = 512 }; /* The size of each of the two copies. */
+/* The size of each of the two copies of the stale-disk evidence in the file `past`. */
+enum { STALE_DISK_SIZE = 512 };
 bool stale_disk_copy_is_intact(const unsigned char *copy);
 
 /* --- identity.c --- */

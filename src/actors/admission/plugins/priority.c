@@ -51,7 +51,7 @@ bool admit_priority(struct admission_request *r)
                                 "in pod spec; priority admission controller computed %.*s from the "
                                 "given PriorityClass name",
                                 STR_ARGS(policy), STR_ARGS(c.preemption));
-    /* Both are read first, because admission_set invalidates `spec`. */
+    /* `given` and `policy` are tested before any edit, because admission_set invalidates values read from the body. */
     bool bare = given.type == MP_END, silent = !policy.n;
     if (!named.n && c.name.n) admission_set_field(r, FIELD_TEXT("spec.priorityClassName", c.name));
     if (bare) {

@@ -67,7 +67,7 @@ struct quotas {
 /* Is notified whenever the limits or the usage of a quota change. The controller that writes the status of
  * ResourceQuotas implements it. */
 struct quota_observer {
-    /* Called for new quotas too. */
+    /* Called when a quota is created or updated, and when its usage may have changed. */
     void (*changed)(struct quota_observer *o, struct quota *q);
 };
 /* Sets the observer, and reports every existing quota to it as changed, ordered by namespace and name. NULL removes the

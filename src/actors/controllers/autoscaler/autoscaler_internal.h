@@ -39,7 +39,7 @@ struct autoscaler {
 /* The response of a metrics API for one metric in an HPA's spec. */
 struct metric_answer {
     struct scaler *scaler;
-    /* The values come from a metrics API. Otherwise they come from the usage reports of the nodes. */
+    /* True if the values come from a metrics API, and false if they come from the usage reports of the nodes. */
     bool remote;
     struct api_call *call; /* The request in flight, or NULL. */
     struct doc *doc;       /* The response body, or NULL. */
@@ -80,8 +80,9 @@ const struct scaler *scaler_find_overlapping(struct autoscaler *c, const struct 
  * so. */
 bool scaler_knows_nodes(struct autoscaler *c, const struct scaler *s, uint64_t now_ms);
 
-/* Returns true if s->answers are complete. Otherwise it sends the requests to the metrics APIs if necessary, and the
- * HPA is queued when the last response arrives. It is defined in metric_calls.c. */
+/* Returns true if s->answers are complete. Otherwise it sends the requests to the metrics APIs, unless they were
+ * already sent or too many requests are in flight. The HPA is queued when the last response arrives. It is defined in
+ * metric_calls.c. */
 bool scaler_has_answers(struct scaler *s, struct object *hpa, uint64_t cause);
 void scaler_forget_answers(struct scaler *s);
 /* Returns whether any metric of the HPA comes from the nodes' usage reports. */

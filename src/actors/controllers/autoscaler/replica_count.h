@@ -40,7 +40,7 @@ struct replica_info {
 enum replica_state replica_state(const struct replica_info *pod, bool of_cpu, int64_t now_ms);
 
 struct replica_target {
-    /* `value` is a percentage of the requests. Otherwise it is an amount per pod. */
+    /* True if `value` is a percentage of the requests, and false if it is an absolute amount. */
     bool in_percent;
     int64_t value;
     /* A tolerance of 0.1 prevents scaling while the usage is within 10% of the target. */

@@ -14,9 +14,9 @@ struct command *command_on(enum command_op op, const struct object *o, istr user
 /* Works like command_on, but the command is also rejected with 409 if the object has changed since the version `o`. */
 struct command *command_on_version(enum command_op op, const struct object *o, istr user,
                                    uint64_t cause);
-/* Returns an update command for adopting or releasing the object, to which the caller adds the body. The recorded cause
- * is the later of two changes: the last change of the object (of its labels, for example), and the change of the
- * owner's selector at `selector_revision`. */
+/* Returns an update command for adopting or releasing the object, to which the caller adds the body. It is rejected if
+ * the object has changed since the version `o`. The recorded cause is the later of two changes: the last change of the
+ * object (of its labels, for example), and the change of the owner's selector at `selector_revision`. */
 struct command *command_claim(const struct object *o, istr user, uint64_t selector_revision);
 /* Returns a command that sets one condition in the object's status. */
 struct command *command_condition(const struct object *o, istr user, uint64_t cause,

@@ -32,7 +32,7 @@ struct dependents {
      * the controller maintain an index by some key other than the owner. */
     void (*moved)(struct dependents *d, const struct object *owner, const struct object *before,
                   struct object *after);
-    /* Returns whether the controller is finished with the object. A settled object is not listed, so the cost of an
+    /* Returns whether the controller is finished with the object. dependents_list omits such objects, so the cost of an
      * owner depends on its current pods even if it has had thousands. */
     bool (*is_settled)(const struct object *o);
     /* A finalizer that is added to objects when they are adopted and removed when they are released. */

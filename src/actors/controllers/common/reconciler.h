@@ -47,7 +47,8 @@ struct reconciler_type {
     /* Builds the index from all objects except pods. It is called at the start and after the world has been replaced,
      * and may be NULL. */
     void (*restored)(struct reconciler *r);
-    /* Called when this master becomes the leader. It queues the names of all objects that may need work. */
+    /* Queues the names of all objects that may need work. It is called when this master becomes the leader, and again
+     * by controllers_resync and when a feature gate opens. */
     void (*add_all)(struct reconciler *r);
     void (*reconcile)(struct reconciler *r, struct work_item *item);
     /* Called at the start of each turn. It may be NULL. */

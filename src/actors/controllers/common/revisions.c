@@ -59,7 +59,8 @@ static bool has_template(const struct revisions *r, size_t i)
 
 bool revisions_is_latest(const struct revisions *r, struct str label)
 {
-    int64_t i = place_of(r, label); /* The search starts at the latest revision. */
+    /* place_of searches from the highest revision number down. */
+    int64_t i = place_of(r, label);
     return i >= 0 && has_template(r, (size_t)i);
 }
 

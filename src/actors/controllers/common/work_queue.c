@@ -149,7 +149,8 @@ static void on_answer(struct command *c, const struct result *r)
     struct work_item *item = c->data;
     item->queue->in_flight--;
     if (item->queue->answered && is_decision(r)) item->queue->answered(item, c, r);
-    /* If the object already exists or is already gone, the command's goal has been reached. */
+    /* A conflict (409) or an object that is already gone is not a failure, so the item is reconciled again without a
+     * retry delay. */
     bool fine = r->http == 409 || (r->http == 404 && c->op != COMMAND_CREATE);
     if ((r->http >= 400 && !fine) || r->is_futile) {
         item->failed = true;

@@ -27,7 +27,7 @@ struct cron_runs cron_runs_find(const struct cron *c, const struct time_zone *zo
     runs.due_s = first_s;
     runs.next_s = cron_next(c, zone, first_s);
     if (runs.next_s > now_s) return runs;
-    /* Kubernetes uses the same estimate. */
+    /* The number of missed runs is estimated from the interval between the first two, as in Kubernetes. */
     runs.missed = (now_s - first_s) / (runs.next_s - first_s) + 1;
     if (c->every_s)
         runs.due_s = first_s + (now_s - first_s) / c->every_s * c->every_s;

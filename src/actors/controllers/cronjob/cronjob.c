@@ -116,7 +116,7 @@ static struct cron_runs find_runs(const struct object *o, const struct schedule 
     int64_t after_s = last_run(o, now_s), every_s = s->cron.every_s,
             deadline_s = mp_i64(doc_path(o->body, "spec.startingDeadlineSeconds"), -1);
     bool limited = deadline_s >= 0 && now_s - deadline_s > after_s;
-    /* Earlier runs have missed their deadline. */
+    /* The search starts at the deadline, because runs before it may no longer start. */
     if (limited && !every_s) after_s = now_s - deadline_s;
     struct cron_runs runs = cron_runs_find(&s->cron, s->zone, after_s, now_s);
     if (!limited || !every_s) return runs;

@@ -64,7 +64,7 @@ struct daemon_set {
     /* --- creating pods --- */
     uint32_t failures;       /* The number of consecutive pod creations that were rejected. */
     uint64_t next_create_ms; /* No pod is created before this time. */
-    /* The number of Events that may still be recorded for this reconciliation. */
+    /* The number of Events about created or deleted pods that may still be recorded for this reconciliation. */
     uint32_t events_left;
     uint64_t next_status_ms; /* The status is not written before this time. */
 };

@@ -26,7 +26,9 @@ struct budget { /* A PodDisruptionBudget together with the pods that it selects.
     struct map controllers;
     uint32_t healthy;      /* The number of selected pods that are ready and not being deleted. */
     uint32_t uncontrolled; /* The number of selected pods that have no controller. */
-    enum budget_problem reported; /* The problem that the last Event reported. */
+    /* The problem found by the last reconciliation, or BUDGET_FINE. An Event is recorded only when a different one
+     * appears. */
+    enum budget_problem reported;
 };
 struct pod_controller {
     struct uid uid;
@@ -64,7 +66,7 @@ bool budget_scale(const struct budget *b, int64_t *out, struct error *why);
 bool budget_has_custom_controller(const struct budget *b);
 bool kind_has_scale(const struct kind *kind);
 
-/* Writes the budget's status if it has changed (disruption_status.c). */
+/* Writes the budget's status if it has changed, and records an Event for a new problem (disruption_status.c). */
 void budget_write_status(struct budget *b, struct work_item *item);
 
 #endif
