@@ -44,8 +44,9 @@ bool access_events_enabled(const struct request *r, unsigned words);
 /* Records the access first, and then calls `then` to serve the request, unless the client has disconnected. */
 void access_note_request(struct request *r, const struct access_record *access,
                          request_handler *then);
-/* Records that a token is issued for the account, and then calls `then` as access_note_request does. The token's ID is
- * the request ID. */
+/* Records that a token is issued for the account, and then calls `then` as access_note_request does. If a node
+ * requested the token, the request is only counted in a shared Event, and `then` is called immediately. The token's ID
+ * is the request ID. */
 void access_note_token(struct request *r, const struct object *account, request_handler *then);
 
 #endif

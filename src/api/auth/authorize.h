@@ -21,9 +21,9 @@ const char *authorize_node_field(const struct kind *kind);
 /* Returns whether the request's user is allowed this access. If not, the request has been answered with 403 or 503. */
 bool authorize(struct request *r, const struct rbac_access *a);
 bool authorize_route(struct request *r, uint32_t verb);
-/* Returns whether the request comes from a node and may be denied only because the node's pod has not reached this
- * master yet. The leader sends pods to nodes as soon as they are bound, and a node may then query any master about
- * them. */
+/* Returns whether the request comes from a node and would be denied for a reason that newer state could remove: the pod
+ * that grants the access may not have reached this master yet. The leader sends pods to nodes as soon as they are
+ * bound, and a node may then query any master about them. */
 bool authorize_needs_refresh(struct request *r, uint32_t verb);
 bool authorize_path(struct request *r); /* Authorizes a request for a non-resource path. */
 /* Authorizes a request for a resource that is not served, so that only clients that could use the resource learn that

@@ -134,7 +134,7 @@ static bool group_is_about_authentication(struct str group)
     return str_is(group, "system:authenticated") || str_is(group, "system:unauthenticated");
 }
 
-/* One of the groups always states whether the user is authenticated. */
+/* The result always includes system:authenticated or system:unauthenticated. */
 uint32_t impersonate_put_groups(struct request *r, struct str user, struct buf *out)
 {
     struct header h;

@@ -10,8 +10,10 @@
 /* Switches the request to the user that its impersonation headers name, if it has any. Returns false, after sending an
  * error response, if the headers are invalid or the client lacks permission. */
 bool impersonate(struct request *r);
-/* Appends the user's groups as msgpack strings and returns their number. The groups are those named in the headers. If
- * the headers name none, a service account gets its usual groups. */
+/* Appends the groups of an impersonated user or a service account as msgpack strings, and returns their number. They
+ * are the groups in the Impersonate-Group headers or, if there are none and `user` is a service account, its usual
+ * groups. It also adds system:authenticated (system:unauthenticated for system:anonymous), unless the headers already
+ * name that group or system:unauthenticated. */
 uint32_t impersonate_put_groups(struct request *r, struct str user, struct buf *out);
 /* Appends the UserInfo of the request's user, with the groups and extras from the impersonation headers. */
 void impersonate_put_user(struct request *r, struct buf *out);

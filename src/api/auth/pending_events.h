@@ -17,7 +17,9 @@ struct pending_event {
     unsigned count; /* The number of occurrences since the last Event was written. */
     int64_t first_s, last_s;
     uint64_t quiet_until_ms;
-    struct buf details;        /* One detail per occurrence, for as many as fit. */
+    /* The text that follows the key in the Event's message. It lists one detail per occurrence, for as many as fit. For
+     * an authorization denial, it describes only the latest one. */
+    struct buf details;
     struct request_id request; /* The ID of the most recent request. */
     struct doc *client;
     /* Fields that replace the Event's default metadata and involvedObject, or NULL. */
@@ -28,7 +30,7 @@ struct pending_event {
 struct pending_events {
     struct map by_key;
     struct map by_user; /* Maps each user to the number of that user's pending events. */
-    /* The number of actions that were not recorded because a limit was reached. */
+    /* The number of actions that were dropped because a limit was reached. The next Event reports it and resets it. */
     unsigned lost;
 };
 

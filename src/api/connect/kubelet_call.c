@@ -14,7 +14,8 @@ struct kubelet_exchange {
     void (*done)(struct api_call *c);
     struct uv_loop_s *loop;
     struct http_client *client;
-    /* The HTTP client's own timeout does not stop a response that trickles in slowly. */
+    /* The loop time after which the call fails. The HTTP client's own timeout does not stop a response that trickles in
+     * slowly. */
     uint64_t deadline_ms;
     struct buf answer;
 };

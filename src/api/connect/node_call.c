@@ -81,7 +81,7 @@ static enum http_forward_action call_on_response(void *ctx, int status, struct b
 {
     struct request *r = ctx;
     struct node_call *c = r->state;
-    /* The node should have switched protocols. */
+    /* A stream needs the node to switch protocols, so any ordinary response is a failure. */
     if (c->kind == NODE_CALL_STREAM) return FORWARD_REFUSE;
     if (c->kind == NODE_CALL_LOG && status != 200) return FORWARD_REFUSE;
     buf_auto struct buf before = *headers;

@@ -31,8 +31,8 @@ struct endpoint {
 int endpoints_choose(const struct object *endpoints, struct str port_name, uint32_t random,
                      struct endpoint *out, struct error *err);
 
-/* Appends the value of a Location header, rewritten for the client. A URL that points to the proxied server is prefixed
- * with the proxy's path. */
+/* Appends a URL from a Location header or from a link in an HTML page, rewritten for the client. A URL that points to
+ * the proxied server is prefixed with the proxy's path. */
 void proxy_put_location(const struct node_call *c, struct str location, struct buf *out);
 
 #endif

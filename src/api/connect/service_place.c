@@ -13,8 +13,9 @@ void service_place_free(struct service_place *p)
     *p = (struct service_place){0};
 }
 
-/* Connects directly to the endpoint's address. This is used for an endpoint outside the cluster that an administrator
- * has configured, and for a pod that runs under a kubelet. */
+/* Sets `out` to the endpoint's own address, for a direct connection, or fails if masters may not connect to that
+ * address. This is used for an endpoint outside the cluster that an administrator has configured, and for a pod that
+ * runs under a kubelet. */
 static int place_direct(const struct endpoint *e, struct service_place *out, struct error *err)
 {
     char ip[64];

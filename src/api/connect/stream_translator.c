@@ -124,7 +124,7 @@ static void pass_message_part(struct stream_translator *t, const struct websocke
     t->message_length = 0;
 }
 
-/* The runtime is pinged too, because it closes idle connections. */
+/* Answers the client's ping. For exec and attach, it also pings the runtime, which closes idle connections. */
 static void answer_ping(struct stream_translator *t, struct str payload,
                         struct http_translated *out)
 {

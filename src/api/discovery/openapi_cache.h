@@ -1,5 +1,5 @@
-/* A cache of OpenAPI documents. Documents without custom resources are shared by the whole process, and the others
- * belong to one API instance.
+/* A cache of OpenAPI documents. Documents without custom resources or aggregated APIs are shared by the whole process,
+ * and the others belong to one API instance.
  *
  * A document's text is immutable and reference-counted, so it can still be sent after a newer one has replaced it. Each
  * shared text is generated once, under a lock, which takes some tens of milliseconds. */

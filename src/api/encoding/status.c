@@ -111,7 +111,7 @@ void status_put(const struct status *s, struct buf *json)
     if (invalid && !causes.count && s->message) add_cause_of_message(s->message, &causes);
     bool detailed =
         s->detailed || d.name.n || d.kind.p || d.uid.p || causes.count || d.retry_after_s;
-    /* kubectl would print a code of 200. */
+    /* The code is omitted if it is 200, because kubectl would print it. */
     record_write_json(
         json,
         RECORD(FIELD_TEXT("kind", "Status"), FIELD_TEXT("apiVersion", "v1"),

@@ -37,12 +37,13 @@ struct network_feed {
     uv_timer_t timer; /* Fires when the pending changes are due to be sent to the streams. */
     uint64_t due_ms, told_ms;
     uint64_t told_bytes; /* The total number of bytes written to all streams. */
-    /* The minimum delay after the last round of sending. It grows with the number of bytes that this round sent. */
+    /* The minimum delay between the last round of sending changes to the streams and the next one. It grows with the
+     * number of bytes that the last round sent. */
     unsigned pause_ms;
 };
 
 struct network_feed *network_feed_new(struct api *a);
-/* Ends every stream and closes the timer. */
+/* Ends every stream that has started, and closes the timer. */
 void network_feed_close(struct network_feed *f, uv_close_cb timer_closed);
 /* Ends every stream that has started, which makes the nodes reconnect. */
 void network_feed_end_streams(struct network_feed *f);

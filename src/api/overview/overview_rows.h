@@ -42,7 +42,8 @@ const struct kind *overview_kind(unsigned index);
 void overview_rows_init(struct overview_rows *rows, int64_t now_s);
 /* Adds the object to the overview. The object must stay alive as long as `rows`. */
 void overview_rows_add(struct overview_rows *rows, const struct object *o);
-/* Counts the object as hidden instead of adding a row. */
+/* Counts the object as hidden instead of adding a row. Endpoints, and workloads that have a controller, are not
+ * counted. */
 void overview_rows_hide(struct overview_rows *rows, const struct object *o);
 /* Closes the arrays and appends the "hidden" counts. */
 void overview_rows_end(struct overview_rows *rows);

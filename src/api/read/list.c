@@ -354,7 +354,8 @@ static void list_old_secrets(struct request *r)
 }
 
 /* If no object of the kind has changed since the requested revision, the current state is used instead of the log. A
- * paginated list can then continue without delay, even on another master. */
+ * paginated list can then continue without delay, even on another master. Otherwise the list is read from history,
+ * which for Secrets requires the permission to read old Secrets and records the access. */
 static void list_if_unchanged(struct request *r, struct fetch *f)
 {
     struct rbac_access old_secrets = access_to_old_secrets(r->route.ns, r->route.name);

@@ -62,7 +62,8 @@ struct api_options {
     const struct seal_keys *seal_key;
     /* The key that signs service account tokens, or NULL if there are no such tokens. */
     const struct jwt_key *account_key;
-    /* The TLS configuration for calls to nodes. If it is NULL, pod logs are not served. */
+    /* The TLS configuration for calls to nodes. If it is NULL, pod logs, exec, attach, port-forward and proxy requests
+     * are not served. */
     struct tls_config *node_tls;
     /* The front proxy CA for aggregated APIs. If it is NULL, they are not served. */
     const struct derived_ca *front_proxy;

@@ -30,8 +30,8 @@ struct fetch {
     void (*then)(struct request *r, struct fetch *f);
 };
 /* Reads the named object, all objects if name.p is NULL, or the master's status if `kind` is NULL, and then calls
- * `then`. It is not called if the client has disconnected, or if no leader confirms the read, in which case an error
- * response is sent. */
+ * `then`. `then` is not called if the client has disconnected. If no leader confirms the read, the client gets an error
+ * response and `then` is not called either. */
 void fetch_start(struct request *r, const struct kind *kind, struct str ns, struct str name,
                  enum freshness freshness, void (*then)(struct request *r, struct fetch *f));
 /* Like fetch_start for all objects of a kind, but reads nothing if none has changed since the revision `known`. */

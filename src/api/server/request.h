@@ -18,8 +18,10 @@
 struct request {
     unsigned refs;
     struct api *api;
-    struct http_exchange *x; /* The HTTP exchange, or NULL if the client has disconnected. */
-    char *path;              /* A copy of the path, which the strings in `route` point into. */
+    /* The HTTP exchange. It is NULL once the exchange has ended or the client has disconnected, and while
+     * request_lend_exchange has handed it to another owner. */
+    struct http_exchange *x;
+    char *path; /* A copy of the path, which the strings in `route` point into. */
     struct route route;
     /* The table entry of a non-resource path (ROUTE_OTHER), or NULL. */
     const struct plain_path *plain;

@@ -116,7 +116,7 @@ static void answer_ended(struct http_observer *o, int status)
     struct request_audit *a = container_of(o, struct request_audit, observer);
     set_status(a, status);
     send_event(a, a->failed        ? AUDIT_STAGE_PANIC
-                  : a->is_stranger ? AUDIT_STAGE_STARTED /* As in Kubernetes. */
+                  : a->is_stranger ? AUDIT_STAGE_STARTED /* Kubernetes logs a 401 at this stage. */
                                    : AUDIT_STAGE_COMPLETE);
     a->trail = NULL;
     request_audit_unref(a);
@@ -245,8 +245,9 @@ static bool has_annotation(const struct request_audit *a, const char *key)
     return false;
 }
 
-/* Returns whether an annotation with this key is recorded. A webhook's keys start with its name, so a webhook named
- * like one of Kubernetes' own prefixes could otherwise overwrite those annotations. */
+/* Returns whether an annotation with this key is recorded. Keys with the prefixes that Kubernetes uses itself are
+ * rejected, because a webhook's keys start with its name and could otherwise overwrite those annotations. Annotations
+ * that contain a patch are recorded only at audit level Request or higher. */
 static bool takes_annotation(const struct request_audit *a, struct str key)
 {
     if (str_starts(key, "authorization.k8s.io/") || str_starts(key, "audit.k8s.io/")) return false;

@@ -77,7 +77,8 @@ void watch_hub_close(struct watch_hub *h); /* Ends every watch and stops process
 /* Ends every watch, but keeps processing the feed. */
 void watch_hub_end_all(struct watch_hub *h);
 void watch_hub_free(struct watch_hub *h);
-/* Ends the watches that have timed out or failed, and sends periodic bookmarks. */
+/* Sends periodic bookmarks, and ends the watches that have timed out, have failed, or need a conversion that was
+ * enabled after they started. While this master is not serving, it ends all watches. */
 void watch_hub_tick(struct watch_hub *h, uint64_t now_ms);
 /* Ends all watches of the kind. */
 void watch_hub_end_kind(struct watch_hub *h, const struct kind *kind);

@@ -189,7 +189,7 @@ static void hub_send_bookmark(struct watch *w)
     watch_send_bookmark(w, w->hub->last > w->at ? w->hub->last : w->at, false);
 }
 
-/* Each watch gets a final bookmark, from which its client can resume on another master. */
+/* Each live watch that allows bookmarks gets a final one, from which its client can resume on another master. */
 void watch_hub_end_all(struct watch_hub *h)
 {
     list_each_safe(it, &h->watches)

@@ -27,8 +27,8 @@ static void compiled_unref(struct compiled_policy *c)
     mem_free(c);
 }
 
-/* Drops all entries if `all` is set. Otherwise it drops those whose policy was changed or deleted, which shows in the
- * cache holding the last reference to the object. */
+/* Drops all entries if `all` is set. Otherwise it drops those whose policy was changed or deleted. It recognizes them
+ * because the cache then holds the only reference to the policy object. */
 static void cache_sweep(struct policy_cache *cache, bool all)
 {
     enum { SWEEP_LEAST = 64 };

@@ -202,7 +202,8 @@ void subject_show(struct subject *s, const struct kind_version *v, struct object
     s->shown = v;
     s->kind = v->kind;
     buf_clear(&s->old);
-    put_object(s, old, &s->old, NULL); /* Only Secrets can fail. */
+    /* This cannot fail, because only Secrets need decryption and they are never converted by a webhook. */
+    put_object(s, old, &s->old, NULL);
     if (next) show_converted(s, next);
 }
 

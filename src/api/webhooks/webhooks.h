@@ -22,7 +22,8 @@ struct webhooks_options {
     struct gate *gate;
     /* Opens connections to Services. If it is NULL, only admission webhooks with a URL can be called. */
     struct service_dialer *dialer;
-    /* If this is NULL, only conversion webhooks with a URL can be called. */
+    /* The TLS configuration for connections to nodes, which relay calls to Services. If it is NULL, only conversion
+     * webhooks with a URL can be called. */
     struct tls_config *node_tls;
     const struct seal_keys *seal_key; /* The keys that encrypt Secrets. */
     /* The table in which failed calls are recorded, or NULL. */

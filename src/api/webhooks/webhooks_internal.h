@@ -72,7 +72,9 @@ bool webhook_matches(struct webhook *h);
 bool webhook_meets_conditions(struct webhook *h);
 /* Starts the call to the webhook. Returns nonzero if no call is made, in which case h->result is already final. */
 int webhook_call(struct webhook *h);
-/* Sets h->result from the webhook's response, or from `err` if the call failed. */
+/* Sets h->result from the webhook's response, or from `err` if the call failed. It also applies a mutating webhook's
+ * patch, collects the warnings and audit annotations, records the call in the metrics and the failure table, and frees
+ * the call's buffers. */
 void webhook_apply_response(struct webhook *h, const struct error *err);
 /* Returns whether the request matches the namespaceSelector and objectSelector in `match`, which is a webhook or the
  * match criteria of a policy or binding. */

@@ -29,7 +29,8 @@ void equal_pods_free(struct equal_pods *e);
 bool equal_pods_find(struct equal_pods *e, const struct pod_request *r, struct object_parts *out);
 /* Returns the number of cache hits. */
 uint64_t equal_pods_hits(const struct equal_pods *e);
-/* Caches the result of a valid request, unless the pod's name cannot be located unambiguously in the body. */
+/* Caches the result of a valid request, unless the body is too large or the pod's name cannot be located unambiguously
+ * in it. */
 void equal_pods_keep(struct equal_pods *e, const struct pod_request *r,
                      const struct object_parts *made);
 

@@ -122,7 +122,7 @@ static bool mutate_is_same(const struct mutation *m, const struct attempt *a,
 }
 
 /* Moves the changed parts into the command and frees the others. A status command gets a body only if the metadata
- * changes too. */
+ * changes too or the object has managedFields. */
 static void mutate_take_parts(struct request *r, const struct attempt *a,
                               struct object_parts *parts, struct command *c, struct object *sealed)
 {

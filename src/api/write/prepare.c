@@ -93,7 +93,8 @@ void prepare_new(const struct kind *kind, struct mp doc, struct mp user, int64_t
                                      FIELD_TEXT("phase", "Pending")));
         edits[0].value = buf_str(&status);
     }
-    /* A node is created with its status; other kinds get their first status from their actor. */
+    /* For kinds with a status subresource, the client's status is dropped, or replaced with the initial status of a
+     * Service or PersistentVolume. The exception is a Node, which is created with the status that the client sent. */
     bool clears = kind->has_status && kind != kind_node;
     edit_map(doc, edits, clears ? 1 + (size_t)(spec.len > 0) : 0, out);
 }

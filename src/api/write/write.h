@@ -15,7 +15,9 @@ void write_adjust(struct request *r, struct buf *doc, struct mp old);
 /* Collects the validation errors, with the field names of the route's API version. A CRD rule that fails on a value
  * that the update does not change only produces a warning. */
 void write_find_errors(struct request *r, struct mp doc, struct mp old, struct causes *errors);
-/* Adds a Warning header for each problem in a valid document, such as a field that is stored but has no effect. */
+/* Adds a Warning header for each problem in a valid document, such as a field that is stored but has no effect. It also
+ * adds the audit annotations of Pod Security admission. It does nothing for subresources other than
+ * ephemeralcontainers. */
 void write_warn(struct request *r, struct mp doc, struct mp old);
 /* Validates the document and adds warnings. If it is invalid, this responds with 422 and returns false. */
 bool write_validate(struct request *r, struct mp doc, struct mp old);

@@ -117,7 +117,8 @@ struct agent_pod {
     /* CSI volumes of the cleaned-up pod are still mounted, so the agent does not yet report that the pod has
      * stopped. */
     bool unmounting;
-    /* The pod's volumes must be updated, because ConfigMaps, Secrets, labels or annotations have changed. */
+    /* The pod's volumes must be updated, because ConfigMaps, Secrets, labels or annotations have changed, its tokens
+     * must be renewed, it was resized, or its sandbox was just set up. */
     bool refresh;
     /* The Unix time at which the tokens in the pod's volumes must be renewed, or 0 for never. */
     int64_t renew_s;
@@ -267,7 +268,9 @@ bool agent_network_ip_is_stale(const struct agent_pod *p);
 /* Loads the cluster ID and the highest revision that the node has seen from the node's directory (agent_masters.c). */
 int agent_masters_load(struct agent *a, struct error *err);
 void agent_masters_save(struct agent *a);
-/* Decides whether the node trusts the masters that sent this welcome message, and updates a->distrust. */
+/* Decides whether the node trusts the masters that sent this welcome message, and updates a->distrust and the node's
+ * readiness. If it accepts masters of another cluster, or ones at an older revision than it has seen, it also discards
+ * the saved network state. */
 void agent_masters_welcome(struct agent *a, const struct node_message *welcome);
 /* Records a revision from a message of the masters, if it is the highest one that the node has seen. */
 void agent_masters_saw(struct agent *a, uint64_t revision);
@@ -285,7 +288,7 @@ void agent_pod_note_wait(struct agent *a, const char *uid, const char *container
 void agent_pods_on_all_sent(struct agent *a);
 /* Applies the masters' message about a mirror pod to its static pod. */
 void agent_pod_mirrored(struct agent_pod *p, const struct node_message *m);
-/* Records that the pod's sandbox has disappeared, so that a new one is created. */
+/* Records that the pod's sandbox has disappeared, so that a new one is created, and sends a SandboxChanged Event. */
 void agent_pod_lost(struct agent_pod *p);
 /* Terminates the pod on the node's initiative, and marks it as failed. */
 void agent_pod_fail(struct agent_pod *p, const char *reason, const char *text, unsigned grace_ms);
@@ -330,11 +333,13 @@ void agent_job_probe(struct agent_pod *p, unsigned container, enum probe_kind ki
 void agent_job_exit(struct agent_pod *p, unsigned container);
 /* Interrupts the pod's step in progress, such as an image pull or the wait for a grace period. */
 void agent_job_interrupt(struct agent_pod *p);
-/* Waits until the network policies for a new sandbox are enforced, as of at least this revision of the cluster
- * (agent_policies.c). Returns E_TIMEOUT if that takes too long. Any thread may call it. */
+/* Registers a new sandbox with the network thread, and waits until its network policies are enforced, as of at least
+ * this revision of the cluster (agent_policies.c). It also calls agent_host_ports to open the pod's host ports. Returns
+ * E_TIMEOUT if the wait takes too long. Any thread may call it. */
 int agent_pod_guard(struct agent *a, const struct pod_brief *b, const struct pod_sandbox_made *s,
                     uint64_t revision, struct error *err);
-/* Reverts agent_pod_guard. Call it before the sandbox releases its address. Any thread may call it. */
+/* Unregisters the sandbox with this address from the network thread, but does not close its host ports. Call it before
+ * the sandbox releases its address. Any thread may call it. */
 void agent_pod_unguard(struct agent *a, const char *ip);
 /* Updates the Node's conditions about dropped packets and unserved network objects. It is called periodically. */
 void agent_network_update_conditions(struct agent *a);

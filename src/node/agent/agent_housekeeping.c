@@ -38,7 +38,8 @@ struct housekeeping {
     size_t count;
     /* Whether this run checks for unused images (collect) and for released volumes (reclaim). */
     bool collect, reclaim;
-    bool disk; /* Whether this run measures the disk usage of pods. */
+    /* Some pod has a limit on its disk usage, so this run measures the disk usage of pods and enforces the limits. */
+    bool disk;
     struct eviction_limits limits;
     struct pressures pressures;
     struct machine_state machine;

@@ -289,8 +289,8 @@ static void pod_take_status(struct agent_pod *p, const struct node_message *m)
 
 static void pod_update(struct agent_pod *p, const struct node_message *m)
 {
-    /* The objects that a pod references never change. If a later message carries none of them, the master could not
-     * decrypt a Secret, so the pod keeps the previous ones. */
+    /* A pod always references the same set of ConfigMaps and Secrets. If a later message carries none of them, the
+     * master could not decrypt a Secret, so the pod keeps the previous contents. */
     bool told = m->needs.n && (mp_read(m->needs.p, m->needs.n).count > 0 || !p->brief.needs);
     struct doc *needs = told ? doc_new(m->needs.p, m->needs.n) : doc_ref(p->brief.needs);
     struct doc *body = doc_new(m->body.p, m->body.n);

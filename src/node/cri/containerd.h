@@ -25,8 +25,9 @@ struct containerd_options {
     const char *cni_conf;
     const char *cni_bin; /* The directory of the CNI plugins, or NULL for /usr/lib/cni. */
 };
-/* Starts containerd unless it is running, and waits until it responds. A running containerd is restarted if its proxy
- * variables differ from those of this process. The agent calls this again when the runtime has disappeared.
+/* Starts containerd unless it is running, waits until it responds, and imports the pause image. A running containerd is
+ * restarted if it hangs, if its configuration has changed, or if its proxy or CA variables differ from those of this
+ * process. The agent calls this again when the runtime has disappeared.
  *
  * On success, *socket is the path of containerd's socket, which the caller frees with mem_free. On failure, the error
  * says what is missing and what to install. */

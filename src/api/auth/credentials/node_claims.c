@@ -5,7 +5,8 @@
 
 #define NODE_ISSUER "logship:nodes"
 
-/* A new node gets its first token shortly before its Node object is created. */
+/* A token stays valid if its Node was created at most this long after the token was issued, because a new node gets its
+ * first token shortly before its Node object is created. */
 enum { LEEWAY_S = 60 };
 
 void node_claims_username(const struct node_claims *c, struct buf *out)

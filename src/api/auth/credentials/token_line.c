@@ -118,7 +118,7 @@ static bool is_empty(const struct token_line *l)
     return !length;
 }
 
-/* The uid is not checked, because it has no effect. */
+/* Checks the text of the token, user and groups. The uid is not checked, because it has no effect on access. */
 static int check_text(const struct token_line *l, unsigned number, struct error *err)
 {
     int rc = 0;

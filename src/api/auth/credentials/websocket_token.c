@@ -16,7 +16,7 @@ static bool decode(struct str encoded, struct buf *out)
         end != encoded.p + encoded.n)
         return false;
     struct str token = {(const char *)place, n};
-    /* Such a byte cannot appear in a header's token. */
+    /* Reject spaces and control characters, which a token in an Authorization header cannot contain. */
     for (size_t i = 0; i < n; i++)
         if (place[i] <= ' ' || place[i] == 127) return false;
     out->len += n;

@@ -58,7 +58,7 @@ static const struct node_right {
      .ns = "kube-node-lease"},
     {.group = "storage.k8s.io", .resource = "csinodes", .verbs = "create", .scope = ALL},
     {.group = "storage.k8s.io", .resource = "csinodes", .verbs = "get,delete," WRITE, .scope = OWN},
-    /* This allows mirror pods. */
+    /* A node needs to create pods for its mirror pods, which represent its static pods in the API. */
     {.group = "", .resource = "pods", .verbs = "create", .scope = ALL},
     {.group = "", .resource = "pods", .verbs = READ ",delete", .scope = BOUND_POD},
     {.group = "", .resource = "pods/status", .verbs = "get," WRITE, .scope = BOUND_POD},
