@@ -85,7 +85,7 @@ static void usage_reply(struct request *r, struct usage_reading *u)
             metrics_new(r->route.kind, u->objects[i], u->query.reports[u->report_of[i]]);
         if (o) found[count++] = o;
     }
-    r->form.protobuf = false; /* Like custom resources, metrics are sent as JSON instead of protobuf. */
+    r->form.protobuf = false; /* Metrics fall back to JSON, as custom resources do. */
     if (!r->route.name.p) {
         list_reply(r, u->revision, found, count); /* This takes ownership of `found`. */
         return;
