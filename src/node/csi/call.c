@@ -56,7 +56,8 @@ static const char *status_name(int status)
     return (size_t)status < COUNT_OF(names) ? names[status] : "Unknown";
 }
 
-/* Returns how many bytes at the start of the text match a secret, or 0 if none does. */
+/* Returns how many bytes at the start of the text match a secret, or 0 if none does. A secret that is cut off by the
+ * end of the text also matches, if at least CUT_SECRET_LEAST bytes of it remain. */
 static size_t secret_length(struct str text, const struct buf *secrets)
 {
     struct mp_cursor all = {secrets->data, secrets->data + secrets->len};

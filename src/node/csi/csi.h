@@ -24,10 +24,12 @@ struct csi_times {
     unsigned scan_ms;  /* The interval between scans for driver sockets. */
     unsigned call_ms;  /* The deadline of a call to a driver. */
     unsigned retry_ms; /* The delay after the first failure. It doubles with each retry. */
-    /* How long a pod waits for a driver or an attachment before it reports that it is waiting. */
+    /* How long a delay is considered normal. csi_mount waits at most this long for a volume, and drivers get this long
+     * to register before unmounts report them missing or the CSINode is written without them. */
     unsigned quiet_ms;
     unsigned expand_ms; /* The interval between checks of whether a volume has grown. */
-    /* The interval between usage measurements of a volume, and between the calls for requiresRepublish. */
+    /* The interval between usage measurements of a volume, and between the calls for requiresRepublish. It is also the
+     * interval at which a CSIDriver is checked for a new nodeAllocatableUpdatePeriodSeconds. */
     unsigned republish_ms;
 };
 

@@ -65,7 +65,7 @@ struct csi_volume {
     char *key; /* The volume's name as it appears in status.volumesInUse. */
     char *driver;
     struct list uses;
-    /* A job is running for the volume. Only that job may access `staged` and the size fields. */
+    /* A job is running for the volume. Only that job may access `staged`, `bytes` and `refused_bytes`. */
     bool busy;
     /* The volume needs an attachment, which must be kept as long as the volume has any use. */
     bool attached;
@@ -79,10 +79,10 @@ struct csi_volume {
     struct csi_stats stats;
 };
 
-/* The furthest stage of a use that may be present in the mount table. */
+/* How far a volume may be mounted for one pod: not at all, only at its staging path, or also at the pod's path. */
 enum csi_extent { CSI_UNMOUNTED, CSI_STAGED, CSI_PUBLISHED };
 
-/* The use of one volume by one pod. */
+/* A "use": one volume in one pod, from the pod's request until the volume is unmounted. */
 struct csi_use {
     struct list link; /* Links the use into volume->uses, which has the oldest use first. */
     struct csi_volume *volume;
@@ -91,9 +91,9 @@ struct csi_use {
     struct doc *record;
     enum csi_use_state state; /* Only use_advance (uses.c) changes the state. */
     enum csi_extent extent;
-    /* How often the driver has failed to acknowledge a mount that still existed (unmount.c). */
+    /* The number of times that the driver answered an unmount call with success or NotFound although the path stayed
+     * mounted. After a few times, the node unmounts the path itself (unmount.c). */
     unsigned disowned;
-    /* These attributes are independent of the state. */
     bool job_running;     /* A job points to this use, so the use must not be freed. */
     bool needs_group;     /* The agent applies the pod's fsGroup, because the driver does not. */
     bool republishes;     /* The CSIDriver sets requiresRepublish, or is assumed to. */
@@ -142,7 +142,7 @@ struct csi {
 bool csi_spawn(struct csi *c, void (*run)(void *arg), void *arg);
 /* Waits until the given time, or until c->changed is signaled. */
 void csi_wait_until(struct csi *c, uint64_t at_ms);
-/* Doubles *backoff_ms up to most_ms, and returns the time of the next attempt. */
+/* Doubles *backoff_ms up to most_ms, starting at times.retry_ms, and returns the time of the next attempt. */
 uint64_t csi_back_off(const struct csi *c, unsigned *backoff_ms, unsigned most_ms);
 static inline void csi_due_by(uint64_t *next_ms, uint64_t at_ms)
 {
@@ -154,7 +154,7 @@ static inline void csi_due_by(uint64_t *next_ms, uint64_t at_ms)
 void csi_registry_scan(struct csi *c); /* The caller must not hold the lock. */
 void csi_registry_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms);
 void csi_registry_free(struct csi *c);
-/* Sets *why to the reason why the driver is not registered, for use in a pod's Event. */
+/* Sets *why to E_BUSY with the reason why the driver is not registered, for use in a pod's Event. */
 void csi_registry_explain(const struct csi *c, const char *driver, struct error *why);
 /* Validates a plugin's untrusted description of itself, and copies it to *out. Returns E_UNSUPPORTED if the plugin is
  * not a CSI driver. The function does no I/O. */
@@ -169,7 +169,7 @@ int csi_driver_from_node(const Csi__NodeInfo *info, struct csi_driver *d, struct
 int csi_node_label(struct csi *c, struct mp topology, struct error *err);
 void csi_announce_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms);
 void csi_uses_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms);
-/* Resets the back-off of all uses of this driver, so that they are retried immediately. */
+/* Resets the back-off of every pod's volume that belongs to this driver, so that its job is retried immediately. */
 void csi_uses_retry(struct csi *c, const char *driver);
 void csi_uses_load(struct csi *c); /* Loads the uses that previous agents recorded. */
 void csi_uses_free(struct csi *c);
@@ -272,7 +272,7 @@ struct csi_job {
     struct mp record;
     struct arena *arena;
     struct csi_paths paths;
-    bool last; /* No other pod can have the volume mounted. */
+    bool last; /* No other pod can have the volume mounted, so an unmount also unstages it. */
     /* The CSIDriver (settings) and the PersistentVolume that csi_job_read has fetched. `source` is the `csi` field of
      * the PersistentVolume or of the pod's inline volume. */
     struct buf settings_object, volume_object;
@@ -319,7 +319,8 @@ int csi_job_mount(struct csi_job *j, struct error *err);
 int csi_job_republish(struct csi_job *j, struct error *err);
 int csi_job_unmount(struct csi_job *j, struct error *err);
 int csi_job_expand(struct csi_job *j, struct error *err);
-/* Measures the volume's usage, and publishes it again if the CSIDriver requires that. */
+/* Measures the volume's usage if the driver supports that, and publishes the volume again if the CSIDriver sets
+ * requiresRepublish. A failure to publish is also reported in an Event. */
 int csi_job_housekeeping(struct csi_job *j, struct error *err);
 
 #endif

@@ -219,8 +219,8 @@ static void plugin_register(void *arg)
     bool answers = rc == 0 || rc == E_INVALID, foreign = rc == E_UNSUPPORTED;
     if (rc == 0) rc = ask_node_info(c, &d, &topology, &err);
     if (rc == 0) rc = ask_abilities(c, &d, &err);
-    /* Only a label conflict prevents the registration. Even if the masters are unreachable, the driver can unmount
-     * volumes, and the labels are written later. */
+    /* Of the errors in labeling the Node, only conflicting or forbidden labels prevent the registration. Even if the
+     * masters are unreachable, the driver can unmount volumes, and the labels are written later. */
     if (rc == 0 && csi_node_label(c, doc_root(topology), &err) == E_EXISTS) rc = E_EXISTS;
     pthread_mutex_lock(&c->lock);
     p->driver = d;

@@ -23,11 +23,13 @@
 /* The states start at 1, so that 0 can mean "no transition" in the table. */
 enum csi_use_state {
     CSI_USE_REQUESTED = 1, /* The pod needs the volume, and no record is known to be on disk. */
-    CSI_USE_RECOVERED,     /* The mount may be gone, and the pod has not requested it again. */
-    CSI_USE_MOUNTING,      /* The pod needs the volume, and the driver may have been called. */
-    CSI_USE_PUBLISHED,     /* The pod can use the volume. */
-    CSI_USE_CANCELLED,     /* The pod released the volume before a job reported a record. */
-    CSI_USE_UNMOUNTING,    /* The pod released the volume, and the driver must undo its work. */
+    /* An earlier agent recorded the mount, which may be gone. The pod has not requested it again. */
+    CSI_USE_RECOVERED,
+    CSI_USE_MOUNTING,  /* The pod needs the volume, and the driver may have been called. */
+    CSI_USE_PUBLISHED, /* The pod can use the volume. */
+    /* The pod released the volume before any record of the mount was known to be on disk. */
+    CSI_USE_CANCELLED,
+    CSI_USE_UNMOUNTING, /* The pod released the volume, and the driver must undo its work. */
     CSI_USE_STATE_LIMIT
 };
 

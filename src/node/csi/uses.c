@@ -168,8 +168,9 @@ static void use_set_problem(struct csi *c, struct csi_use *u, const struct error
     csi_event(c, r, true, "FailedUnmount", text);
 }
 
-/* Checks the mount table for a use that the driver cannot undo, perhaps because it never mounted anything. A use that
- * is not mounted must not block the deletion of the pod or the volume. The record stays, and the retries continue. */
+/* Updates from the mount table how far the volume is mounted for the pod, when the driver fails to unmount it, perhaps
+ * because it never mounted anything. A volume that is not mounted must not block the deletion of the pod or the volume.
+ * The record on disk stays, and the retries continue. */
 static void use_check_extent(struct csi *c, struct csi_use *u)
 {
     enum csi_extent before = u->extent;
@@ -345,7 +346,8 @@ void csi_uses_start(struct csi *c, uint64_t now_ms, uint64_t *next_ms)
 {
     struct csi_use *u;
     struct csi_volume *v;
-    /* No driver knows of a canceled use whose job has finished, so there is nothing to unmount. */
+    /* The pod released the volume before the driver was called and no job is running, so there is nothing to
+     * unmount. */
     for (size_t i = 0; (u = map_next(&c->uses, &i));)
         if (u->state == CSI_USE_CANCELLED && !u->job_running) use_end(c, u);
     for (size_t i = 0; (v = map_next(&c->volumes, &i));) {

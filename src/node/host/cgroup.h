@@ -16,9 +16,11 @@ enum { CGROUP_UNLIMITED = -1 };
 struct cgroup_limits {
     /* The CPU weight relative to other cgroups, where 1024 stands for one core. */
     int64_t cpu_shares;
-    /* The microseconds of CPU time allowed in each CPU_PERIOD_US, or 0 to set no limit. */
+    /* The microseconds of CPU time allowed in each CPU_PERIOD_US, CGROUP_UNLIMITED, or 0 to leave the limit
+     * unchanged. */
     int64_t cpu_quota;
-    int64_t memory; /* The memory limit in bytes, or 0 to set no limit. */
+    /* The memory limit in bytes, CGROUP_UNLIMITED, or 0 to leave the limit unchanged. */
+    int64_t memory;
 };
 
 struct cgroups {

@@ -17,7 +17,7 @@ struct exec_options {
     unsigned timeout_ms; /* The time limit, or 0 for 60 seconds. */
     /* A descriptor that kills the program and its whole process group when it becomes readable, or 0 for none. */
     int cancel;
-    struct buf *errors; /* Receives all of the program's stderr. It may be NULL. */
+    struct buf *errors; /* Receives the program's stderr, up to about 4 MiB. It may be NULL. */
 };
 /* Runs the program and appends its stdout to `out`. `out` and `options` may be NULL. Returns 0 if the exit code is 0,
  * E_TIMEOUT if the time limit passed, and E_GONE if the run was canceled. Any other failure is E_IO, and the error text

@@ -8,7 +8,7 @@
 
 #include <sys/types.h>
 
-/* Returns whether the path is relative and has no ".." component. */
+/* Returns whether the path is relative, is not empty, and contains neither a ".." component nor a NUL byte. */
 bool inside_is_plain(struct str path);
 
 enum { INSIDE_KEEP = -1 };

@@ -27,6 +27,8 @@ int mount_tmpfs(const char *path, const char *options, struct error *err);
 void mount_remove(const char *path);
 /* Detaches everything that is mounted under the directory. */
 void mounts_remove_below(const char *dir);
-bool mount_is(const char *path); /* Returns whether the path is a mount point. */
+/* Returns whether the path is on a different device than its parent directory, which means that it is a mount point. A
+ * bind mount within one file system is not detected. */
+bool mount_is(const char *path);
 
 #endif

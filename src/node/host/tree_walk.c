@@ -89,7 +89,8 @@ static const char *level_name(const struct level *level)
     return level->names.data + level->at;
 }
 
-/* Descends into the directory `fd` and takes over the descriptor. A directory on another mount is skipped. */
+/* Descends into the directory `fd`, visits its files, and takes over the descriptor. A directory on another mount is
+ * skipped. */
 static int walk_down(struct tree_walk *w, int fd, struct error *err)
 {
     struct statx st;

@@ -105,7 +105,7 @@ static int identity_round(struct node_identity *i)
     return rc;
 }
 
-/* Waits for `ms`, or with until_woken only until node_identity_wake is called. Returns false if the node is
+/* Waits for `ms` milliseconds. With until_woken, node_identity_wake ends the wait early. Returns false if the node is
  * stopping. */
 static bool identity_wait(struct node_identity *i, uint64_t ms, bool until_woken)
 {

@@ -260,8 +260,8 @@ static void master_link_on_timer_closed(uv_handle_t *handle)
     if (l->events->stopped) l->events->stopped(l);
 }
 
-/* Continues with the address after the failed one, so that the failed one is tried last. An unreachable master costs a
- * full connect timeout. */
+/* Forgets the failed address as the leader's, and continues with the address after it, so that the failed one is tried
+ * last. An unreachable master costs a full connect timeout. */
 static void master_link_try_last(struct master_link *l, const char *address)
 {
     struct masters *m = l->masters;

@@ -85,9 +85,10 @@ struct master_link {
 void master_link_start(struct master_link *l, struct masters *masters, const char *name,
                        const struct master_link_events *events);
 void master_link_stop(struct master_link *l);
-/* Closes the connection, if there is one, and reconnects after `ms` milliseconds. */
+/* Closes the connection and reconnects after `ms` milliseconds. It does nothing if there is no connection. */
 void master_link_leave(struct master_link *l, unsigned ms);
-/* Sends the message, or drops it if there is no connection. */
+/* Sends the message. It is dropped if there is no connection or, except for the hello message, if the master has not
+ * yet sent its welcome. */
 void master_link_send(struct master_link *l, const struct node_message *m);
 
 #endif

@@ -17,7 +17,8 @@ struct node_token {
     char text[NODE_TOKEN_MAX + 1];
 };
 /* Initializes *t with the token `given`, or with the first token in `file` if `given` is NULL. Returns E_INVALID if
- * there is no valid token, or the error from reading the file, such as E_NOTFOUND. */
+ * both are NULL, the file has no token or the token is too long, and otherwise any error from reading the file, such as
+ * E_NOTFOUND. */
 int node_token_open(struct node_token *t, const char *given, const char *file, struct error *err);
 /* Returns the current token. While the file has no token, the last one that was read is returned. */
 const char *node_token_current(struct node_token *t, uint64_t now_ms);

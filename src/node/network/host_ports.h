@@ -1,6 +1,6 @@
 /* Makes hostPort work when several nodes share one machine, as with `logship up`. The portmap CNI plugin forwards a
  * port on all of the machine's addresses to whichever pod claimed it first. These rules run before portmap's, and
- * forward the port on a node's own address (the first one of its pod CIDR) to the pod on that node. */
+ * forward the port on a node's own address (10.244.3.1 for the pod CIDR 10.244.3.0/24) to the pod on that node. */
 #ifndef LOGSHIP_NODE_NETWORK_HOST_PORTS_H
 #define LOGSHIP_NODE_NETWORK_HOST_PORTS_H
 

@@ -21,7 +21,8 @@ struct network_options {
 };
 
 int network_start(struct network **out, const struct network_options *options, struct error *err);
-/* Stops the thread and frees `n`. The kernel rules stay in effect. */
+/* Stops the thread, saves the view to its file, and frees `n`. The kernel rules stay in effect, but the node stops
+ * answering DNS queries and announcing load balancer addresses. */
 void network_stop(struct network *n);
 
 /* --- for other threads --- */

@@ -57,7 +57,8 @@ bool container_probes_done(struct container_probes *p, enum probe_kind kind,
                            enum probe_result result, uint64_t now_ms);
 
 bool container_has_started(const struct container_probes *p);
-/* The result is meaningful only while the container is running. */
+/* Returns whether the container has passed its startup and readiness probes. The result is meaningful only while the
+ * container is running. */
 bool container_is_ready(const struct container_probes *p);
 
 #endif

@@ -270,7 +270,8 @@ static void container_requeue(struct worker_container *c, uint64_t now_ms)
     }
 }
 
-/* Returns whether the container should be started now. Otherwise, it schedules any wake-up in `wait`. */
+/* Returns whether the container should be started now. Otherwise, it schedules any wake-up in `wait`. A terminated
+ * container that will restart is first moved to the waiting state, once its exit has been shown long enough. */
 static bool container_is_due(struct pod_worker *w, struct worker_container *c, uint64_t now_ms,
                              struct pod_step *wait)
 {

@@ -80,7 +80,7 @@ struct worker_container {
     unsigned backoff_ms;           /* The restart delay that will apply after the next failure. */
     unsigned waits_ms;             /* The restart delay that applied after the last failure. */
     uint64_t retry_ms;             /* The earliest time of the next start. */
-    /* The container stays in CONTAINER_ENDED until this time, unless it restarts earlier. */
+    /* A container that will restart stays in CONTAINER_ENDED until this time, or until retry_ms if that is earlier. */
     uint64_t shown_ms;
     struct container_probes probes;
     /* The current run must be stopped, because a probe failed, the image changed or a resize needs a restart. */
@@ -111,7 +111,7 @@ struct pod_worker {
     struct worker_container *containers;
     unsigned count, init_count, main_count;
     enum pod_sandbox sandbox;
-    /* The number of sandboxes that the pod has had, which is the attempt number of the next one. */
+    /* The number of sandbox setups so far, including failed ones, which is the attempt number of the next sandbox. */
     unsigned sandboxes;
     /* The pod's primary address, and its other addresses separated by spaces. */
     char ip[64], more_ips[160];
@@ -139,8 +139,8 @@ struct pod_worker {
 
 void pod_worker_init(struct pod_worker *w, struct mp spec);
 void pod_worker_free(struct pod_worker *w);
-/* Continues the restart counts from the pod's last status. Call it for a pod that ran on this node before the node
- * agent lost its files. */
+/* Restores each container's restart count and last termination from the pod's last status. Call it for a pod that ran
+ * on this node before the node agent lost its files. */
 void pod_worker_restore_counts(struct pod_worker *w, struct mp status);
 /* Applies a changed spec. It adds new ephemeral containers, schedules a restart of containers whose image changed, and
  * starts a resize if the resources changed. */
@@ -168,7 +168,8 @@ struct pod_step {
  * STEP_NONE until its result has been reported. */
 struct pod_step pod_worker_next(struct pod_worker *w, uint64_t now_ms);
 
-/* The following functions report the results of steps. These three are for STEP_SETUP and STEP_START. */
+/* Reports that STEP_SETUP has succeeded. `ip` is the pod's primary address, and more_ips has its other addresses,
+ * separated by spaces. */
 void pod_worker_setup_done(struct pod_worker *w, const char *ip, const char *more_ips);
 void pod_worker_setup_failed(struct pod_worker *w, const char *reason, const char *message,
                              uint64_t now_ms);
@@ -191,8 +192,7 @@ void pod_worker_resized(struct pod_worker *w, const struct worker_resources *pod
 void pod_worker_released(struct pod_worker *w, bool done, uint64_t now_ms);
 void pod_worker_torn_down(struct pod_worker *w, bool done, uint64_t now_ms);
 
-/* The exit of a container. Exits, and the events that the following functions report, may occur at any time, even
- * during a step. */
+/* Describes the exit of a container, for pod_worker_exited. An exit may be reported at any time, even during a step. */
 struct exit_report {
     int code;
     /* The runtime's reason and message, or NULL. The reason defaults to Completed or Error. */
@@ -202,9 +202,10 @@ struct exit_report {
 void pod_worker_exited(struct pod_worker *w, unsigned i, const struct exit_report *e,
                        uint64_t now_ms);
 /* Reports that the sandbox is gone, for example after a reboot. The worker stops any containers that still run in it,
- * creates a new sandbox and runs the init containers again. */
+ * creates a new sandbox and runs the init containers again. It may be called during a step. */
 void pod_worker_sandbox_lost(struct pod_worker *w);
-/* Records the result of a probe of container `i`. Returns true if the container will be stopped because of it. */
+/* Records the result of a probe of container `i`. Returns true if the container will be stopped because of it. It may
+ * be called during a step. */
 bool pod_worker_probed(struct pod_worker *w, unsigned i, enum probe_kind kind,
                        enum probe_result result, uint64_t now_ms);
 /* Starts terminating the pod. A repeated call can shorten the grace period but not extend it. Returns true if the
@@ -226,16 +227,18 @@ bool pod_worker_initialized(const struct pod_worker *w);
 /* Returns whether all regular containers and sidecars are ready. */
 bool pod_worker_ready(const struct pod_worker *w);
 bool pod_worker_is_resizing(const struct pod_worker *w);
-/* These return the `started` and `ready` fields of a container's status, and whether it restarts after its exit. */
+/* Returns the `started` field of a container's status: the container is running and has passed any startup probe. */
 bool worker_container_started(const struct worker_container *c);
+/* Returns the `ready` field of a container's status. An init container is ready once it has succeeded. */
 bool worker_container_ready(const struct worker_container *c);
+/* Returns whether a container that has terminated will be started again. */
 bool worker_container_restarts(const struct pod_worker *w, const struct worker_container *c);
 
-/* These internal functions are defined in pod_worker_resize.c for pod_worker.c. pod_worker_allocate records the spec's
- * resources as allocated and returns whether they changed. pod_worker_resize does the same, and starts a resize if they
- * changed. */
+/* Records the spec's resources as allocated, and returns whether they changed. Only the pod_worker*.c files call it. */
 bool pod_worker_allocate(struct pod_worker *w, struct mp spec);
+/* Calls pod_worker_allocate, and starts a resize if the resources changed. */
 void pod_worker_resize(struct pod_worker *w, struct mp spec);
+/* Schedules a restart of each running container whose resizePolicy requires one for a changed resource. */
 void pod_worker_mark_resize_restarts(struct pod_worker *w);
 
 #endif

@@ -8,7 +8,8 @@
 
 enum { RESIZE_RETRY_FIRST_MS = 1000, RESIZE_RETRY_MAX_MS = 30 * 1000 };
 
-/* `owner` is a container's spec, or the pod's spec for pod-level resources. */
+/* Returns the CPU and memory that `owner` specifies. `owner` is a container's spec, or the pod's spec for pod-level
+ * resources. `spec` is the pod's spec, which supplies the limits that `owner` lacks. */
 static struct worker_resources resources_read(struct mp owner, struct mp spec)
 {
     struct worker_resources out = {0};
@@ -28,7 +29,7 @@ static bool resource_differs(const struct worker_resources *a, const struct work
            a->pod_limit[i] != b->pod_limit[i];
 }
 
-/* Returns true if the allocation has changed. */
+/* Stores `now` as the allocated resources, and returns true if they have changed. */
 static bool allocation_take(struct worker_sizes *sizes, struct worker_resources now)
 {
     bool changed = resource_differs(&sizes->allocated, &now, RESIZABLE_CPU) ||

@@ -39,9 +39,10 @@ void probe_answer_free(struct probe_answer *a);
 int probe_get(const struct probe_url *url, struct str headers, const struct patience *p,
               struct probe_answer *out, struct error *err);
 
-/* probe_address formats a host and port as "10.1.2.3:80" or "[fd00::1]:80", resolving the host if it is a name. It
- * returns false if the name cannot be resolved. PROBE_ADDRESS is the size of its buffer. */
+/* The size of the buffer for probe_address. */
 enum { PROBE_ADDRESS = 80 };
+/* Formats a host and port as "10.1.2.3:80" or "[fd00::1]:80", resolving the host if it is a name. Returns false if the
+ * name cannot be resolved. */
 bool probe_address(const char *host, unsigned port, char out[PROBE_ADDRESS]);
 /* Opens a TCP connection. The error messages match those of Go. */
 int probe_dial(const char *host, unsigned port, const struct patience *p, int *fd,

@@ -121,8 +121,8 @@ static bool header_is(struct mp header, const char *name)
     return own.n == strlen(name) && !strncasecmp(own.p, name, own.n);
 }
 
-/* A header in the probe's spec replaces the default header of that name, and an empty value removes it. Returns false
- * if a header is invalid. */
+/* Appends the request's headers. A header in the probe's spec replaces the default header of that name, and an empty
+ * value removes Accept or User-Agent. Returns false if a header is invalid. */
 static bool headers_write(const struct probe_call *call, const struct probe_url *url,
                           struct mp given, struct buf *out)
 {

@@ -20,7 +20,8 @@ struct allocatable {
 int allocatable_publish(const char *dir, const char *node, struct allocatable amounts,
                         struct error *err);
 void allocatable_withdraw(const char *dir, const char *node);
-/* Returns the sum of the amounts that all nodes have published, capped at the machine's capacity. */
+/* Returns the sum of the amounts that all nodes have published, capped at the machine's capacity. If no node has
+ * published any, it returns that capacity. */
 struct allocatable allocatable_sum(const char *dir, struct allocatable machine);
 
 #endif

@@ -19,10 +19,10 @@ void *config_copy(struct arena *arena, const void *from, size_t size);
 void *config_more(struct arena *arena, void *items, size_t count, size_t size);
 
 Cri__Entry *config_entry(struct arena *arena, struct str key, struct str value);
-/* Returns NULL if the value is not an integer. */
+/* Wraps an integer in a CRI message in the arena. Returns NULL if the value is not an integer. */
 Cri__Int64 *config_int(struct arena *arena, struct mp value);
 
-/* The next four functions are defined in config_security.c. */
+/* Returns which network, IPC and PID namespaces the pod's containers use: the node's, the pod's or their own. */
 Cri__NamespaceOption *config_namespaces(struct mp spec, struct arena *arena);
 /* Returns the pod's fsGroup and supplementalGroups as an array in the arena. */
 int64_t *config_groups(struct mp spec, struct arena *arena, size_t *count);

@@ -34,7 +34,7 @@ static int64_t sum_or_most(int64_t a, int64_t b)
     return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
 }
 
-/* A container without a limit of its own may use up the pod's. */
+/* Returns the container's limit for the resource, or the pod-level limit if the container has none. */
 static int64_t limit_of(const struct container_plan *plan, const char *resource)
 {
     int64_t own = amount_in(mp_get(plan->container, "resources"), "limits", resource);

@@ -10,7 +10,8 @@ void *config_copy(struct arena *arena, const void *from, size_t size)
 
 void *config_more(struct arena *arena, void *items, size_t count, size_t size)
 {
-    /* The capacity is the next power of two, so there is still space. */
+    /* The capacity is always `count` rounded up to a power of two, so any other count leaves space for one more
+     * item. */
     if (count & (count - 1)) return items;
     void *grown = arena_alloc(arena, (count ? 2 * count : 1) * size);
     if (count) memcpy(grown, items, count * size);

@@ -204,7 +204,8 @@ static void launch_on_image(void *ctx, const char *layout)
     l->p->waits(l->p->ctx, arena_text(l->arena, l->name), text);
 }
 
-/* `wanted` is a map with the fields image and imagePullPolicy. */
+/* Makes an image available, pulling it if necessary, and records Events about it. `wanted` is a map with the fields
+ * image and imagePullPolicy. */
 static int launch_image(struct launch *l, struct mp wanted, struct image *out, const char **reason,
                         struct error *err)
 {
@@ -330,7 +331,7 @@ static void run_post_start(const struct launch *l, const char *id)
         .cancel = l->p->cancel,
     };
     bool good = probe_run(&call, &text) == PROBE_GOOD;
-    /* If the pod is terminating, that stops the container with its grace period. */
+    /* A hook that was canceled is not a failure. The pod is then terminating, which stops the container anyway. */
     if (good || is_cancelled(l->p)) return;
     launch_event(l, true, "FailedPostStartHook", "PostStartHook failed");
     int64_t grace_s = mp_i64(mp_path(l->v.context.body, "spec.terminationGracePeriodSeconds"), 30);

@@ -142,7 +142,7 @@ void runtime_machine_state(const struct runtime *r, struct machine_state *out)
 void runtime_collect_images(struct runtime *r, bool all)
 {
     struct error err = {0};
-    /* Others may use the images of a shared runtime, and its owner collects them. */
+    /* With an external runtime (--cri), other programs may use the images, so removing them is left to its operator. */
     if (!r->own) return;
     containerd_trim_log(r->dir);
     int64_t freed = images_collect(r->images, all, &err);

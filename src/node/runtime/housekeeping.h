@@ -13,7 +13,8 @@ void runtime_rotate_log(const struct runtime_pod *p, const char *container, unsi
 /* Measures the machine's memory, disks and process IDs for eviction. A resource that cannot be measured gets a capacity
  * of 0. */
 void runtime_machine_state(const struct runtime *r, struct machine_state *out);
-/* Removes unused images if the disk is nearly full, or regardless of the disk usage if `all` is set. */
+/* Removes unused images if the disk is nearly full, or regardless of the disk usage if `all` is set, and trims
+ * containerd's log. It does nothing unless the node runs its own containerd. */
 void runtime_collect_images(struct runtime *r, bool all);
 /* Updates the CPU shares of the Burstable and BestEffort cgroups, which compete as groups, and the limits of all pods
  * together. These cgroups also hold the pods of other nodes on this machine. */

@@ -25,7 +25,8 @@ struct images {
 
 /* When the disk is IMAGES_HIGH percent full, images are removed until it is IMAGES_LOW percent full. */
 enum { IMAGES_HIGH = 85, IMAGES_LOW = 80 };
-/* Returns the number of bytes to free on a disk. */
+/* Returns how many bytes must be freed to bring a disk down to IMAGES_LOW percent full, or 0 if it is less than
+ * IMAGES_HIGH percent full. */
 int64_t images_excess(int64_t capacity, int64_t available);
 
 /* Looks up an image in the runtime by its full name or ID. `out` may be NULL. Returns E_NOTFOUND if the runtime does

@@ -26,7 +26,7 @@ struct runtime_options {
     const char *node, *address;
     /* The socket of an existing runtime, or NULL to have the node start its own containerd. */
     const char *cri;
-    /* These options are described in node/node.h. */
+    /* The values of --images, --cni-conf, --cni-bin and --runtime, or NULL. node/node.h describes them. */
     const char *images, *cni_conf, *cni_bin, *runtime;
     const char *cgroup_driver; /* The value of --cgroup-driver, or NULL. */
     struct pod_network network;
@@ -41,10 +41,12 @@ void runtime_close(struct runtime *r);
 const char *runtime_version(const struct runtime *r);
 /* Returns the runtime's name, such as "containerd". */
 const char *runtime_name(const struct runtime *r);
-/* These set the node's address and its pod network, which the node agent learns only from the masters. */
+/* Sets the node's IP address, which the node agent may learn only from the masters. */
 void runtime_set_address(struct runtime *r, istr address);
+/* Sets the node's pod network, which the node agent may learn only from the masters. The address of the DNS server for
+ * pods is derived from it. */
 int runtime_set_network(struct runtime *r, const struct pod_network *network, struct error *err);
-/* Call this before the first step. */
+/* Sets the CSI support through which pods mount CSI volumes. Call it before the first step of any pod. */
 void runtime_set_csi(struct runtime *r, struct csi *csi);
 const struct cri *runtime_cri(const struct runtime *r);
 /* Returns whether the runtime can run pods, and restarts the node's own containerd if it has exited or hangs. If the
@@ -100,7 +102,7 @@ struct container_to_stop {
     /* The message of the Killing Event, or NULL for "Stopping container NAME". */
     const char *why;
 };
-/* Runs the preStop hooks and stops the containers, all in parallel. */
+/* Runs the preStop hooks and stops the containers, all in parallel. A grace_ms of 0 skips the hooks. */
 void runtime_stop(const struct runtime_pod *p, const struct container_to_stop *list, size_t count,
                   unsigned grace_ms);
 

@@ -74,10 +74,12 @@ int sandbox_config(const struct runtime_pod *p, const struct pod_environment *v,
                    struct arena *arena, Cri__SandboxConfig **out, const char **warning,
                    struct error *err);
 
-/* These are defined in pod_cgroups.c. The first two append the path of a cgroup, relative to the cgroup root. */
+/* Appends the path of the pod's cgroup, relative to the cgroup root. */
 void runtime_pod_cgroup(const struct runtime *r, const struct pod_context *pod, struct buf *out);
+/* Appends the path of a container's cgroup, relative to the cgroup root. */
 void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p, const char *id,
                               struct buf *out);
+/* Creates the pod's cgroup or updates its limits, and then updates the cgroups of the QoS classes and of all pods. */
 int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err);
 
 /* The arguments of image_volumes_mount (image_volumes.c), which mounts the image volumes that a container uses unless

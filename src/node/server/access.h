@@ -9,7 +9,7 @@
  * Permission for either of the subresources is sufficient. */
 struct access_attributes {
     const char *verb; /* An API verb, such as "get". */
-    /* For example, "pods" and "proxy". The second element may be NULL. */
+    /* The subresources of `nodes` that each grant access, such as "pods" and "proxy". The second may be NULL. */
     const char *subresources[2];
 };
 /* Returns the attributes of a request. `part` is the first segment of its path, such as "metrics". */

@@ -44,7 +44,8 @@ static void response_on_drain(struct http_exchange *x)
     response_send(s);
 }
 
-/* Returns the number of bytes that are queued for the client. */
+/* Sends the text, in base64 if the client needs that. Returns the number of bytes that are now queued for the
+ * client. */
 static size_t response_write(struct log_response *s, struct str text)
 {
     struct buf buf_auto encoded = BUF_INIT;
@@ -68,7 +69,7 @@ static void response_end(struct log_response *s, bool complete)
 static void response_send(struct log_response *s)
 {
     const struct server_source *source = &s->server->source;
-    /* This is checked before reading, so that the last lines are not lost. */
+    /* Whether the log has ended is checked before reading, so that its last lines are not lost. */
     bool over = !s->follow || source->log_is_over(source->ctx, &s->run);
     while (!s->ended && s->filter.limit_bytes != 0) {
         size_t n = log_reader_read(&s->reader, buf_reserve(&s->raw, CHUNK), CHUNK, over);
@@ -77,7 +78,7 @@ static void response_send(struct log_response *s)
         s->raw.len += n;
         struct buf buf_auto out = BUF_INIT;
         log_filter(&s->filter, &s->raw, &out);
-        /* No runtime writes lines this long. */
+        /* No runtime writes lines this long, so the incomplete line is discarded to bound the memory used. */
         if (s->raw.len > LINE_MAX_BYTES) buf_clear(&s->raw);
         s->full = out.len && response_write(s, buf_str(&out)) > QUEUE_MAX;
         if (s->full) return; /* response_on_drain will continue. */

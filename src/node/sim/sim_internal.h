@@ -127,18 +127,20 @@ static inline uint32_t sim_node_slots(const struct sim_node *node)
     return node->sim->options.pods * 2;
 }
 void sim_node_address(const struct sim_node *node, char out[16]);
-/* These four functions handle the messages from the masters. In order, the messages carry a pod's desired state, report
- * that a Pod object was removed, request a pod's status again, and signal that all pods have been sent. */
+/* Handles the masters' message with a pod's desired state, by starting, updating or stopping the simulated pod. */
 void sim_pod_apply_message(struct sim_node *node, const struct node_message *m);
+/* Frees a pod after the masters have reported that its Pod object was removed. */
 void sim_pod_removed(struct sim_node *node, const struct uid *uid);
 void sim_pod_resend_status(struct sim_node *node, const struct uid *uid);
+/* Handles the masters' signal that all pods have been sent, by freeing the pods that were not among them. */
 void sim_pods_synced(struct sim_node *node);
 void sim_pods_free(struct sim_node *node);
 /* Returns a spec with the resources that are allocated to the pod. It is defined in sim_resize.c. */
 struct mp sim_pod_allocated(const struct sim_pod *pod);
-/* Call sim_resize_follow after the pod's body has replaced `before`, and sim_resize_try to retry a pending resize. Both
- * return true if the pod has been resized. */
+/* Starts a resize if the pod's new body changes the resources of its previous body `before`, or retries a pending one.
+ * Returns true if the pod has been resized. */
 bool sim_resize_follow(struct sim_pod *pod, struct doc *before);
+/* Retries the pod's pending resize, which must exist. Returns true if the pod has been resized. */
 bool sim_resize_try(struct sim_pod *pod);
 void sim_resize_forget(struct sim_pod *pod);
 /* Sends an Event for each container of the pod, with the given reason and the message "VERB container NAME

@@ -130,7 +130,8 @@ static void sim_pod_delay(struct sim_pod *pod, enum sim_state state, unsigned ms
         sim_pod_delay_over(pod);
 }
 
-/* Applies backpressure, because masters that cannot keep up with the reports of a million pods request a lower rate. */
+/* Returns whether the next pod may report its status. Masters that cannot keep up with the reports of a million pods
+ * request a lower rate. `pods` counts the pods handled so far, so that the rate is checked only now and then. */
 static bool sim_may_report(const struct sim *sim, unsigned pods)
 {
     enum { LOOK_EVERY = 64 };

@@ -1,5 +1,6 @@
-/* Manages the node's own device in the pod network. The device is a bridge without ports that holds the first address
- * of each of the node's pod ranges. The routes to cluster IPs point to it (node/network/services/cluster_ip_routes.h).
+/* Manages the node's own device in the pod network. The device is a bridge without ports that holds the node's address
+ * in each of its pod ranges, such as 10.244.3.1 in 10.244.3.0/24. The routes to cluster IPs point to it
+ * (node/network/services/cluster_ip_routes.h).
  *
  * The device's name and the route metric are derived from the pod range, so that several nodes can share one machine.
  * Changing the device requires root. */

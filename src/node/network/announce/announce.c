@@ -115,7 +115,8 @@ static void on_service(struct view_listener *l, struct view_service *s)
     if (s->announced || a->own.count) a->changed = true;
 }
 
-/* The masters send at least a heartbeat every few seconds, so this callback also shows that they are reachable. */
+/* The masters send a heartbeat at least every 10 s, which also triggers this callback, so it shows that they are
+ * reachable. */
 static void on_settled(struct view_listener *l)
 {
     struct announcer *a = container_of(l, struct announcer, listener);

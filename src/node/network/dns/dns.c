@@ -58,7 +58,8 @@ static struct str waiting_message(const struct waiting *w)
 /* --- names outside of the cluster --- */
 
 /* Builds the response from the upstream one. It gets the client's ID and the client's exact question, including the
- * case of its letters. */
+ * case of its letters. If it is too large for the client's UDP limit, an empty response that is marked as truncated is
+ * built instead. */
 static void waiting_take_answer(struct waiting *w, struct str answer)
 {
     const struct dns_question *q = &w->question;

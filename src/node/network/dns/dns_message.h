@@ -65,11 +65,13 @@ static inline bool dns_name_equal(const struct dns_name *a, const struct dns_nam
 struct dns_question {
     uint16_t id, type;
     struct dns_name name;
-    size_t end;        /* The offset in the message where the question ends. */
-    bool recursion;    /* The client has set "recursion desired". */
-    bool extended;     /* The query has an OPT record (EDNS). */
-    uint8_t version;   /* The EDNS version from the OPT record. */
-    uint16_t udp_size; /* The largest response that the client accepts in one UDP packet. */
+    size_t end;      /* The offset in the message where the question ends. */
+    bool recursion;  /* The client has set "recursion desired". */
+    bool extended;   /* The query has an OPT record (EDNS). */
+    uint8_t version; /* The EDNS version from the OPT record. */
+    /* The size limit of a UDP response: the size that the client advertises, clamped to the range from DNS_UDP_PLAIN to
+     * DNS_UDP_MAX. */
+    uint16_t udp_size;
 };
 /* Parses a query. Returns 0 on success, or -1 if the message must be ignored. Any other result is the dns_code to send
  * to the client, and out->id is set for that response. */

@@ -83,7 +83,8 @@ static void stream_synced(struct feed_stream *s, uint64_t revision)
     if (!f->pods.wanted || view_revision(f->view, VIEW_PODS)) view_settle(f->view);
 }
 
-/* Returns true if the master supports record types that the view's last full sync did not include. */
+/* Returns true if the master supports record types that the view lacks, so that a full sync is needed. It first records
+ * `types` as the view's types, after a full sync or if the master supports fewer types than the view has. */
 static bool stream_lacks_types(struct feed_stream *s, unsigned types)
 {
     struct view *v = s->feed->view;

@@ -193,8 +193,9 @@ static int trial_run(struct certificates *all, struct trial *t, struct error *er
     return rc;
 }
 
-/* Returns whether HAProxy must validate the Secret. While the masters are unreachable, the existing file is used
- * instead of the Secret. That file is validated too, because an older version may have written it without checking. */
+/* Returns whether HAProxy must validate the Secret. For a Secret that is missing or invalid, it records that state and
+ * returns false. While the masters are unreachable, the existing file is used instead of the Secret. That file is
+ * validated too, because an older version may have written it without checking. */
 static bool needs_trial(struct secret *s, const char *dir)
 {
     const struct certificate *c = s->certificate;

@@ -11,7 +11,8 @@ struct path_group {
     unsigned count;
 };
 
-/* A hostname on a port. Its requests all belong to the most specific listener that covers it. */
+/* A hostname that Gateways serve on one port. `listener` is the hostname of the most specific Gateway listener that
+ * covers `name`, and that listener gets all of its requests. */
 struct gateway_host {
     struct str name, listener;
     uint16_t port;

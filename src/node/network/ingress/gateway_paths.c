@@ -95,7 +95,8 @@ struct buf *path_line_begin(struct routes *r, const struct gateway_host *h, stru
     return out;
 }
 
-/* Writes the map line for one path. Returns true if no request for the path falls through to a less specific host. */
+/* Writes the map line for one path, unless an Ingress keeps that path. Returns true if no request for the path falls
+ * through to a less specific host. */
 static bool put_path_line(struct writer *w, const struct gateway_host *h, struct str path,
                           bool exact)
 {
@@ -128,7 +129,7 @@ static void put_paths(struct writer *w, const struct gateway_host *h)
 }
 
 /* Writes the line "PORT/HOSTNAME ID_ID...", which lists the host's ID and then those of the less specific hosts of the
- * same listener. */
+ * same listener. It also updates `depth` and `labels` in struct routes. */
 static void put_host(struct writer *w, const struct gateway_host *h)
 {
     struct routes *r = w->routes;

@@ -212,7 +212,8 @@ static void on_node(struct view_listener *l, struct view_node *n)
         g->changed = true;
 }
 
-/* This is also called when only the endpoints changed. The routes then come out the same, and nothing is reloaded. */
+/* This is also called when only the endpoints changed. Unless an HTTPRoute leads to a headless Service, the routes then
+ * come out the same, and nothing is reloaded. */
 static void on_service(struct view_listener *l, struct view_service *s)
 {
     (void)s;

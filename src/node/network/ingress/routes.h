@@ -62,7 +62,7 @@ void routes_free(struct routes *r);
 /* Returns a digest of the routes' contents, for detecting changes. */
 struct digest routes_digest(const struct routes *r);
 
-/* routes_add_port and routes_add_certificate are for the code that builds the routes. */
+/* Adds a Gateway's port to r->ports, unless it is 80, 443 or already listed. */
 void routes_add_port(struct routes *r, uint16_t port, bool tls);
 void routes_add_certificate(struct routes *r, const struct view_entry *owner, uint16_t port,
                             struct str ns, struct str secret, struct str hosts);

@@ -71,7 +71,7 @@ int nft_tables(struct nft *n, const char *prefix, struct buf *names, struct erro
 /* Writes a table name that starts with the prefix and is not among `names`. */
 void nft_new_name(const char *prefix, const struct buf *names, char out[NFT_NAME_MAX]);
 /* In one transaction, activates `table`, which was created with `flags dormant`, and deletes the tables whose
- * space-separated names are in `old`. */
+ * space-separated names are in `old`. If `table` is NULL, it only deletes. */
 int nft_replace_tables(struct nft *n, const char *table, struct str old, struct error *err);
 int nft_remove_tables(struct nft *n, const char *prefix, struct error *err);
 

@@ -11,7 +11,7 @@
 enum way { WAY_FORWARD, WAY_INPUT, WAYS };
 
 /* Appends the name of a program whose chain drops packets by default, such as "Docker (chain ip filter FORWARD)".
- * Returns false if nft lists no such chain. */
+ * firewalld is named whenever its table exists. Returns false if there is no such program. */
 bool dropping_program_put_name(struct str chains, enum way way, struct buf *out);
 /* Appends a sentence that names the program and says how to allow the traffic of the pods in `range`. `legacy` says
  * that iptables-legacy rules exist, which nft does not list. Returns false if no program is known that could drop the

@@ -149,7 +149,8 @@ struct rule_loading {
     struct generation *generation;
 };
 
-/* The rules of different policies are independent, so the trial itself loads those that nft accepts. */
+/* Runs nft on the rules of `count` policies starting at `first`, and returns whether it accepted them. Accepted rules
+ * stay loaded, which is safe because the rules of different policies are independent. */
 static bool rules_load(struct culprit_search *search, size_t first, size_t count, struct error *why)
 {
     const struct generation *g = container_of(search, struct rule_loading, search)->generation;

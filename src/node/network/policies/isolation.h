@@ -54,7 +54,8 @@ struct isolated_pod {
 struct isolation {
     struct map pods;       /* Maps a pod's first address (struct ip) to its struct isolated_pod. */
     struct map namespaces; /* Maps a namespace's name to its struct isolation_namespace. */
-    unsigned last_chain, last_policy; /* Numbers are never used again. */
+    /* The last numbers given to a chain and to a policy. Numbers are never reused. */
+    unsigned last_chain, last_policy;
     bool outdated; /* Pods or policies have changed since the last isolation_update. */
 };
 

@@ -43,8 +43,8 @@ void policies_load_ended(struct policies *p);
 /* Updates the kernel's table as far as the finished loads allow, and starts further loads. After a failure, the caller
  * must call policies_table_abandon. This and the other policies_table_* functions are implemented in table.c. */
 int policies_table_change(struct policies *p, struct error *err);
-/* Forgets the current table, so that the next change creates a new one. An active table stays in effect until it is
- * replaced. */
+/* Forgets the current nftables table, so that the next change creates a new one. An active table stays in effect until
+ * it is replaced, and a dormant one is deleted. */
 void policies_table_abandon(struct policies *p);
 int policies_table_drop(struct policies *p, struct error *err);
 /* Returns whether the pod's current rules are in effect. */

@@ -15,7 +15,7 @@ enum report_source { REPORT_PROXY, REPORT_POLICIES, REPORT_SOURCES };
 /* Creates a reporter for use on the loop's thread. `api` must outlive the reporter. If it is NULL, no Events are
  * recorded. */
 struct reporter *reporter_open(uv_loop_t *loop, istr node, struct node_api *api);
-/* The memory is freed once the loop has closed the handles. */
+/* Stops the reporter. The memory is freed once the loop has closed the handles. */
 void reporter_close(struct reporter *r);
 
 /* Replaces all notices from one source, and logs only the new ones. `r` may be NULL. */

@@ -173,8 +173,8 @@ static bool same(const struct peer_route *a, const struct peer_route *b)
     return a && b && a->tunnel == b->tunnel && ip_equal(a->address, b->address);
 }
 
-/* For a tunnel route, the gateway that the kernel lists is the first address of the peer's pod CIDR, not the peer's own
- * address. */
+/* Returns whether the kernel's route matches the wanted one. For a tunnel route, the gateway that the kernel lists is
+ * the network address of the peer's pod CIDR, such as 10.244.3.0, and not the peer's own address. */
 static bool is_listed(const struct peer_route *listed, const struct peer_route *wanted)
 {
     struct ip via = wanted->tunnel ? wanted->range.first : wanted->address;
@@ -188,7 +188,8 @@ void routes_change(const struct peer_routes *wanted, const struct peer_routes *m
     struct change_texts t = {ip, bridge, pod_route_metric(self->ranges[0]), {0}};
     char range[IP_RANGE_TEXT];
     tunnel_name(self, t.tunnel);
-    /* Without a tunnel, the device and all its entries are already gone. */
+    /* Stale tunnel entries are deleted only if a tunnel is still needed. Otherwise the VXLAN device and all its entries
+     * are already gone. */
     bool has_tunnel = peers_need_tunnel(wanted);
     for (size_t i = 0; has_tunnel && i < made->count; i++) {
         const struct peer_route *m = &made->items[i], *w = find(wanted, m->range);

@@ -7,7 +7,8 @@
 #include "base/error.h"
 #include "node/network/routes/peers.h"
 
-/* Creates the device if any of these routes needs it, and removes it if none does. */
+/* Creates the VXLAN device and rewrites its nftables rules if any of these routes needs the tunnel. Removes both if
+ * none does. */
 int tunnel_prepare(const struct network_self *self, const struct peer_routes *routes,
                    struct error *err);
 void tunnel_remove(const struct network_self *self);

@@ -109,8 +109,9 @@ void frontends_clients_moved(struct frontends *f);
 void frontend_write(struct frontends *f, struct frontend *frontend,
                     const struct frontend_plan *plan, enum frontend_kind kind,
                     struct frontend_writer *w);
-/* Removes endpoints from SET_SELF, one transaction after they left their maps. The delay is needed because a packet
- * that was just sent to such an endpoint must still be masqueraded if the pod is its own client. */
+/* Removes the endpoints in self_released from SET_SELF, the set of local endpoints for hairpin NAT, one transaction
+ * after they left their maps. The delay is needed because a packet that was just sent to such an endpoint must still be
+ * masqueraded if the pod is its own client. */
 void frontends_release_self(struct frontends *f, struct frontend_writer *w);
 void frontend_free_slots(struct frontend *frontend);
 void ranges_write(struct range_list *have, const struct range_list *want, enum service_set set,

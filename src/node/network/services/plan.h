@@ -11,7 +11,8 @@
 enum frontend_path { PATH_INSIDE, PATH_OUTSIDE, PATHS };
 enum frontend_answer { ANSWER_NONE, ANSWER_SERVE, ANSWER_REFUSE, ANSWER_DROP };
 
-/* The desired state of a frontend. It is reference-counted, because all addresses of the same kind share one plan. */
+/* The desired state of a frontend, which is an address and port of a Service. It is reference-counted, because the load
+ * balancer addresses, external IPs and NodePort of one Service port share a plan. */
 struct frontend_plan {
     unsigned refs;
     enum frontend_answer answers[PATHS];

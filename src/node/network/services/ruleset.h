@@ -77,8 +77,8 @@ void ruleset_want_time(struct ruleset *f, uint32_t s);
 void ruleset_write(struct ruleset *f, const char *table, struct buf *out);
 /* Appends only the chains requested since the last write, for a table that already exists. */
 void ruleset_write_more(struct ruleset *f, const char *table, struct buf *out);
-/* Returns the next affinity timeout whose chain has been written but still needs its rule (nft_remember), or 0 if there
- * is none. */
+/* Returns the next session affinity timeout, in seconds, whose chain has been written but still needs its rule, or 0 if
+ * there is none. Each timeout is returned only once, so the caller must add the rule (nft_remember). */
 uint32_t ruleset_next_time(struct ruleset *f);
 
 #endif

@@ -9,8 +9,8 @@ struct network_self {
     istr node;
     /* The node's addresses, one for each IP family. An unused entry has size 0. */
     struct ip ips[2];
-    /* The node's pod CIDRs. The first address of each is the node's own address in that network, where its DNS server
-     * listens. */
+    /* The node's pod CIDRs. Address 1 of each, such as 10.244.3.1 in 10.244.3.0/24, is the node's own address in that
+     * network, where its DNS server listens. */
     struct ip_range ranges[2];
     const char *dir; /* The network directory, DIR/network. */
     /* The name ("lsXXXXXXXX") of an empty bridge that holds the node's own addresses in its pod CIDRs, and the routes

@@ -1,9 +1,9 @@
 /* The view is this node's cache of the objects that define the cluster network: nodes, namespaces, Services with their
- * endpoints, NetworkPolicies and, while policies exist, pods. It is built from records that the masters send
- * (kube/network/network_record.h), and keeps its contents while the masters are down.
+ * endpoints, Ingresses, Gateway API objects, NetworkPolicies and, while policies exist, pods. It is built from records
+ * that the masters send (kube/network/network_record.h), and keeps its contents while the masters are down.
  *
- * The components for Services, DNS, policies and routes read the view in place and are notified of changes. Like the
- * view itself, they run on the network thread. The view does no I/O.
+ * The components for Services, DNS, Ingresses, policies and routes read the view in place and are notified of changes.
+ * Like the view itself, they run on the network thread. The view does no I/O.
  *
  * The view has two parts, because nodes request pods only while policies exist. Each part starts with a full sync
  * (view_begin_sync, view_put for each record, view_end_sync) and then receives incremental changes. */
