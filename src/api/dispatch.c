@@ -193,8 +193,8 @@ static void dispatch_discovery(struct request *r)
         by_type[r->route.type](r);
 }
 
-/* Restarts the request after a linearizable read, because another master may already serve a CRD that has not reached
- * this one yet. */
+/* If the API group has a dot, as that of a CRD does, restarts the request once after a linearizable read and returns
+ * true. Another master may already serve a CRD that has not reached this one yet. */
 static bool dispatch_refresh_kinds(struct request *r)
 {
     struct str group = r->route.group;
@@ -373,8 +373,8 @@ int dispatch_admit(void *ctx, struct http_exchange *x)
 }
 
 /* Leaves a token in the Authorization header only if that token identifies the client, so that no later step can
- * combine the user of a certificate with the groups of a token. Returns an error message if a WebSocket token is
- * invalid, and NULL otherwise. */
+ * combine the user of a certificate with the groups of a token. Unless a certificate identifies the client, a WebSocket
+ * token is moved into that header. Returns an error message if the WebSocket token is invalid, and NULL otherwise. */
 static const char *dispatch_choose_credential(struct http_exchange *x, int64_t now_s)
 {
     struct str authorization = http_header(x, "Authorization");

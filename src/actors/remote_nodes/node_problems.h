@@ -14,7 +14,8 @@ struct world;
 /* Creates the tracker and subscribes it to the world. */
 struct node_problems *node_problems_new(struct world *w);
 void node_problems_free(struct node_problems *t);
-/* Fills in status->nodes. */
+/* Fills in status->nodes with the numbers of all nodes, ready nodes and nodes with a problem, and with the conditions
+ * of the alphabetically first GATE_NODES_MAX nodes that have a problem. */
 void node_problems_report(const struct node_problems *t, struct gate_status *status);
 
 #endif

@@ -95,19 +95,20 @@ void remotes_forget_bodies(struct remotes *r);
 /* Returns whether the node has a rival that is known to be a clone, because both agents were alive at the same time
  * (remotes_rival.c). */
 bool rival_is_proven(const struct remote *remote);
-/* Records a hello that is rejected with CLAIM_MAYBE_REBOOTED, and requests the owner's status if that is needed to tell
- * whether the owner is alive. */
+/* Records a hello that is rejected with CLAIM_MAYBE_REBOOTED, and requests the owner's status to find out whether the
+ * owner is alive. If the owner has already responded to such a request, the rival is marked as a proven clone. */
 void rival_record_hello(struct remotes *r, struct remote *remote, const struct node_agent *agent,
                         uint64_t now_ms);
 /* Returns whether the agent must be rejected because it is a known clone and the owner's connection has only just
  * closed. */
 bool rival_must_wait(const struct remotes *r, const struct remote *remote,
                      const struct node_agent *agent, uint64_t now_ms);
-/* Forgets a rival that has stopped trying to connect. */
+/* Forgets a rival that has stopped trying to connect. If it was a proven clone, the owner's status is requested again,
+ * so that the AgentConflict condition is removed. */
 void rival_expire(struct remotes *r, struct remote *remote, uint64_t now_ms);
 void rival_forget(struct remote *remote);
-/* Returns the owner's status, with an AgentConflict condition added if the node has a proven rival. Takes over the
- * reference to `status`. */
+/* Returns the owner's status, with an AgentConflict condition added if the node has a proven rival. It also records the
+ * status as the owner's sign of life (rival.answered). Takes over the reference to `status`. */
 struct doc *rival_mark_status(struct remote *remote, struct doc *status);
 
 /* Handles the hello message of a connecting agent (remotes_hello.c). */

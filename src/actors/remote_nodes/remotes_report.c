@@ -3,7 +3,8 @@
 #include "base/trace.h"
 
 /* Handles the result of a command that was made from a node's report. After a temporary failure, the report is
- * requested again. If the pod no longer exists, the node is sent NODE_MESSAGE_POD_REMOVED. */
+ * requested again. If the pod no longer exists, the node is sent NODE_MESSAGE_POD_REMOVED. Any other rejection is
+ * logged, and its reason is sent to the node. */
 static void remotes_reported(struct command *c, const struct result *result)
 {
     struct remotes *r = c->data;
@@ -40,7 +41,7 @@ static void report_pod(struct remotes *r, struct remote *remote, struct remote_r
     c->cause = report->revision;
     c->has_uid = true;
     c->uid = report->uid;
-    /* A node reports a stopped pod only once. */
+    /* A node reports a stopped pod only once, so the command must be retried if admission rejects it. */
     c->outlasts_refusals = op == COMMAND_CONFIRM_GONE;
     c->status = report->status;
     report->status = NULL;

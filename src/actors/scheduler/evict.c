@@ -90,7 +90,8 @@ static void pending_displace(struct scheduler *s, uint64_t order)
     pending_tell(s, p, NULL, NULL);
 }
 
-/* Evicts the chosen victims on this node, and returns the number of commands sent. */
+/* Evicts the chosen victims on this node, and returns the number of commands sent. A victim that is only nominated for
+ * the node loses its nomination instead. */
 static unsigned evict_victims(struct scheduler *s, const struct pending *preemptor, uint32_t index)
 {
     const struct victims *v = &s->preemption.victims;

@@ -82,7 +82,8 @@ static bool is_reported(const struct object *pod, const struct buf *why)
            mp_is(mp_get(condition, "message"), why->data);
 }
 
-/* Returns whether a command was sent. */
+/* Writes `why` to the pod's PodScheduled condition and records a FailedScheduling event, unless the condition already
+ * has that message. Returns whether a command was sent. */
 static bool pod_report(struct scheduler *s, const struct pending *p, const struct buf *why)
 {
     struct actor *a = world_by_uid(system_world(s->system), &p->uid);

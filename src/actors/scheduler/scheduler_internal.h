@@ -62,7 +62,7 @@ struct scheduler {
     struct volume_index volumes;
     struct driver_index drivers;
     bool claim_freed; /* A pod with claims was preempted and has left its node. */
-    /* A claim or volume has changed since the claims of waiting pods were last checked. */
+    /* A claim, volume or StorageClass has changed since the claims of waiting pods were last checked. */
     bool claims_changed;
     uint64_t claims_checked_ms;
     struct recorder *recorder;
@@ -95,8 +95,9 @@ void pod_count_volumes(struct scheduler *s, istr node, istr ns, struct str name,
 /* Returns the record that describes a bound pod to preemption (preemption/residents.h). */
 struct resident pod_resident(struct scheduler *s, const struct object *pod);
 
-/* Preempts pods of lower priority for `p`, the first pod of a group that fits on no node. Returns the number of
- * commands sent, or 0 if preemption would not help. */
+/* Preempts pods of lower priority for `p`, the first pod of a group that fits on no node. The pod is nominated for the
+ * victims' node, or bound immediately if only nominations were in its way. Returns the number of commands sent, or 0 if
+ * preemption would not help. */
 unsigned evict_for(struct scheduler *s, struct pending *p);
 /* Handles a pod that is unschedulable only because a pod of lower priority holds its ReadWriteOncePod claim, by
  * evicting that pod. Returns the number of commands sent. */
@@ -118,10 +119,11 @@ void at_once_start(struct scheduler *s);
 void at_once_created(struct scheduler *s, const struct object *pod);
 void at_once_forget(struct scheduler *s);
 
-/* Starts obtaining volumes on the pod's assumed node for its unbound claims. Returns false if all claims are already
- * bound. */
+/* Starts obtaining volumes on the pod's assumed node for its unbound claims. If a claim cannot get a volume there, the
+ * pod gives up the node and is retried later. Returns false only if all claims are already bound. */
 bool pod_claims_volumes(struct scheduler *s, struct pending *p);
-/* Binds the waiting pods whose claims have become bound, and returns how many there were. */
+/* Binds the waiting pods whose claims have become bound, and returns how many there were. A pod whose claims have
+ * failed or timed out gives up its node and is retried later. */
 unsigned claiming_turn(struct scheduler *s, uint64_t now_ms);
 struct volume_source pending_volume_source(struct scheduler *s);
 

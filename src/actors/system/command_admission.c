@@ -187,8 +187,9 @@ static void keep_decided_body(struct system *s, struct command *c, const struct 
     if (!c->dry_run) admission_reserve(s->admission, c, d);
 }
 
-/* Fills in the review's old and new objects. Returns false if there is nothing to review. If the command was rejected,
- * `d` holds the rejection. */
+/* Fills in the review's old and new objects. For the validating phase, it also fixes the command's body and reserves
+ * what the decision allocated (keep_decided_body). Returns false if there is nothing to review. If the command was
+ * rejected, `d` holds the rejection. */
 static bool admission_show(struct system *s, struct command *c, struct review *r,
                            struct decision *d)
 {

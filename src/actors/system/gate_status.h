@@ -75,7 +75,8 @@ struct gate_node {
 };
 struct gate_nodes {
     size_t count, ready;
-    size_t troubled; /* The number of nodes that are not ready or are short of a resource. */
+    /* The number of nodes that are not ready or report a problem, such as DiskPressure or AgentConflict. */
+    size_t troubled;
     struct gate_node first[GATE_NODES_MAX];
 };
 

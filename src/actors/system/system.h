@@ -80,7 +80,7 @@ struct system *system_new(const struct system_options *options);
 void system_free(struct system *s);
 struct world *system_world(struct system *s);
 struct host *system_host(struct system *s);
-/* The result may be NULL. */
+/* Returns the issuer of service account tokens, or NULL if the cluster has no such tokens. */
 const struct token_issuer *system_token_issuer(const struct system *s);
 const struct system_options *system_get_options(const struct system *s);
 bool system_leads(const struct system *s);
@@ -91,7 +91,7 @@ struct usage_table *system_usage(struct system *s);
 const struct claim_users *system_claim_users(const struct system *s);
 
 /* Submits a command and takes ownership of it. Its `done` callback runs on this thread; for most rejections, it runs
- * before system_send returns. A master that is not the leader rejects the command with 503. */
+ * before system_send returns. A master that is not the leader rejects the command with 503, unless it is a dry run. */
 void system_send(struct system *s, struct command *c);
 /* The scheduler's hook (world.placer) for binding a client's pod to a node in the same event that creates the pod. */
 struct pod_placer {
@@ -117,10 +117,13 @@ void system_reviewed(struct system *s, struct review *r);
  * rejected with 507. */
 enum system_space {
     SYSTEM_SPACE_ENOUGH,
-    /* The remaining space is reserved for the cluster's internal writes, such as Service endpoints, and for all changes
-     * to objects that are being deleted, because their finalizers must be removable. */
+    /* Creations and updates are permitted only for the cluster's internal writes (such as Service endpoints, but not
+     * Events), for Lease renewals and join tokens, and for objects that are being deleted, because their finalizers
+     * must be removable. */
     SYSTEM_SPACE_LOW,
-    SYSTEM_SPACE_SCARCE, /* The remaining space is reserved for deletions and status updates. */
+    /* No creations are permitted, and updates only of objects that are being deleted. Deletions, bindings and status
+     * updates still succeed. */
+    SYSTEM_SPACE_SCARCE,
 };
 void system_set_space(struct system *s, enum system_space space);
 

@@ -21,7 +21,9 @@ struct system {
     /* The callers that have been recorded in the log since this master became the leader. */
     struct callers_known callers;
     struct list open_commands; /* The commands whose events are in the next entry. */
-    int64_t open_time_ms; /* The timestamp of the next entry, or 0 while that entry is empty. */
+    /* The timestamp of the next entry, or 0 if batch_time has not set it yet. It is fixed once the entry has an
+     * event. */
+    int64_t open_time_ms;
     /* The timestamp of the last proposed entry, whether or not it has been folded. */
     int64_t proposed_ms;
     struct txn open_txn;            /* The last transaction in the next entry. */
@@ -109,7 +111,8 @@ void review_lanes_abandon(struct system *s);
 int64_t batch_time(struct system *s);
 bool batch_full(const struct system *s);
 void batch_add(struct system *s, struct command *c, const struct decision *d);
-/* Returns whether the batch is still waiting for more clients. */
+/* Returns whether the batch is still waiting for more clients. It ends the wait if the time is up, all expected clients
+ * have arrived, or the batch has grown large. */
 bool batch_waits(struct system *s, uint64_t now_ms);
 void batch_propose(struct system *s);
 /* Rejects the commands in the open batch, because this master is no longer the leader. */

@@ -33,8 +33,8 @@ void admit_request(struct request *r, const struct admit *a, unsigned phases, ad
 /* Records the complete user info and the request options, for the phases that the leader runs. `delete_options` holds
  * the DeleteOptions of a deletion, or is MP_END. Only the first call for a request has any effect. */
 void admit_describe(struct request *r, struct mp delete_options);
-/* Adds to the command the phases that are already complete and the data that admit_describe recorded, for the leader's
- * use. */
+/* Adds to the command the phases that are already complete and, if any remain, the data that admit_describe recorded.
+ * It also sets can_restart, so that the leader may return the command for another round of admission. */
 void admit_mark_command(const struct request *r, struct command *c);
 
 #endif

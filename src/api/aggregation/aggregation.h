@@ -24,8 +24,8 @@ void merged_openapi_v3(struct request *r);
 void merged_openapi_v3_document(struct request *r);
 
 /* Calls `then` once the cached copies of this document are recent enough, or after their servers have had five seconds
- * to respond. `then` is not called if the client has disconnected. The servers are queried only when a client needs the
- * document. */
+ * to respond. A request that has to wait gives up its flow control seat. `then` is not called if the client has
+ * disconnected. The servers are queried only when a client needs the document. */
 void aggregation_with_documents(struct request *r, enum service_document which,
                                 void (*then)(struct request *r));
 

@@ -24,7 +24,8 @@ struct backends *aggregation_backends(struct api *a)
     return a->backends;
 }
 
-/* Redirects are rejected, because they could send the client and its credentials anywhere. */
+/* Rejects a redirect, because it could send the client and its credentials anywhere. Any other response is passed on,
+ * with this master's response headers added unless it already has an Audit-Id. */
 static enum http_forward_action forward_on_response(void *ctx, int status, struct buf *headers)
 {
     const struct request *r = ((struct forwarding *)ctx)->request;

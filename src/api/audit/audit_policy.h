@@ -9,7 +9,7 @@
 enum audit_level {
     AUDIT_LEVEL_NONE,
     AUDIT_LEVEL_METADATA,
-    AUDIT_LEVEL_REQUEST, /* The event also includes the request body. */
+    AUDIT_LEVEL_REQUEST, /* The event includes the request's metadata and its body. */
     AUDIT_LEVEL_REQUEST_RESPONSE,
     AUDIT_LEVELS
 };

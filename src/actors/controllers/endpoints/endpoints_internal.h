@@ -18,7 +18,7 @@ struct service { /* The index entry of a Service that has a selector. */
     struct selector_index_entry entry;
     struct object *object; /* The current version of the Service, borrowed from the world. */
     struct selector *selector;
-    /* Maps a UID to its struct object, for each matching pod that has a node and an IP address. */
+    /* Maps a UID to its struct object, for each matching pod that has a node and an IP address and has not finished. */
     struct map pods;
     /* Maps a UID to its struct object, for each EndpointSlice that the Service owns. */
     struct map slices;
@@ -77,13 +77,15 @@ struct endpoint_list {
     size_t count;
     struct buf arena;
 };
-/* service_endpoint_families stores the IP families of the Service in `out` and returns their number, which is 1 or 2.
- * The Endpoints object uses the first family. ANY_FAMILY stands for a Service that an older version stored without
- * spec.ipFamilies. */
+/* The IP families, each identified by the size of its addresses in bytes. ANY_FAMILY stands for a Service that an older
+ * version stored without spec.ipFamilies. */
 enum { ANY_FAMILY, FAMILY_4 = 4, FAMILY_6 = 16 };
+/* Stores the IP families of the Service in `out` and returns their number, which is 1 or 2. The Endpoints object uses
+ * the first family. */
 unsigned service_endpoint_families(const struct object *service, uint8_t out[2]);
-/* Returns the endpoints for the pods that have an address of this family. `with_terminating` includes terminating pods.
- * Only EndpointSlices list those, so that they can keep serving until other pods are available. */
+/* Returns the endpoints for the pods that have an address of this family. Terminating pods are included only if the
+ * Service sets publishNotReadyAddresses or `with_terminating` is true. The latter is for EndpointSlices, which list
+ * such pods so that they can keep serving until other pods are available. */
 struct endpoint_list endpoints_collect(const struct service *s, uint8_t family,
                                        bool with_terminating);
 /* Truncates the list to `max` endpoints, preferring ready ones. Returns false if the list was already short enough. */
@@ -95,8 +97,8 @@ struct str endpoint_ports(const struct endpoint_list *l, const struct endpoint *
  * may be NULL. The caller releases the result with doc_unref. */
 struct doc *endpoints_body(const struct service *s, const struct object *old);
 
-/* Updates the index after a change of an EndpointSlice (service_slices.c). Slices that are not labeled as managed by
- * this controller are ignored. */
+/* Updates the index after a change of an EndpointSlice, and queues the Service that owns or owned it
+ * (service_slices.c). Slices that are not labeled as managed by this controller are ignored. */
 void service_slices_changed(struct endpoints_controller *c, const struct change *change);
 /* Adds the EndpointSlices of the namespace to the index, or those of all namespaces if `ns` is NULL. */
 void service_slices_index(struct endpoints_controller *c, istr ns);

@@ -5,13 +5,15 @@
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
-/* A dash and five random characters are appended, which makes 63 in total. */
+/* The maximum length of the owner's name within a slice's name. A dash and five random characters follow it, which
+ * makes 63 characters in total. */
 enum { NAME_BASE_MAX = 57 };
 
 static const char trigger_key[] = "endpoints.kubernetes.io/last-change-trigger-time",
                   applied_key[] = "kubectl.kubernetes.io/last-applied-configuration";
 
-/* The annotations consist of the owner's, if the job copies them, and the trigger time that the slice already has. */
+/* Appends the metadata of a slice. Its annotations are the trigger time that the slice already has and, if the job
+ * copies them, the owner's annotations except kubectl's last applied configuration. */
 static void put_metadata(struct buf *b, const struct slice_job *job, const struct object *existing)
 {
     static const char headless[] = "service.kubernetes.io/headless";

@@ -56,10 +56,10 @@ struct object *owners_object(const struct collector *c, const struct uid *uid, i
  * (absent_owner.c). */
 bool owner_is_gone(const struct collector *c, const struct object *dependent, struct mp reference);
 
-/* ownership_cycle_suspected returns whether the object blocks an owner while it waits in foreground deletion for a
- * dependent that is waiting too. ownership_cycle_broken returns a copy of the object's body that no longer blocks its
- * owners. Both are in ownership_cycle.c. */
+/* Returns whether the object blocks an owner while it waits in foreground deletion for a dependent that is waiting too
+ * (ownership_cycle.c). */
 bool ownership_cycle_suspected(const struct collector *c, const struct object *o);
+/* Returns a copy of the object's body with blockOwnerDeletion set to false in every owner reference. */
 struct doc *ownership_cycle_broken(const struct object *o);
 
 #endif

@@ -36,7 +36,8 @@ struct gateway_controller {
 
 /* Returns whether the Secret has the type kubernetes.io/tls (certificates.c). */
 bool secret_is_for_tls(const struct object *secret);
-/* Returns whether the Secret holds a certificate and its key. */
+/* Returns whether the Secret holds a certificate and its key. The result is cached for each revision of the Secret.
+ * Returns true if the system has no token issuer that can perform the check. */
 bool certificate_is_good(struct gateway_controller *c, struct object *secret);
 void certificate_forget(struct gateway_controller *c, const struct uid *secret);
 void certificates_forget(struct gateway_controller *c);
@@ -51,7 +52,8 @@ void path_matches_free(struct gateway_controller *c);
 struct gateway_fault path_matches_check(struct gateway_controller *c, const struct object *route);
 
 /* --- attachments.c --- */
-/* Adds a version of a route to the index if `sign` is 1, or removes it if `sign` is -1. */
+/* Adds a version of a route to the index if `sign` is 1, or removes it if `sign` is -1. It also adjusts the cached
+ * route counts of the listeners that the route is attached to. */
 void attachments_update(struct gateway_controller *c, const struct object *route, int sign);
 void attachments_gateway_changed(struct gateway_controller *c, const struct object *gateway);
 void attachments_namespace_changed(struct gateway_controller *c, istr ns);

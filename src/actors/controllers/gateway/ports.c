@@ -4,8 +4,8 @@
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
 
-/* A listener's claim to a port is classified by a value of enum gateway_protocol. PORT_UNUSED stands for a listener
- * that does not get the port, because its protocol is unknown or its Gateway is rejected. */
+/* The number of classes of a listener's claim to a port. Each class is a value of enum gateway_protocol. PORT_UNUSED
+ * stands for a listener that does not get the port, because its protocol is unknown or its Gateway is rejected. */
 enum { CLAIM_KINDS = PORT_HTTPS + 1 };
 
 static int by_age(const void *a, const void *b)

@@ -74,7 +74,8 @@ static bool is_among(struct str text, const struct str *texts, uint32_t count)
     return i < count;
 }
 
-/* Returns the reason why the addresses that the Gateway requests cannot be used, or an empty fault if they can. */
+/* Returns the reason why the addresses that the Gateway requests cannot be used, or an empty fault if they can. `texts`
+ * holds the addresses of the proxies. Sets *unsupported if the reason is an address type other than IPAddress. */
 static struct gateway_fault check_addresses(struct mp wanted, const struct str *texts,
                                             uint32_t count, bool *unsupported)
 {
@@ -92,7 +93,7 @@ static struct gateway_fault check_addresses(struct mp wanted, const struct str *
     return (struct gateway_fault){0};
 }
 
-/* Lists the proxy addresses that the Gateway requests, or all of them if it requests none. */
+/* Lists the proxy addresses that the Gateway requests, or all of them if it requests none, up to a limit of 16. */
 static void list_addresses(struct record_list *out, struct mp wanted, const struct str *texts,
                            uint32_t count)
 {

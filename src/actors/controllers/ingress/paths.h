@@ -16,8 +16,9 @@ struct ingress_paths {
 enum { INGRESS_PATHS_CHECKED_MAX = 100 };
 
 typedef bool ingress_visit(void *arg, const struct ident *other);
-/* Adds the paths of an Ingress. Of several Ingresses with the same path, the first one is served. For each path,
- * `overtaken` is called with the Ingresses that now come after this one, until it returns true. */
+/* Adds the paths of an Ingress. Of several Ingresses with the same path, the oldest is served. For each path,
+ * `overtaken` is called with the newer Ingresses that have it, oldest first, until it returns true or
+ * INGRESS_PATHS_CHECKED_MAX is reached. `overtaken` may be NULL. */
 void ingress_paths_add(struct ingress_paths *p, const struct object *ingress,
                        ingress_visit *overtaken, void *arg);
 void ingress_paths_remove(struct ingress_paths *p, const struct object *ingress);

@@ -100,7 +100,8 @@ static void send_creates(struct jobs *j, struct work_item *item, const struct jo
 /* --- syncing a Job --- */
 
 /* Writes the status if it has changed, and takes ownership of `status`. If this sync creates the first pods of a Job
- * that has not started, the write is left to the sync that follows their creation. */
+ * that has not started, the write is left to the sync that follows their creation, unless `refused` indicates that the
+ * previous creation was rejected. */
 static void send_status(struct work_item *item, const struct job_view *v,
                         const struct job_plan *plan, struct doc *status, bool refused)
 {

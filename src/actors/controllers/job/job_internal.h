@@ -91,7 +91,8 @@ bool job_is_finished(const struct object *job);
 
 /* Returns the action that the pod failure policy prescribes for a failed pod (job_policy.c). */
 enum failure_action job_failure_action(struct mp policy, const struct object *pod);
-/* Returns the message that explains why this pod fails the whole Job. The caller frees it with mem_free. */
+/* Returns the message that explains why this pod fails the whole Job, or NULL if no rule of the pod failure policy
+ * matches the pod. The caller frees the message with mem_free. */
 char *job_failure_message(struct mp policy, const struct object *pod);
 /* Returns the index of the first rule of the success policy that is met, or -1 if none is. */
 int job_success_rule(struct mp policy, const struct index_ranges *completed, int32_t completions);

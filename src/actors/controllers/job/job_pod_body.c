@@ -32,8 +32,9 @@ static struct doc *with_index_variable(struct doc *body, const char *path)
     return replace_field(body, FIELD_LIST(path, &list));
 }
 
-/* Labels the pod with the Job's name and UID, each under both the current and the legacy key, because clients use
- * either. The templates of Jobs that an older Logship version stored have only the legacy keys. */
+/* Labels the pod with the Job's name and UID, unless the Job sets manualSelector. Both the current and the legacy keys
+ * are set, because clients use either. The templates of Jobs that an older Logship version stored have only the legacy
+ * keys. */
 static struct doc *with_job_labels(const struct job_view *v, struct doc *body)
 {
     const struct ident *id = v->job->id;
@@ -77,7 +78,7 @@ static struct doc *with_failures(const struct job_view *v, struct doc *body, int
 
 struct doc *job_pod_body(const struct job_pod_maker *m, int32_t index, char *prefix, size_t size)
 {
-    /* Five random characters are appended, which makes 63 in total. */
+    /* Five random characters follow the prefix, which makes a pod name of at most 63 characters. */
     enum { PREFIX_MAX = 58 };
     const struct job_view *v = m->view;
     struct str name = object_name(v->job),

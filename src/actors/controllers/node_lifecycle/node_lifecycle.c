@@ -50,7 +50,7 @@ static bool nodes_rush_in(const struct node_lifecycle *l)
            l->now_ms < l->arrived_ms[l->arrivals % RUSH_NODES] + l->times.node_grace_ms / 8;
 }
 
-/* Queues the nodes in the list whose last heartbeat is at least `silence_ms` old. */
+/* Removes the nodes whose last heartbeat is at least `silence_ms` old from the list, and queues them. */
 static void find_silent_in(struct node_lifecycle *l, struct list *nodes, uint64_t silence_ms)
 {
     while (!list_empty(nodes)) {
@@ -69,8 +69,8 @@ static void find_silent_nodes(struct node_lifecycle *l)
     find_silent_in(l, &l->heard, grace_ms);
 }
 
-/* Writes the Unknown status if the node has gone silent. Otherwise, updates its taints to match its status, and its
- * beta labels. */
+/* If the node has just gone silent, writes its Unknown status, records an Event, and writes the time of its last
+ * heartbeat to its Lease. Otherwise, updates its beta labels, and its taints to match its status. */
 static void update_node(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
@@ -153,7 +153,7 @@ static struct watched_node **sorted_nodes(const struct node_lifecycle *l)
 }
 
 /* Queues all nodes that are not ready when the last ready node is lost or the first one returns, because their taints
- * change then. */
+ * change then. It also restarts the pacing of evictions, so each node waits for its turn in its zone again. */
 static void follow_disruption(struct node_lifecycle *l)
 {
     if (l->was_disrupted == lifecycle_is_disrupted(l)) return;
@@ -175,7 +175,8 @@ static void lifecycle_turn(struct reconciler *r, uint64_t now_ms)
     follow_disruption(l);
 }
 
-/* Returns whether a controller made this change. Such writes do not show that the node is alive. */
+/* Returns whether this controller or the volume attach controller made the change. Their writes do not show that the
+ * node is alive. */
 static bool is_own_write(const struct node_lifecycle *l, const struct change *c)
 {
     return str_eq(c->txn->user, istr_str(l->reconciler.queue.user)) ||

@@ -5,8 +5,8 @@
 
 #include "actors/objects/world/world.h"
 
-/* Records a heartbeat of a node, unless the node does not exist. `s` is the subscriber of the running
- * node_lifecycle_controller. */
+/* Records a heartbeat of a node and creates the node's Lease if it is missing. It does nothing if the node does not
+ * exist. `s` is the subscriber of the running node_lifecycle_controller. */
 void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms);
 /* Returns the number of ready nodes that have not sent a heartbeat to this leader yet, and appends the first few names
  * to `names`. */

@@ -11,7 +11,8 @@
 struct node_zone {
     istr name; /* The zone's name in the form "REGION/ZONE". */
     uint32_t nodes, ready;
-    /* The last time that a node in this zone was tainted NoExecute, or 0 if none was. */
+    /* The time from which the pause before this zone's next NoExecute taint is counted, or 0 if there is no pause. It
+     * is set when a node is cleared for that taint, and when the cluster loses its last ready node or regains one. */
     uint64_t evicted_ms;
 };
 
@@ -77,7 +78,8 @@ static inline bool node_is_silent(const struct watched_node *n)
 }
 void node_pod_changed(struct node_lifecycle *l, const struct object *before, struct object *after,
                       uint64_t revision);
-/* Updates the entry after a change of its Node. The caller must call node_release afterwards. */
+/* Updates the entry and the zone counts after a change of its Node, and queues the node. The caller must call
+ * node_release afterwards. */
 void node_object_changed(struct node_lifecycle *l, struct watched_node *n, bool existed,
                          struct object *after, uint64_t revision);
 void nodes_clear(struct node_lifecycle *l);
@@ -94,8 +96,8 @@ static inline bool lifecycle_is_disrupted(const struct node_lifecycle *l)
 {
     return l->counted && !l->ready;
 }
-/* Returns whether a node that is not ready may be tainted NoExecute now. If a rate limit delays that, the node is
- * requeued for the time when it may. */
+/* Returns whether a node that is not ready may be tainted NoExecute now. The first true result counts against the
+ * zone's rate limit. If that limit delays the taint, the node is requeued for a later attempt. */
 bool node_may_be_evicted(struct watched_node *n);
 
 /* --- node_taints.c: derives taints from conditions, and evaluates them for pods --- */
@@ -126,10 +128,11 @@ void node_lease_create(const struct watched_node *n);
 void node_lease_end(const struct watched_node *n);
 
 /* --- pod_eviction.c --- */
-/* Sets the Ready condition of the node's pods to False. */
+/* Sets the Ready condition of the node's ready pods to False, and records an Event for each of them. */
 void node_mark_pods_not_ready(struct watched_node *n);
 void node_evict_pods(struct watched_node *n);
-/* Force-deletes the pods of a node that is not ready and has the out-of-service taint. */
+/* Force-deletes the pods of a node that is not ready and has the out-of-service taint. Pods that tolerate the taint are
+ * kept unless they are already being deleted. */
 void node_abandon_pods(struct watched_node *n);
 /* Force-deletes the pods of a node that does not exist, once it has been missing for gone_node_ms. */
 void node_delete_pods(struct watched_node *n);

@@ -13,7 +13,7 @@ static const struct {
 } taint_rules[] = {
     {.condition = "Ready", .status = "False", .key = TAINT("not-ready"), .effect = "NoSchedule"},
     {.condition = "Ready", .status = "False", .key = TAINT("not-ready"), .effect = "NoExecute"},
-    /* The node has not reported a status yet. */
+    /* This rule applies if the node has no Ready condition yet. */
     {.condition = "Ready", .key = TAINT("not-ready"), .effect = "NoSchedule"},
     {.condition = "Ready",
      .status = "Unknown",

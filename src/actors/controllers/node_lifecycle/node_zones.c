@@ -4,7 +4,8 @@
 #include "base/mem.h"
 
 enum {
-    /* The percentage of lost nodes at which a zone counts as partially disrupted. */
+    /* A zone is partially disrupted if some of its nodes are ready, but at least LOST_SHARE percent and at least
+     * LOST_LEAST of them are not. */
     LOST_SHARE = 55,
     LOST_LEAST = 3,
     /* A partial disruption stops evictions in a zone of up to this many nodes, and slows them in a larger one. */

@@ -93,7 +93,8 @@ void node_abandon_pods(struct watched_node *n)
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
     for (size_t i = 0; i < count; i++) {
-        /* A pod that is already deleted without a grace period is skipped, because only its finalizers keep it. */
+        /* A pod that is already force-deleted is skipped, because only its finalizers keep it. A pod that is not being
+         * deleted is skipped if it tolerates the taint. */
         bool stays = pods[i]->deleted_s
                          ? !pods[i]->grace_s
                          : taints_tolerated(doc_path(pods[i]->body, "spec.tolerations"), taint);

@@ -74,8 +74,8 @@ void replica_send(struct replica_set *s, const struct object *pod, struct comman
     system_send(s->controller->system, command);
 }
 
-/* Stores in `out` the pods whose selector match equals `matching` and that have no command in flight, oldest first.
- * Returns their number. */
+/* Stores in `out` the pods that the set selects if `matching` is true, or those that it does not select otherwise,
+ * oldest first. Pods that are being deleted or have a command in flight are skipped. Returns the number stored. */
 static size_t choose_pods(struct replica_set *s, struct map *pods, bool matching,
                           struct object **out)
 {

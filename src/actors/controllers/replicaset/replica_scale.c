@@ -29,7 +29,8 @@ static void create_failed(struct replica_set *s, const struct result *r)
     if (r->http == 409 && !r->is_futile) return;
     s->next_create_ms = c->now_ms + command_backoff_ms(s->failures);
     if (r->http != 429 && r->http != 503 && r->http != 504) {
-        /* The excluded errors are transient and say nothing about the pod. */
+        /* The codes 429, 503 and 504 do not count as failures, because they are transient and say nothing about the
+         * pod. */
         s->failures++;
         set_failure(s, r->message);
         if (s->object)

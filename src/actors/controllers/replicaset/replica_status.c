@@ -29,8 +29,8 @@ static uint32_t count_available(struct replica_set *s)
     return available;
 }
 
-/* Copies all existing conditions except ReplicaFailure. That condition is present only while pods cannot be created,
- * and keeps the message of the first failure. */
+/* Lists the set's existing conditions, adding ReplicaFailure while pods cannot be created and dropping it once this
+ * leader has seen the failure end. An existing ReplicaFailure keeps the message of the first failure. */
 static void list_conditions(const struct replica_set *s, struct record_list *list)
 {
     bool has_failure = false;

@@ -48,7 +48,8 @@ void stateful_free(struct stateful_set *s);
 enum { STATEFUL_NAME = 253 + 12 };
 void stateful_pod_name(const struct object *set, int64_t ordinal, char out[STATEFUL_NAME]);
 void stateful_pod_create(struct stateful_set *s, int64_t ordinal);
-/* Restores the pod-name label, with which a Service can select this individual pod, if it was changed or removed. */
+/* Restores the pod-name label, with which a Service can select this individual pod, if it was changed or removed. The
+ * same update rewrites the pod-index label. */
 void stateful_pod_restore(struct stateful_set *s, const struct stateful_pod *pod);
 /* Records a warning Event that says why the pod cannot be created. */
 void stateful_pod_failed(struct stateful_set *s, const char *pod, const char *why);

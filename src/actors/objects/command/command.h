@@ -155,7 +155,9 @@ struct command {
     void *data;
     /* The object's actor, while the command is being decided or persisted. */
     struct actor *actor;
-    /* On the leader, the object's version before the decision. A removal is answered with it. */
+    /* On the leader, the object's version before the decision. It is NULL if the object did not exist or the command
+     * writes nothing. The result of a removal carries this version, and controllers compare it with the new one when
+     * the command completes. */
     struct object *held;
     /* On the leader, the resource quota that is reserved for this command. */
     struct quota_hold *quota_hold;

@@ -27,7 +27,7 @@ void fold_change(struct object *o, const struct event *e, int64_t time_ms);
  * the same part. */
 enum fold_part { FOLD_BODY = 1, FOLD_STATUS = 2, FOLD_REST = 4 };
 struct fold_effect {
-    /* The parts that the event changes besides the revision, as a mask of enum fold_part. */
+    /* The parts that the event may change besides the revision, as a mask of enum fold_part. */
     unsigned changes;
     /* The subset of `changes` that the event overwrites regardless of the previous value. */
     unsigned replaces;

@@ -1,5 +1,6 @@
 /* Decides commands for Jobs. A Job without a manual selector selects its pods by its UID, which the fold fills in
- * (fold_job.c). If legacy behavior is disabled, deleting a Job orphans its pods by default. */
+ * (fold_job.c). Deleting a Job orphans its pods by default, unless the cluster's legacy behavior setting is enabled
+ * (proto/object/legacy_behavior.h). */
 #include "actors/objects/kinds/kinds_internal.h"
 #include "actors/objects/world/legacy.h"
 

@@ -29,7 +29,9 @@ bool object_adds_no_finalizers(const struct actor *a, const struct command *c,
  * status. */
 void object_decide_create(struct world *w, const struct actor *a, const struct command *c,
                           struct doc *body, initial_status_fn *initial, struct decision *out);
-/* Decides to replace the body. If the object is being deleted and loses its last finalizer, it is also removed. */
+/* Decides to replace the body, and to increment the generation if the kind has one and the spec changes. An unchanged
+ * body produces no event. An object that is being deleted is also removed if it is left with neither finalizers nor a
+ * grace period, unless it is a Namespace. */
 void object_decide_body(const struct actor *a, struct doc *body, struct decision *out);
 /* Decides to replace the status, using an event of the given type. An unchanged status produces no event. */
 void object_decide_status(const struct actor *a, struct doc *status, enum event_type type,

@@ -74,7 +74,8 @@ static bool spec_differs(const struct doc *old, const struct doc *new)
     return false;
 }
 
-/* Removes an object that is being deleted, once it has neither finalizers nor a grace period. */
+/* Removes an object that is being deleted, once it has neither finalizers nor a grace period. Namespaces are left to
+ * namespace.c, which also checks that they are empty. */
 static void decide_removal(const struct actor *a, const struct doc *body, struct decision *out)
 {
     const struct object *o = a->object;

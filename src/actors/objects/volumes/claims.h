@@ -43,7 +43,8 @@ bool claim_is_bound(const struct object *claim);
 bool volume_is_for(const struct object *volume, const struct object *claim);
 /* Appends an object reference to the claim, in the form of a volume's spec.claimRef. */
 void put_claim_ref(struct buf *b, const struct object *claim);
-/* Returns a new reference to a copy of the volume's body that binds the volume to the claim. */
+/* Returns a new reference to a copy of the volume's body whose claimRef refers to the claim. If the volume had no
+ * claimRef, the copy also gets the BOUND_BY_CONTROLLER annotation. */
 struct doc *volume_body_claimed(const struct object *volume, const struct object *claim);
 /* Returns whether the volume's node affinity allows this node to use it. */
 bool volume_is_accessible_from(const struct object *volume, const struct object *node);

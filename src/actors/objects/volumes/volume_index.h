@@ -29,7 +29,8 @@ struct object *volume_index_each(const struct volume_index *x, const struct clai
  * node affinity is ignored. */
 struct object *volume_index_find(const struct volume_index *x, const struct claim_needs *needs,
                                  const struct object *node, uint64_t now_ms);
-/* Returns a volume whose claimRef refers to this claim and that meets the claim's needs, or NULL. */
+/* Returns a volume whose claimRef refers to this claim and whose size, volume mode and access modes suit it, or NULL.
+ * The StorageClass and the claim's selector are not checked. Volumes that are being deleted are skipped. */
 struct object *volume_index_reserved(const struct volume_index *x, const struct object *claim);
 /* Calls `fn` for each volume whose claimRef has this namespace and name, until `fn` returns true. */
 void volume_index_named(const struct volume_index *x, istr ns, struct str claim,

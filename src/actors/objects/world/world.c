@@ -96,7 +96,8 @@ void world_adopt(struct world *w, struct world *other)
     struct world emptied = *w;
     *w = *other;
     *other = emptied;
-    /* `w` keeps its subscribers and hooks. The list nodes still point to its head, so restoring the head is safe. */
+    /* `w` keeps its subscribers, admission state and pod placer. The subscribers' list nodes still point to the list
+     * head in `w`, so restoring that head is safe. */
     w->subscribers = emptied.subscribers;
     w->admission = emptied.admission;
     w->placer = emptied.placer;

@@ -54,7 +54,8 @@ struct world {
     uint64_t format;
     /* The revision of the image if the world was created by world_borrow, and 0 otherwise. */
     uint64_t borrowed;
-    /* The sum of the digests of all current object versions that are sealed. */
+    /* The sum of the digests of all current object versions. In bulk mode it omits the versions whose digests have not
+     * been computed yet. */
     struct digest digest;
     bool bulk;       /* Set between world_begin_bulk and world_end_bulk. */
     bool knows_uids; /* Set if by_uid is being kept up to date. */

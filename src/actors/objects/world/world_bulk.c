@@ -28,8 +28,8 @@ void actors_fetch(struct actor *const *actors, unsigned count)
     }
 }
 
-/* Several threads share the work of sealing all objects at the end. Each repeatedly takes the next stretch of
- * STRETCH_SLOTS hash table slots. */
+/* At the end of bulk mode, several threads share the work of sealing all objects, which computes their digests. Each
+ * thread repeatedly takes the next stretch of STRETCH_SLOTS hash table slots. */
 enum { STRETCH_SLOTS = 4096, THREADS_MAX = 8, STATUS_BYTES = 512 };
 
 struct sealing {

@@ -44,7 +44,8 @@ struct fold_step {
     struct actor_key key;
     uint64_t hash; /* The hash of `key`. */
 };
-/* Computes the digests that up to ACTORS_FETCHED steps need. Computing them in one batch is several times faster. */
+/* Prepares up to ACTORS_FETCHED steps for folding. It sets the UIDs of the objects that they create and, outside bulk
+ * mode, computes the digests of the statuses in their status events. Hashing in one batch is several times faster. */
 void world_prepare_steps(const struct world *w, struct fold_step *steps, unsigned count);
 void world_fold_step(struct world *w, const struct entry_head *head, const struct fold_step *s);
 /* Returns E_CORRUPT if the entry cannot follow `revision` in the log, and 0 otherwise. */
@@ -70,7 +71,8 @@ struct actor *order_after(struct kind_actors *k, istr ns, struct str name);
 /* Returns a negative number, zero or a positive number if the actor sorts before, at or after this name. */
 int order_compare(const struct actor *a, istr ns, struct str name);
 
-/* Makes all subscribers rebuild their indexes. */
+/* Makes all subscribers rebuild their indexes, and restarts the delivery of existing pods (world_catch_up) to those
+ * that set takes_pods. */
 void world_notify_restored(struct world *w);
 
 /* Saves the actor's current version if the image in progress still needs it. Call it before the object changes. */
@@ -88,7 +90,8 @@ static inline void world_share_status(struct world *w, struct object *o)
         status_share(&w->forms, &o->status);
 }
 
-/* Removes all actors and documents, but keeps the subscribers. */
+/* Removes all actors and documents and the records of erasures and dropped history, and abandons an image that is being
+ * taken. The subscribers are kept. */
 void world_clear(struct world *w);
 /* Makes `after` the actor's current version and takes over the reference. NULL removes the object. The caller releases
  * the previous version. */

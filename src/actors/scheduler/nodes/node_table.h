@@ -23,7 +23,9 @@ struct node_row {
     istr name; /* The node's name, or NULL if the row is free. */
     /* A reference to the Node object. It is NULL if pods are bound to the name but no such Node exists. */
     struct object *object;
-    uint64_t version; /* Changes when the Node object changes, but not when its pods do. */
+    /* Changes when the Node object changes in a way that matters for scheduling, and on node_table_renew. Adding or
+     * removing pods with node_table_use does not change it. */
+    uint64_t version;
     bool unschedulable, ready, tainted;
     uint32_t zone; /* The node's zone, as an index into node_table.zones. */
     uint32_t pods, pods_max;

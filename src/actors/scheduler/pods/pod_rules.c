@@ -111,8 +111,8 @@ static struct pod_rule *add_rule(struct reader *r, enum rule_kind kind, struct m
     return new;
 }
 
-/* Adds the required affinity terms. A single pod must match the peers of all terms, and must be in the right domain for
- * each term. */
+/* Adds a RULE_AFFINITY and a RULE_ATTRACTS for each required affinity term. To satisfy the affinity, a single pod must
+ * match the peers of all terms, and must be in the right domain for each term. */
 static void add_near(struct reader *r, struct mp terms)
 {
     const struct peers *first = &r->out->peers[r->out->peers_count];

@@ -3,8 +3,8 @@
  * Pods with the same priority and scheduling requirements (`shape` in pod_view.h) form a group. A node that does not
  * fit the first pod of a group fits none of them, so a group is tried, blocked and woken as a whole. A hundred thousand
  * unschedulable pods therefore cost a single pass over the nodes. Pods with a nominated node are grouped separately. At
- * any time, a pending pod is in its group, has a binding in flight, or waits in `later` for a retry. This code does no
- * I/O and runs on the core thread. */
+ * any time, a pending pod is in its group, waits in `claiming` for its volumes, has a binding in flight, or waits in
+ * `later` for a retry. This code does no I/O and runs on the core thread. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_QUEUE_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_QUEUE_H
 
@@ -85,7 +85,8 @@ struct pending *queue_find(const struct queue *q, const struct uid *uid);
 struct pending *queue_add(struct queue *q, const struct object *pod);
 void queue_remove(struct queue *q, struct pending *p);
 bool queue_has_group(const struct queue *q, const struct pod_group_id *id);
-/* Puts the pod into the group with this ID, creating the group if necessary. */
+/* Puts the pod into the group with this ID, creating the group if necessary. If the group is blocked and has no
+ * nominated node, it is queued for reporting so that the new pod gets the group's message too. */
 void queue_enter(struct queue *q, struct pending *p, const struct pod_group_id *id);
 /* Takes the pod out of its group, or out of the `later` or `claiming` list. */
 void queue_leave(struct queue *q, struct pending *p);

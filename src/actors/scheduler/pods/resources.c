@@ -96,7 +96,8 @@ static struct str resource_row_add_init(struct resource_names *names, struct mp 
     return unplaced;
 }
 
-/* Pod-level requests in spec.resources replace the sum of the containers' requests. */
+/* Pod-level requests for CPU, memory and huge pages in spec.resources replace the sum of the containers' requests.
+ * Other resources keep that sum. */
 static void resource_row_of_whole_pod(struct resource_names *names, struct mp requests,
                                       struct resource_row *row)
 {

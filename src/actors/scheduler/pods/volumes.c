@@ -78,8 +78,8 @@ static void add_delayed(const struct volume_source *from, struct pod_volumes *v,
 #define TAKEN                                                                                      \
     "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode"
 
-/* Looks for another pod that holds a ReadWriteOncePod claim, because it is bound to a node or its binding is in
- * flight. */
+/* If the claim is ReadWriteOncePod, records in v->holder another unfinished pod that holds it, because that pod is
+ * bound to a node or has had one chosen. A second holder sets v->problem, because evicting one pod would not help. */
 static void add_holders(const struct volume_source *from, struct pod_volumes *v,
                         const struct object *pod, const struct object *claim)
 {

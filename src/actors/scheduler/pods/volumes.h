@@ -35,7 +35,8 @@ void volumes_read(const struct volume_source *from, const struct object *pod,
 void volumes_free(struct pod_volumes *v);
 
 /* These functions return whether the node can use all of the pod's volumes, judging by node affinity, by zone labels
- * and by WaitForFirstConsumer claims, respectively. */
+ * and by WaitForFirstConsumer claims, respectively. volumes_allow_affinity also returns false for every node if
+ * v->problem is set. */
 bool volumes_allow_affinity(const struct pod_volumes *v, const struct object *node);
 bool volumes_allow_zone(const struct pod_volumes *v, const struct object *node);
 bool volumes_allow_delayed(const struct pod_volumes *v, const struct object *node);

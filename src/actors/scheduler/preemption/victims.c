@@ -58,7 +58,8 @@ static bool room_suffices(const struct room *room)
     return enough && room_is_allowed(room);
 }
 
-/* Puts a removed pod back and returns true, if the new pod still fits alongside it. */
+/* If the new pod would still fit alongside a hypothetically removed pod, puts that pod back and returns true. Otherwise
+ * the pod stays removed and the result is false. */
 static bool room_take(struct room *room, const struct pod_view *pod)
 {
     bool enough = room->pods > 0;

@@ -280,8 +280,9 @@ static bool choice_improves(const struct choice *best, const struct choice *next
     return node_table_before(t, (uint32_t)next->index, (uint32_t)best->index);
 }
 
-/* Returns the best node of one zone for an owner whose pods are not counted in the keys. It walks the heap in order
- * until it reaches a node that has no pod of the owner, or that ranks worse than a node already seen. */
+/* Returns the best node of one zone for an owner whose pods are not counted in the keys, and stores its rank (penalty,
+ * then the owner's pods) in *least. It walks the heap in order until it reaches a node that has no pod of the owner, or
+ * that ranks worse than a node already seen. */
 static uint32_t zone_walk(const struct nodes_and_pods *w, const struct node_heap *h, uint64_t owner,
                           uint64_t *least)
 {

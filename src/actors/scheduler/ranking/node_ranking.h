@@ -76,7 +76,7 @@ bool heap_item_before(const struct node_table *t, const struct heap_item *a,
 /* The components of a sort key in a ranking that has a partition. For each, smaller is better. */
 struct partition_key {
     uint32_t taints;
-    /* The cost from node affinity, plus the cost from the constraints of a fine partition. */
+    /* The cost from preferred node affinity, plus the result of partition_cost (ranking_partition.h). */
     int64_t cost;
     uint32_t same;
 };

@@ -29,8 +29,8 @@ struct node_search {
 /* Stores the best node in s->best, skipping nodes in unsuitable domains one at a time. Returns false if that takes more
  * than steps_max steps. */
 bool search_by_steps(struct node_search *s);
-/* Stores the best node in s->best, for a ranking with a fine partition. Only the top of each heap needs to be
- * examined. */
+/* Stores the best node in s->best. The ranking must have a fine partition (ranking_partition.h), in which all nodes of
+ * a heap satisfy the same affinity and spread constraints, so only the top of each heap is examined. */
 void search_tops(struct node_search *s);
 
 #endif

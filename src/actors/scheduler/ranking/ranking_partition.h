@@ -32,9 +32,11 @@ void partition_free(struct ranking_partition *p);
 void partition_clear(struct ranking_partition *p);
 /* Returns the number of the heap in which this node belongs. */
 uint32_t partition_heap(struct ranking_partition *p, uint32_t node);
-/* Returns whether the constraints of a fine partition rule out this node. */
+/* Returns whether required anti-affinity on a topology key with many domains rules out this node. It is always false if
+ * the partition is not fine. Required affinity and spread constraints are left to the search. */
 bool partition_forbids(const struct ranking_partition *p, uint32_t node);
-/* Returns the node's cost according to the constraints of a fine partition, or 0 if the partition is not fine. */
+/* Returns the node's cost under the preferred constraints whose topology keys have many domains, or 0 if the partition
+ * is not fine. */
 int64_t partition_cost(const struct ranking_partition *p, uint32_t node);
 
 #endif
