@@ -35,7 +35,8 @@ int store_replace_file(struct store *s, const char *name, const void *bytes, siz
     return files_replace(path, bytes, n, 0600, !s->no_sync, err);
 }
 
-/* The kernel grants a write lease only if no other process has the file open, so a lease reveals other readers. */
+/* Returns whether another process still has the file open after a wait of up to two seconds. The kernel grants a write
+ * lease only if no other process has the file open, so a refused lease reveals other readers. */
 static bool is_read_elsewhere(int fd)
 {
     enum { TRIES = 20, PAUSE_NS = 100 * 1000 * 1000 };

@@ -72,8 +72,8 @@ struct store_options {
     /* Implies read_only, and also opens damaged directories. The handle may be used only for store_verify. */
     bool check_only;
     /* Implies read_only, and is for a directory that no process uses; store_open returns E_LOCKED otherwise. It checks
-     * the whole log and ignores the other state files. All entries count, and store_committed_get has no
-     * information. */
+     * the whole log and ignores the other state files. The committed index is therefore unknown, and
+     * store_committed_get cannot be used to skip the uncommitted tail. */
     bool log_only;
     /* For a read_only caller that will read the log to its end anyway. If no process uses the directory, store_open
      * does not check the end of the log, which avoids reading it twice. store_finish_check completes the check. */
@@ -221,9 +221,9 @@ struct stale_disk_evidence {
     uint32_t refused; /* Why this master must not run again (enum store_refusal), or 0. */
     uint32_t count;   /* The number of elements used in `peers`. */
     struct store_peer peers[STORE_PEERS_MAX];
-    /* For each peer, the index of the committed entry that gave it its member slot, or 0 if none is known. Founding
-     * members have no such entry. */
-    uint64_t slot_entries[STORE_PEERS_MAX]; /* Indexed like `peers`. */
+    /* For each element of `peers`, the index of the committed entry that gave that peer its member slot, or 0 if none
+     * is known. Founding members have no such entry. */
+    uint64_t slot_entries[STORE_PEERS_MAX];
     /* The index of the entry that gave this master its member slot, or 0. */
     uint64_t slot_entry;
     /* 1 once this master has applied `slot_entry` and may therefore vote. */

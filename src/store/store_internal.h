@@ -28,7 +28,8 @@ struct segment {
     char name[64]; /* The name for messages, such as "log/00000000000000000001.mdb". */
     MDB_env *env;  /* The LMDB environment, or NULL if it is not currently open. */
     unsigned refs; /* The number of readers and writers that hold the segment. */
-    /* How many of `refs` are waiting until the segment is no longer being checked or seized. */
+    /* How many of `refs` belong to threads that are waiting for another thread to finish checking the segment's pages
+     * or replacing its file. */
     unsigned waiting;
     uint64_t used; /* The value of store->clock when the segment was last used. */
     /* Some address inside the memory map, whose location LMDB does not expose, or 0 if no reader has seen one yet. */
@@ -36,7 +37,8 @@ struct segment {
     bool touched; /* The segment has been used since its pages were last unmapped. */
     /* The segment has left the table, and is freed when its last reference is released. */
     bool removed;
-    /* A thread is checking or has seized the segment. Other threads wait for store->pages_checked. */
+    /* A thread is checking the segment's pages, or has claimed exclusive access in order to replace its file
+     * (segment_seize). Other threads that need the segment wait on store->pages_checked. */
     bool checking;
     /* The pages passed their check and are no longer written, so the segment can be reopened without a full check. */
     bool checked;
@@ -71,14 +73,15 @@ struct store {
     uint64_t evidence_sequence, evidence_version;
 
     pthread_mutex_t names; /* Held while the files of old segments are deleted or replaced. */
-    pthread_mutex_t lock;  /* Guards `segments`, `count`, `clock` and `bounds`. */
+    /* Guards `segments`, `count`, `clock` and `bounds`, and each segment's reference counts and flags. */
+    pthread_mutex_t lock;
     pthread_cond_t pages_checked;
     /* The segments in ascending order. An open store has at least one. */
     struct segment **segments;
     size_t count;
     uint64_t clock;
     struct log_bounds bounds;
-    /* Whether last_time_ms is valid. Only the writer uses these two fields. */
+    /* Whether last_time_ms is valid. Only the writer uses this flag and last_time_ms. */
     bool last_time_known;
     int64_t last_time_ms; /* The timestamp of the last command entry (log/clock_steps.c). */
     /* Counts appends, to check for dead LMDB readers periodically. Only the writer uses it. */
@@ -94,7 +97,8 @@ int store_replace_file(struct store *s, const char *name, const void *bytes, siz
 /* Deletes all files in `dir` whose names end in `suffix`, to clean up after a crash. */
 int store_remove_leftovers(const char *dir, const char *suffix, struct error *err);
 
-/* Overwrites an open file with zeros after it has been deleted, unless another process is still reading it. */
+/* Overwrites an open file with zeros after it has been deleted, unless it has another hard link or another process is
+ * still reading it. */
 void store_wipe(int fd, const char *name);
 
 /* Creates the ballast file if it is missing and the disk has enough free space. The ballast is reserved space that is

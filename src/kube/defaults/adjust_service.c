@@ -1,5 +1,6 @@
-/* Adjusts updates of Services. Cluster IPs and node ports that the client omits are kept. They are dropped when the
- * Service changes to a type that has none. */
+/* Adjusts the spec of a Service that is being written. An update keeps the cluster IPs and node ports that the client
+ * omits, and drops them when the Service changes to a type that has none. A new Service that sets only clusterIP also
+ * gets clusterIPs. */
 #include "kube/defaults/adjust.h"
 
 #include "base/map.h"
@@ -61,8 +62,9 @@ static bool has_health_port(struct mp spec)
            mp_is(mp_get(spec, "externalTrafficPolicy"), "Local");
 }
 
-/* A Service that changes to type ExternalName loses its IP family fields. New values from the client are kept so that
- * validation sees them. (Admission fills in missing families.) */
+/* A Service that changes to type ExternalName loses internalTrafficPolicy and its IP family fields, but changed IP
+ * family fields are kept so that validation sees them. (Admission fills in missing families.) Any Service loses
+ * topologyKeys unless the stored spec already has them. */
 static void adjust_families(struct service_update *u)
 {
     static const char *const fields[] = {"ipFamilies", "ipFamilyPolicy"};

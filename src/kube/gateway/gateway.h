@@ -133,7 +133,8 @@ uint64_t gateway_attach(const struct gateway_lookup *f, struct str gateway_ns,
 /* Checks an HTTPRoute for settings that the proxies cannot serve, and returns the first such fault. Any fault rejects
  * the whole route. */
 struct gateway_fault route_check(struct mp route_spec);
-/* Returns the fault of the first backend of an HTTPRoute that cannot be used, if there is one. */
+/* Returns the fault of the first backend of an HTTPRoute that cannot be used, if there is one. The targets of
+ * RequestMirror filters count as backends. */
 struct gateway_fault route_check_refs(const struct gateway_lookup *f, struct str ns,
                                       struct mp route_spec);
 struct gateway_fault backend_check(const struct gateway_lookup *f, struct str ns,

@@ -269,8 +269,8 @@ const struct kind *network_kind_of(enum network_type type)
     return type < NETWORK_TYPES && writers[type].kind ? *writers[type].kind : NULL;
 }
 
-/* The EndpointSlices that list the nodes' DNS servers exist only for kube-proxy. They are not sent, because each
- * Logship node queries its own DNS server. */
+/* Two kinds of EndpointSlices are not sent to nodes: those with the address type FQDN, and those that list the nodes'
+ * DNS servers. The latter exist only for kube-proxy, because each Logship node queries its own DNS server. */
 static bool slice_affects_nodes(const struct object *o)
 {
     struct mp manager = mp_get(object_labels(o), "endpointslice.kubernetes.io/managed-by");

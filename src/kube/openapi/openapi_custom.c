@@ -143,7 +143,8 @@ static bool custom_names(struct mp list, const char *name)
     return false;
 }
 
-/* Nullable fields are not listed as required in OpenAPI 2, because its clients treat null as a missing value. */
+/* Writes the schema's "required" list, and adds kind and apiVersion to it for an embedded resource. Nullable fields are
+ * not listed in OpenAPI 2, because its clients treat null as a missing value. */
 static void custom_put_required(struct spec *s, struct mp schema, bool embedded)
 {
     struct mp names = mp_get(schema, "required"), properties = mp_get(schema, "properties");
@@ -226,7 +227,8 @@ void openapi_put_custom(struct spec *s, const struct openapi_kind *k)
         custom_put_schema(s, k->schema, k);
         return;
     }
-    /* The definition lists no properties, because clients would reject every field that is not listed. */
+    /* The custom resource has no schema, or it preserves unknown fields and this is OpenAPI 2. The definition then
+     * lists no properties, because clients would reject every field that is not listed. */
     spec_map(s);
     spec_put(s, "type", "object");
     openapi_put_gvk(s, true, v->kind->group, v->version, v->kind->kind);

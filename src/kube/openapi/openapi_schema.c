@@ -176,8 +176,9 @@ static bool schema_version_seen(const struct kind_version *v)
     return false;
 }
 
-/* DeleteOptions and WatchEvent are used with every API group, so they are listed as a kind of each group and version.
- * Returns true for every type in apis.meta.v1, which needs no further handling. */
+/* Writes x-kubernetes-group-version-kind for the types in apis.meta.v1 that have it. Status is a kind of the core
+ * group. DeleteOptions and WatchEvent are used with every API group, so they are listed as a kind of each group and
+ * version. Returns true for every type in apis.meta.v1, and false for all others. */
 static bool schema_put_common_gvk(struct spec *s, const struct type *t)
 {
     static const char *const in_each_group[] = {"DeleteOptions", "WatchEvent"};

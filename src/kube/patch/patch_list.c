@@ -13,7 +13,9 @@
 #include <assert.h>
 
 struct item {
-    struct str key;  /* The encoded merge key. It has p == NULL if the element has none. */
+    /* The encoded value of the element's merge key, or of the whole element in a set of scalars. It has p == NULL if
+     * the element lacks the merge key. */
+    struct str key;
     struct mp value; /* The old value, or MP_END if the element is new. */
     /* The indices in `patches` of the first and last patch for this element, or LOOKUP_NONE if it has none. */
     uint32_t first, last;
@@ -59,8 +61,8 @@ static void merge_add_item(struct merge *m, struct str key, struct mp value)
     lookup_add(&m->known, key, value);
 }
 
-/* Checks that the element has the merge key. Elements of a new list are exempt from this check, because nothing is
- * merged with them. */
+/* Checks that an element of the patch has the merge key, if the list has one. The caller skips this check for the
+ * elements that make up a new list, because nothing is merged with them. */
 static int merge_check_key(const struct merge *m, struct mp element)
 {
     if (!m->merge_key || merge_key_of(m, element).p) return 0;
@@ -83,7 +85,8 @@ static int merge_check_type(const struct merge *m, struct mp element)
     return 0;
 }
 
-/* Classifies each element of the patch as a deletion, a directive to replace the list, or a patch for one element. */
+/* Classifies each element of the patch as a deletion, a directive to replace the list, or a patch for one element.
+ * `deleted` receives the keys of the deletions, and the values of $deleteFromPrimitiveList. */
 static int merge_read_patch(struct merge *m, struct lookup *deleted)
 {
     struct mp patch = m->list->patch;

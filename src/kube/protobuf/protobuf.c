@@ -8,8 +8,8 @@
 
 #include <limits.h>
 
-/* Bodies that are not stored kinds, such as options, Scales and Bindings, are found by a type name that is built from
- * their apiVersion and kind. */
+/* The type of a stored kind comes from the table of kinds. Other bodies, such as options, Scales and Bindings, are
+ * found by a type name that is built from their apiVersion and kind. */
 const struct type *protobuf_type(struct str api_version, struct str kind)
 {
     const struct kind_version *version;

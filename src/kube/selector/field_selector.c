@@ -105,7 +105,7 @@ static const struct field_row field_rows[] = {
      .path = "reportingComponent",
      .missing = ""},
     {.kind = "events", .field = "type", .from = FROM_BODY, .path = "type", .missing = ""},
-    /* These are the names of the same fields in the group events.k8s.io. */
+    /* The remaining rows for events have the field names of the API group events.k8s.io. */
     {.kind = "events",
      .field = "regarding.kind",
      .from = FROM_BODY,

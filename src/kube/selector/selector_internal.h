@@ -37,7 +37,7 @@ struct selector *selector_new(struct str text);
 struct requirement *selector_add(struct selector *s, struct str key, enum selector_op op);
 void requirement_add(struct requirement *r, struct str value);
 /* Checks that the key and the values are valid for labels, and that the operator has the right number of values. It
- * also sorts the values. */
+ * also sorts the values, removes duplicates, and parses the operand of OP_GREATER and OP_LESS into `number`. */
 int requirement_check(struct requirement *r, struct error *err);
 
 #endif

@@ -103,9 +103,10 @@ enum prune_part {
     PRUNE_OBJECT,  /* The document is a whole object. */
     PRUNE_APPLIED, /* The document is an apply configuration, in which a null is meaningful. */
 };
-/* Appends the document without the fields that the schema does not name, and adds the path of each such field to
- * `unknown`, which may be NULL. The apiVersion, kind and metadata of an object are always kept. PRUNE_OBJECT also drops
- * a null if the schema neither allows it nor has a default for it. */
+/* Appends the document without its unknown fields, and adds the path of each such field to `unknown`, which may be
+ * NULL. A field is unknown if the schema neither names it nor allows it through additionalProperties or
+ * x-kubernetes-preserve-unknown-fields. The apiVersion, kind and metadata of an object are always kept. PRUNE_OBJECT
+ * also drops a null if the schema neither allows it nor has a default for it. */
 void structural_prune(const struct structural *s, struct mp doc, enum prune_part part,
                       struct causes *unknown, struct buf *out);
 /* Appends the document with the schema's defaults filled in. */

@@ -55,8 +55,8 @@ static enum prune_fate prune_field(const struct prune_scope *at, struct str key,
     return s && s->additional_any ? PRUNE_ENTER : PRUNE_DROP;
 }
 
-/* Go clients write null for a list or map that is not set. If the schema does not allow null, the field is therefore
- * treated as missing. */
+/* Go clients write null for a list or map that is not set. A null field is therefore dropped if the schema does not
+ * allow null. If the schema has a default, the null stays so that defaulting replaces it. */
 static bool prune_is_dropped_null(const struct pruner *p, const struct structural *s, struct mp v)
 {
     return p->drops_nulls && s && v.type == MP_NIL && !s->nullable &&
@@ -80,7 +80,8 @@ static void prune_metadata(struct pruner *p, struct mp metadata)
     causes_free(&unknown);
 }
 
-/* The metadata of the root object is copied unchanged, because the caller prunes it and handles its errors. */
+/* Copies the value of a PRUNE_KEEP field unchanged, except that the metadata of an embedded object is pruned. The
+ * metadata of the root object is left to the caller, which prunes it and handles its errors. */
 static void prune_kept(struct pruner *p, const struct prune_scope *at, struct str key, bool is_root,
                        struct mp v)
 {

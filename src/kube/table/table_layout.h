@@ -31,7 +31,8 @@ struct cell {
     enum cell_format format;
     /* The path of the value in the object's body. A path "status.x" refers to x in the status. */
     const char *path;
-    const char *fallback; /* The text for a missing value. NULL means the empty string. */
+    /* The text for a value that is missing or empty. NULL means the empty string. */
+    const char *fallback;
     cell_fn *put;
 };
 

@@ -181,8 +181,8 @@ static void pod_reason_terminated(struct pod_summary *p, struct str prefix, stru
         pod_reason_number(p, prefix, "ExitCode:%lld", (long long)code);
 }
 
-/* Sets the STATUS text from the first unfinished init container. Returns false if all init containers have finished or
- * are running as sidecars. */
+/* Sets the STATUS text from the first unfinished init container, and counts the restarts and the ready sidecars up to
+ * that container. Returns false if all init containers have finished or are running as sidecars. */
 static bool pod_initializing(struct pod_summary *p, const struct table *t)
 {
     unsigned i = 0;
@@ -211,7 +211,8 @@ static bool pod_initializing(struct pod_summary *p, const struct table *t)
 }
 
 /* Sets the STATUS text from the first container that is waiting or has terminated. However, a completed container does
- * not hide another one that is running or has failed. */
+ * not hide another one that is running or has failed. It also counts the ready containers and the restarts, which from
+ * here on include those of sidecars but not those of other init containers. */
 static void pod_containers(struct pod_summary *p)
 {
     bool decided = false, running = false;

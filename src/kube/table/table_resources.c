@@ -85,8 +85,8 @@ void cell_param_kind(struct table_row *r)
     table_cell_buf(r, &text, "<unset>");
 }
 
-/* Writes the paramRef of a policy binding as "namespace/name", or with a selector instead of the name. A "*" stands for
- * every namespace. */
+/* Writes the paramRef of a policy binding as "namespace/name", or with a selector instead of the name. A "*" replaces
+ * either part if it is empty. */
 void cell_param_ref(struct table_row *r)
 {
     struct buf text buf_auto = BUF_INIT;

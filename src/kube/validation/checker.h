@@ -38,7 +38,7 @@ struct checker {
     struct ratchet *ratchet;
     struct buf path;
     struct buf quoted; /* The buffer for the result of check_quote and check_format_value. */
-    /* The keys of the object's labels. They are collected when a rule first needs them. */
+    /* The label keys of the root object, which is a new pod. The affinity rules collect them on first use. */
     struct map labels;
     struct map old_texts;
     bool old_texts_known;
@@ -48,7 +48,8 @@ struct checker {
 struct check_scope {
     const struct check_scope *outer;
     const struct type *type;
-    /* The object, and the same object before the update. `old` is MP_END inside lists. */
+    /* The object, and the same object before the update. `old` is MP_END if the object is new, and also for everything
+     * inside a list or a map. */
     struct mp object, old;
     /* The value of the rule's field, or the whole object if the rule has no field. */
     struct mp value;

@@ -14,7 +14,8 @@ struct structural_walk {
     struct mp old;
     /* The number of checks that have applied, which ranks failing subschemas (structural_subschemas.c). */
     uint64_t matches;
-    /* The number of values visited. It is limited because a schema can make it grow exponentially. */
+    /* The work done so far: one unit for each value visited, plus the cost of checks such as patterns and enums. It is
+     * limited to WORK_MAX because a schema can make it grow exponentially. */
     uint64_t work;
 };
 enum { WORK_MAX = 10 * 1000 * 1000 };

@@ -174,7 +174,8 @@ static void validate_port(struct checker *c, const struct type_rule *r, struct m
         check_invalid(c, r->field->name, v, wrong);
 }
 
-/* Applies RULE_UNSUPPORTED. An empty value is allowed because it does not request the unsupported feature. */
+/* Applies RULE_UNSUPPORTED, which forbids a field that the nodes do not support. An empty value and the values in the
+ * rule's `choices` are allowed, because they do not request the unsupported feature. */
 static void validate_usual(struct checker *c, const struct type_rule *r, struct mp v)
 {
     struct str text = v.type == MP_BOOL ? str_of(v.b ? "true" : "false") : mp_str(v);
@@ -337,8 +338,8 @@ static void checker_free(struct checker *c)
     map_free(&c->old_texts);
 }
 
-/* The schema of a custom resource is not checked here. structural_validate checks it, with its own handling of existing
- * errors. */
+/* Checks the metadata of any kind, and applies rules.tsv to a built-in kind. The schema of a custom resource is not
+ * checked here, because structural_validate has its own handling of existing errors. */
 static void validate_built_in_rules(struct checker *c)
 {
     check_metadata(c);

@@ -18,7 +18,8 @@
 struct conn;
 struct uv_loop_s;
 
-/* The callbacks of a connection's owner. All except `closed` may be NULL. */
+/* The callbacks of a connection's owner. `closed` is required, and so is `data` unless the owner closes or hands over
+ * the connection before data can arrive. The others may be NULL. */
 struct conn_events {
     /* Called when the connection and its TLS session are established. conn_peer is valid from then on. */
     void (*open)(struct conn *c);
@@ -79,9 +80,9 @@ bool conn_own_ip(const struct conn *c, char out[46]);
  * it. */
 struct buf *conn_output(struct conn *c);
 void conn_write(struct conn *c, const void *bytes, size_t n);
-/* Immediately flushes all connections on the same event loop as `c`. Use it when writing to so many connections that
- * buffering all the output until the end of the iteration would take too much memory. It must not be called from a
- * connection's callback. */
+/* Immediately flushes all connections on the same event loop as `c`, which may run their callbacks. Use it when writing
+ * to so many connections that buffering all the output until the end of the iteration would take too much memory. It
+ * must not be called from a connection's callback. */
 void conn_flush_all(struct conn *c);
 /* Returns the number of written bytes that the kernel has not accepted yet. */
 size_t conn_queued(const struct conn *c);

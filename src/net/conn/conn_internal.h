@@ -42,7 +42,7 @@ struct conn {
     const struct conn_events *events;
     void *owner;
     SSL *ssl; /* The TLS session, or NULL for plain TCP. */
-    /* The peer's identity, or NULL if the peer presented no certificate. */
+    /* The peer's identity, or NULL if the peer presented no certificate or this side does not verify certificates. */
     struct tls_peer *peer;
     char *address;
     /* The reason for closing the connection, or NULL until closing starts. */
@@ -74,7 +74,8 @@ void conn_set_open(struct conn *c);
 void conn_start_reading(struct conn *c);
 /* Schedules a call of conn_run in the current loop iteration. */
 void conn_schedule(struct conn *c);
-/* Delivers input that was held during a pause, flushes the output, and calls the owner's `sent` callback. */
+/* Delivers input that was held during a pause, and flushes the output. An open connection then calls the owner's `sent`
+ * callback if it made progress or the callback was requested. A closing connection continues its shutdown. */
 void conn_run(struct conn *c);
 void conn_input(struct conn *c, const char *bytes, size_t n);
 void conn_on_eof(struct conn *c);

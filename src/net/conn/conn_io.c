@@ -109,7 +109,7 @@ static void conn_write_async(struct conn *c, const char *bytes, size_t n, size_t
 }
 
 /* Writes as much as the kernel accepts immediately, and starts an asynchronous write for the rest. Returns the number
- * of bytes accepted, or a negative libuv error. */
+ * of bytes accepted. On failure, it aborts the connection and returns a negative libuv error. */
 static int conn_write_now(struct conn *c, const char *bytes, size_t n, size_t plain)
 {
     uv_buf_t b = uv_buf_init((char *)bytes, (unsigned)n);

@@ -37,7 +37,8 @@ struct http_route {
 struct http_dial_result {
     /* The attempt succeeded. The client has its connection, and the http_dial has been freed. */
     bool open;
-    /* The HTTP status with which the intermediate server rejected the request, or 0. */
+    /* The HTTP status of the intermediate server's response, which is 101 if it opened the tunnel. It is 0 if there was
+     * no response or the route is direct. */
     int status;
     struct error err;
 };

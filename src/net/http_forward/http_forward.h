@@ -41,8 +41,8 @@ struct http_translation {
 
 struct http_forward_options {
     struct uv_loop_s *loop;
-    /* An idle client to use instead of `address`, `dialer`, `tls` and `tls_name`, or NULL. The caller may use it again
-     * after the `ended` callback. */
+    /* An idle client to use instead of creating one from `address`, `tls` and `host`, or NULL. The caller may use it
+     * again after the `ended` callback. */
     struct http_client *client;
     const char *address; /* The server as "host:port". */
     /* The dialer that finds a route to `address` (net/http_client/http_dial.h), or NULL to connect directly. */

@@ -24,7 +24,9 @@ struct http_forward {
     struct http_exchange *x;
     struct http_call *call;
     struct http_raw *raw; /* The connection to the client after a protocol upgrade. */
-    struct conn *server;  /* The connection to the server after a protocol upgrade. */
+    /* The connection to the server, or NULL. http_forward sets it after a protocol upgrade, whereas http_forward_bytes
+     * sets it as soon as it starts connecting. */
+    struct conn *server;
     struct http_client *client;
     int status;
     enum http_forward_action way;

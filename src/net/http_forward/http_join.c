@@ -37,7 +37,8 @@ static void join_translate(struct http_forward *f, enum http_translation_event e
     if (f->server) conn_close(f->server, 0, "the end of the session");
 }
 
-/* Closes the client's connection after everything that is queued for it has been sent. */
+/* Notifies the translation, if there is one, that the server has ended. It then closes the client's connection after
+ * everything that is queued for it has been sent. */
 static void join_close_client(struct http_forward *f)
 {
     if (f->options.translation) join_translate(f, TRANSLATE_SERVER_ENDED, STR(""));

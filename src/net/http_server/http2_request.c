@@ -18,7 +18,7 @@ static int count_received(struct http2_stream *st)
     return http_incomplete_set(h->session, h->received);
 }
 
-/* Stops counting the memory of a request that is complete or has been rejected. */
+/* Stops counting the memory of a request that is complete, rejected or closed, and stops its read timeout. */
 static void stop_counting(struct http2_stream *st)
 {
     struct http2 *h = st->connection;

@@ -74,8 +74,9 @@ static void fail(struct http2 *h, ssize_t code)
     conn_close(h->session->conn, E_INVALID, "HTTP/2: %s", nghttp2_strerror((int)code));
 }
 
-/* Generates frames until HTTP2_QUEUED_MAX bytes are queued, and returns false on an error. The queue is kept short
- * because nghttp2 cannot schedule bytes fairly between streams once they are queued. */
+/* Generates frames until HTTP2_QUEUED_MAX bytes are queued, or all frames if the connection is stopping. On an error,
+ * it closes the connection and returns false. The queue is kept short because nghttp2 cannot schedule bytes fairly
+ * between streams once they are queued. */
 static bool make_frames(struct http2 *h)
 {
     struct conn *c = h->session->conn;

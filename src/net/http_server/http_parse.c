@@ -134,8 +134,9 @@ struct http_framing {
     uint64_t length;
 };
 
-/* Reads the headers that determine where the request ends. Returns 0, or the status with which to reject the request.
- * The length must be stated only once, because a proxy could otherwise interpret the request differently. */
+/* Reads the headers that determine where the request ends, and requires exactly one Host header in HTTP/1.1. Returns 0,
+ * or the status with which to reject the request. The length must be stated only once, because a proxy could otherwise
+ * interpret the request differently. */
 static int http_read_framing(const struct http_exchange *x, struct http_framing *f)
 {
     for (unsigned i = 0; i < x->field_count; i++) {

@@ -184,7 +184,9 @@ void http_stream_end(struct http_exchange *x)
 
 void http_stream_break(struct http_exchange *x)
 {
-    /* In HTTP/1.0, a graceful close would look like the normal end of the stream. */
+    /* The client must notice that the body is incomplete. HTTP/2 resets the stream, and HTTP/1.1 closes the connection
+     * without ending the body. An HTTP/1.0 connection is aborted, because a graceful close would look like the normal
+     * end of the stream. */
     if (x->stream)
         http2_stream_break(x);
     else if (x->http10)

@@ -45,8 +45,8 @@ struct http_server_options {
     /* Enables HTTP/2. With TLS, each client may choose it through ALPN. Without TLS, all clients must use it. */
     bool http2;
     size_t body_max; /* The maximum size of a request body. 0 selects the default of 3 MiB. */
-    /* The timeouts that the top of this file describes. 0 selects the defaults of 30 seconds, 5 minutes and 30
-     * seconds. */
+    /* The timeouts for receiving a request, for a connection without a request, and for a client that does not read its
+     * response. 0 selects the defaults of 30 seconds, 5 minutes and 30 seconds. */
     unsigned request_ms, idle_ms, stall_ms;
     /* The maximum number of connections. 0 selects the default of 20,000. */
     unsigned connections_max;

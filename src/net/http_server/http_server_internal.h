@@ -218,8 +218,8 @@ void http_refuse(struct http_session *s, int status);
  * predefined message is replaced with 505. */
 char *http_refusal_body(int *status);
 void http_incomplete_begin(struct http_session *s);
-/* Updates the memory accounting after the session's request has grown. Returns 0, or the status with which to reject
- * the request if incomplete requests use too much memory. */
+/* Updates the memory accounting after the session's request has grown. While incomplete requests use too much memory,
+ * it disconnects the session with the oldest one. Returns 503 if that would be this session, and 0 otherwise. */
 int http_incomplete_grow(struct http_session *s);
 /* Works like http_incomplete_grow, but takes the session's memory use as an argument. */
 int http_incomplete_set(struct http_session *s, size_t bytes);

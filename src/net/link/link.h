@@ -70,8 +70,8 @@ const char *link_address(const struct link *l);
 /* Writes the local IP address of the link's connection to `out`. Returns false if it is not connected. */
 bool link_own_ip(const struct link *l, char out[46]);
 
-/* Returns the loop time at which the link's shared connection last received a frame for any link, or 0 if the link has
- * a dedicated connection. */
+/* Returns the loop time at which an outgoing link's shared connection last received a frame for any link. Returns 0 for
+ * an accepted link, and for a link with a dedicated connection. */
 uint64_t link_last_received_ms(const struct link *l);
 
 /* Creates a pool of connections that outgoing links share, with up to `links_each` links on each connection. All links

@@ -107,8 +107,9 @@ static void bundle_finish_ended(struct link_bundle *b, const struct error *why)
         bundle_finish(b, container_of(it, struct link, place), why);
 }
 
-/* Runs the pending `open` and `closed` callbacks of the bundle's links. They are deferred to this point because
- * callbacks must run from the event loop, never from inside a call that the owner makes. */
+/* Runs the pending `open` and `closed` callbacks of the bundle's links, and resumes reading once the output queue is
+ * empty. The callbacks are deferred to this point because they must run from the event loop, never from inside a call
+ * that the owner makes. */
 void bundle_on_sent(struct link_bundle *b)
 {
     struct list *it;

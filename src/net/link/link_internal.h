@@ -16,8 +16,10 @@ struct link {
     struct link_events events;
     size_t frame_max;
     void *data;
-    struct buf in;    /* The partially received frame, including its length prefix. */
-    uint64_t written; /* The number of bytes written to the connection so far. */
+    struct buf in; /* The partially received frame, including its length prefix. */
+    /* The number of bytes written to the connection so far. A link in a bundle counts only its own bytes, and restarts
+     * the count after the shared output queue has been empty. */
+    uint64_t written;
     /* The `done` callbacks of the frames that the kernel has not accepted yet, in order. */
     struct link_done *waiting, **last;
     bool closing;

@@ -40,12 +40,13 @@ int authority_add(struct authority *a, struct str pem, struct error *err);
 int authority_put_first(struct authority *a, unsigned key, struct error *err);
 /* Removes every CA that has a key here, except the first. */
 void authority_retire(struct authority *a);
-/* Extends a self-signed CA by ten years if it is due for renewal, keeping its name and key. Returns true if the
- * certificate has changed. */
+/* Renews the signing CA if it is self-signed, keeping its name and key. A CA that expires soon becomes valid for ten
+ * years from now, and one that is not valid yet is backdated. Returns true if the certificate has changed. */
 bool authority_renew(struct authority *a, int64_t now_s);
 
 /* Replaces the contents of `holder` with a new key and its certificate, followed by the cross-certificates. The subject
- * alternative names of the holder's current certificate are kept. */
+ * alternative names of the holder's current certificate are kept. The lifetime is always AUTHORITY_ISSUES_DAYS, and
+ * request->days is ignored. */
 int authority_issue(const struct authority *a, const struct pki_request *request,
                     struct key_list *holder, struct error *err);
 /* Works like authority_issue, but takes the subject and the alternative names from the holder's current certificate.

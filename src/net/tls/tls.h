@@ -49,8 +49,9 @@ void tls_config_free(struct tls_config *c);
  * tries again. */
 int tls_config_refresh(struct tls_config *c, struct error *err);
 
-/* The Unix times at which a configuration's certificate and the CA that signed it expire. A value is 0 if there is no
- * certificate or the CA is unknown. Only the thread that refreshes the configuration may call tls_config_expiry. */
+/* The Unix time at which a configuration's certificate expires, and the earliest expiry time of the CAs in its chain. A
+ * value is 0 if there is no certificate or the CA is unknown. Only the thread that refreshes the configuration may call
+ * tls_config_expiry. */
 struct tls_expiry {
     int64_t certificate_s, authority_s;
 };

@@ -73,7 +73,8 @@ static void scrub_found(struct scrub *c, int rc, const struct error *err, const 
                 rc == E_IO ? "the disk or its filesystem fails: see the kernel's log" : advice);
 }
 
-/* Selects the next old segment from c->at on, and evicts it from the page cache so that it is read from the disk. */
+/* Selects the next old segment from c->at on, and marks its pages for a new check. Unless the segment is open, it is
+ * also evicted from the page cache so that it is read from the disk. Returns false if no old segment is left. */
 static bool scrub_choose(struct scrub *c)
 {
     struct store *s = c->s;
@@ -143,8 +144,9 @@ static void scrub_leave(struct scrub *c, int rc, const struct error *err)
     c->at = c->end;
 }
 
-/* The first segment_hold after `unchecked` was set checks the pages. LMDB may read the boundary with the previous
- * segment only after that check. */
+/* Starts on the selected segment and returns the number of bytes read. segment_hold checks the pages, because
+ * scrub_choose has set `unchecked`. Only after that check may LMDB read the boundary with the previous segment and the
+ * records. */
 static uint64_t scrub_enter(struct scrub *c)
 {
     struct segment *seg;

@@ -26,7 +26,8 @@ static struct verify_name *verify_names(struct store *s, size_t *n)
     return names;
 }
 
-/* If *known is set, *end is where the previous segment ended. Both are updated for the next segment. */
+/* Checks one segment and reports the result. If *known is set, *end is where the previous segment ended, and the
+ * boundary between the two is checked too. *known and *end are updated for the next segment. */
 static int verify_segment(struct store *s, const struct check_job *job, bool *known,
                           struct record_base *end, store_report_fn *report, void *ctx)
 {

@@ -53,8 +53,9 @@ int keyframe_receive(struct store *s, uint64_t size, struct keyframe_incoming **
                      struct error *err);
 int keyframe_receive_write(struct keyframe_incoming *in, uint64_t offset, const void *bytes,
                            size_t n, struct error *err);
-/* Verifies all records and renames the file to its final name. It frees `in` even if it fails. The configuration in
- * *out is empty, because its bytes are in the file; use keyframe_open to get it. On E_CORRUPT, the file is deleted. */
+/* Verifies all records and renames the file to its final name. It frees `in` even if it fails, and then deletes the
+ * temporary file. The configuration in *out is empty, because its bytes are in the file; use keyframe_open to get
+ * it. */
 int keyframe_receive_finish(struct keyframe_incoming *in, struct keyframe_meta *out,
                             struct error *err);
 void keyframe_receive_abandon(struct keyframe_incoming *in);

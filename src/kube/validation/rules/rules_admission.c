@@ -13,8 +13,8 @@ bool expression_is_blank(struct mp text)
     return true;
 }
 
-/* Checks that an expression has the result type `wanted`. A dynamic type is accepted, because the actual type is known
- * only when the expression runs. */
+/* Checks that an expression has the result type `wanted`, or any type if `wanted` is "". A dynamic type is accepted,
+ * because the actual type is known only when the expression runs. */
 static void check_type(struct checker *c, const char *sub, struct mp text,
                        const struct cel_type *made, const char *wanted)
 {

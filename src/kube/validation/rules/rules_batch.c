@@ -10,8 +10,9 @@
 static const char *const prefixes[] = {"", "batch.kubernetes.io/"};
 enum { PREFIXES = COUNT_OF(prefixes) };
 
-/* Checks the template labels that the cluster sets to the Job's name and UID. A client may set the name label to the
- * correct value, but not the UID label, because it cannot know the UID before the Job exists. */
+/* Checks the template labels that the cluster sets to the Job's name and UID. The name must therefore be a valid label
+ * value. A client may set the name label to the correct value, but not the UID label, because it cannot know the UID
+ * before the Job exists. */
 static void job_check_labels(struct checker *c, struct str name, struct mp labels)
 {
     mem_auto char *must = mem_printf("must be '%.*s'", STR_ARGS(name));
@@ -122,7 +123,7 @@ static bool names_zone(struct str schedule)
     return schedule.n && memmem(schedule.p, schedule.n, "TZ", 2) != NULL;
 }
 
-/* Rejects schedules that the CronJob controller cannot run. */
+/* Rejects a schedule that cannot be parsed, or that names a time zone, which belongs in the timeZone field. */
 check_fn check_cronjob_schedule;
 void check_cronjob_schedule(struct checker *c, const struct check_scope *at)
 {

@@ -144,7 +144,7 @@ void check_node_status(struct checker *c, const struct check_scope *at)
     if (check_is_update(c)) check_set(c, "addresses", check_get(at, "addresses"));
 }
 
-/* podCIDRs and providerID cannot change once they are set. */
+/* A Node's podCIDRs and providerID cannot change once they are set, and its externalID can never change. */
 check_fn check_node;
 void check_node(struct checker *c, const struct check_scope *at)
 {
@@ -206,7 +206,8 @@ void check_event(struct checker *c, const struct check_scope *at)
         check_invalid(c, "involvedObject.namespace", involved_ns, "does not match event.namespace");
 }
 
-/* Checks the additional fields that are required in new-style Events, which are those with an eventTime. */
+/* Checks the additional rules for new-style Events, which are those with an eventTime. They must name their reporter,
+ * action and reason, and the lengths of their fields are limited. */
 check_fn check_new_event;
 void check_new_event(struct checker *c, const struct check_scope *at)
 {

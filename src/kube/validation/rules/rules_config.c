@@ -60,7 +60,8 @@ void check_configmap(struct checker *c, const struct check_scope *at)
     config_immutable(c, at);
 }
 
-/* The keys that each type of Secret requires. If `any` is set, one of the two keys is enough. */
+/* The keys that each type of Secret requires. If `any` is set, one of the two keys is enough. If `json` is set, the
+ * value must be a JSON object. */
 static const struct secret_type {
     const char *type, *keys[2];
     bool any, json;

@@ -193,7 +193,8 @@ static void check_schema(struct crd_schema_walk *w, struct mp schema, enum crd_s
     crd_schema_check_expressions(w, schema);
     crd_schema_check_nested(w, schema);
     check_nested_fields(w, schema);
-    /* A default can be checked only if its schema is valid. */
+    /* A default can be checked only against a valid schema, so defaults are skipped once the walk has found any error
+     * other than an invalid default. */
     if (mp_get(schema, "default").type > MP_NIL && w->causes->count == w->default_causes)
         crd_schema_check_default(w, schema);
 }

@@ -93,8 +93,9 @@ static void nested_subschemas(struct crd_schema_walk *w, struct mp schema, struc
     path_cut(&w->path, mark);
 }
 
-/* Returns false once the search budget is used up. Each nested schema searches the skeleton for its fields, so
- * validating a large schema could otherwise take very long. */
+/* Charges the size of the skeleton to the search budget. Once the budget is used up, it reports one error and returns
+ * false. Each nested schema searches the skeleton for its fields, so validating a large schema could otherwise take
+ * very long. */
 static bool nested_is_affordable(struct crd_schema_walk *w, struct mp skeleton)
 {
     enum { BYTES_MAX = 64 * 1024 * 1024 };

@@ -81,8 +81,9 @@ static struct mp version_old_schema(struct mp old_versions, struct str name)
     return (struct mp){0};
 }
 
-/* Compiles the CEL rules of a schema. Expressions that the stored CRD already has are exempt from the restrictions on
- * new ones, so that a CRD stays valid when the server becomes stricter. */
+/* Compiles the CEL rules of a schema, and checks the schema's defaults against them. Expressions that the stored CRD
+ * already has are exempt from the restrictions on new ones, so that a CRD stays valid when the server becomes
+ * stricter. */
 static void version_rules(struct checker *c, const char *field, struct mp schema,
                           struct mp old_versions)
 {

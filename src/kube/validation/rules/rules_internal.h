@@ -71,7 +71,8 @@ bool check_index_list(struct checker *c, const char *field, struct mp text, int6
 void check_driver_name(struct checker *c, const char *sub, struct mp name);
 
 /* Checks that a CEL expression of a webhook or admission policy compiles and has the result type `wanted`. The type is
- * spelled as in error messages, and "" accepts any type (rules_admission.c). */
+ * spelled as in error messages, and "" accepts any type. An expression that the stored object already has is always
+ * accepted (rules_admission.c). */
 void check_expression(struct checker *c, const char *sub, struct mp text,
                       const struct expression_options *terms, const char *wanted);
 /* Reports that the expression `text` does not compile. `wrong` is the compiler's error message. */

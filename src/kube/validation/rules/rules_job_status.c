@@ -68,8 +68,9 @@ static void status_never_less(struct checker *c, const struct check_scope *at, c
                   "Invalid value: %lld: cannot decrease the %s counter", (long long)count, field);
 }
 
-/* The failed and succeeded counters must not decrease. The exception is an indexed Job whose parallelism equals its
- * completions, which can be scaled down and then loses succeeded indexes. */
+/* `ready` must not exceed `active`, and the failed and succeeded counters must not decrease. However, `succeeded` may
+ * decrease in an indexed Job whose parallelism equals its completions, because that Job can be scaled down and then
+ * loses succeeded indexes. */
 static void status_counters(struct checker *c, const struct check_scope *at, struct mp spec)
 {
     struct mp ready = check_get(at, "ready");

@@ -24,7 +24,7 @@ static void pod_devices(struct checker *c, const struct map *volumes, struct mp 
     }
 }
 
-/* Every mount must name a volume of the pod. */
+/* Every volume mount and raw block device of the containers must name a volume of the pod. */
 static void pod_mounts(struct checker *c, const struct map *volumes, struct mp containers,
                        const char *list)
 {

@@ -259,7 +259,8 @@ void check_huge_pages(struct checker *c, const struct check_scope *at)
     huge_page_amounts(c, check_get(at, "requests"), "requests");
 }
 
-/* The overhead of a pod or RuntimeClass follows the same rules for resource names as a container. */
+/* The overhead of a pod or RuntimeClass follows the same rules for resource names and huge page quantities as a
+ * container. */
 check_fn check_overhead;
 void check_overhead(struct checker *c, const struct check_scope *at)
 {

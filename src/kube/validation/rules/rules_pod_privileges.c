@@ -53,7 +53,8 @@ static void count_host_process(struct checker *c, const char *where, struct mp c
     check_invalid(c, sub, own, why);
 }
 
-/* On Windows, either all containers of a pod are HostProcess containers, or none is. */
+/* On Windows, either all containers of a pod are HostProcess containers, or none is. A pod with HostProcess containers
+ * must also use the host network. */
 static void privileges_host_processes(struct checker *c, const struct check_scope *at)
 {
     struct host_processes h = {

@@ -65,7 +65,7 @@ static void resize_check_pod_level(struct checker *c, struct mp spec, struct mp 
         check_forbidden(c, "spec", ONLY_CPU_AND_MEMORY " at pod-level");
 }
 
-/* Returns whether the list still has the same containers in the same order. */
+/* Returns whether the list still has the same containers in the same order, and reports an error if it does not. */
 static bool resize_check_order(struct checker *c, struct mp spec, struct mp old, const char *list)
 {
     struct mp_iter now = mp_items(mp_get(spec, list)), before = mp_items(mp_get(old, list));

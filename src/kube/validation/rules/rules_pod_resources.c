@@ -51,7 +51,7 @@ static void pod_has_enough(struct checker *c, struct mp spec, const char *which)
     }
 }
 
-/* No container may have a higher limit than the pod. */
+/* No container in spec.containers may have a higher limit than the pod. */
 static void pod_limits_hold(struct checker *c, struct mp spec)
 {
     unsigned i = 0;

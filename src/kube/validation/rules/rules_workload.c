@@ -90,8 +90,8 @@ static void counts_within(struct checker *c, const struct check_scope *at, const
     if (mp_i64(part, 0) > mp_i64(check_get(at, most), 0)) check_invalid(c, field, part, why);
 }
 
-/* The replica counts in a status cannot be negative, and a partial count such as readyReplicas cannot exceed the
- * total. */
+/* The replica counts in a status cannot be negative, a partial count such as readyReplicas cannot exceed the total, and
+ * collisionCount cannot decrease. */
 check_fn check_replica_counts;
 void check_replica_counts(struct checker *c, const struct check_scope *at)
 {
