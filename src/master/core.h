@@ -107,7 +107,7 @@ struct core_options {
     struct disk *disk;
     struct quorum_net *net;
     struct bulk *bulk;
-    /* In the remaining fields, 0 selects the default. */
+    /* In this and the remaining fields, 0 selects the default unless their comment says otherwise. */
     unsigned heartbeat_ms, election_ms;
     uint64_t keyframe_entries, keyframe_bytes;
     struct controller_times times;
@@ -122,7 +122,8 @@ struct core_options {
     /* The number of active clients at which a batch waits for more requests (see system.h). */
     unsigned hold_clients;
     uint32_t image_objects; /* The number of objects captured for a keyframe in one turn. */
-    /* trailing_entries and the piece, window and chunk sizes are described in quorum.h. */
+    /* These four limits are passed to Raft (raft/quorum.h): the entries kept in memory before a keyframe, the bytes of
+     * entries per message, the bytes queued for one peer, and the bytes of a keyframe per message. */
     uint64_t trailing_entries;
     size_t piece_bytes, window_bytes, chunk_bytes;
     uint64_t scrub_bytes_s;  /* The scrub rate in bytes per second. 0 disables scrubbing. */

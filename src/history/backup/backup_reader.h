@@ -26,7 +26,8 @@ struct backup_reader;
  * revision on. If `since` is 0, it starts as early as possible. */
 int backup_reader_open(struct backup_reader **out, struct store *s, const struct backup_info *info,
                        uint64_t since, struct error *err);
-/* Appends the next frame, which is a few hundred KiB in size. Returns E_NOTFOUND after the last frame. */
+/* Appends the next frame to `out`. Keyframes and entries are split into frames of roughly 256 KiB. Returns E_NOTFOUND
+ * after the last frame. */
 int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *err);
 void backup_reader_close(struct backup_reader *r);
 

@@ -14,17 +14,19 @@ struct backup_source {
     struct backup_info info; /* The description to pass to backup_reader_open. */
     char *dir;               /* The directory that is actually read. */
     bool is_backup;
-    /* The number of the cluster's most recent masters that were found with an intact log, or 0 if the source is a
-     * backup. */
+    /* How many of the masters in `members` were found with an intact log. It is 1 if the source is a single master's
+     * directory, and 0 if it is a backup. */
     unsigned masters;
-    /* A bit for each of the cluster's most recent masters, with bit 0 for m1. */
+    /* The cluster's masters as last known to the master whose log is read, including that master. Bit 0 stands for
+     * m1. */
     uint64_t members;
 };
 
-/* Reads the logs of all masters in `dir`, and chooses the one that Raft would choose: the one with the newest term, and
- * among those the longest. That log has every acknowledged write if a majority of the masters was found and their files
- * date from the same point in time. Damaged logs are skipped with a message on stderr. Returns E_LOCKED if a directory
- * is in use, E_NOTFOUND if there is no data, and E_CORRUPT if no log is intact. */
+/* Opens `dir` directly if it is a backup or one master's directory. For a cluster's directory, it reads the logs of all
+ * masters and chooses the one that Raft would choose: the one with the newest term, and among those the longest. That
+ * log has every acknowledged write if a majority of the masters was found and their files date from the same point in
+ * time. Damaged logs are skipped with a message on stderr. Returns E_LOCKED if a directory is in use, E_NOTFOUND if
+ * there is no data, and E_CORRUPT if no log is intact. */
 int backup_source_open(struct backup_source *out, const char *dir, struct error *err);
 /* Fills in s->info from the files of a master, which may be running. s->store must already be open. */
 int backup_source_describe(struct backup_source *s, struct error *err);

@@ -73,8 +73,9 @@ int backup_writer_keep_one_master(struct backup_writer *w, struct error *err)
     return writer_list(w, &l, w->configuration_index, err);
 }
 
-/* Records the masters in a Raft configuration. libraft's configuration never changes, so a later one only repeats the
- * first. */
+/* Records an encoded Raft configuration and its masters in the writer. If the configuration carries a member list, the
+ * masters come from that list. Otherwise, member slots whose master is not known yet get the initial IDs 1, 2, 3 and so
+ * on. */
 static int writer_configuration(struct backup_writer *w, struct str bytes, uint64_t index,
                                 struct error *err)
 {

@@ -16,7 +16,8 @@
 
 enum {
     TERMS_SKIPPED = 1000,
-    /* The term must stay small: an empty master ignores a leader that is 2^32 terms ahead of it. */
+    /* The range of the clock-dependent amount that a restore adds to the Raft term. It is small because an empty master
+     * ignores a leader that is 2^32 terms ahead of it. */
     TERMS_BY_CLOCK = 1 << 20,
 };
 
@@ -49,7 +50,8 @@ static int restore_copy(struct restore *r, const struct backup_source *from, str
     return rc == E_NOTFOUND ? backup_writer_complete(r->first, err) : rc;
 }
 
-/* Gives each member slot a new master ID, from the first round of IDs above all that were ever used. */
+/* Gives each member slot a new master ID above all that were ever used, such that (ID - 1) % masters + 1 is the slot.
+ * Returns E_CONFLICT if the source does not have the required number of masters. */
 static int restore_choose_ids(struct restore *r, struct error *err)
 {
     struct restore_result *out = &r->result;
@@ -106,8 +108,9 @@ static int restore_skip_revisions(struct restore *r, struct error *err)
     return restore_append(r, &record, err);
 }
 
-/* The new term is above those of the lost masters and depends on the time. If directories from two restores are mixed
- * by mistake, they therefore do not hold different entries with the same term. */
+/* Starts the restored cluster's history: sets a new term, appends the entries that replace every master and skip
+ * revisions, and saves the resulting state. The term is above those of the lost masters and depends on the time, so
+ * that directories from two restores, if mixed by mistake, do not hold different entries with the same term. */
 static int restore_found_quorum(struct restore *r, struct error *err)
 {
     struct backup_writer *w = r->first;

@@ -120,7 +120,8 @@ static int erase_in_log(struct store *s, struct erased_changes *all, struct erro
     return rc;
 }
 
-/* Skips the erasures of expired objects, which affect only log entries. */
+/* Applies the erasures to the keyframes, except those that expire old Events and Leases, which affect only log
+ * entries. */
 static int erase_values_in_keyframes(struct store *s, const struct recorded_erasure *erasures,
                                      size_t count, struct error *err)
 {

@@ -62,7 +62,8 @@ static struct doc *document_find(void *ctx, const struct digest *key)
     return doc_ref(doc_index_find(&c->docs, key));
 }
 
-/* Works like document_find, but returns a placeholder for an unknown document, since those are only copied through. */
+/* Returns a new reference to the document in c->docs, or a placeholder if it is not there. A placeholder suffices
+ * because such documents are copied to the new file unchanged. */
 static struct doc *document_find_any(void *ctx, const struct digest *key)
 {
     struct doc *d = document_find(ctx, key);
@@ -177,7 +178,8 @@ static int look_at_all(struct store *s, struct keyframe_change *c, struct error 
     int rc = keyframe_open(s, c->revision, &k, err);
     /* The keyframe has been deleted in the meantime. */
     if (rc) return rc == E_NOTFOUND ? 0 : rc;
-    /* The state in a newer keyframe has no old values. */
+    /* The state in a keyframe taken after the last erasure has no old values, so only its base records, which hold the
+     * kept changes, are inspected. */
     bool older = c->revision < c->erasures[c->count - 1].revision;
     while (!rc && keyframe_meta(k)->revision == c->revision &&
            !(rc = keyframe_next(k, &record, err)) &&

@@ -91,7 +91,8 @@ static int note_event(struct erasure_walk *w, const struct past_event *e, struct
 /* --- the effect on each event --- */
 
 /* Returns the document that the version will have after the erasure, and appends its element to w->versions. `folded`
- * is the result of folding the event on top of the erased history; this function releases that reference. */
+ * is the result of folding the event on top of the erased history; this function releases that reference. It clears
+ * *fits if a document that must be kept would differ from `folded`. */
 static struct doc *plan_document(struct erasure_walk *w, const struct event *e, struct doc *now,
                                  struct doc *folded, int part, bool *fits)
 {

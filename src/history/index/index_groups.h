@@ -25,7 +25,7 @@ struct index_groups;
 struct index_groups *index_groups_new(void);
 void index_groups_free(struct index_groups *g);
 /* Returns a bit mask of the group's parts that may contain the term with this hash. All bits are set if the group has
- * no usable file. */
+ * no usable file. A damaged file is deleted, so that it is rebuilt later. */
 uint64_t index_groups_find(struct index_groups *g, const struct index_place *p, uint64_t hash,
                            uint64_t group);
 /* Builds the group's file from the index files of its parts. *parts is a bit mask of all parts of the group that have

@@ -12,7 +12,8 @@ struct index_reader { /* A zeroed struct is ready for use. */
     uint64_t *postings;
     size_t count, cap;
 };
-/* Behaves like index_file_find, but may answer from memory. */
+/* Adds to `out` the blocks that have a posting for this hash in the index file, which may already be loaded in memory.
+ * Returns E_NOTFOUND if the file does not exist, and E_CORRUPT if a page is damaged. */
 int index_reader_find(struct index_reader *r, const char *path, uint64_t seed, uint64_t hash,
                       struct block_set *out, struct error *err);
 void index_reader_clear(struct index_reader *r);

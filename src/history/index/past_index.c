@@ -20,7 +20,7 @@ struct index_part {
 struct postings {
     uint64_t *items;
     size_t count, cap;
-    size_t sorted; /* The number of items in earlier blocks, which are sorted and unique. */
+    size_t sorted; /* The number of items in finished blocks; each block is sorted. */
     size_t ends[PART_BLOCKS], blocks; /* The sorted blocks' end positions, and their number. */
     uint64_t block;
     uint64_t revision; /* The last indexed revision. Events up to it are not indexed again. */
@@ -45,7 +45,7 @@ struct past_index {
     uint64_t first_revision; /* The log's first revision when the parts were listed. */
     struct postings head;
     uint64_t head_revision; /* The revision up to which the last part is indexed. */
-    bool given_up;          /* No files are written, because the disk is full. */
+    bool given_up;          /* Set if disk space is low or writing a file has failed. */
     struct found found[FOUND_KEPT];
     struct index_groups *groups;
     struct index_reader reader;
@@ -367,7 +367,7 @@ static void find_in_head(struct past_index *x, uint64_t part, uint64_t hash, str
     add_blocks(f, out);
 }
 
-/* Returns false if the part's file is missing or damaged. A damaged file is removed and rebuilt later. */
+/* Adds the hash's blocks to `out`, or returns false if the part's file is missing or damaged (it is then rebuilt). */
 static bool find_in_file(struct past_index *x, struct past_log *log, struct index_part *part,
                          uint64_t hash, struct block_set *out)
 {
@@ -418,7 +418,7 @@ static struct block_set find_terms(struct past_index *x, struct past_log *log,
     return all;
 }
 
-/* Checks only the group file. The newest parts do not have one yet, so they may contain anything. */
+/* Returns whether the group's Bloom filter allows all terms in this part. The newest parts have none, so they pass. */
 static bool part_may_hold(struct past_index *x, const struct past_log *log, uint64_t part,
                           const past_term *terms, unsigned count)
 {

@@ -66,7 +66,8 @@ struct past_index *past_index_new(const char *dir);
 void past_index_free(struct past_index *x);
 /* Indexes the entries that were appended since the last call. Every query starts with this call. */
 void past_index_follow(struct past_index *x, struct past_log *log);
-/* Writes one missing index file. Returns false if there was none to write. */
+/* Writes one missing index file, and returns whether there may be more to write. If disk space is low, it deletes all
+ * index files instead and returns false. */
 bool past_index_work(struct past_index *x, struct past_log *log);
 
 #endif

@@ -50,7 +50,8 @@ void past_log_await_stored(struct past_log *log, unsigned limit_ms);
 /* Updates `log` with the current start and end of the log. */
 int past_log_refresh(struct past_log *log, struct error *err);
 
-/* Calls `fn`, in order, for each event from revision `from` to `to`, inclusive, that `wants` accepts. */
+/* Calls `fn`, in order, for each event from revision `from` to `to`, inclusive, that `wants` accepts. Damaged entries
+ * are skipped and noted in log->left_out. Returns E_GONE if the start of the log was dropped in the meantime. */
 int past_log_read(struct past_log *log, uint64_t from, uint64_t to, entry_wants_fn *wants,
                   entry_event_fn *fn, void *ctx, struct error *err);
 

@@ -24,7 +24,7 @@ static const char *const noise[] = {
 
 struct field_writer {
     struct record_list fields;
-    bool hide;          /* Whether to hide the values under "data". */
+    bool hide;          /* Whether to hide the values under "data" and "sealed". */
     bool status_erased; /* Whether the status of either version was erased. */
 };
 
@@ -72,7 +72,8 @@ void change_put_without_copy(struct mp object, struct buf *out)
              annotations.count > 1 ? buf_str(&others) : (struct str){0});
 }
 
-/* Appends the object in the form that clients see. Returns false for a Secret that cannot be decrypted. */
+/* Appends the decrypted object without its last-applied-configuration annotation, or nothing if `o` is NULL. Returns
+ * false for a Secret that cannot be decrypted. */
 static bool open_object(struct object *o, const struct seal_keys *seal_key, struct buf *out)
 {
     buf_auto struct buf doc = BUF_INIT;

@@ -23,7 +23,8 @@ void change_put_author_json(const struct past_event *e, struct mp caller, struct
 /* Appends the document without kubectl's last-applied-configuration annotation, which would reveal a Secret's
  * values. */
 void change_put_without_copy(struct mp object, struct buf *out);
-/* Returns the fields that differ between the two versions, as JSON. The caller frees the list. */
+/* Returns the fields that differ between the two versions, as JSON, except identifying and bookkeeping fields such as
+ * uid and resourceVersion. A Secret's values are hidden unless `show_secrets` is set. The caller frees the list. */
 struct record_list changed_fields(struct object *before, struct object *after,
                                   const struct seal_keys *seal_key, bool show_secrets);
 

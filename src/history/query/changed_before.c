@@ -182,7 +182,8 @@ static int search_namespace(struct cause_search *s)
     f.terms[f.term_count++] = term_of_people();
     f.terms[f.term_count++] = term_of_namespace(f.ns);
     uint64_t block = past_filter_before(&f, block_of(f.until));
-    unsigned run = 1; /* Start with a short run, because most matches are near. */
+    /* The number of blocks to read at once. It starts small, because most matches are near. */
+    unsigned run = 1;
     bool more = true;
     for (int n = 0; block != NO_BLOCK && more && n < RUNS; n++) {
         struct past_events found = {0};

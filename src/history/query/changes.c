@@ -7,7 +7,9 @@
 #include "history/replay/caller_finder.h"
 
 enum { LIMIT_DEFAULT = 100, PAGE_BYTES = 4 * 1024 * 1024, RUN_MAX = 32 };
-enum { FIRST_PART = 100 }; /* A response that takes too long ends after this many changes. */
+/* The number of changes in the first batch that is formatted. If the deadline has passed by then, the page ends
+ * there. */
+enum { FIRST_PART = 100 };
 
 struct page {
     struct past_question *q;
@@ -64,7 +66,7 @@ static bool take_block(struct page *p, struct past_events *found)
 static int find_events(struct page *p)
 {
     const struct past_filter *f = &p->filter;
-    /* Start with a short run, because most queries find their results immediately. */
+    /* The number of blocks to read at once. It starts small, because most queries find their results immediately. */
     unsigned run = 1;
     uint64_t block = p->oldest_first ? past_filter_after(f, block_of(f->since))
                                      : past_filter_before(f, block_of(f->until));
@@ -89,7 +91,8 @@ struct part {
     const struct past_event *events;
     struct buf *texts;
     bool *has_fields;
-    /* The number of changes, and the oldest one that can still fit on the page. */
+    /* `count` is the number of changes. The oldest `first` of them have been dropped, because they do not fit on the
+     * page. */
     size_t count, first;
     size_t bytes, room;
 };
@@ -174,7 +177,8 @@ static int put_logged(struct page *p, struct past_log *log, struct record_list *
         shown = items->count - p->kept;
     }
     if (shown < p->events.count) p->next = p->events.items[shown].revision;
-    /* After a timeout, the next page continues from here. */
+    /* A timeout (E_TOOBIG) is not an error if the page has some changes, because the client can request the next
+     * page. */
     return rc == E_TOOBIG && shown ? 0 : rc;
 }
 

@@ -216,7 +216,8 @@ static int put_parts(struct outages *o)
     } while (!rc && o->next && o->items.count < o->limit &&
              clock_now_ms() < o->describer.q->end_ms);
     if (!rc) rc = check_next(o);
-    /* After a timeout, the next page continues from here. */
+    /* A timeout (E_TOOBIG) is not an error if the page has some outages, because the client can request the next
+     * page. */
     return rc == E_TOOBIG && o->items.count ? 0 : rc;
 }
 

@@ -63,8 +63,8 @@ struct past_question {
     bool not_kept;
     /* The time up to which the response lacks the expired content of Events or Leases, or 0 if it lacks none. */
     int64_t expired_ms;
-    /* Called for each Secret whose fields appear in the response. The revision is 0 if they come from a comparison
-     * rather than from one change. This callback may be NULL. */
+    /* Called for each Secret whose fields appear in the response or are tested by a bisect condition. The revision is 0
+     * unless the fields come from one specific change. This callback may be NULL. */
     void (*shows_secret)(struct past_question *q, const struct event *e, uint64_t revision);
     struct error err;
 };
@@ -92,10 +92,11 @@ struct past_filter {
     struct past_log *log;
     const struct kind *kind; /* The kind to match, or NULL for all kinds. */
     struct str ns, name, user;
-    /* Matches only changes that no other change caused, excluding Events and Leases. */
+    /* Matches only changes that no other change caused, excluding Events, Leases and the IPAddresses of Services. */
     bool origins;
     bool people; /* Matches only changes that people made and that no other change caused. */
-    /* Space-separated words, each of which must occur in the name, the namespace or the user. */
+    /* Space-separated words, each of which must occur in the name, the namespace, the user or the impersonator. Case is
+     * ignored. */
     struct str search;
     struct str except; /* The changes to exclude, as "RESOURCE/NAMESPACE/USER,...". */
     bool by_request;

@@ -17,7 +17,7 @@ static void put_user(struct str user, struct buf *out)
             buf_printf(out, "the %.*s controller", (int)(rest.n - strlen("-controller")), rest.p);
             return;
         }
-        /* For example, "the horizontal-pod-autoscaler". */
+        /* Other service accounts in kube-system keep their name, as in "the horizontal-pod-autoscaler". */
         buf_printf(out, "the %.*s", STR_ARGS(rest));
         return;
     }

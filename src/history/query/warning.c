@@ -26,7 +26,8 @@ int past_last_warning(struct past_log *log, const struct past_warning *w, struct
     f.terms[f.term_count++] = term_of_kind(f.kind);
     f.terms[f.term_count++] = term_of_namespace(f.ns);
     uint64_t block = past_filter_before(&f, block_of(f.until));
-    unsigned run = 1; /* Start with a short run, because most matches are near. */
+    /* The number of blocks to read at once. It starts small, because most matches are near. */
+    unsigned run = 1;
     for (int n = 0; block != NO_BLOCK && n < RUNS; n++) {
         struct past_events found = {0};
         int rc = past_filter_run(&f, &block, run, false, &found, err);

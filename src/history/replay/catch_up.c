@@ -12,7 +12,8 @@ enum { RECORDS_AN_EVENT = 2 };
 /* Returns the first revision of the last entry with events at or before `index`, or 0 if it is unknown. */
 static uint64_t revision_near(struct store *s, uint64_t index)
 {
-    enum { LOOKS = 100 }; /* Each leader change adds one entry without events. */
+    /* The most entries to search backward. Each leader change adds one entry without events. */
+    enum { LOOKS = 100 };
     struct record r = {0};
     for (int i = 0; i < LOOKS && index && !r.first_revision; i++, index--) {
         struct store_cursor *c;

@@ -73,7 +73,7 @@ int checkpoints_replay(struct checkpoints *c, const struct checkpoint_replay *wa
     for (size_t i = 0; !rc && i < COUNT_OF(distances); i++) {
         if (w->revision + 2 * distances[i] > wanted->revision) continue;
         rc = replay_towards(r, wanted->revision - distances[i], wanted->revision, err);
-        /* The target may be in the middle of an entry. */
+        /* No checkpoint is saved at the target itself, because the target may be in the middle of an entry. */
         if (rc || w->revision == wanted->revision) break;
         world_share_statuses(w);
         add(c, w);

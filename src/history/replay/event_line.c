@@ -200,7 +200,8 @@ void event_line_json(const struct logged_event *l, struct buf *out, struct buf *
                                                   FIELD_VALUE("fields", erasure.fields))));
     size_t begin = out->len;
     record_write_json(out, RECORD(info, FIELD_IF(!content_apart, content)));
-    /* An export is hashed, so its bytes must stay the same in every release. */
+    /* Output with separate content is for an export, which is hashed. It gets no extra escaping, because its bytes must
+     * stay the same in every release. */
     if (content_apart)
         record_write_json(content_apart, RECORD(content));
     else

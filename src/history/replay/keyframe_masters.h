@@ -21,8 +21,8 @@ int keyframe_masters_note(struct keyframe_masters *m, const struct record *r, st
 /* Fills in the term, the hash chain value and the configuration for meta->index. The configuration points into `m`. */
 int keyframe_masters_describe(const struct keyframe_masters *m, struct store *s,
                               struct keyframe_meta *meta, struct error *err);
-/* Runs the begin, note and describe steps for a keyframe with the revision and index in `meta`. The caller frees `m`,
- * even after an error. */
+/* Reads the log from the previous keyframe up to meta->index, and fills in the term, the hash chain value and the Raft
+ * configuration in `meta`. The configuration points into `m`, which the caller frees, even after an error. */
 int keyframe_masters_find(struct keyframe_masters *m, struct store *s, struct keyframe_meta *meta,
                           struct error *err);
 void keyframe_masters_free(struct keyframe_masters *m);

@@ -76,8 +76,8 @@ int base_keyframe_measure(struct store *s, struct past_drop *drop, uint64_t last
     return rc;
 }
 
-/* A base keyframe cannot be undone. If it used up the space that cutting the log needs, the drop could never finish,
- * and no later drop would fit either. */
+/* Checks that enough disk space remains to cut the log once the new base keyframe is in place. A base keyframe cannot
+ * be undone, so otherwise the drop could never finish, and no later drop would fit either. */
 static int check_room_is_left(struct kept_writer *k, uint64_t last)
 {
     int rc = keyframe_flush(k->out, k->err);

@@ -40,7 +40,8 @@ static int find_base_bytes(struct store *s, uint64_t *out, struct error *err)
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-/* The base keyframe counts toward the size limit, but for at most half of it. */
+/* If the log exceeds the size limit, sets *out to the last entry to drop so that it shrinks to 7/8 of its allowance.
+ * The base keyframe counts toward the limit, but for at most half of it. */
 static int find_by_size(struct store *s, uint64_t size, uint64_t *out, struct error *err)
 {
     uint64_t base;
@@ -55,7 +56,8 @@ static bool has_same_policy(const struct retention_input *l)
     return strcmp(l->last->policy, l->policy->text) == 0;
 }
 
-/* A rule that the size limit has shortened stays shortened, so that every later decision records the cut. */
+/* Adds to the drop the policy's rules that retain changes longer than the log. While the policy is unchanged, a rule
+ * that the size limit has shortened stays shortened, so that every later decision records the cut. */
 static void add_rules(const struct retention_input *l, struct past_drop *d)
 {
     const struct keep_policy *p = l->policy;

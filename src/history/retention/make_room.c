@@ -34,7 +34,8 @@ static int keep_from(struct store *s, uint64_t revision, struct error *err)
     return rc ? rc : keyframe_prune(s, keep, 0, err);
 }
 
-/* The new keyframe may use only half of the free space, so that the log can keep growing meanwhile. */
+/* Writes a keyframe of `w` and deletes the older ones except the base, provided that it is clearly smaller than
+ * `old_bytes`. It may use only half of the free space, so that the log can keep growing meanwhile. */
 static int replace_if_smaller(struct store *s, struct world *w, uint64_t index, uint64_t old_bytes,
                               struct error *err)
 {

@@ -6,7 +6,8 @@
 
 #include "store/store.h"
 
-/* `revision` and `index` identify the end of a committed entry that is in the log. */
+/* Deletes all keyframes except the base and the newest, and replaces the newest with one at `revision` if that is much
+ * smaller. `revision` and `index` identify the end of a committed entry that is in the log. */
 int make_room(struct store *s, uint64_t revision, uint64_t index, struct error *err);
 
 #endif

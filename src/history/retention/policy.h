@@ -22,7 +22,7 @@ struct keep_rule {
 };
 
 struct keep_policy {
-    /* The policy as it was given. It is empty if everything is retained. */
+    /* The policy as it was given. It is empty if none was given, in which case everything is retained. */
     char text[KEEP_PAST_TEXT];
     int64_t age_ms; /* The maximum age of the log. */
     uint64_t bytes; /* The size limit, or 0 for no limit. */

@@ -76,7 +76,8 @@ static int last_difference(struct side sides[2], uint64_t end, struct log_differ
     return 0;
 }
 
-/* Each term has one leader, so entries with the same index and term are equal unless someone modified one of them. */
+/* Classifies the first difference and sets d->last. Different terms mean that the logs diverged at a leader change.
+ * Each term has one leader, so entries with the same index and term differ only if someone modified one of them. */
 static int difference_explain(struct side sides[2], uint64_t end, struct log_difference *d,
                               struct error *err)
 {

@@ -199,7 +199,8 @@ static struct mp merge_members(struct merging *m, struct place at, enum members_
     return mp_read_buf(room);
 }
 
-/* The result is either one of the versions in `v`, or is stored in `room`. */
+/* Returns the value with the run's change reverted, except for the parts that others have set since, which are reported
+ * through m->stays. The result is either one of the versions in `v`, or is stored in `room`. */
 static struct mp merge_value(struct merging *m, struct place at, const struct mp v[VERSIONS],
                              struct buf *room)
 {

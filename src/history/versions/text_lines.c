@@ -3,7 +3,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 
-/* The size limit of the table, which also ensures that each length in it fits in 16 bits. */
+/* The most cells in the longest-common-subsequence table. The limit also keeps each length within 16 bits. */
 enum { CELLS_MAX = 4 * 1024 * 1024 };
 
 struct text_lines text_lines_of(struct str text)

@@ -99,7 +99,7 @@ static void client_command_finish_if_applied(struct client_command *x)
 static void client_command_answered(struct client_command *x)
 {
     uint64_t now = core_now_ms(x->core);
-    /* The deadline has passed because admission webhooks were slow. */
+    /* Slow admission webhooks may have used up the deadline. It is renewed to leave time for applying the result. */
     if (x->deadline_ms <= now) x->deadline_ms = now + COMMAND_TIMEOUT_MS;
     x->answered = true;
     list_remove(&x->link);
@@ -107,8 +107,9 @@ static void client_command_answered(struct client_command *x)
     client_command_finish_if_applied(x);
 }
 
-/* `lost` means that the leader lost its leadership, either before it decided the command (503, so it wrote nothing) or
- * while it was writing. A 503 applies only to that copy of the command: another copy may still have been written. */
+/* Handles the leader's result, or marks the command for resending if `lost` is set. That means the leader lost its
+ * leadership, either before it decided the command (503, so it wrote nothing) or while it was writing. A 503 applies
+ * only to that copy of the command: another copy may still have been written. */
 static void client_command_decided(struct client_command *x, bool lost)
 {
     if (!lost) {

@@ -74,7 +74,8 @@ void leader_actors_turn(struct core *core);
  * (leader_record.c). */
 void leader_record(struct core *core, uint64_t term);
 
-/* Decides whether this master may serve clients and whether it may lead (agreement.c). */
+/* Compares this master's keys and state with those of the others, updates the set of features that all masters support,
+ * and decides whether this master may serve clients and lead (agreement.c). */
 void agreement_tick(struct core *core);
 
 /* Compares the masters' clocks, and corrects and reports any skew (core_clock.c). */

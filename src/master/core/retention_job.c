@@ -44,7 +44,8 @@ struct retention_job {
     uint64_t last_drop; /* The revision of the world's last drop when planning began. */
     /* When planning began, and the earliest time for the next plan for a nearly full disk, which is slow to compute. */
     uint64_t began_ms, low_due_ms;
-    /* Until this time, retention_input.pauses is set for a drop that is stuck. */
+    /* After an attempt to supersede a drop that lacks disk space, only plans that are certain to help are made until
+     * this time (retention_input.pauses). */
     uint64_t overtake_due_ms;
     struct doc *planned; /* The body of the planned PastDropped event, or NULL. */
     struct expiry_plan expiry;
@@ -63,9 +64,10 @@ struct retention_job *retention_job_new(struct core *core)
     return job;
 }
 
-/* With --keep-past, the log is raised to the format for drops as soon as all masters support it, rather than at the
- * first drop. By the first drop a master may be down, and a leader that has started since then cannot know which
- * version that master runs. */
+/* Returns the supported level `known`, except that without --keep-past it stays below the level that introduces drops.
+ * With --keep-past, the log is raised to that level as soon as all masters support it, rather than at the first drop.
+ * By the first drop a master may be down, and a leader that has started since then cannot know which version that
+ * master runs. */
 uint64_t retention_job_limit_level(const struct retention_job *job, uint64_t known)
 {
     return known == feature_level(FEATURE_DROPS) && !job->policy.text[0] ? known - 1 : known;
@@ -176,9 +178,10 @@ static void drop_begin(struct retention_job *job)
 
 /* --- planning a drop --- */
 
-/* Returns the name of a master that is not known to have the same --keep-past, or NULL if all agree. One master with a
- * mistyped option must not destroy the cluster's history. A disconnected master that this one has never heard from is
- * ignored, or the log would keep growing while it is down. */
+/* Returns the name of a master that is not known to have the same --keep-past. Otherwise it returns NULL, and *agreeing
+ * is the number of masters that agree, including this one. One master with a mistyped option must not destroy the
+ * cluster's history. A disconnected master that this one has never heard from is ignored, or the log would keep growing
+ * while it is down. */
 static const char *who_differs(struct retention_job *job, unsigned *agreeing)
 {
     struct core *core = job->core;
@@ -311,7 +314,8 @@ static void plan_end(struct retention_job *job, bool recorded)
     expiry_plan_free(&job->expiry);
     doc_unref(job->planned);
     job->planned = NULL;
-    /* Keep the health problem, and let the stuck drop be retried. */
+    /* If an earlier drop still lacks disk space, job_end is skipped, so that its health problem stays and the drop is
+     * retried. */
     if (job->input.stuck)
         job->running = false;
     else
@@ -334,8 +338,8 @@ static void plan_send(struct retention_job *job)
     c->body = doc_ref(job->planned ? job->planned : job->expiry.body);
     c->done = plan_recorded;
     c->data = job;
-    /* Deciding the same drop again under a new policy is not an attempt to supersede the stuck drop, so it starts no
-     * pause. */
+    /* Superseding a drop that lacks disk space starts a pause before the next such attempt. Deciding the same drop
+     * again because --keep-past has changed does not. */
     if (job->input.stuck && strcmp(job->drop.policy, job->policy.text) == 0)
         job->overtake_due_ms = core_now_ms(core) + FULL_RETRY_MS;
     system_set_supported_level(core->system, members_supported_level(&core->members));

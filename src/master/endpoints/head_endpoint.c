@@ -55,8 +55,8 @@ static void head_answer(struct head_request *r)
     mem_free(r);
 }
 
-/* Runs on libuv's thread pool. An entry that the quorum has committed may not have reached this master's own disk
- * yet. */
+/* Reads the requested head on libuv's thread pool. It fails with E_BUSY for an entry that the quorum has committed but
+ * that has not reached this master's own disk yet. */
 static void head_work(uv_work_t *work)
 {
     struct head_request *r = container_of(work, struct head_request, work);

@@ -138,7 +138,7 @@ static void join_changed(struct member_request *change)
     struct join_job *j = container_of(change, struct join_job, change);
     struct error err = change->err;
     int rc = change->status ? change->status : join_put_answer(j, &err);
-    /* The cluster already has the maximum number of masters. */
+    /* E_FULL means that the cluster already has the maximum number of masters. */
     if (rc == E_FULL) rc = E_CONFLICT;
     if (rc) error_set(&j->err, rc, "%s", err.text);
     j->task.run = join_answered;
@@ -181,7 +181,8 @@ static void join_write(struct join_job *j, const struct object *old, struct str 
     struct command *c = command_new(old ? COMMAND_UPDATE : COMMAND_CREATE, kind_secret,
                                     istr_of(JOIN_NAMESPACE), name, j->request->user);
     c->body = body;
-    /* The last write needs no precondition: by then the token is bound to this machine's key. */
+    /* Updates require an unchanged revision, except for the final one, which records the new master in the token. By
+     * then the token is bound to this machine's key. */
     c->revision = old && !j->has_answer ? old->revision : 0;
     request_send_command(j->request, c, join_recorded);
 }

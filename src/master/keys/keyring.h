@@ -51,9 +51,11 @@ struct keyring {
 /* Loads the keys and, with --manage-keys, renews the certificates that are due. */
 int keyring_open(struct keyring *k, const struct master_options *options, struct error *err);
 void keyring_put_status(const struct keyring *k, struct peer_status *f);
-/* Refreshes the masters' addresses and renews certificates. Call it on every heartbeat once `core` is set. */
+/* Refreshes the masters' addresses, reports missing key files and renews certificates. It does nothing without
+ * --manage-keys. Call it on every heartbeat once `core` is set. */
 void keyring_tick(struct keyring *k);
-/* Reloads the keys after one of their files has changed. */
+/* Reloads the keys after one of their files has changed. It also renews the certificates that need it, calls `changed`,
+ * and announces the new keys to the other masters. */
 int keyring_reload(struct keyring *k, struct error *err);
 
 /* These two functions append public_json and api_addresses, respectively. Any thread may call them. */

@@ -64,7 +64,8 @@ static void judge(struct clock_check *c)
     } else if (!apart) {
         c->verdict = CLOCK_RIGHT;
     } else if (c->verdict != CLOCK_WRONG || !confirmed) {
-        /* An earlier CLOCK_WRONG verdict stands as long as some peer still confirms the majority's time. */
+        /* The clocks differ and no majority agrees. The verdict becomes unknown, unless it was CLOCK_WRONG and some
+         * peer still confirms the earlier majority's time. */
         c->verdict = CLOCK_UNKNOWN;
     }
 }

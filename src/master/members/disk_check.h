@@ -13,7 +13,8 @@ enum disk_level {
     DISK_AMPLE,
     DISK_FIFTH_FREE, /* At most a fifth of the disk is free. */
     DISK_TENTH_FREE,
-    /* DISK_LOW and DISK_SCARCE correspond to `low` and `scarce` in struct store_usage. */
+    /* At DISK_LOW the disk is nearly full, and at DISK_SCARCE only the reserve for deletions and status updates is left
+     * (`low` and `scarce` in struct store_usage). */
     DISK_LOW,
     DISK_SCARCE,
 };

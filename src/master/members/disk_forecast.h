@@ -20,8 +20,8 @@ struct disk_forecast {
 };
 
 void disk_forecast_add(struct disk_forecast *f, uint64_t now_ms, uint64_t free_bytes);
-/* Returns the seconds from the last sample until the disk is full. Returns 0 if that is more than ten years away, or if
- * it is too early to tell. */
+/* Returns the seconds from the last sample until the disk is full. Returns 0 if the disk is not filling up, if it will
+ * be full only in more than ten years, or if the samples cover less than an hour. */
 uint64_t disk_forecast_full_s(const struct disk_forecast *f);
 
 #endif

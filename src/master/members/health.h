@@ -17,7 +17,7 @@ enum health_problem {
     HEALTH_STATE,       /* This master's state differs from that of other masters. */
     HEALTH_CLOCK,       /* This master's clock differs from those of other masters. */
     HEALTH_FOUNDING,    /* The data directory is empty. */
-    HEALTH_DISK,        /* The disk is nearly full. */
+    HEALTH_DISK,        /* At most a fifth of the disk is free. */
     HEALTH_DISK_GROWTH, /* The disk is predicted to be full soon. */
     HEALTH_FILES_GONE,  /* The data directory was removed or moved. */
     HEALTH_BEHIND,      /* This master lacks changes that the others have had for a while. */

@@ -41,7 +41,8 @@ void members_connection(struct members *m, uint64_t slot, bool up, uint64_t now_
     if (!p || p->up == up) return;
     p->up = up;
     p->up_ms = now_ms;
-    /* Reset this only on a disconnect, because the peer's status may arrive before our own connection is ready. */
+    /* `known` is cleared only on a disconnect, not on a connect, because the peer's status may arrive before our own
+     * connection is ready. */
     if (!up) p->known = false;
     p->told = false;
 }

@@ -147,7 +147,8 @@ struct edge *edge_start(struct master *m, unsigned number, struct error *err)
     return NULL;
 }
 
-/* Runs on the core thread. */
+/* Counts an edge whose requests have finished, and stops the master's loop after the last one. It runs on the core
+ * thread. */
 static void edge_stopped(struct inbox_task *task)
 {
     struct master *m = container_of(task, struct edge, stop)->m;

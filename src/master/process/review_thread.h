@@ -1,6 +1,6 @@
-/* The thread that calls admission webhooks (actors/objects/command/review.h) and aggregated APIs
+/* The thread that calls admission webhooks (actors/objects/command/review.h), aggregated APIs and kubelets
  * (actors/system/api_call.h) on behalf of the core. It is started by the first call, so it does not exist in clusters
- * that use neither. */
+ * that make none. */
 #ifndef LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
 #define LOGSHIP_MASTER_PROCESS_REVIEW_THREAD_H
 

@@ -87,7 +87,9 @@ static bool has_certificate(const struct token_issuer *base, struct object *secr
     return good;
 }
 
-/* A token that names none of our keys was put there by someone else, so it is never replaced. */
+/* Returns whether a token Secret must be reissued, because its token was signed with a key that is no longer the active
+ * one, or its ca.crt is not the current one. A token that names none of our keys was put there by someone else, so it
+ * is never replaced. */
 static bool is_outdated(const struct token_issuer *base, struct object *secret)
 {
     const struct master_token_issuer *m = container_of(base, struct master_token_issuer, base);

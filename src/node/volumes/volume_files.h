@@ -32,8 +32,9 @@ struct volume_files {
 struct volume_file *volume_files_add(struct volume_files *f, struct str path, struct error *err);
 void volume_files_free(struct volume_files *f);
 
-/* Updates the existing directory `dir` to contain exactly these files. Nothing is written if it already does. `group`
- * is the pod's fsGroup, which gets read access to all files, or NOBODY. */
+/* Updates the existing directory `dir` to contain exactly these files. No file is rewritten if all paths and contents
+ * already match; modes and owners are not compared. `group` is the pod's fsGroup, which gets read access to all files,
+ * or NOBODY. */
 int volume_files_write(const struct volume_files *f, const char *dir, int64_t group,
                        struct error *err);
 

@@ -29,7 +29,9 @@ int64_t pod_common_user(struct mp pod)
     return common;
 }
 
-/* Like the kubelet, this ignores files that cannot be changed, such as immutable ones. */
+/* Sets the group of a file or directory and grants read and write access to its owner and group; a directory also gets
+ * the execute and setgid bits. Symbolic links are skipped. As in the kubelet, failures (such as on immutable files) are
+ * ignored. */
 static void give(int fd, int64_t group)
 {
     struct stat st;

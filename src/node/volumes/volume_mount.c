@@ -23,8 +23,8 @@ static bool is_set(const struct pod_env *env, struct str name)
     return value && *value;
 }
 
-/* Unlike in a command, a variable without a value is an error here, because the resulting path could be that of another
- * pod. */
+/* Expands the $(VAR) references in a subPathExpr. Unlike in a container's command line, an unset or empty variable is
+ * an error, because the resulting path could be that of another pod. */
 static int expand(const struct pod_env *env, struct str text, struct buf *out, struct error *err)
 {
     for (size_t i = 0; i + 1 < text.n; i++) {
@@ -50,8 +50,9 @@ static char *bound_dir(const struct volumes *v, struct str container)
 /* The name suffix of bind mounts that propagate their submounts to the host. */
 #define SHARED "-shared"
 
-/* Removes a subPath bind mount. Only shared ones need mount_detach. The others are simply unmounted, which does not
- * block on a dead file server. */
+/* Lazily unmounts a subPath bind mount and deletes its mount point. A shared (Bidirectional) mount is first made
+ * private by mount_detach, so that its submounts stay mounted in the volume itself. Other mounts skip that step, which
+ * could block on a dead file server. */
 static void release(const char *path)
 {
     if (str_ends(str_of(path), SHARED)) {

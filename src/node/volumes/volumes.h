@@ -36,7 +36,7 @@ int volumes_make(const struct volumes *v, struct error *err);
  * the Unix time of the next renewal, or to 0 if there is none. */
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err);
 /* Unmounts and removes the pod's volumes. The data of persistent volumes is kept, and CSI drivers unmount their volumes
- * in the background. It needs only `disk`, `memory` and the pod's UID. */
+ * in the background. It uses only `disk`, `memory`, `csi` and the pod's UID. */
 void volumes_remove(const struct volumes *v);
 
 /* Returns the path for a volume that the caller mounts itself, such as an image volume. volumes_remove unmounts it. The

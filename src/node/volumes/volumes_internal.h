@@ -38,14 +38,16 @@ int64_t pod_fs_group(struct mp pod); /* Returns the pod's fsGroup, or NOBODY if 
 /* Returns the user that all of the pod's containers run as, who then owns its tokens, or NOBODY if there is no such
  * user. */
 int64_t pod_common_user(struct mp pod);
-/* Makes the pod's fsGroup, if it has one, the group of all files in a volume. It honors fsGroupChangePolicy. */
+/* Makes the pod's fsGroup, if it has one, the group of all files in a volume, and gives that group read and write
+ * access. It honors fsGroupChangePolicy. */
 int volume_apply_fs_group(struct mp pod, const char *path, struct error *err);
 
 /* --- the volume types --- */
 
 int volume_make_empty(const struct volumes *v, const struct volume *vol, struct error *err);
-/* Checks that the path of a hostPath volume has the required type, and creates it if the type says so. `source` is the
- * hostPath field of a pod's volume or of a PersistentVolume. */
+/* Checks that the path of a hostPath volume has the required type. A missing path is created if the type is
+ * FileOrCreate or DirectoryOrCreate, and also, as a directory, if no type is set. `source` is the hostPath field of a
+ * pod's volume or of a PersistentVolume. */
 int volume_check_host_path(struct mp source, struct error *err);
 int volume_make_claim(const struct volumes *v, const struct volume *vol, struct error *err);
 int volume_make_persistent(const struct volumes *v, const struct volume *vol, struct mp pv,

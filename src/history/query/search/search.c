@@ -156,7 +156,7 @@ static int search_base_state(struct search *s, struct past_log *log)
     int rc = replay_open_for(&r, log->store, log->base_revision, log->left, &s->q->err);
     if (rc) return rc;
     struct world *w = replay_finish(r);
-    /* The time to load the state must not use up every page. */
+    /* The page's time limit restarts here. Otherwise loading the base state could use it up on every page. */
     s->end_ms = clock_now_ms() + PAGE_MS;
     for (unsigned i = 0; i < w->kind_count && !s->next.len; i++) {
         const struct kind *kind = kind_at(i);

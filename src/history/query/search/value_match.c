@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* A shorter text would match arbitrary bytes by chance, so it is searched only in base64 that starts at the beginning
- * of a word. */
+/* A search text shorter than this would match arbitrary bytes by chance, so it is looked for only in base64 that starts
+ * at the beginning of a word. */
 enum { ANYWHERE_MIN = 6 };
 
 static void put_lowered(struct str text, struct buf *out)

@@ -4,7 +4,8 @@
 #include "history/index/past_index.h"
 #include "history/query/states/object_states.h"
 
-enum { RUN_BLOCKS = 16 }; /* Reading a few extra blocks costs less than starting a new read. */
+/* The most blocks to read at once. Reading a few extra blocks costs less than starting a new read. */
+enum { RUN_BLOCKS = 16 };
 
 /* One change on the page, with the earlier events that are read for it. */
 struct step {
@@ -18,7 +19,8 @@ struct step {
     bool sure;      /* Whether `block` has been checked against the index. */
     /* Whether the body and the status from before the change have been found. */
     bool has_body, has_status;
-    /* Whether the change shows the whole object, including its node and deletion time. */
+    /* Whether the object's node and deletion time are needed too, because this change or a later one on the page
+     * deletes the object and therefore shows all of it. */
     bool whole_life;
 };
 
@@ -86,8 +88,8 @@ static bool is_begin(const struct event *e)
     return e->type == EVENT_CREATED || e->type == EVENT_REMOVED;
 }
 
-/* Returns whether the step needs this event. Once the body and the status are known, only a pod's node and the deletion
- * time can still be missing. */
+/* Returns whether the step needs this earlier event, and records whether the event supplies the body or the status.
+ * Once both are known, only the creation, a pod's node and the deletion time can still be missing. */
 static bool take_into_account(struct step *s, const struct event *e)
 {
     bool counts = is_begin(e) || !has_documents(s) ||

@@ -24,7 +24,8 @@ static bool is_of_workload(const struct past_filter *f, const struct access_reco
            (!f->name.n || str_eq(name, f->name));
 }
 
-/* An access without a name, such as a list of Secrets, also covers the requested object. */
+/* Returns whether the access matches the query's filter. Token requests never do. An access without a name, such as a
+ * list of Secrets, matches any requested name. */
 static bool is_asked_for(const struct past_filter *f, const struct access_record *a,
                          struct mp caller)
 {

@@ -19,7 +19,8 @@ struct trail {
     struct describer describer;
     struct permission_cache permissions;
     struct trail_steps steps;
-    /* The search for steps skipped from this revision to `since`. It is 0 if nothing was skipped. */
+    /* If the search for credentials took too long, it skipped from this revision to the query's `since`. It is 0 if
+     * nothing was skipped. */
     uint64_t skipped_from;
     bool *visible;             /* For each step, whether the client may see it. */
     struct past_events events; /* The events of this page, newest first. */
@@ -70,8 +71,8 @@ static int find_first_change(struct trail *t, struct past_log *log)
     return rc;
 }
 
-/* Reads the whole log, because a credential may be much older than its use, and may be recorded slightly after its
- * use. */
+/* Collects the credentials tied to the user. It reads the whole log, because a credential may be much older than its
+ * use, and may be recorded slightly after its use. After EARLIER_STEPS_MS, it reads only the requested range. */
 static int find_steps(struct trail *t, struct past_log *log)
 {
     struct block_walk walk = {log, log->first_revision, log->last_revision, .forwards = true};
@@ -100,8 +101,8 @@ static int find_steps(struct trail *t, struct past_log *log)
     return rc ? rc : t->status;
 }
 
-/* Hides the steps that derive from a hidden step, because they would reveal it. The user's own first certificate stays
- * visible, but without its evidence. */
+/* Decides which steps the client may see: those whose object it may list, unless they derive from a hidden step, which
+ * they would reveal. The user's own first certificate needs no permission, but then loses its evidence. */
 static void decide_visible(struct trail *t)
 {
     t->visible = mem_zalloc(t->steps.count * sizeof *t->visible);

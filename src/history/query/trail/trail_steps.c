@@ -265,8 +265,9 @@ static void take_account(struct trail_steps *t, const struct past_event *e, stru
         mem_free(d.by);
 }
 
-/* A user who creates a service account and is the only one to read its token has in effect minted that token, so the
- * step is certain. */
+/* Handles a recorded read of a Secret. If a credential of the trail read a token Secret, this adds a step, which is
+ * certain only if the user created the service account and nobody else has read the token. A read by someone else marks
+ * an existing step as shared. */
 static void take_secret_read(struct trail_steps *t, const struct user_action *d,
                              const struct access_record *a)
 {

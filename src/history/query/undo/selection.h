@@ -41,8 +41,9 @@ int undo_select(struct undo_selection *s, struct past_question *q, struct past_l
 bool undo_reverts_change(struct undo_selection *s, const struct txn *txn, uint64_t revision,
                          const struct event *e);
 bool undo_is_by_person(struct undo_selection *s, const struct txn *txn, const struct event *e);
-/* For a namespace or CRD that was created at revision `created`, sets *out to whether deleting it would also delete
- * anything that the undo does not revert. */
+/* For a namespace or CRD that was created at revision `created`, sets *out to whether deleting it is unsafe. That is
+ * the case if it has since held a PersistentVolumeClaim, an object that the client may not list, or a write by a person
+ * that the undo does not revert. */
 int undo_holds_more(struct undo_selection *s, const struct undo_object *o, uint64_t created,
                     bool *out);
 void undo_selection_free(struct undo_selection *s);

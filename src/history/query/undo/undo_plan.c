@@ -142,8 +142,8 @@ static void note_stay(void *ctx, struct str path, uint64_t revision)
     past_events_clear(&by);
 }
 
-/* Ignores kubectl's last-applied-configuration annotation. It is reverted along with the other fields, but is not on
- * its own a reason for a write. */
+/* Returns whether the current manifest equals the desired one, ignoring kubectl's last-applied-configuration
+ * annotation. The annotation is reverted along with the other fields, but is not on its own a reason for a write. */
 static bool is_as_wanted(const struct story *s)
 {
     buf_auto struct buf now = BUF_INIT, wanted = BUF_INIT;
@@ -161,7 +161,8 @@ static void drop_values(struct buf *secret)
     record_write(secret, FIELD_EDIT(NULL, mp_read_buf(&whole), FIELD_REMOVED("data")));
 }
 
-/* The response includes a Secret's values only if they have to be written. */
+/* Removes a Secret's values from the plan unless they have to be written. If they do and the client may not read old
+ * Secrets, the object is skipped. */
 static void guard_secret(struct story *s)
 {
     const struct undo_object *o = s->object;
@@ -199,8 +200,9 @@ static int decide(struct story *s)
     return !s->wanted.len && (kind == kind_namespace || kind == kind_crd) ? guard_container(s) : 0;
 }
 
-/* An object without an owner that was deleted because of another object, such as a reclaimed volume, was not part of
- * that object and is not restored. */
+/* Returns whether the object belongs in the plan. One that needs no action does not. Nor does an object without an
+ * owner that was deleted because of another object, such as a reclaimed volume, since it was not part of that
+ * object. */
 static bool is_of_interest(const struct story *s)
 {
     const struct undo_object *o = s->object;

@@ -11,10 +11,11 @@ void mask_text(struct stand_ins *s, struct str text, struct buf *out);
  * "$(NAME)", are appended unchanged. */
 void mask_credential(struct stand_ins *s, struct str value, struct buf *out);
 
-/* These return whether the name of a key, variable or option suggests that its value is sensitive. */
-/* Matches names such as DB_PASSWORD, apiKey and --token. */
+/* Returns whether the name of a key, variable or option suggests that its value is a credential, as DB_PASSWORD, apiKey
+ * and --token do. */
 bool mask_names_credential(struct str name);
-/* Matches names such as owner, created-by and userName. */
+/* Returns whether the name of a key, variable or option suggests that its value identifies a person, as owner,
+ * created-by and userName do. */
 bool mask_names_person(struct str name);
 
 #endif

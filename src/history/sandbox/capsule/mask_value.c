@@ -205,7 +205,7 @@ static void mask_key(struct stand_ins *s, struct place at, struct str key, struc
     buf_auto struct buf text = BUF_INIT;
     size_t prefix = key_prefix(key);
     bool chosen = is_listed(at.key, FREE_MAPS) || (prefix && *key.p != 'f');
-    /* No field name contains these characters. */
+    /* No field name contains '@', '.', ':' or a space, so a key that does was chosen by a person and is masked too. */
     for (size_t i = prefix; i < key.n && !chosen; i++)
         chosen = key.p[i] == '@' || key.p[i] == '.' || key.p[i] == ':' || key.p[i] == ' ';
     if (chosen) mask_text(s, key, &text);

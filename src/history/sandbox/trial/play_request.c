@@ -61,7 +61,8 @@ static bool has_lost_its_reason(const struct pass *p, const struct played *e)
 
 /* --- the command --- */
 
-/* Returns the operation that caused the event, or 0 if it was not a request or no rule applies to it. */
+/* Returns the operation to run through admission for this event, or 0 for none. Every creation qualifies. An update,
+ * status update or deletion qualifies only if a client made it, and only once per request. */
 static enum command_op op_of(struct pass *p, const struct played *e)
 {
     enum event_type type = e->event.type;
@@ -81,7 +82,8 @@ static void decide(struct pass *p, const struct played *played, enum command_op 
     struct mp caller = played->txn->caller.doc;
     struct command *c = command_new(op, e->kind, played->ns, e->name, istr_get(played->txn->user));
     c->grace_s = -1;
-    /* The log has only the stored API version. */
+    /* The log does not record the client's API version. An empty one still marks this as a client's write, whereas NULL
+     * would mean an internal one. */
     if (is_of_client(played->txn)) c->api_version = "";
     if (caller.type == MP_MAP) c->client = doc_new(caller.raw.p, caller.raw.n);
     if (op == COMMAND_CREATE) c->body = body_as_sent(e->kind, e->body);

@@ -61,7 +61,8 @@ void trial_result_free(struct trial_result *r)
 
 /* --- one pass --- */
 
-/* Skips the masters' own Events, because they are numerous and no rule applies to them. */
+/* Selects the events to replay. Writes of Kubernetes Events by the masters themselves are skipped, except for removals,
+ * because they are numerous and no rule applies to them. */
 static bool pass_wants(void *ctx, const struct txn *txn, uint64_t revision,
                        const struct event *head)
 {
@@ -127,7 +128,9 @@ static int pass_run(struct pass p, const struct trial_past *past,
     return rc;
 }
 
-/* The log does not record the scheduler's scoring strategy, so both are tried and the better match is used. */
+/* Replays the period with unchanged rules to record the baseline. The log does not record the scheduler's scoring
+ * strategy, so if LEAST_ALLOCATED does not reproduce all bindings, MOST_ALLOCATED is tried too and the better match is
+ * used. */
 static int trial_find_baseline(const struct trial_past *past, bool places, struct baseline *out,
                                enum scoring_strategy *strategy, struct error *err)
 {
