@@ -22,14 +22,14 @@ static int print_version(void)
 
 static int cmd_version(int argc, char **argv)
 {
-    int rc = options_parse("version", "Prints the version and the commit of this program.", NULL, 0,
+    int rc = options_parse("version", "Print the version and the commit of this program.", NULL, 0,
                            argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
     return print_version();
 }
 
 static const struct verb verb_version = {
-    .name = "version", .summary = "prints the version of this program", .run = cmd_version};
+    .name = "version", .summary = "Print the version", .run = cmd_version};
 
 static const struct verb *const verbs[] = {
     &verb_up,        &verb_down,   &verb_init,    &verb_join,     &verb_token,   &verb_keys,
@@ -44,12 +44,14 @@ static int usage(FILE *out)
                  "usage: logship VERB [options]\n\n");
     for (size_t i = 0; i < COUNT_OF(verbs); i++)
         fprintf(out, "  %-10s %s\n", verbs[i]->name, verbs[i]->summary);
-    fprintf(out, "\n'logship VERB --help' explains a verb. To start a first cluster:\n"
-                 "    logship up --dir /tmp/ship --detach\n"
-                 "    kubectl --kubeconfig /tmp/ship/kubeconfig get nodes\n"
-                 "For a cluster of several machines:\n"
-                 "    logship init                   on the first one; it prints the next line\n"
-                 "    logship join TOKEN@ADDRESS     on each other one\n");
+    fprintf(out,
+            "\nUse 'logship VERB --help' for more information about a command.\n\n"
+            "To start a local cluster:\n"
+            "    logship up --dir /tmp/ship --detach\n"
+            "    kubectl --kubeconfig /tmp/ship/kubeconfig get nodes\n"
+            "To create a cluster on several machines:\n"
+            "    logship init                   on the first machine; prints the join command\n"
+            "    logship join TOKEN@ADDRESS     on each other machine\n");
     return out == stdout ? 0 : 2;
 }
 

@@ -19,37 +19,36 @@ struct access_options {
 #define ACCESS_OPTIONS(a)                                                                          \
     {.name = "kubeconfig",                                                                         \
      OPTION_IN((a).kubeconfig),                                                                    \
-     .help = "FILE  how to reach the cluster (default: $KUBECONFIG, then ~/.kube/config)"},        \
-        {.name = "context",                                                                        \
-         OPTION_IN((a).context),                                                                   \
-         .help = "NAME  this context of the kubeconfig"},                                          \
-        {.name = "cluster",                                                                        \
-         OPTION_IN((a).cluster),                                                                   \
-         .help = "NAME  this cluster of the kubeconfig"},                                          \
+     .help = "FILE  path to the kubeconfig file (default: $KUBECONFIG, then ~/.kube/config)"},     \
+        {.name = "context", OPTION_IN((a).context), .help = "NAME  kubeconfig context to use"},    \
+        {.name = "cluster", OPTION_IN((a).cluster), .help = "NAME  kubeconfig cluster to use"},    \
         {.name = "server",                                                                         \
          OPTION_IN((a).server),                                                                    \
-         .help = "URL  ask this master, such as https://192.0.2.1:6443"},                          \
-        {.name = "s", OPTION_IN((a).server), .help = "URL  the same as --server"},                 \
+         .help = "URL  master to connect to, such as https://192.0.2.1:6443"},                     \
+        {.name = "s", OPTION_IN((a).server), .help = "URL  same as --server"},                     \
         {.name = "token",                                                                          \
          OPTION_IN((a).token),                                                                     \
-         .help = "TOKEN  bearer token instead of the user's"},                                     \
+         .help = "TOKEN  bearer token to use instead of the kubeconfig user's"},                   \
         {.name = "certificate-authority",                                                          \
          OPTION_IN((a).ca),                                                                        \
-         .help = "FILE  certificate of the authority that the master's is checked with"},          \
+         .help = "FILE  CA certificate for verifying the master's certificate"},                   \
         {.name = "client-certificate",                                                             \
          OPTION_IN((a).cert),                                                                      \
-         .help = "FILE  certificate instead of the user's"},                                       \
-        {.name = "client-key", OPTION_IN((a).key), .help = "FILE  its private key"},               \
+         .help = "FILE  client certificate to use instead of the kubeconfig user's"},              \
+        {.name = "client-key",                                                                     \
+         OPTION_IN((a).key),                                                                       \
+         .help = "FILE  private key of the client certificate"},                                   \
         {.name = "tls-server-name",                                                                \
          OPTION_IN((a).tls_server_name),                                                           \
-         .help = "NAME  name in the master's certificate, if not that of --server"},               \
+         .help =                                                                                   \
+             "NAME  name to expect in the master's certificate (default: the host of --server)"},  \
         {.name = "insecure-skip-tls-verify",                                                       \
          OPTION_IN((a).insecure),                                                                  \
-         .help = "do not check the master's certificate"},                                         \
-        {.name = "as", OPTION_IN((a).as), .help = "USER  act as this user"},                       \
+         .help = "do not verify the master's certificate"},                                        \
+        {.name = "as", OPTION_IN((a).as), .help = "USER  user to impersonate"},                    \
     {                                                                                              \
         .name = "as-group", OPTION_IN((a).as_groups),                                              \
-        .help = "GROUP  and as a member of this group; may be repeated"                            \
+        .help = "GROUP  group to impersonate, together with --as; may be repeated"                 \
     }
 
 /* Loads the kubeconfig files into `files`, and selects the cluster and the credentials. *out points into `files`, which

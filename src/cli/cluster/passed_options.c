@@ -18,61 +18,63 @@ static const struct passed_option {
     bool inherited; /* A fork inherits the option from the original cluster. */
 } table[] = {
     {.name = "election-ms",
-     .meanings = {"MS  Raft election timeout (default: 1000)", "MS  as in 'logship up'"}},
+     .meanings = {"MS  Raft election timeout (default: 1000)", "MS  as for 'logship up'"}},
     {.name = "node-grace-ms",
-     .meanings = {"MS  time without heartbeat after which a node is not ready (default: 40000)",
-                  "MS  as in 'logship up'"}},
+     .meanings = {"MS  time without a heartbeat before a node is marked not ready (default: 40000)",
+                  "MS  as for 'logship up'"}},
     {.name = "autoscaler-sync-ms",
-     .meanings = {"MS  time between two evaluations of a HorizontalPodAutoscaler (default: 15000)",
-                  "MS  as in 'logship up'"}},
+     .meanings = {"MS  interval between evaluations of a HorizontalPodAutoscaler (default: 15000)",
+                  "MS  as for 'logship up'"}},
     {.name = "keyframe-entries",
-     .meanings = {"N  save the whole state after every N log entries", "N  as in 'logship up'"}},
+     .meanings = {"N  write a keyframe (a snapshot of the state) every N log entries",
+                  "N  as for 'logship up'"}},
     {.name = "edges",
-     .meanings = {"N  threads for API clients and nodes in each master (default: 1)",
-                  "N  as in 'logship up'"}},
+     .meanings = {"N  number of threads per master that serve clients and nodes (default: 1)",
+                  "N  as for 'logship up'"}},
     {.name = "authorization",
-     .meanings = {"MODE  rbac: roles say who may do what (the default); open: every API client may "
-                  "do everything. Kept for later starts"},
+     .meanings = {"MODE  rbac (the default): role-based access control; open: allow every API "
+                  "client to do everything. Saved for later starts"},
      .setting = "open-access",
      .when = "open",
      .inherited = true},
     {.name = "controllers",
-     .meanings = {"LIST  controllers that run, as for 'logship master'. Kept for later starts"},
+     .meanings = {"LIST  controllers to run, as for 'logship master'. Saved for later starts"},
      .setting = "controllers",
      .inherited = true},
     {.name = "scoring-strategy",
-     .meanings = {"NAME  LeastAllocated or MostAllocated, as for 'logship master'. Kept for later "
-                  "starts",
-                  [PASSED_BY_FORK] = "NAME  how the sandbox's scheduler chooses nodes, as for "
-                                     "'logship master' (default: as in a local original)",
-                  [PASSED_BY_BENCH] = "NAME  of the scheduler, as for 'logship master'"},
+     .meanings =
+         {"NAME  LeastAllocated or MostAllocated, as for 'logship master'. Saved for later starts",
+          [PASSED_BY_FORK] = "NAME  scoring strategy of the sandbox's scheduler, as for 'logship "
+                             "master' (default: that of the original, if it is a local cluster)",
+          [PASSED_BY_BENCH] = "NAME  scoring strategy of the scheduler, as for 'logship master'"},
      .setting = "scoring-strategy",
      .inherited = true},
     {.name = "kubernetes-version",
-     .meanings = {"VERSION  1.36 or 1.20, as for 'logship master'. Kept for later starts"},
+     .meanings = {"VERSION  1.36 or 1.20, as for 'logship master'. Saved for later starts"},
      .setting = "kubernetes-version",
      .inherited = true},
     {.name = "legacy-behavior",
-     .meanings = {"MODE  disabled: behave as Kubernetes 1.36, without token Secrets and removed "
-                  "API versions; enabled (the default): keep "
-                  "them. To change it later, change the label logship.io/legacy-behavior of the "
-                  "namespace kube-system"},
+     .meanings = {"MODE  disabled: behave like Kubernetes 1.36, without token Secrets and removed "
+                  "API versions; enabled (the default): keep them. To change the mode later, edit "
+                  "the label logship.io/legacy-behavior of the kube-system namespace"},
      .setting = "legacy-behavior"},
     {.name = "keep-past",
-     .meanings = {"LIST  how much of the past is kept, as for 'logship master'. Kept for later "
-                  "starts; '' ends it"},
+     .meanings =
+         {"LIST  history retention, as for 'logship master'. Saved for later starts; '' clears it"},
      .setting = "keep-past"},
     {.name = "audit",
-     .meanings = {"LIST  what is recorded beside changes, as for 'logship master': such as all, or "
-                  "tokens,past,shells,port-forwards,secret-reads. Kept for later starts"},
+     .meanings =
+         {"LIST  activity to record in addition to changes, as for 'logship master'; for example "
+          "all, or tokens,past,shells,port-forwards,secret-reads. Saved for later starts"},
      .setting = "audit"},
     {.name = "audit-policy-file",
-     .meanings = {"FILE  as for 'logship master'; each master writes DIR/logs/m1-audit.log, or "
-                  "with its own name. Kept for later starts; '' ends it"},
+     .meanings = {"FILE  audit policy, as for 'logship master'; each master writes its own file, "
+                  "such as DIR/logs/m1-audit.log. Saved for later starts; '' clears it"},
      .setting = "audit-policy",
      .is_file = true},
     {.name = "audit-webhook-config-file",
-     .meanings = {"FILE  as for 'logship master'. Kept for later starts; '' ends it"},
+     .meanings = {"FILE  kubeconfig for an audit webhook, as for 'logship master'. Saved for later "
+                  "starts; '' clears it"},
      .setting = "audit-webhook",
      .is_file = true},
 };

@@ -23,18 +23,17 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Makes a backup of a cluster, running or not: its state at one revision, and the log before\n"
-    "it. PATH is a new directory, which 'logship restore', 'log', 'replay' and 'verify' read. It\n"
-    "is checked while it is written, and complete when it exists.\n"
-    "  logship backup --to /mnt/monday          on a master of 'logship init'\n"
+    "Back up a running or stopped cluster: its state at one revision, and the log up to that\n"
+    "revision. The backup is a new directory, which 'logship restore', 'log', 'replay' and\n"
+    "'verify' can read. It is verified as it is written, and PATH appears only when the backup\n"
+    "is complete.\n\n"
+    "  logship backup --to /mnt/monday          # on a master of a 'logship init' cluster\n"
     "  logship backup --kubeconfig admin.conf --to /mnt/monday\n"
     "  logship backup --dir /tmp/ship --to /mnt/monday\n"
-    "  logship backup --server https://192.0.2.1:6443 --ca ca.crt --cert admin.crt --key "
-    "admin.key\\\n"
-    "                 --to /mnt/monday\n"
-    "\n"
-    "Secrets stay encrypted. Keep the cluster's keys beside the backup, in a safe place: without\n"
-    "seal.key no Secret can be read again.";
+    "  logship backup --server https://192.0.2.1:6443 --ca ca.crt --cert admin.crt \\\n"
+    "                 --key admin.key --to /mnt/monday\n\n"
+    "Secrets stay encrypted. Keep the cluster's keys in a safe place in addition to the backup:\n"
+    "without seal.key, no Secret can be decrypted.";
 
 struct backup_args {
     const char *dir, *server, *ca, *cert, *key, *to, *since, *kubeconfig, *context;
@@ -177,33 +176,31 @@ static int cmd_backup(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "to",
          OPTION_IN(w.to),
-         .help = "PATH  the backup, a directory that does not exist yet",
+         .help = "PATH  directory to write the backup to; must not exist yet",
          .required = true},
         {.name = "dir",
          OPTION_IN(w.dir),
-         .help = "DIR  read the files of this cluster, or of this master (no master is asked)"},
+         .help = "DIR  read the files of this cluster or master instead of contacting a master"},
         {.name = "server",
          OPTION_IN(w.server),
-         .help = "URL  ask this master, such as https://192.0.2.1:6443"},
+         .help = "URL  master to connect to, such as https://192.0.2.1:6443"},
         {.name = "kubeconfig",
          OPTION_IN(w.kubeconfig),
-         .help = "FILE  ask its master (default: this machine's master, else $KUBECONFIG, then "
-                 "~/.kube/config)"},
-        {.name = "context", OPTION_IN(w.context), .help = "NAME  this context of the kubeconfig"},
-        {.name = "ca",
-         OPTION_IN(w.ca),
-         .help = "FILE  certificate of the cluster's CA, for --server"},
+         .help = "FILE  kubeconfig of the cluster to back up (default: this machine's master, then "
+                 "$KUBECONFIG, then ~/.kube/config)"},
+        {.name = "context", OPTION_IN(w.context), .help = "NAME  kubeconfig context to use"},
+        {.name = "ca", OPTION_IN(w.ca), .help = "FILE  the cluster's CA certificate, for --server"},
         {.name = "cert",
          OPTION_IN(w.cert),
-         .help = "FILE  certificate of an administrator, for --server"},
-        {.name = "key", OPTION_IN(w.key), .help = "FILE  its private key"},
+         .help = "FILE  an administrator's client certificate, for --server"},
+        {.name = "key", OPTION_IN(w.key), .help = "FILE  private key of the client certificate"},
         {.name = "since",
          OPTION_IN(w.since),
-         .help =
-             "REV  keep the past only from about this revision or time on (default: all of it)"},
+         .help = "REV  include history only from approximately this revision or time (default: all "
+                 "history)"},
         {.name = "no-history",
          OPTION_IN(w.no_history),
-         .help = "keep the state, and little or no past"},
+         .help = "include the state, but little or no history"},
     };
     int rc = OPTIONS_PARSE("backup", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
@@ -222,5 +219,5 @@ static int cmd_backup(int argc, char **argv)
 }
 
 const struct verb verb_backup = {.name = "backup",
-                                 .summary = "copies a running cluster, as one verified state",
+                                 .summary = "Create a consistent, verified backup of a cluster",
                                  .run = cmd_backup};

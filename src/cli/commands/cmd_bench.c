@@ -15,20 +15,20 @@
 #include <unistd.h>
 
 static const char about[] =
-    "Measures the speed of a cluster. Unless --dir names a running cluster, it starts one in a\n"
-    "temporary directory, with three masters, simulated nodes and every write synced to disk.\n"
-    "  logship bench schedule  creates pods through the API and waits until all are bound\n"
-    "  logship bench rollout   replaces the pods of a Deployment by a rolling update\n"
-    "  logship bench list      lists all pods several times, as JSON and as a table\n"
-    "  logship bench watch     opens many watches of one namespace and writes to it\n"
-    "  logship bench place     runs only the scheduler, without a cluster\n"
-    "\n"
-    "With a kubeconfig, 'bench schedule' and 'bench rollout' measure any Kubernetes cluster, in\n"
-    "its namespace 'default'. With --against, a benchmark runs here and there in turn, several "
-    "times:\n"
-    "  logship bench schedule --against /usr/bin/logship         another build\n"
+    "Measure the performance of a cluster. Unless --dir names a running cluster, the benchmark\n"
+    "starts one in a temporary directory, with three masters, simulated nodes, and every write\n"
+    "synced to disk.\n\n"
+    "  logship bench schedule  create pods through the API and wait until all are bound\n"
+    "  logship bench rollout   replace the pods of a Deployment with a rolling update\n"
+    "  logship bench list      list all pods several times, as JSON and as a table\n"
+    "  logship bench watch     open many watches on one namespace and write to it\n"
+    "  logship bench place     run only the scheduler, without a cluster\n\n"
+    "With a kubeconfig, 'bench schedule' and 'bench rollout' measure any Kubernetes cluster,\n"
+    "using its 'default' namespace. With --against, the benchmark alternates between two builds\n"
+    "or clusters for several rounds:\n\n"
+    "  logship bench schedule --against /usr/bin/logship         # another build\n"
     "  logship bench schedule --against ~/.kube/config \\\n"
-    "      --processes kube-apiserver,etcd,kube-scheduler        another cluster";
+    "      --processes kube-apiserver,etcd,kube-scheduler        # another cluster";
 
 static void show_failures(const struct failure_results *f)
 {
@@ -256,19 +256,19 @@ static const struct option_row rows[] = {
     {.name = "pods", OPTION_IN(asked.pods), .help = "N  number of pods (default: 5000)"},
     {.name = "workload",
      OPTION_IN(asked.workload),
-     .help =
-         "NAME  api: a request for each pod; replicaset or deployment: one request (default: api)"},
+     .help = "NAME  how to create the pods: api (one request per pod), or replicaset or deployment "
+             "(one request for all) (default: api)"},
     {.name = "connections",
      OPTION_IN(asked.connections),
      .help =
-         "N  number of connections that write; with --http2, of requests at a time (default: 64)"},
+         "N  number of writing connections, or of concurrent requests with --http2 (default: 64)"},
     {.name = "http2",
      OPTION_IN(asked.http2),
-     .help = "for bench schedule: all requests and the watch over one HTTP/2 connection, instead "
-             "of HTTP/1.1"},
+     .help = "for bench schedule: send all requests and the watch over one HTTP/2 connection "
+             "instead of HTTP/1.1"},
     {.name = "memory",
      OPTION_IN(asked.memory),
-     .help = "for bench schedule: wait 10 s after the last change of a pod, and print the resident "
+     .help = "for bench schedule: wait 10 s after the last pod change, then print the resident "
              "memory of all masters"},
     {.name = "watchers",
      OPTION_IN(asked.watchers),
@@ -278,68 +278,71 @@ static const struct option_row rows[] = {
      .help = "N  number of writes, for bench watch (default: 200)"},
     {.name = "sim-delay-ms",
      OPTION_IN(asked.sim_delay),
-     .help = "MS  time that simulated pods take to start (default: 1000)"},
+     .help = "MS  startup time of simulated pods (default: 1000)"},
     {.name = "api-port",
      OPTION_IN(asked.port),
-     .help = "PORT  of the first master's API (default: a free one from 20000 on)"},
+     .help = "PORT  API port of the first master (default: a free port, starting at 20000)"},
     {.name = "dir",
      OPTION_IN(asked.dir),
-     .help = "DIR  measure this running cluster, without the pods of an earlier run"},
+     .help = "DIR  measure this running cluster, after deleting the pods of any previous run"},
     {.name = "kubeconfig",
      OPTION_IN(asked.access.kubeconfig),
-     .help = "FILE  measure the cluster of this kubeconfig, which may be any Kubernetes"},
-    {.name = "context", OPTION_IN(asked.access.context), .help = "NAME  and this context of it"},
+     .help = "FILE  measure the cluster in this kubeconfig, which can be any Kubernetes cluster"},
+    {.name = "context", OPTION_IN(asked.access.context), .help = "NAME  kubeconfig context to use"},
     {.name = "processes",
      OPTION_IN(asked.processes),
-     .help = "NAMES  programs of its control plane, if they run on this machine: their processor "
-             "time and memory count"},
+     .help = "NAMES  that cluster's control plane processes, if they run on this machine, for "
+             "measuring their CPU time and memory"},
     {.name = "program",
      OPTION_IN(asked.program),
-     .help = "PATH  start the cluster with this build of logship"},
+     .help = "PATH  logship binary to start the cluster with"},
     {.name = "", .type = OPTION_ROWS, .value = &passed_rows, .help = ""},
     {.name = "against",
      OPTION_IN(against),
-     .help = "FILE  compare with another build of logship, or with the cluster of a kubeconfig"},
+     .help = "FILE  compare with another logship binary, or with the cluster in a kubeconfig"},
     {.name = "rounds",
      OPTION_IN(rounds),
-     .help = "N  how often each is measured then (default: 3)"},
+     .help = "N  number of runs on each side, with --against (default: 3)"},
     {.name = "node-shape",
      OPTION_IN(asked.shapes),
-     .help = "COUNT:cpu=64,memory=256Gi,pods=250,LABEL=VALUE  simulated nodes like this, instead "
-             "of --nodes; may be repeated"},
+     .help = "COUNT:cpu=64,memory=256Gi,pods=250,LABEL=VALUE  simulate COUNT nodes with these "
+             "resources and labels, instead of --nodes; may be repeated"},
     {.name = "template",
      OPTION_IN(asked.templates),
-     .help = "FILE  make pods like those of this manifest, in turn; they also get the labels "
+     .help = "FILE  use the pod specs in this manifest in rotation; the pods also get the labels "
              "app=bench and template=NUMBER"},
     {.name = "rate",
      OPTION_IN(asked.rate),
-     .help = "N  create N pods a second (default: as fast as possible)"},
+     .help = "N  create N pods per second (default: as fast as possible)"},
     {.name = "fail-pods",
      OPTION_IN(fail_pods),
-     .help = "SHARE  such as 2.5%: so many pods fail within two seconds of their start, and others "
-             "take their places; a template's restartPolicy may have them restarted instead"},
+     .help = "SHARE  share of pods, such as 2.5%, that fail within two seconds of starting and are "
+             "replaced, or restarted if a template's restartPolicy says so"},
     {.name = "lose-nodes",
      OPTION_IN(lose_nodes),
-     .help = "COUNT:rate=2,ms=5000  so many nodes are lost, two a second, and each is back after 5 "
-             "s (default: 1 a second, 10 s); their pods are placed again"},
-    {.name = "seed", OPTION_IN(seed), .help = "N  chooses these pods and nodes (default: 1)"},
+     .help = "COUNT:rate=2,ms=5000  make COUNT nodes fail, here two per second for 5 s each "
+             "(default: 1 per second, 10 s); their pods are rescheduled"},
+    {.name = "seed",
+     OPTION_IN(seed),
+     .help = "N  random seed for choosing the pods and nodes that fail (default: 1)"},
     {.name = "full",
      OPTION_IN(asked.full),
-     .help = "for bench place: less important pods fill all nodes, and have to go"},
+     .help = "for bench place: fill all nodes with lower-priority pods, which must be preempted"},
     {.name = "anti-affinity",
      OPTION_IN(asked.anti_affinity),
-     .help = "for bench place: no two pods of a deployment share a node"},
+     .help = "for bench place: keep the pods of each Deployment on different nodes"},
     {.name = "spread",
      OPTION_IN(asked.spread),
-     .help = "for bench place: each deployment is spread evenly over zones and nodes"},
+     .help = "for bench place: spread each Deployment evenly across zones and nodes"},
     {.name = "preferred",
      OPTION_IN(asked.preferred),
-     .help = "these rules are preferences: a pod that can follow none runs all the same"},
+     .help = "make --anti-affinity and --spread preferences, so that pods that cannot satisfy them "
+             "are still scheduled"},
     {.name = "replicas",
      OPTION_IN(asked.replicas),
-     .help = "N  pods of each deployment with such rules (default: 100)"},
+     .help = "N  pods per Deployment, with --anti-affinity or --spread (default: 100)"},
     {.name = "output", OPTION_IN(output), .help = "json  print the results as JSON"},
-    {.name = "o", OPTION_IN(output), .help = "json  the same as --output"},
+    {.name = "o", OPTION_IN(output), .help = "json  same as --output"},
 };
 
 static int run_benchmark(const struct bench_request *b, const char *name)
@@ -385,4 +388,4 @@ static int cmd_bench(int argc, char **argv)
 }
 
 const struct verb verb_bench = {
-    .name = "bench", .summary = "measures scheduling, lists and watches", .run = cmd_bench};
+    .name = "bench", .summary = "Benchmark scheduling, lists and watches", .run = cmd_bench};

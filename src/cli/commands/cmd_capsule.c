@@ -12,15 +12,14 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Writes one namespace, with what happened there in some time, to one file. Others open it "
-    "with\n"
-    "'logship fork --from FILE', and can use 'kubectl past' there.\n"
-    "  logship capsule -n shop --since 3h --out shop.capsule\n"
-    "\n"
-    "It holds what you may list now, but no Secrets. People, their groups and addresses, and\n"
-    "credentials that can be recognised are replaced by stand-ins, such as person-1. What cannot\n"
-    "be recognised stays: look into the file with grep, and name more with --mask. The exact\n"
-    "rules are in docs/reference/capsule-masking.md.";
+    "Export one namespace and a period of its history to a single file, called a capsule.\n"
+    "Others can open the capsule with 'logship fork --from FILE' and use 'kubectl past' on it.\n\n"
+    "  logship capsule -n shop --since 3h --out shop.capsule\n\n"
+    "The capsule contains the objects that you currently have permission to list, except\n"
+    "Secrets. User names, groups, client addresses and recognizable credentials are replaced\n"
+    "with placeholders such as person-1. Anything that is not recognized stays in the file, so\n"
+    "check it with grep and use --mask to hide more. For the exact rules, see\n"
+    "docs/reference/capsule-masking.md.";
 
 static int capsule_check_args(const struct fork_request *w, const char *path,
                               const struct option_list *words, struct error *err)
@@ -83,23 +82,23 @@ static int cmd_capsule(int argc, char **argv)
     struct fork_request w = {0};
     const char *path = NULL;
     const struct option_row rows[] = {
-        NAMESPACE_OPTIONS(w, "NAME  the namespace"),
+        NAMESPACE_OPTIONS(w, "NAME  namespace to export"),
         {.name = "since",
          OPTION_IN(w.since),
-         .help = "TIME  the beginning, such as 3h (ago), 03:12, or a revision",
+         .help = "TIME  start of the period, such as 3h (ago), 03:12, or a revision",
          .required = true},
-        {.name = "until", OPTION_IN(w.until), .help = "TIME  the end (default: now)"},
+        {.name = "until", OPTION_IN(w.until), .help = "TIME  end of the period (default: now)"},
         {.name = "out",
          OPTION_IN(path),
-         .help = "FILE  the capsule; it does not exist yet",
+         .help = "FILE  capsule file to write; must not exist yet",
          .required = true},
         {.name = "mask",
          OPTION_IN(words),
-         .help = "TEXT  is masked too, wherever it stands as a word; may be repeated"},
+         .help = "TEXT  also mask this text wherever it appears as a whole word; may be repeated"},
         {.name = "from",
          OPTION_IN(w.from),
-         .help = "DIR  a local cluster, the directory of a master, or a backup (default: ask the "
-                 "cluster of the kubeconfig)"},
+         .help = "DIR  read from a local cluster, a master's data directory, or a backup (default: "
+                 "query the cluster in the kubeconfig)"},
         ACCESS_OPTIONS(w.access),
     };
     int rc = OPTIONS_PARSE("capsule", about, rows, argc, argv, NULL);
@@ -110,5 +109,5 @@ static int cmd_capsule(int argc, char **argv)
 
 const struct verb verb_capsule = {
     .name = "capsule",
-    .summary = "writes some hours of a namespace to a file, with personal data masked",
+    .summary = "Export a namespace and its recent history to a file, with personal data masked",
     .run = cmd_capsule};

@@ -3,18 +3,18 @@
 #include "cli/commands/commands.h"
 
 static const char about[] =
-    "Stops all processes of a local cluster and removes the containers of its pods. Its data\n"
-    "stays in DIR: 'logship up --dir DIR' starts it again.";
+    "Stop all processes of a local cluster and remove the containers of its pods. The cluster's\n"
+    "data stays in DIR, and 'logship up --dir DIR' starts it again.";
 
 static int cmd_down(int argc, char **argv)
 {
     const char *dir = NULL;
     bool leave = false;
     const struct option_row rows[] = {
-        {.name = "dir", OPTION_IN(dir), .help = "DIR  the cluster's directory", .required = true},
+        {.name = "dir", OPTION_IN(dir), .help = "DIR  cluster directory", .required = true},
         {.name = "leave-containers",
          OPTION_IN(leave),
-         .help = "keep the containers running; 'logship up' takes them over again"},
+         .help = "keep the containers running; the next 'logship up' adopts them"},
     };
     int rc = OPTIONS_PARSE("down", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
@@ -25,4 +25,4 @@ static int cmd_down(int argc, char **argv)
     return 0;
 }
 
-const struct verb verb_down = {.name = "down", .summary = "stops a local cluster", .run = cmd_down};
+const struct verb verb_down = {.name = "down", .summary = "Stop a local cluster", .run = cmd_down};

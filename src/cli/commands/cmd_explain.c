@@ -9,12 +9,11 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Explains what happens on this node to a connection to a Service or pod: which Service has "
-    "the\n"
-    "address, which endpoints take the connection, and what refuses or drops it. TO is an address "
-    "or\n"
-    "name with a port: web.shop:80 (the Service web in the namespace shop), 10.96.0.1:443. Needs\n"
-    "root. Exits with 1 if no endpoint can be reached.\n\n"
+    "Explain how this node handles a connection to a Service or pod: which Service owns the\n"
+    "address, which endpoints receive the connection, and what rejects or drops it. Give the\n"
+    "destination as an address or name with a port, such as 10.96.0.1:443 or web.shop:80 (the\n"
+    "Service web in the namespace shop). Requires root. Exits with status 1 if no endpoint is\n"
+    "reachable.\n\n"
     "    logship node explain --dir /var/lib/logship/node --from shop/client web.shop:80";
 
 int cmd_node_explain(int argc, char **argv)
@@ -23,10 +22,11 @@ int cmd_node_explain(int argc, char **argv)
     struct explain_question q = {.protocol = IPPROTO_TCP};
     int operands = 0;
     const struct option_row rows[] = {
-        {.name = "dir", OPTION_IN(dir), .help = "DIR  the node's directory", .required = true},
+        {.name = "dir", OPTION_IN(dir), .help = "DIR  the node's data directory", .required = true},
         {.name = "from",
          OPTION_IN(q.from),
-         .help = "CLIENT  an address, or a pod as NAMESPACE/NAME (default: the node itself)"},
+         .help = "CLIENT  source of the connection: an address, or a pod as NAMESPACE/NAME "
+                 "(default: the node itself)"},
         {.name = "protocol", OPTION_IN(protocol), .help = "NAME  tcp (the default), udp or sctp"},
     };
     int rc = OPTIONS_PARSE("node explain", about, rows, argc, argv, &operands);

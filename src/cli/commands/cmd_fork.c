@@ -20,25 +20,20 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Starts a sandbox: a cluster of its own on this machine, which begins as another one was at\n"
-    "the given time. Change a quota there, drain a node, and see where pods go. The original is\n"
-    "only read.\n"
-    "  logship fork --at 10m --dir /tmp/fork                     # of the kubeconfig's cluster\n"
+    "Start a sandbox: a separate cluster on this machine that begins with the state that\n"
+    "another cluster had at a given time. Use it to change a quota or drain a node and see\n"
+    "where the pods go. The original cluster is not modified.\n\n"
+    "  logship fork --at 10m --dir /tmp/fork                # the cluster in the kubeconfig\n"
     "  logship fork --from /mnt/monday --at 03:12 --dir /tmp/fork\n"
-    "  logship fork -n shop --dir /tmp/fork                      # one namespace\n"
-    "  logship fork --from shop.capsule --dir /tmp/fork          # of 'logship capsule'\n"
-    "\n"
-    "Simulated nodes take the places of those that were ready, with the same names, labels, "
-    "taints\n"
-    "and resources, and pods stay where they were. No container runs. Secrets are there without\n"
-    "their data; keys, certificates and tokens are new, so those of the original are refused.\n"
-    "Webhooks and aggregated APIs are left out.\n"
-    "\n"
-    "'logship fork --replay 7d' tries other rules on the past instead; it has a --help of its "
-    "own.\n"
-    "'logship fork compare --dir DIR' shows which pods have moved. End it with 'logship down "
-    "--dir\n"
-    "DIR', and delete DIR.";
+    "  logship fork -n shop --dir /tmp/fork                 # one namespace\n"
+    "  logship fork --from shop.capsule --dir /tmp/fork     # a file from 'logship capsule'\n\n"
+    "Nodes that were ready are replaced by simulated nodes with the same names, labels, taints\n"
+    "and resources, and pods stay on their nodes. No containers run. Secrets are copied without\n"
+    "their data. The sandbox has new keys, certificates and tokens, and rejects those of the\n"
+    "original. Webhooks and aggregated APIs are not copied.\n\n"
+    "'logship fork compare --dir DIR' shows which pods have moved. To remove the sandbox, run\n"
+    "'logship down --dir DIR' and delete DIR. To test different rules against recorded history\n"
+    "instead of starting a sandbox, see 'logship fork --replay 7d --help'.";
 
 enum { FIRST_PORT = 7443, PORT_STEP = 10, PORT_TRIES = 10 };
 
@@ -215,21 +210,21 @@ static int cmd_fork(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "dir",
          OPTION_IN(w.dir),
-         .help = "DIR  the sandbox, a directory that does not exist yet",
+         .help = "DIR  directory for the sandbox; must not exist yet",
          .required = true},
         {.name = "at",
          OPTION_IN(w.wanted.until),
-         .help =
-             "TIME  such as 10m (ago), 03:12, 2026-01-31T03:12:00Z, or a revision (default: now)"},
+         .help = "TIME  point in time to start from, such as 10m (ago), 03:12, "
+                 "2026-01-31T03:12:00Z, or a revision (default: now)"},
         {.name = "from", OPTION_IN(w.wanted.from), .help = FORK_FROM_MEANING},
-        NAMESPACE_OPTIONS(
-            w.wanted, "NAME  only this namespace, as far as you may list it (default: the whole "
-                      "cluster, for administrators)"),
+        NAMESPACE_OPTIONS(w.wanted,
+                          "NAME  copy only this namespace, limited to what you have permission to "
+                          "list (default: the whole cluster, for administrators)"),
         {.name = "", .type = OPTION_ROWS, .value = passed_options_rows(PASSED_BY_FORK), .help = ""},
         {.name = "api-port",
          OPTION_IN(w.port),
-         .help = "PORT  of the sandbox's API (default: a free one from 7443 on); PORT + 100 and "
-                 "PORT + 200 are used, too"},
+         .help = "PORT  API port of the sandbox (default: a free port, starting at 7443); PORT + "
+                 "100 and PORT + 200 are also used"},
         ACCESS_OPTIONS(w.wanted.access),
     };
     int rc = OPTIONS_PARSE("fork", about, rows, argc, argv, NULL);
@@ -240,5 +235,6 @@ static int cmd_fork(int argc, char **argv)
 }
 
 const struct verb verb_fork = {.name = "fork",
-                               .summary = "starts a sandbox from any moment of a cluster's past",
+                               .summary =
+                                   "Start a sandbox cluster from any point in a cluster's history",
                                .run = cmd_fork};

@@ -11,10 +11,11 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Shows which pods of a sandbox are on other nodes than at its beginning: how many of each\n"
-    "workload were and are on each node, how many are missing, and how many nodes are in use if\n"
-    "that differs. Pods of DaemonSets do not count there. With --with, compares it with another\n"
-    "sandbox, or with the original, as they are now. Reads the files; no master is asked.\n"
+    "Show which pods have moved to other nodes since a sandbox was created. The output lists\n"
+    "each workload's pods per node before and now, the number of missing pods, and the number\n"
+    "of nodes in use if it changed (not counting DaemonSet pods). With --with, compare the\n"
+    "sandbox with the current state of another sandbox or of the original cluster. The command\n"
+    "reads files directly and does not contact a master.\n\n"
     "  logship fork compare --dir /tmp/fork\n"
     "  logship fork compare --dir /tmp/fork --with /tmp/other";
 
@@ -49,11 +50,11 @@ int cmd_fork_compare(int argc, char **argv)
 {
     const char *dir = NULL, *with = NULL;
     const struct option_row rows[] = {
-        {.name = "dir", OPTION_IN(dir), .help = "DIR  the sandbox", .required = true},
+        {.name = "dir", OPTION_IN(dir), .help = "DIR  sandbox directory", .required = true},
         {.name = "with",
          OPTION_IN(with),
-         .help =
-             "DIR  another sandbox, or any local cluster (default: the sandbox at its beginning)"},
+         .help = "DIR  another sandbox or local cluster to compare with (default: the sandbox's "
+                 "initial state)"},
     };
     int rc = OPTIONS_PARSE("fork compare", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;

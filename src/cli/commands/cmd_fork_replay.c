@@ -16,18 +16,17 @@
 #include <unistd.h>
 
 static const char about[] =
-    "Plays the accepted changes of some time against other rules, and lists what would have been\n"
-    "refused, changed or placed elsewhere. Requests that were refused at that time are missing.\n"
-    "No sandbox is started and no webhook is called; the original is only read.\n"
+    "Replay the changes that the cluster accepted during a period against different rules, and\n"
+    "list what would have been rejected, modified or scheduled elsewhere. Requests that were\n"
+    "rejected at the time are not replayed. The command starts no sandbox, calls no webhooks,\n"
+    "and does not modify the original cluster.\n\n"
     "  logship fork --replay 7d -f quota.yaml\n"
     "  logship fork --replay 7d -n shop -f policy.yaml -f binding.yaml\n"
-    "  logship fork --replay 24h --scoring-strategy MostAllocated\n"
-    "\n"
-    "The manifests hold for the whole time: ResourceQuota, LimitRange, PriorityClass, "
-    "RuntimeClass,\n"
-    "and admission policies with their bindings and parameters. A Namespace or Node is merged "
-    "into\n"
-    "the real one: for Pod Security labels, taints, or what is allocatable.";
+    "  logship fork --replay 24h --scoring-strategy MostAllocated\n\n"
+    "The manifests apply to the whole period. They can contain ResourceQuotas, LimitRanges,\n"
+    "PriorityClasses, RuntimeClasses, and admission policies with their bindings and\n"
+    "parameters. A Namespace or Node is merged into the real object, so that you can test Pod\n"
+    "Security labels, taints or allocatable resources.";
 
 struct replay_args {
     struct fork_request wanted;
@@ -182,22 +181,25 @@ int cmd_fork_replay(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "replay",
          OPTION_IN(a.wanted.since),
-         .help = "TIME  the beginning, such as 7d (ago), 03:12, or a revision",
+         .help = "TIME  start of the period, such as 7d (ago), 03:12, or a revision",
          .required = true},
-        {.name = "at", OPTION_IN(a.wanted.until), .help = "TIME  the end (default: now)"},
+        {.name = "at", OPTION_IN(a.wanted.until), .help = "TIME  end of the period (default: now)"},
         {.name = "filename",
          OPTION_IN(a.files),
-         .help = "PATH  manifests to try: a file, a folder, or -; may be repeated"},
-        {.name = "f", OPTION_IN(a.files), .help = "PATH  the same as --filename"},
+         .help = "PATH  manifests to test: a file, a directory, or - for standard input; may be "
+                 "repeated"},
+        {.name = "f", OPTION_IN(a.files), .help = "PATH  same as --filename"},
         {.name = "scoring-strategy",
          OPTION_IN(a.strategy),
-         .help = "NAME  to try: LeastAllocated or MostAllocated"},
-        NAMESPACE_OPTIONS(
-            a.wanted, "NAME  only this namespace, as far as you may list it (default: the whole "
-                      "cluster, for administrators)"),
+         .help = "NAME  scoring strategy to test: LeastAllocated or MostAllocated"},
+        NAMESPACE_OPTIONS(a.wanted,
+                          "NAME  replay only this namespace, limited to what you have permission "
+                          "to list (default: the whole cluster, for administrators)"),
         {.name = "from", OPTION_IN(a.wanted.from), .help = FORK_FROM_MEANING},
-        {.name = "limit", OPTION_IN(a.limit), .help = "N  lines of the table (default: 200)"},
-        {.name = "o", OPTION_IN(a.output), .help = "json  for programs"},
+        {.name = "limit",
+         OPTION_IN(a.limit),
+         .help = "N  maximum number of table rows (default: 200)"},
+        {.name = "o", OPTION_IN(a.output), .help = "json  print the results as JSON"},
         ACCESS_OPTIONS(a.wanted.access),
     };
     int rc = OPTIONS_PARSE("fork --replay", about, rows, argc, argv, NULL);

@@ -23,20 +23,18 @@
 #define UNFINISHED "init-unfinished"
 
 static const char about[] =
-    "Begins a cluster on this machine: makes its keys, starts a master and a node, writes an\n"
-    "administrator's kubeconfig, and prints the commands with which other machines join.\n"
-    "  logship init                 one master; more can join at any time\n"
-    "  logship init --masters 3     also prints the commands for two more masters\n"
-    "A machine that has data is refused. If the command is interrupted, repeat it.\n"
-    "\n"
-    "  logship init --adopt         on each master of a cluster that was set up by hand, one "
-    "after\n"
-    "                               the other: from then on it is like one of 'logship init'\n"
-    "  logship init --restore PATH  when most masters are lost: this machine becomes the only\n"
-    "                               master, with the data of a backup or of its own directory,\n"
-    "                               and the keys in " MACHINE_CONFIG_DIR "\n"
-    "\n"
-    "'logship up' makes a whole cluster on one machine instead, to try things out.";
+    "Create a cluster with this machine as its first master. The command generates the\n"
+    "cluster's keys, starts a master and a node, writes an administrator kubeconfig, and prints\n"
+    "the commands for joining other machines.\n\n"
+    "  logship init                 create one master; more can join at any time\n"
+    "  logship init --masters 3     also print the join commands for two more masters\n\n"
+    "The command fails if the machine already has data. If it is interrupted, run it again.\n\n"
+    "  logship init --adopt         convert a manually configured cluster into a\n"
+    "                               'logship init' cluster; run it on each master in turn\n"
+    "  logship init --restore PATH  recover after losing most masters: make this machine the\n"
+    "                               only master, using a backup or its own data directory,\n"
+    "                               and the keys in " MACHINE_CONFIG_DIR "\n\n"
+    "To try Logship with a whole cluster on one machine, use 'logship up' instead.";
 
 struct init_args {
     struct machine machine;
@@ -225,24 +223,24 @@ static int cmd_init(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "masters",
          OPTION_IN(w.masters),
-         .help = "N  how many there are to be, for the commands that it prints (default: 1)"},
+         .help = "N  planned number of masters, for printing their join commands (default: 1)"},
         {.name = "cluster-cidr",
          OPTION_IN(w.pod_ranges),
-         .help = "CIDR[,CIDR]  addresses of pods (default: 10.244.0.0/16)"},
+         .help = "CIDR[,CIDR]  IP range for pods (default: 10.244.0.0/16)"},
         {.name = "service-cluster-ip-range",
          OPTION_IN(w.service_ranges),
-         .help = "CIDR[,CIDR]  addresses of Services (default: 10.96.0.0/12)"},
+         .help = "CIDR[,CIDR]  IP range for Services (default: 10.96.0.0/12)"},
         {.name = "legacy-behavior",
          OPTION_IN(w.legacy_behavior),
-         .help = "MODE  disabled: behave as Kubernetes 1.36, without token Secrets and removed API "
-                 "versions; enabled (the default): keep them"},
+         .help = "MODE  disabled: behave like Kubernetes 1.36, without token Secrets and removed "
+                 "API versions; enabled (the default): keep them"},
         MACHINE_OPTIONS(w.machine),
         {.name = "adopt",
          OPTION_IN(w.adopts),
-         .help = "take over this machine's master, which was set up by hand"},
+         .help = "take over the manually configured master on this machine"},
         {.name = "restore",
          OPTION_IN(w.backup),
-         .help = "PATH  a backup, or the directory of a master"},
+         .help = "PATH  restore from this backup or master data directory"},
     };
     int rc = OPTIONS_PARSE("init", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
@@ -265,4 +263,6 @@ static int cmd_init(int argc, char **argv)
 }
 
 const struct verb verb_init = {
-    .name = "init", .summary = "begins a cluster of several machines on this one", .run = cmd_init};
+    .name = "init",
+    .summary = "Create a multi-machine cluster, with this machine as its first master",
+    .run = cmd_init};

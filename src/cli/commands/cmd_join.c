@@ -17,22 +17,21 @@
 #include <uv.h>
 
 static const char about_join[] =
-    "Makes this machine a member of a cluster, and starts what it needs for that:\n"
-    "  logship join TOKEN@ADDRESS\n"
-    "'logship init' and 'logship token create' print this line. With - in its place, it is read\n"
-    "from standard input. The token says what the machine becomes:\n"
-    "  node.*     a node, which runs pods. It gets a certificate of its own, and renews it\n"
-    "  master.*   a master, which gets the keys and the data of the cluster, and a node beside "
-    "it.\n"
-    "             At the address of a master that has lost its disk, it takes that one's place\n"
-    "\n"
-    "The token is only sent to a master of the CA that it names. If the command is interrupted,\n"
-    "repeat it. A node that was set up by hand keeps its name, options and pods.";
+    "Join this machine to a cluster and start the required services:\n\n"
+    "  logship join TOKEN@ADDRESS\n\n"
+    "'logship init' and 'logship token create' print this command. Pass - instead of\n"
+    "TOKEN@ADDRESS to read it from standard input. The token determines the machine's role:\n\n"
+    "  node.*     A node, which runs pods. It receives its own certificate and renews it.\n"
+    "  master.*   A master and a node. The master receives the cluster's keys and data. If it\n"
+    "             has the address of a master that lost its disk, it replaces that master.\n\n"
+    "The token identifies the cluster's CA, and is sent only to a master with a certificate\n"
+    "from that CA. If the command is interrupted, run it again. A manually configured node\n"
+    "keeps its name, options and pods.";
 static const char about_move[] =
-    "Run it on a machine of 'logship init' or 'join' that has got another address. Its master "
-    "gets\n"
-    "a certificate for that address, the other masters and the nodes learn it, and master and\n"
-    "node agent of this machine are restarted. It can be repeated.";
+    "Update the cluster after this machine's IP address has changed. Run it on a machine that\n"
+    "was set up with 'logship init' or 'logship join'. The machine's master gets a certificate\n"
+    "for the new address, the other masters and the nodes are notified, and the local master\n"
+    "and node agent are restarted. It is safe to run the command again.";
 
 /* Moves existing data out of the new master's directory. Such data belongs to a removed master or predates a
  * restore. */
@@ -252,10 +251,11 @@ static int cmd_move(int argc, char **argv)
 {
     static struct machine m;
     struct error err = {0};
-    const struct option_row rows[] = {{.name = "address",
-                                       OPTION_IN(m.address),
-                                       .help = "IP  the new one (default: found by its routes)"},
-                                      MACHINE_DIR_OPTIONS(m)};
+    const struct option_row rows[] = {
+        {.name = "address",
+         OPTION_IN(m.address),
+         .help = "IP  the new address (default: detected from the routing table)"},
+        MACHINE_DIR_OPTIONS(m)};
     int rc = OPTIONS_PARSE("move", about_move, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
     if (move_run(&m, &err)) return cli_fail("move", &err);
@@ -264,8 +264,9 @@ static int cmd_move(int argc, char **argv)
 }
 
 const struct verb verb_join = {.name = "join",
-                               .summary = "makes this machine a node or a master of a cluster",
+                               .summary = "Join this machine to a cluster as a node or a master",
                                .run = cmd_join};
 const struct verb verb_move = {.name = "move",
-                               .summary = "tells the cluster that this machine has another address",
+                               .summary =
+                                   "Update the cluster after this machine's IP address has changed",
                                .run = cmd_move};

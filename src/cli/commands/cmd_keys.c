@@ -12,21 +12,21 @@
 enum { KEYS_TRIES = 50, KEYS_PAUSE_MS = 200, KEYS_SHOWN_DIGITS = 8 };
 
 static const char about[] =
-    "Changes a key of a cluster of 'logship init' while it runs. Nothing is restarted.\n"
-    "  logship keys list          the keys of each master; the first of a kind is in use\n"
-    "  logship keys rotate KIND   makes a new key and uses it; the old one is still accepted\n"
-    "  logship keys retire KIND   removes the old ones\n"
-    "\n"
-    "KIND is one of\n"
-    "  ca        signs certificates. Masters and nodes get new ones by themselves, also nodes\n"
-    "            that are off now. Before you retire it, copy admin.conf anew to where you have\n"
-    "            copies, and replace the certificates of other clients\n"
-    "  account   signs tokens of service accounts. Pods and token Secrets get new ones. Before\n"
-    "            you retire it, replace the tokens that are kept outside of the cluster\n"
-    "  seal      encrypts Secrets; all are encrypted anew. Once it is retired, their earlier\n"
-    "            values and earlier backups need a copy of seal.key from before\n"
-    "\n"
-    "All masters must run. Both commands can be repeated when they were interrupted.";
+    "Rotate the keys of a running cluster that was created with 'logship init'. Nothing is\n"
+    "restarted.\n\n"
+    "  logship keys list          list each master's keys; the first of each kind is in use\n"
+    "  logship keys rotate KIND   create and use a new key; the old key is still accepted\n"
+    "  logship keys retire KIND   remove the old keys\n\n"
+    "KIND is one of:\n"
+    "  ca        Signs certificates. Masters and nodes get new certificates automatically,\n"
+    "            including nodes that are currently offline. Before retiring the old key,\n"
+    "            update your copies of admin.conf and replace other clients' certificates.\n"
+    "  account   Signs service account tokens. Pods and token Secrets get new tokens. Before\n"
+    "            retiring the old key, replace any tokens stored outside the cluster.\n"
+    "  seal      Encrypts Secrets. Rotation re-encrypts all Secrets. After the old key is\n"
+    "            retired, reading older Secret values and backups requires a copy of the\n"
+    "            old seal.key.\n\n"
+    "All masters must be running. If rotate or retire is interrupted, run it again.";
 
 static const char *const after_rotating[KEY_KINDS] = {
     [KEYS_AUTHORITY] = "Copy admin.conf anew to where you have copies, and replace the "
@@ -222,5 +222,5 @@ static int cmd_keys(int argc, char **argv)
 }
 
 const struct verb verb_keys = {.name = "keys",
-                               .summary = "changes the CA and the other keys of a running cluster",
+                               .summary = "Rotate the CA and other keys of a running cluster",
                                .run = cmd_keys};

@@ -17,13 +17,12 @@
 #include <time.h>
 
 static const char about[] =
-    "Prints the events of the log, one a line: revision, time, author, what happened to which\n"
-    "object, and after '<-' the revision that caused it. For changes by clients also who was\n"
-    "authenticated, with which credential, from where and by which program.\n"
-    "With --dir it reads the files of a cluster or of one master, running or not. Otherwise it "
-    "asks\n"
-    "a running master: that of the kubeconfig, as kubectl, or --server. 'logship past changes'\n"
-    "shows the same past field by field.";
+    "Print the events in the cluster's log, one per line: the revision, time, author, action\n"
+    "and object, and after '<-' the revision that caused the event. Changes made by clients\n"
+    "also show the authenticated user, credential, source address and client program.\n\n"
+    "With --dir, the command reads the files of a cluster or of one master, whether running or\n"
+    "stopped. Otherwise it queries a running master, chosen by --server or by the kubeconfig as\n"
+    "in kubectl. To see the same history field by field, use 'logship past changes'.";
 
 struct log_args {
     const char *dir, *master, *since, *until, *kind, *name, *ns, *request, *output;
@@ -235,24 +234,29 @@ static int cmd_log(int argc, char **argv)
          .help = "NAME  read the log of this master, such as m1 (default: the longest log)"},
         {.name = "since",
          OPTION_IN(w.since),
-         .help = "REV  begin at this revision, or at a time (2026-01-31T03:12:00Z)"},
-        {.name = "until", OPTION_IN(w.until), .help = "REV  end at this revision, or at a time"},
+         .help = "REV  start at this revision or time (such as 2026-01-31T03:12:00Z)"},
+        {.name = "until", OPTION_IN(w.until), .help = "REV  stop at this revision or time"},
         {.name = "kind",
          OPTION_IN(w.kind),
-         .help = "KIND  only this kind, such as pods, po or ReplicaSet"},
+         .help = "KIND  show only this kind, such as pods, po or ReplicaSet"},
         {.name = "name",
          OPTION_IN(w.name),
-         .help = "NAME  only this object, as NAME or NAMESPACE/NAME"},
-        {.name = "namespace", OPTION_IN(w.ns), .help = "NS  only this namespace"},
-        {.name = "n", OPTION_IN(w.ns), .help = "NS  the same as --namespace"},
+         .help = "NAME  show only this object, given as NAME or NAMESPACE/NAME"},
+        {.name = "namespace", OPTION_IN(w.ns), .help = "NS  show only this namespace"},
+        {.name = "n", OPTION_IN(w.ns), .help = "NS  same as --namespace"},
         {.name = "request",
          OPTION_IN(w.request),
-         .help = "ID  only what this request changed; clients get its id in the header Audit-Id"},
-        {.name = "last", OPTION_IN(w.last), .help = "N  only the last N events (with --dir only)"},
+         .help = "ID  show only changes made by this request; clients receive the ID in the "
+                 "Audit-Id header"},
+        {.name = "last",
+         OPTION_IN(w.last),
+         .help = "N  show only the last N events (requires --dir)"},
         {.name = "output", OPTION_IN(w.output), .help = "json  print a JSON object for each event"},
-        {.name = "o", OPTION_IN(w.output), .help = "json  the same as --output"},
-        {.name = "follow", OPTION_IN(w.follow), .help = "wait for new events and print them too"},
-        {.name = "f", OPTION_IN(w.follow), .help = "the same as --follow"},
+        {.name = "o", OPTION_IN(w.output), .help = "json  same as --output"},
+        {.name = "follow",
+         OPTION_IN(w.follow),
+         .help = "keep running and print new events as they occur"},
+        {.name = "f", OPTION_IN(w.follow), .help = "same as --follow"},
         ACCESS_OPTIONS(w.access),
     };
     int rc = OPTIONS_PARSE("log", about, rows, argc, argv, NULL);
@@ -273,5 +277,6 @@ static int cmd_log(int argc, char **argv)
     return rc ? cli_fail("log", &err) : 0;
 }
 
-const struct verb verb_log = {
-    .name = "log", .summary = "prints events: who changed what, when and why", .run = cmd_log};
+const struct verb verb_log = {.name = "log",
+                              .summary = "Print the event log: who changed what, when and why",
+                              .run = cmd_log};

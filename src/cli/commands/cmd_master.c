@@ -9,20 +9,19 @@
 #include <sysexits.h>
 
 static const char about[] =
-    "Runs one master until SIGTERM, after which running requests get up to 35 s to finish, or "
-    "until\n"
-    "SIGINT, which ends it at once. ('logship up' starts all masters of a local cluster.)\n"
-    "Each master gets the same --cluster and the same lists --peer and --node-port-of, in the\n"
-    "same order. --id is its place in these lists, from 1. A master that replaces another one\n"
-    "gets the id that 'logship master replace' printed.\n"
-    "\n"
-    "To change the masters of a running cluster:\n"
-    "  logship master list                  who they are, and who votes\n"
-    "  logship master add HOST:PORT         one more, which starts with --join and only its own\n"
-    "                                       addresses in --peer and --node-port-of\n"
-    "  logship master remove m4             one less\n"
-    "  logship master move m2 HOST:PORT     another address\n"
-    "  logship master replace m3            one whose disk is lost";
+    "Run one master process. ('logship up' starts all masters of a local cluster for you.) On\n"
+    "SIGTERM, the master gives running requests up to 35 s to finish. On SIGINT, it exits\n"
+    "immediately.\n\n"
+    "All masters need the same --cluster, and the same --peer and --node-port-of lists in the\n"
+    "same order. --id is the master's position in those lists, starting at 1. A replacement\n"
+    "master uses the ID that 'logship master replace' printed.\n\n"
+    "To manage the masters of a running cluster:\n"
+    "  logship master list                  list the masters and show which of them vote\n"
+    "  logship master add HOST:PORT         add a master; start it with --join and only its\n"
+    "                                       own addresses in --peer and --node-port-of\n"
+    "  logship master remove m4             remove a master\n"
+    "  logship master move m2 HOST:PORT     change a master's address\n"
+    "  logship master replace m3            replace a master that has lost its disk";
 
 static int cmd_master(int argc, char **argv)
 {
@@ -40,4 +39,4 @@ static int cmd_master(int argc, char **argv)
 }
 
 const struct verb verb_master = {
-    .name = "master", .summary = "runs one master process", .run = cmd_master};
+    .name = "master", .summary = "Run one master (control plane) process", .run = cmd_master};

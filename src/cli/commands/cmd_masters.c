@@ -16,30 +16,32 @@
 enum { CATCH_UP_TRIES = 3000, PAUSE_MS = 200 };
 
 static const char about_list[] =
-    "Lists the masters of a cluster: their addresses for each other, whether they answer, and\n"
-    "whether they vote.\n"
+    "List the masters of a cluster with their peer addresses, whether they respond, and whether\n"
+    "they are voting members.\n\n"
     "  logship master list\n"
     "  logship master list --dir /tmp/ship";
 static const char about_add[] =
-    "Adds a master to a running cluster. Nothing is restarted, and writes go on. In a cluster of\n"
-    "'logship init', 'logship join' with a master's token does all that.\n"
-    "  logship master add 192.0.2.4:6543       the address at which the others will reach it\n"
-    "  logship master add --dir /tmp/ship      one more process of a local cluster\n"
-    "\n"
-    "The first prints the id. Then start the master on its machine, with an empty --dir, a\n"
-    "certificate for logship-master-ID, and the keys of the others:\n"
-    "  logship master --join --id ID --peer 192.0.2.4:6543 --node-port-of 192.0.2.4:6643 ...\n"
-    "It gets the data first, and votes when it has caught up. Have an odd number of masters: with\n"
-    "two, writes wait while one of them is away.";
+    "Add a master to a running cluster, without restarts and without interrupting writes. In a\n"
+    "cluster created with 'logship init', run 'logship join' with a master token instead, which\n"
+    "performs all of these steps.\n\n"
+    "  logship master add 192.0.2.4:6543       # the new master's peer address\n"
+    "  logship master add --dir /tmp/ship      # add a master process to a local cluster\n\n"
+    "The first form prints the new master's ID. Then start the master on its machine with an\n"
+    "empty --dir, a certificate for logship-master-ID, and the same keys as the other masters:\n\n"
+    "  logship master --join --id ID --peer 192.0.2.4:6543 --node-port-of 192.0.2.4:6643 ...\n\n"
+    "The new master receives the data first, and starts voting when it has caught up. Use an\n"
+    "odd number of masters: with two, writes block whenever one of them is down.";
 static const char about_remove[] =
-    "Removes a master from a running cluster, for ever. It ends when it learns of that.\n"
+    "Permanently remove a master from a running cluster. The master exits when it learns that\n"
+    "it has been removed.\n\n"
     "  logship master remove m4\n"
-    "  logship master remove m4 --dir /tmp/ship\n"
-    "The name is that of the master, as 'logship status' shows it, not that of its machine.\n"
-    "To have a master on this machine again, add one: it gets a new id.";
+    "  logship master remove m4 --dir /tmp/ship\n\n"
+    "Give the master's name as 'logship status' shows it, not the name of its machine. To run a\n"
+    "master on that machine again, add a new one, which gets a new ID.";
 static const char about_move[] =
-    "Gives a master another address. The others connect to it there from now on.\n"
-    "  logship master move m2 192.0.2.7:6543\n"
+    "Change a master's peer address. From then on, the other masters connect to the new\n"
+    "address.\n\n"
+    "  logship master move m2 192.0.2.7:6543\n\n"
     "Then start m2 at its new address, with the same --dir.";
 
 struct masters_args {
@@ -379,7 +381,7 @@ int cmd_masters(int argc, char **argv)
     struct masters_args w = {0};
     int words = 0;
     const struct option_row rows[] = {
-        {.name = "dir", OPTION_IN(w.dir), .help = "DIR  the directory of a local cluster"},
+        {.name = "dir", OPTION_IN(w.dir), .help = "DIR  directory of a local cluster"},
         ACCESS_OPTIONS(w.access),
     };
     mem_auto char *name = mem_printf("master %s", verb->name);

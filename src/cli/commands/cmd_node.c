@@ -9,9 +9,10 @@
 #include <string.h>
 
 static const char about_node[] =
-    "Joins a cluster as a node and runs the pods that are bound to it. After SIGTERM the\n"
-    "containers keep running, and an agent that starts with the same --dir takes them over.\n\n"
-    "'logship node explain --help': why does a connection fail on this node?";
+    "Run the node agent, which joins a cluster as a node and runs the pods that are bound to\n"
+    "it. After SIGTERM, the containers keep running, and the next agent that starts with the\n"
+    "same --dir adopts them.\n\n"
+    "To find out why a connection fails on this node, see 'logship node explain --help'.";
 
 static struct node_options node = {.driver = "oci"};
 static struct option_list node_masters, node_labels;
@@ -20,46 +21,45 @@ static const struct option_row node_rows[] = {
     {.name = "name", OPTION_IN(node.name), .help = "NAME  name of the node", .required = true},
     {.name = "dir",
      OPTION_IN(node.dir),
-     .help = "DIR  directory for its files; created if it does not exist",
+     .help = "DIR  data directory; created if it does not exist",
      .required = true},
     {.name = "master",
      OPTION_IN(node_masters),
-     .help = "ADDR  address at which a master accepts nodes; give it for each"},
+     .help = "ADDR  address at which a master accepts nodes; repeat for each master"},
     {.name = "token", OPTION_IN(node.token), .help = "TOKEN  join token"},
     {.name = "token-file",
      OPTION_IN(node.token_file),
-     .help = "FILE  file with the join token in its first line"},
+     .help = "FILE  file with the join token on its first line"},
     {.name = "certificate",
      OPTION_IN(node.certificate_file),
-     .help = "FILE  its own certificate and key from 'logship join', in the place of a token; it "
-             "renews them, and --ca"},
+     .help = "FILE  node certificate and key from 'logship join', used instead of a token; the "
+             "agent renews this file and the --ca file"},
     {.name = "masters-file",
      OPTION_IN(node.masters_file),
-     .help = "FILE  with --certificate, in the place of --master: the masters' addresses, which it "
-             "keeps up to date"},
+     .help = "FILE  file with the masters' addresses, used with --certificate instead of --master; "
+             "the agent keeps it up to date"},
     {.name = "ca",
      OPTION_IN(node.ca_file),
-     .help = "FILE  certificate of the cluster's CA",
+     .help = "FILE  the cluster's CA certificate",
      .required = true},
-    {.name = "label",
-     OPTION_IN(node_labels),
-     .help = "KEY=VALUE  a label of the node; may be repeated"},
+    {.name = "label", OPTION_IN(node_labels), .help = "KEY=VALUE  node label; may be repeated"},
     {.name = "driver",
      OPTION_IN(node.driver),
      .help = "NAME  oci (containers, the default) or sim (simulated)"},
     {.name = "address",
      OPTION_IN(node.address),
-     .help = "IP  its address (default: that from which it reaches the masters, or the first one "
-             "of its pods' range if they are on this machine)"},
+     .help = "IP  the node's address (default: the address from which it reaches the masters, or "
+             "the first address of its pod range if the masters are on this machine)"},
     {.name = "port",
      OPTION_IN(node.port),
-     .help = "PORT  port for logs, exec and metrics (default: 10250 if it is free, else any)"},
+     .help = "PORT  port for logs, exec and metrics (default: 10250 if it is free, otherwise any "
+             "free port)"},
     {.name = "images",
      OPTION_IN(node.images),
-     .help = "DIR  OCI layout with the images (default: images in --dir)"},
+     .help = "DIR  OCI layout directory with container images (default: 'images' in --dir)"},
     {.name = "pod-cidr",
      OPTION_IN(node.pod_cidr),
-     .help = "CIDR[,CIDR]  addresses of its pods (default: the masters give it a range)"},
+     .help = "CIDR[,CIDR]  IP range for this node's pods (default: assigned by the masters)"},
     {.name = "cni-conf",
      OPTION_IN(node.cni_conf),
      .help = "FILE  CNI configuration list to use instead of the cluster's network"},
@@ -71,29 +71,31 @@ static const struct option_row node_rows[] = {
      .help = "NAME  runc, crun or a path (default: the first that works here)"},
     {.name = "cri",
      OPTION_IN(node.cri),
-     .help = "SOCKET  container runtime to use (default: a containerd of its own)"},
+     .help = "SOCKET  CRI socket of the container runtime to use (default: start a dedicated "
+             "containerd)"},
     {.name = "cgroup-driver",
      OPTION_IN(node.cgroup_driver),
-     .help = "NAME  cgroupfs or systemd, for a runtime at --cri that does not tell its driver "
+     .help = "NAME  cgroupfs or systemd, if the runtime at --cri does not report its driver "
              "(default: cgroupfs)"},
     {.name = "pod-manifest-path",
      OPTION_IN(node.manifests),
-     .help = "DIR  files of static pods, which this node runs without the masters"},
+     .help = "DIR  directory with manifests of static pods, which this node runs independently of "
+             "the masters"},
     {.name = "kubelet-dir",
      OPTION_IN(node.kubelet_dir),
-     .help = "DIR  where storage drivers register and mount (default: /var/lib/kubelet if --dir is "
-             "below /var/lib, else kubelet in --dir)"},
+     .help = "DIR  directory where storage drivers register and mount volumes (default: "
+             "/var/lib/kubelet if --dir is under /var/lib, otherwise 'kubelet' in --dir)"},
     {.name = "eviction-hard",
      OPTION_IN(node.eviction_hard),
      .help =
-         "LIST  when to evict pods (default: "
+         "LIST  thresholds for evicting pods (default: "
          "memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%,imagefs.available<15%)"},
     {.name = "cpu",
      OPTION_IN(node.cpu),
-     .help = "QTY  allocatable CPU (default: all of this machine)"},
+     .help = "QTY  allocatable CPU (default: all of this machine's CPUs)"},
     {.name = "memory",
      OPTION_IN(node.memory),
-     .help = "QTY  allocatable memory (default: all of this machine)"},
+     .help = "QTY  allocatable memory (default: all of this machine's memory)"},
     {.name = "pods", OPTION_IN(node.pods), .help = "N  maximum number of pods (default: 110)"},
 };
 
@@ -113,8 +115,8 @@ static int cmd_node(int argc, char **argv)
 }
 
 static const char about_simnodes[] =
-    "Joins many simulated nodes from one process, each with a connection of its own. Their pods\n"
-    "run no containers; they only report that they are running.";
+    "Run many simulated nodes in one process, each with its own connection to the cluster.\n"
+    "Their pods are reported as running, but no containers are started.";
 
 static int cmd_simnodes(int argc, char **argv)
 {
@@ -125,28 +127,30 @@ static int cmd_simnodes(int argc, char **argv)
         {.name = "count", OPTION_IN(count), .help = "N  number of nodes"},
         {.name = "like",
          OPTION_IN(o.like),
-         .help = "FILE  simulate the nodes of another cluster, from 'kubectl get nodes -o json': "
-                 "those that are ready, under their names, with their labels, taints and "
-                 "resources; --count says how many others"},
+         .help = "FILE  simulate the ready nodes of another cluster, with their names, labels, "
+                 "taints and resources, from the output of 'kubectl get nodes -o json'; --count "
+                 "adds further nodes"},
         {.name = "prefix",
          OPTION_IN(o.prefix),
-         .help = "TEXT  the nodes are called TEXT0, TEXT1, ... (default: sim-)"},
-        {.name = "first", OPTION_IN(o.first), .help = "N  number of the first node (default: 0)"},
+         .help = "TEXT  name the nodes TEXT0, TEXT1, ... (default: sim-)"},
+        {.name = "first",
+         OPTION_IN(o.first),
+         .help = "N  number in the first node's name (default: 0)"},
         {.name = "master",
          OPTION_IN(masters),
-         .help = "ADDR  address at which a master accepts nodes; give it for each",
+         .help = "ADDR  address at which a master accepts nodes; repeat for each master",
          .required = true},
         {.name = "token", OPTION_IN(o.token), .help = "TOKEN  join token"},
         {.name = "token-file",
          OPTION_IN(o.token_file),
-         .help = "FILE  file with the join token in its first line"},
+         .help = "FILE  file with the join token on its first line"},
         {.name = "ca",
          OPTION_IN(o.ca_file),
-         .help = "FILE  certificate of the cluster's CA",
+         .help = "FILE  the cluster's CA certificate",
          .required = true},
         {.name = "label",
          OPTION_IN(labels),
-         .help = "KEY=VALUE  a label of each node; may be repeated"},
+         .help = "KEY=VALUE  label for every node; may be repeated"},
         {.name = "cpu",
          OPTION_IN(o.cpu),
          .help = "QTY  allocatable CPU of each node (default: 32)"},
@@ -161,7 +165,7 @@ static int cmd_simnodes(int argc, char **argv)
          .help = "MS  time that a pod takes to start (default: 0)"},
         {.name = "start-jitter-ms",
          OPTION_IN(o.start_jitter_ms),
-         .help = "MS  additional random time, up to this (default: 0)"},
+         .help = "MS  maximum random delay added to the start time (default: 0)"},
         {.name = "stop-ms",
          OPTION_IN(o.stop_ms),
          .help = "MS  time that a pod takes to stop (default: 0)"},
@@ -185,6 +189,6 @@ static int cmd_simnodes(int argc, char **argv)
 }
 
 const struct verb verb_node = {
-    .name = "node", .summary = "runs a node agent, which runs pods", .run = cmd_node};
+    .name = "node", .summary = "Run the node agent, which runs pods", .run = cmd_node};
 const struct verb verb_simnodes = {
-    .name = "simnodes", .summary = "joins simulated nodes to a cluster", .run = cmd_simnodes};
+    .name = "simnodes", .summary = "Join simulated nodes to a cluster", .run = cmd_simnodes};

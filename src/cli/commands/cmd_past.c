@@ -4,5 +4,5 @@
 
 const struct verb verb_past = {.name = "past",
                                .summary =
-                                   "who changed what; the cluster as it was; getting it back",
+                                   "Query a cluster's history, undo changes and restore objects",
                                .run = past_cli_main};

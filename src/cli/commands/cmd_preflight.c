@@ -15,21 +15,21 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Checks a running cluster before it is upgraded to this build, and changes nothing.\n"
-    "Lists what earlier builds accepted and this one would refuse:\n"
-    "- objects of custom kinds that break the schema or the rules (x-kubernetes-validations)\n"
-    "  of their definition. Updates that do not touch the broken field still pass;\n"
-    "- pods that break the Pod Security level of their namespace. They go on, but could not be\n"
-    "  made again;\n"
-    "- admission webhooks with failurePolicy Fail whose Service has no pod: earlier builds never\n"
-    "  called them, and this one refuses whatever they are for. Delete their configuration first;\n"
-    "- APIServices whose Service has no pod: their group would answer 503, kubectl would warn,\n"
-    "  and deleted namespaces would stay. Delete them first;\n"
-    "- conversion webhooks whose Service has no pod: objects could only be read in the version\n"
-    "  that they are stored in.\n"
-    "Exits with 1 if it has found something. Also names the admission policies that earlier "
-    "builds\n"
-    "only stored, and this one evaluates.\n\n"
+    "Check a running cluster before upgrading it to this version. The command changes nothing.\n"
+    "It lists what older versions accepted but this version would reject:\n\n"
+    "- Custom resources that violate the schema or validation rules (x-kubernetes-validations)\n"
+    "  of their CRD. Updates that do not touch the invalid field still succeed.\n"
+    "- Pods that violate the Pod Security level of their namespace. They keep running, but\n"
+    "  could not be recreated.\n"
+    "- Admission webhooks with failurePolicy Fail whose Service has no pods. Older versions\n"
+    "  never called them, but this version rejects every request that they match. Delete\n"
+    "  their configuration before upgrading.\n"
+    "- APIServices whose Service has no pods. Their API group would return 503, kubectl would\n"
+    "  print warnings, and namespace deletion would not finish. Delete them before upgrading.\n"
+    "- Conversion webhooks whose Service has no pods. Objects would be readable only in the\n"
+    "  version in which they are stored.\n\n"
+    "Exits with status 1 if it finds any of these. It also lists the admission policies that\n"
+    "older versions only stored and that this version evaluates.\n\n"
     "    logship preflight --kubeconfig admin.conf";
 
 enum { PAGE = 500 };
@@ -304,7 +304,7 @@ static int cmd_preflight(int argc, char **argv)
     return p.broken || p.bad_rules || p.insecure || p.dead || p.missing;
 }
 
-const struct verb verb_preflight = {.name = "preflight",
-                                    .summary =
-                                        "checks a running cluster before an upgrade to this build",
-                                    .run = cmd_preflight};
+const struct verb verb_preflight = {
+    .name = "preflight",
+    .summary = "Check a running cluster before upgrading it to this version",
+    .run = cmd_preflight};

@@ -17,20 +17,20 @@
 enum { LEADER_TRIES = 100, CATCH_UP_TRIES = 12000, PAUSE_MS = 50, CALL_MS = 15000 };
 
 static const char about[] =
-    "Replaces a master that has lost its data, or whose data was refused as an older copy, by an\n"
-    "empty master with a new id:\n"
-    "  logship master replace --dir DIR m2\n"
-    "If it is interrupted, run it again. The old id is never used again.\n"
-    "\n"
-    "In a cluster of 'logship init', run 'logship join' with a master's token on its machine.\n"
-    "If its data are damaged, first stop it and move its directory in /var/lib/logship away.\n"
-    "\n"
-    "For masters that were set up by hand, send this request to each master until the leader\n"
-    "answers with the new ID:\n"
+    "Replace a master that has lost its data, or whose data was rejected as an outdated copy,\n"
+    "with an empty master that has a new ID:\n\n"
+    "  logship master replace --dir DIR m2\n\n"
+    "If the command is interrupted, run it again. The old ID is never reused.\n\n"
+    "In a cluster created with 'logship init', run 'logship join' with a master token on the\n"
+    "affected machine instead. If the master's data is damaged, first stop the master and move\n"
+    "its directory out of /var/lib/logship.\n\n"
+    "For manually configured masters, send this request to each master until the leader\n"
+    "responds with the new ID:\n\n"
     "  curl -X POST --cacert ca.crt --cert admin.crt --key admin.key \\\n"
-    "    'https://SERVER/logship/masters?replace=m2'\n"
+    "    'https://SERVER/logship/masters?replace=m2'\n\n"
     "Then start 'logship master --id ID' with an empty --dir, a certificate for\n"
-    "logship-master-ID and the addresses of the lost master. Nodes and clients need no change.";
+    "logship-master-ID, and the addresses of the lost master. Nodes and clients need no\n"
+    "changes.";
 
 struct masters_answer {
     int http;
@@ -145,7 +145,7 @@ int cmd_master_replace(int argc, char **argv)
     const char *dir = NULL;
     int words = 0;
     const struct option_row rows[] = {
-        {.name = "dir", OPTION_IN(dir), .help = "DIR  the directory of a local cluster"},
+        {.name = "dir", OPTION_IN(dir), .help = "DIR  directory of a local cluster"},
         {.name = "",
          .type = OPTION_ROWS,
          .value = passed_options_rows(PASSED_BY_REPLACE),

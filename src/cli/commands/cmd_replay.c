@@ -14,12 +14,13 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Shows the cluster as it was at a revision or a time: how many objects of each kind there\n"
-    "were and the digest of the state. With --serve it also serves that state as a read-only API:\n"
-    "  kubectl --server http://ADDR get pods -A\n"
-    "Whoever reaches that address is its administrator, so it must be a loopback one. With --ca,\n"
-    "--cert and --key of a master, clients log in as at the masters, and read what they may read\n"
-    "now.";
+    "Rebuild the cluster's state at a given revision or time, and print the number of objects\n"
+    "of each kind and the digest of the state. With --serve, also serve that state as a\n"
+    "read-only API:\n\n"
+    "  kubectl --server http://ADDR get pods -A\n\n"
+    "Anyone who can reach that address has administrator access, so it must be a loopback\n"
+    "address. If you pass a master's --ca, --cert and --key, clients authenticate as they do\n"
+    "with the masters, and their current permissions apply.";
 
 struct replay_args {
     const char *dir, *master, *until;
@@ -77,26 +78,27 @@ static int cmd_replay(int argc, char **argv)
          .help = "NAME  read the log of this master, such as m1 (default: the longest log)"},
         {.name = "until",
          OPTION_IN(w.until),
-         .help = "REV  a revision, or a time as 2026-01-31T03:12:00Z (default: the end)"},
+         .help = "REV  replay up to this revision or time, such as 2026-01-31T03:12:00Z (default: "
+                 "the end of the log)"},
         {.name = "digest",
          OPTION_IN(w.digest),
          .help = "print only {\"revision\":N,\"digest\":\"...\"}"},
         {.name = "serve",
          OPTION_IN(w.serve.address),
-         .help = "ADDR  serve the API there, such as 127.0.0.1:8001"},
+         .help = "ADDR  serve the API at this address, such as 127.0.0.1:8001"},
         {.name = "ca",
          OPTION_IN(w.serve.ca),
-         .help = "FILE  with --serve: certificate of the cluster's CA"},
-        {.name = "cert",
-         OPTION_IN(w.serve.cert),
-         .help = "FILE  with --serve: certificate to serve with"},
-        {.name = "key", OPTION_IN(w.serve.key), .help = "FILE  with --serve: its private key"},
+         .help = "FILE  with --serve: the cluster's CA certificate"},
+        {.name = "cert", OPTION_IN(w.serve.cert), .help = "FILE  with --serve: server certificate"},
+        {.name = "key",
+         OPTION_IN(w.serve.key),
+         .help = "FILE  with --serve: private key of the server certificate"},
         {.name = "tokens",
          OPTION_IN(w.serve.tokens),
-         .help = "FILE  with --serve: API tokens, as masters have"},
+         .help = "FILE  with --serve: API token file, as for 'logship master'"},
         {.name = "account-key",
          OPTION_IN(w.serve.account_key),
-         .help = "FILE  with --serve: RSA key of service accounts' tokens, as masters have"},
+         .help = "FILE  with --serve: RSA key for service account tokens, as for 'logship master'"},
     };
     int rc = OPTIONS_PARSE("replay", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
@@ -106,5 +108,6 @@ static int cmd_replay(int argc, char **argv)
 }
 
 const struct verb verb_replay = {.name = "replay",
-                                 .summary = "shows the cluster as it was at a revision or a time",
+                                 .summary =
+                                     "Show the state of a cluster at an earlier revision or time",
                                  .run = cmd_replay};

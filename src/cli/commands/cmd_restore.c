@@ -15,19 +15,20 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Makes a new quorum from a backup, or from what is left of a cluster that has lost most of\n"
-    "its masters for good. --from is a backup, the directory of one master, or one with m1, m2 "
-    "...\n"
-    "in it: the log that goes furthest is taken. It is only read.\n"
-    "\n"
-    "A cluster of 'logship up': --dir is its directory, with its keys and certificates.\n"
-    "  logship restore --from /mnt/monday --dir /tmp/ship && logship up --dir /tmp/ship --detach\n"
-    "Masters on machines of their own: --dir is a new directory. It gets the data of all new\n"
-    "masters, such as m4, m5 and m6. Each goes to its machine, where 'logship master' gets the\n"
-    "new --id, and otherwise the options of the master before it.\n"
-    "\n"
-    "The new cluster goes on with higher revisions than the lost one can have had. Clients that\n"
-    "saw later changes get '410 Gone' and list anew. Masters of the lost quorum are refused.";
+    "Create a new quorum from a backup, or from the remaining data of a cluster that has\n"
+    "permanently lost most of its masters. --from is a backup, one master's data directory, or\n"
+    "a directory that contains m1, m2 and so on, in which case the most advanced log is used.\n"
+    "The source is not modified.\n\n"
+    "For a cluster created with 'logship up', --dir is the cluster directory, which holds its\n"
+    "keys and certificates:\n\n"
+    "  logship restore --from /mnt/monday --dir /tmp/ship &&\n"
+    "      logship up --dir /tmp/ship --detach\n\n"
+    "For masters on separate machines, --dir is a new directory that receives the data of all\n"
+    "new masters, such as m4, m5 and m6. Move each one to its machine, and start\n"
+    "'logship master' there with the new --id and the previous master's other options.\n\n"
+    "The restored cluster continues at a higher revision than the lost cluster could have\n"
+    "reached. Clients that saw later changes get '410 Gone' and relist. Masters of the lost\n"
+    "quorum are rejected.";
 
 struct restore_args {
     const char *from, *dir;
@@ -199,11 +200,11 @@ static int cmd_restore(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "from",
          OPTION_IN(w.from),
-         .help = "PATH  a backup, or the directory of a stopped master",
+         .help = "PATH  a backup, or the data directory of a stopped master",
          .required = true},
         {.name = "dir",
          OPTION_IN(w.dir),
-         .help = "DIR  where the new masters' data goes",
+         .help = "DIR  directory to write the new masters' data to",
          .required = true},
     };
     int rc = OPTIONS_PARSE("restore", about, rows, argc, argv, NULL);
@@ -214,5 +215,5 @@ static int cmd_restore(int argc, char **argv)
 
 const struct verb verb_restore = {
     .name = "restore",
-    .summary = "makes a new quorum from a backup, or from what is left of one",
+    .summary = "Restore a cluster from a backup or from a surviving master's data",
     .run = cmd_restore};

@@ -15,11 +15,10 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Shows the masters, their data, clocks and disks, the nodes, what is wrong, and what to do "
-    "about it.\n"
-    "Any master that answers is asked. The exit status is 0 only if all is well. -o json prints "
-    "what\n"
-    "'kubectl get --raw /logship/status' does.";
+    "Show the health of a cluster: the masters with their data, clocks and disks, the nodes,\n"
+    "and any problems with their suggested fixes. The command queries any master that responds.\n"
+    "The exit status is 0 only if the cluster is healthy. -o json prints the same document as\n"
+    "'kubectl get --raw /logship/status'.";
 
 struct status_args {
     struct access_options access;
@@ -77,10 +76,10 @@ static int cmd_status(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "dir",
          OPTION_IN(a.dir),
-         .help = "DIR  the local cluster that 'logship up' keeps there"},
-        {.name = "output", OPTION_IN(a.output), .help = "FORMAT  json"},
-        {.name = "o", OPTION_IN(a.output), .help = "FORMAT  the same as --output"},
-        {.name = "user", OPTION_IN(a.access.user), .help = "NAME  this user of the kubeconfig"},
+         .help = "DIR  directory of a local cluster created with 'logship up'"},
+        {.name = "output", OPTION_IN(a.output), .help = "FORMAT  output format: json"},
+        {.name = "o", OPTION_IN(a.output), .help = "FORMAT  same as --output"},
+        {.name = "user", OPTION_IN(a.access.user), .help = "NAME  kubeconfig user to use"},
         {.name = "request-timeout",
          OPTION_IN(a.timeout),
          .help = "DURATION  how long to wait for each master (default: 10s; 0: no limit)"},
@@ -109,5 +108,6 @@ static int cmd_status(int argc, char **argv)
     return good ? 0 : 1;
 }
 
-const struct verb verb_status = {
-    .name = "status", .summary = "whether all is well, and what to do if not", .run = cmd_status};
+const struct verb verb_status = {.name = "status",
+                                 .summary = "Show cluster health, problems and suggested fixes",
+                                 .run = cmd_status};

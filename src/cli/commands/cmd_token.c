@@ -7,14 +7,13 @@
 #include <stdio.h>
 
 static const char about[] =
-    "The tokens with which machines join a cluster of 'logship init'.\n"
-    "  logship token create             prints the command for nodes; any number can use it\n"
-    "  logship token create --master    the command for one more master; it works once\n"
-    "  logship token list               without the tokens themselves, which are not kept\n"
-    "  logship token revoke ID          machines that have joined with it stay\n"
-    "\n"
-    "A node's token yields a certificate for a new node, and no key of the cluster. A master's\n"
-    "token yields all keys. 'logship log --kind secrets' shows who made and used tokens.";
+    "Manage the tokens that machines use to join a cluster created with 'logship init'.\n\n"
+    "  logship token create             print a join command for any number of nodes\n"
+    "  logship token create --master    print a single-use join command for a master\n"
+    "  logship token list               list tokens; their secret values are not stored\n"
+    "  logship token revoke ID          revoke a token; machines that already joined stay\n\n"
+    "A node token grants a certificate for a new node, but none of the cluster's keys. A master\n"
+    "token grants all keys. 'logship log --kind secrets' shows who created and used tokens.";
 
 struct token_args {
     struct access_options access;
@@ -41,12 +40,14 @@ static int cmd_token(int argc, char **argv)
     struct token_args w = {.count = 1};
     int words = 0;
     const struct option_row rows[] = {
-        {.name = "master", OPTION_IN(w.master), .help = "create: for a master"},
+        {.name = "master", OPTION_IN(w.master), .help = "for create: create a master token"},
         {.name = "ttl",
          OPTION_IN(w.ttl),
-         .help = "TIME  create: how long it lasts; 0: for ever (default: 24h; for a master 15m, at "
-                 "most 1h)"},
-        {.name = "count", OPTION_IN(w.count), .help = "N  create: so many (default: 1)"},
+         .help = "TIME  for create: lifetime of the token, or 0 for no expiry (default: 24h; for a "
+                 "master 15m, and at most 1h)"},
+        {.name = "count",
+         OPTION_IN(w.count),
+         .help = "N  for create: number of tokens (default: 1)"},
         ACCESS_OPTIONS(w.access),
     };
     int rc = OPTIONS_PARSE("token", about, rows, argc, argv, &words);
@@ -72,5 +73,5 @@ static int cmd_token(int argc, char **argv)
 }
 
 const struct verb verb_token = {.name = "token",
-                                .summary = "makes, lists and revokes tokens for 'logship join'",
+                                .summary = "Create, list and revoke tokens for 'logship join'",
                                 .run = cmd_token};

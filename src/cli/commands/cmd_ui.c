@@ -9,13 +9,11 @@
 #include <uv.h>
 
 static const char about[] =
-    "Shows the cluster in the browser: what is wrong, what changed and why, now and at any moment "
-    "of\n"
-    "the past. A kubeconfig is enough. The page is served on this machine, and only the printed "
-    "address\n"
-    "lets it in. Each master has the same page at /logship/ui/, for those who log in with a "
-    "token.\n"
-    "'logship ui LINK' opens a link that somebody copied from the page, with your own kubeconfig.";
+    "Open the web UI in a browser. It shows the cluster's problems, what changed and why, now\n"
+    "or at any point in its history. Only a kubeconfig is required. The UI is served from this\n"
+    "machine, and only the printed URL grants access to the cluster. Each master also serves\n"
+    "the UI at /logship/ui/ for users who log in with a token.\n\n"
+    "'logship ui LINK' opens a link that someone copied from the UI, using your own kubeconfig.";
 
 /* Returns the part of the link after '#', or NULL if there is none or it has characters that the web UI never writes
  * there. The check is needed because this text is copied into a file that the browser opens. */
@@ -34,8 +32,10 @@ static int cmd_ui(int argc, char **argv)
     bool quiet = false;
     const struct option_row rows[] = {
         ACCESS_OPTIONS(access),
-        {.name = "port", OPTION_IN(port), .help = "PORT  on 127.0.0.1 (default: any free one)"},
-        {.name = "no-browser", OPTION_IN(quiet), .help = "only print the address"},
+        {.name = "port",
+         OPTION_IN(port),
+         .help = "PORT  port to listen on at 127.0.0.1 (default: any free port)"},
+        {.name = "no-browser", OPTION_IN(quiet), .help = "print the URL without opening a browser"},
     };
     int links = 0, rc = OPTIONS_PARSE("ui", about, rows, argc, argv, &links);
     if (rc) return rc > 0 ? 0 : 2;
@@ -72,4 +72,4 @@ static int cmd_ui(int argc, char **argv)
 }
 
 const struct verb verb_ui = {
-    .name = "ui", .summary = "shows the cluster and its past in the browser", .run = cmd_ui};
+    .name = "ui", .summary = "Browse a cluster and its history in the web UI", .run = cmd_ui};

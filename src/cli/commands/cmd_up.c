@@ -25,13 +25,13 @@
 #include <unistd.h>
 
 static const char about_up[] =
-    "Starts a cluster of real processes on this machine, on loopback addresses. If DIR has a\n"
-    "cluster, starts those of its processes that are not running. All its files are in DIR.\n"
-    "\n"
-    "Master K uses three ports: PORT + K - 1 for the API, the same + 100 for the other masters,\n"
-    "and + 200 for nodes. Two clusters need ports that do not overlap.\n"
-    "\n"
-    "Nodes with containers need root, and runc or crun; simulated ones (--runtime sim) do not.";
+    "Start a local cluster of real processes on this machine, listening on loopback addresses.\n"
+    "All of its files are stored in DIR. If DIR already contains a cluster, start any of its\n"
+    "processes that are not running.\n\n"
+    "Master K uses three ports: PORT + K - 1 for the API, that port + 100 for the other\n"
+    "masters, and that port + 200 for nodes. The ports of two clusters must not overlap.\n\n"
+    "Nodes that run containers require root, and runc or crun. Simulated nodes (--runtime sim)\n"
+    "require neither.";
 
 struct up_args {
     const char *dir;
@@ -226,39 +226,38 @@ static int cmd_up(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "dir",
          OPTION_IN(w.dir),
-         .help = "DIR  the cluster's directory; created if it does not exist",
+         .help = "DIR  cluster directory; created if it does not exist",
          .required = true},
         {.name = "masters",
          OPTION_IN(given->masters),
          .help =
-             "N  number of masters of a new cluster (default: 3); see also 'logship master add'"},
+             "N  number of masters in a new cluster (default: 3); see also 'logship master add'"},
         {.name = "nodes",
          OPTION_IN(given->nodes),
          .help = "N  number of nodes that run pods (default: 2); more can be added later"},
         {.name = "runtime",
          OPTION_IN(given->runtime),
-         .help = "NAME  of these nodes: oci (containers, the default) or sim (simulated)"},
+         .help = "NAME  runtime of those nodes: oci (containers, the default) or sim (simulated)"},
         {.name = "sim-nodes",
          OPTION_IN(given->sim_nodes),
-         .help = "N  number of additional, simulated nodes (default: 0)"},
+         .help = "N  number of additional simulated nodes (default: 0)"},
         {.name = "sim-delay-ms",
          OPTION_IN(w.sim_delay),
-         .help = "MS  time that simulated pods take to start (default: 0)"},
+         .help = "MS  startup time of simulated pods (default: 0)"},
         {.name = "api-port",
          OPTION_IN(given->api_port),
-         .help = "PORT  of the first master's API (default: 6443); PORT + 100 and PORT + 200 are "
-                 "used, too"},
+         .help = "PORT  API port of the first master (default: 6443); PORT + 100 and PORT + 200 "
+                 "are also used"},
         {.name = "", .type = OPTION_ROWS, .value = passed_options_rows(PASSED_BY_UP), .help = ""},
         {.name = range->name,
          .type = range->type,
          .value = range->value,
-         .help =
-             "CIDR[,CIDR]  from which Services get their addresses, as for 'logship master'. With "
-             "an IPv6 range, pods of new nodes get IPv6 addresses, too. Kept for later starts"},
+         .help = "CIDR[,CIDR]  IP range for Services, as for 'logship master'. With an IPv6 range, "
+                 "pods on new nodes also get IPv6 addresses. Saved for later starts"},
         {.name = "detach",
          OPTION_IN(w.detach),
-         .help = "return when the nodes have joined, or after 30 s; without it, stop the cluster "
-                 "at Ctrl-C"},
+         .help = "leave the cluster running and return when the nodes have joined, or after 30 s "
+                 "(default: stay in the foreground and stop the cluster on Ctrl-C)"},
     };
     int rc = OPTIONS_PARSE("up", about_up, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
@@ -282,7 +281,6 @@ static int cmd_up(int argc, char **argv)
     return w.nodes_missing && asked ? 1 : 0;
 }
 
-const struct verb verb_up = {
-    .name = "up",
-    .summary = "starts a local cluster, or those of its processes that are not running",
-    .run = cmd_up};
+const struct verb verb_up = {.name = "up",
+                             .summary = "Start a local cluster, or restart its stopped processes",
+                             .run = cmd_up};

@@ -11,19 +11,18 @@
 #include <unistd.h>
 
 static const char about[] =
-    "Reads all data of one master, of each master of a cluster, or of a backup, and checks the\n"
-    "checksums, the hash chain of the log, and that the log leads to the states saved in the\n"
-    "keyframes. Then compares the masters with each other. Masters may be running. The exit "
-    "status\n"
-    "is 1 if anything is damaged or was changed.\n"
-    "\n"
-    "Who can write the files of all masters can also write another past. Signed heads show it, if\n"
-    "they are kept elsewhere:\n"
+    "Verify all data of one master, of every master in a cluster, or of a backup. The command\n"
+    "checks the checksums and the log's hash chain, and that replaying the log produces the\n"
+    "states saved in the keyframes (snapshots). It then compares the masters with each other.\n"
+    "The masters may be running. The exit status is 1 if any data is damaged or was altered.\n\n"
+    "Anyone who can write the files of all masters can also rewrite history. To detect that,\n"
+    "sign the head of the hash chain regularly and store the signed heads elsewhere:\n\n"
     "  openssl genpkey -algorithm ed25519 -out audit.key\n"
     "  openssl pkey -in audit.key -pubout -out audit.pub\n"
-    "  logship verify --sign audit.key >> heads                    # now and then\n"
-    "  logship verify --anchor heads --public-key audit.pub        # is the past still the same?\n"
-    "Without --dir both ask a running master: that of the kubeconfig, as kubectl, or --server.";
+    "  logship verify --sign audit.key >> heads                # run periodically\n"
+    "  logship verify --anchor heads --public-key audit.pub    # check for altered history\n\n"
+    "Without --dir, --sign and --anchor query a running master, chosen by --server or by the\n"
+    "kubeconfig as in kubectl.";
 
 struct verify_args {
     const char *dir, *master, *sign, *anchor, *public_key, *since, *until;
@@ -132,24 +131,28 @@ static int cmd_verify(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "dir",
          OPTION_IN(w.dir),
-         .help = "DIR  directory of a cluster, of one master, or a backup"},
+         .help = "DIR  directory of a cluster, of one master, or of a backup"},
         {.name = "master", OPTION_IN(w.master), .help = "NAME  check only this master, such as m1"},
         {.name = "sign",
          OPTION_IN(w.sign),
-         .help = "FILE  print the head of the chain, signed with this private key; all else goes "
-                 "to stderr"},
+         .help = "FILE  print the head of the hash chain, signed with this private key; all other "
+                 "output goes to stderr"},
         {.name = "anchor",
          OPTION_IN(w.anchor),
-         .help =
-             "FILE  compare with the signed heads in this file, and say what was changed since"},
+         .help = "FILE  compare the log with the signed heads in this file, and report what was "
+                 "altered since they were signed"},
         {.name = "public-key",
          OPTION_IN(w.public_key),
-         .help = "FILE  the key that must have signed them"},
+         .help = "FILE  public key for verifying the signed heads"},
         {.name = "export",
          OPTION_IN(w.export),
-         .help = "print all events before the signed head, for tools/check_export.py"},
-        {.name = "since", OPTION_IN(w.since), .help = "REV  export from this revision or time on"},
-        {.name = "until", OPTION_IN(w.until), .help = "REV  export up to this revision or time"},
+         .help = "print all events, followed by the signed head, for tools/check_export.py"},
+        {.name = "since",
+         OPTION_IN(w.since),
+         .help = "REV  start the export at this revision or time"},
+        {.name = "until",
+         OPTION_IN(w.until),
+         .help = "REV  end the export at this revision or time"},
         ACCESS_OPTIONS(w.access),
     };
     int rc = OPTIONS_PARSE("verify", about, rows, argc, argv, NULL);
@@ -168,5 +171,5 @@ static int cmd_verify(int argc, char **argv)
 
 const struct verb verb_verify = {
     .name = "verify",
-    .summary = "checks all data on disk: checksums, hash chain, digests, signed heads",
+    .summary = "Verify the data on disk: checksums, hash chain, digests and signed heads",
     .run = cmd_verify};

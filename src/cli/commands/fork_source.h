@@ -39,12 +39,12 @@ int fork_source_extract(const struct fork_request *wanted, struct capsule **out,
 
 /* Option definitions that the fork and capsule commands share. `w` is a struct fork_request. */
 #define FORK_FROM_MEANING                                                                          \
-    "PATH  a local cluster, the directory of a master, a backup, or a capsule (default: ask the "  \
-    "cluster of the kubeconfig)"
+    "PATH  read from a local cluster, a master's data directory, a backup, or a capsule "          \
+    "(default: query the cluster in the kubeconfig)"
 #define NAMESPACE_OPTIONS(w, meaning)                                                              \
     {.name = "namespace", OPTION_IN((w).ns), .help = meaning},                                     \
     {                                                                                              \
-        .name = "n", OPTION_IN((w).ns), .help = "NAME  the same as --namespace"                    \
+        .name = "n", OPTION_IN((w).ns), .help = "NAME  same as --namespace"                        \
     }
 
 #endif

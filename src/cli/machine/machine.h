@@ -36,39 +36,40 @@ struct machine {
 #define MACHINE_DIR_OPTIONS(m)                                                                     \
     {.name = "config-dir",                                                                         \
      OPTION_IN((m).config_dir),                                                                    \
-     .help = "DIR  for options, keys and certificates (default: " MACHINE_CONFIG_DIR               \
-             "); with another one, systemd is not used"},                                          \
+     .help = "DIR  directory for options, keys and certificates (default: " MACHINE_CONFIG_DIR     \
+             "); with any other directory, systemd is not used"},                                  \
     {                                                                                              \
         .name = "data-dir", OPTION_IN((m).data_dir),                                               \
-        .help = "DIR  for data (default: " MACHINE_DATA_DIR ")"                                    \
+        .help = "DIR  data directory (default: " MACHINE_DATA_DIR ")"                              \
     }
 #define MACHINE_OPTIONS(m)                                                                         \
     {.name = "address",                                                                            \
      OPTION_IN((m).address),                                                                       \
-     .help = "IP  at which other machines reach this one (default: found by its routes)"},         \
-        {.name = "name",                                                                           \
-         OPTION_IN((m).name),                                                                      \
-         .help = "NAME  of its node (default: its host name)"},                                    \
-        {.name = "no-node", OPTION_IN((m).no_node), .help = "a master that runs no pods"},         \
+     .help = "IP  address at which other machines reach this one (default: detected from the "     \
+             "routing table)"},                                                                    \
+        {.name = "name", OPTION_IN((m).name), .help = "NAME  node name (default: the host name)"}, \
+        {.name = "no-node",                                                                        \
+         OPTION_IN((m).no_node),                                                                   \
+         .help = "run only a master, without a node for pods"},                                    \
         {.name = "api-port",                                                                       \
          OPTION_IN((m).api_port),                                                                  \
-         .help = "PORT  of a master's API (default: 6443)"},                                       \
+         .help = "PORT  API port of the master (default: 6443)"},                                  \
         {.name = "tls-san",                                                                        \
          OPTION_IN((m).names),                                                                     \
-         .help =                                                                                   \
-             "NAME  another name or address for a master's certificate, such as that of a load "   \
-             "balancer; may be repeated"},                                                         \
+         .help = "NAME  additional name or address for the master's certificate, such as a load "  \
+                 "balancer's; may be repeated"},                                                   \
         {.name = "allow-range-overlap",                                                            \
          OPTION_IN((m).allows_range_overlap),                                                      \
-         .help =                                                                                   \
-             "go on although the pod or Service range contains an address, a gateway or a name "   \
-             "server of this machine"},                                                            \
+         .help = "continue even if the pod or Service range contains one of this machine's "       \
+                 "addresses, gateways or name servers"},                                           \
         {.name = "master-arg",                                                                     \
          OPTION_IN((m).master_words),                                                              \
-         .help = "OPTION  for 'logship master', as in --master-arg=--edges=2; may be repeated"},   \
+         .help = "OPTION  option to pass to 'logship master', as in --master-arg=--edges=2; may "  \
+                 "be repeated"},                                                                   \
         {.name = "node-arg",                                                                       \
          OPTION_IN((m).node_words),                                                                \
-         .help = "OPTION  for 'logship node', as in --node-arg=--label=zone=a; may be repeated"},  \
+         .help = "OPTION  option to pass to 'logship node', as in --node-arg=--label=zone=a; may " \
+                 "be repeated"},                                                                   \
         MACHINE_DIR_OPTIONS(m)
 
 /* Fills in defaults and reads the options files that exist. It writes nothing to disk. */

@@ -27,12 +27,13 @@ static void options_help(const char *verb, const char *about, const struct optio
         }
         printf("  %-26s %s%s\n", left, meaning, rows[i].required ? " (required)" : "");
     }
-    printf("  %-26s print this text\n", "--help");
+    printf("  %-26s show this help\n", "--help");
     bool some = false;
     for (size_t i = 0; i < count; i++) {
         if (rows[i].name[1]) continue;
         printf("%s --%s",
-               some ? "" : "\nScripts may also write, as in earlier releases:", rows[i].name);
+               some ? "" : "\nFor backward compatibility, these forms are also accepted:",
+               rows[i].name);
         some = true;
     }
     if (some) putchar('\n');

@@ -14,12 +14,14 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Finds the change between a good and a bad moment since which a condition no longer holds,\n"
-    "and tells its cause. The condition is about TYPE/NAME, or about all of a TYPE, or those that\n"
-    "-l selects. It compares a count (ready, available, updated, replicas, restarts, endpoints,\n"
-    "count) or a field, or is what 'kubectl wait --for' takes.\n"
-    "Or give a command behind --, as for 'git bisect run': it exits with 0 if the state is good,\n"
-    "and with 125 if it cannot tell. Its kubectl sees the cluster as it was.\n\n"
+    "Find the change that made a condition false between a good and a bad point in time, and\n"
+    "show what caused that change. The condition applies to TYPE/NAME, to all objects of a\n"
+    "TYPE, or to those that -l selects. It can compare a count (ready, available, updated,\n"
+    "replicas, restarts, endpoints, count) or a field, or be any condition that\n"
+    "'kubectl wait --for' accepts.\n\n"
+    "Alternatively, give a command after --, as with 'git bisect run'. The command must exit\n"
+    "with 0 if the state is good, and with 125 if it cannot decide. When it runs kubectl, it\n"
+    "sees the cluster at the point in time being tested.\n\n"
     "    kubectl past bisect --good 03:00 --bad now 'deploy/web ready >= 4'\n"
     "    kubectl past bisect --good 1h 'cm/web-config .data.mode == safe'\n"
     "    kubectl past bisect --good 1h pods -l app=web --for condition=Ready\n"
@@ -262,21 +264,21 @@ int past_verb_bisect(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "good",
          OPTION_IN(w.q.good),
-         .help = "TIME  a time or revision at which all was well",
+         .help = "TIME  time or revision at which the state was good",
          .required = true},
         {.name = "bad",
          OPTION_IN(w.q.bad),
-         .help = "TIME  a later one at which it was not (default: now)"},
+         .help = "TIME  later time or revision at which the state was bad (default: now)"},
         {.name = "for",
          OPTION_IN(w.wait_for),
-         .help = "CONDITION  the condition, as for kubectl wait"},
+         .help = "CONDITION  condition to test, as for kubectl wait"},
         {.name = "selector",
          OPTION_IN(w.q.selector),
-         .help = "LABELS  the objects of the type with these labels"},
-        {.name = "l", OPTION_IN(w.q.selector), .help = "LABELS  the same as --selector"},
+         .help = "LABELS  select objects of the type by label"},
+        {.name = "l", OPTION_IN(w.q.selector), .help = "LABELS  same as --selector"},
         {.name = "all",
          OPTION_IN(w.every),
-         .help = "all objects of the type (default without a name)"},
+         .help = "select all objects of the type (the default if no name is given)"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

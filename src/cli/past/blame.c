@@ -11,9 +11,10 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Prints an object's manifest, and at each line who set it last, when, and by which request.\n"
-    "Of a deleted object it prints the last version. -o wide has the request's id in full, for\n"
-    "'past changes --request', and the program that sent it. Values of Secrets are not shown.\n\n"
+    "Print an object's manifest, annotating each line with who last set it, when, and in which\n"
+    "request. For a deleted object, print its last version. -o wide adds the client program and\n"
+    "the full request ID, which you can pass to 'past changes --request'. Secret values are not\n"
+    "shown.\n\n"
     "    kubectl past blame deploy/web\n"
     "    kubectl past blame cm/nginx --as-of 00:05";
 

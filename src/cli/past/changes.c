@@ -11,18 +11,19 @@
 enum { LIMIT = 1000 };
 
 static const char changes_about[] =
-    "Prints who changed what, the newest change first: a line for each field, with its old and\n"
-    "new value. Name an object as TYPE/NAME or TYPE NAME, or only a TYPE; without it all of the\n"
-    "namespace is shown. An object that was deleted and created again is told apart.\n\n"
+    "Show who changed what, newest first, with one line per field and its old and new values.\n"
+    "Specify an object as TYPE/NAME or TYPE NAME, or only a TYPE. With no argument, show the\n"
+    "whole namespace. An object that was deleted and recreated is distinguished from its\n"
+    "predecessor.\n\n"
     "    kubectl past changes cm/web-config\n"
     "    kubectl past changes deployments --since 2h -A\n"
     "    kubectl past changes -A --people\n"
     "    kubectl past changes pod web-0 --since 00:05 --until 00:10 -o json";
 
 static const char audit_about[] =
-    "Prints everything that a user changed, the newest change first, in all namespaces unless -n\n"
-    "is given. 'kubectl past trail' also follows the tokens and certificates that they "
-    "obtained.\n\n"
+    "Show everything that a user changed, newest first, in all namespaces unless -n is given.\n"
+    "To also follow the tokens and certificates that the user obtained, use\n"
+    "'kubectl past trail'.\n\n"
     "    kubectl past audit --user carol --since 2026-12-20";
 
 struct changes_args {
@@ -133,28 +134,28 @@ static int changes_main(const char *verb, const char *about, struct changes_args
     const struct option_row rows[] = {
         {.name = "since",
          OPTION_IN(w->since),
-         .help = "TIME  only changes from this time or revision on"},
+         .help = "TIME  show only changes at or after this time or revision"},
         {.name = "until",
          OPTION_IN(w->until),
-         .help = "TIME  only changes up to this time or revision"},
+         .help = "TIME  show only changes at or before this time or revision"},
         {.name = "user",
          OPTION_IN(w->user),
-         .help = "NAME  only changes by this user",
+         .help = "NAME  show only changes by this user",
          .required = w->past.all},
         {.name = "request",
          OPTION_IN(w->request),
-         .help = "ID  only changes of this request (Audit-Id)"},
+         .help = "ID  show only changes made by this request (Audit-Id)"},
         {.name = "no-consequences",
          OPTION_IN(w->no_consequences),
-         .help = "without what controllers and nodes did because of other changes"},
+         .help = "omit changes that controllers and nodes made in response to other changes"},
         {.name = "people",
          OPTION_IN(w->people),
-         .help =
-             "only what people and their programs did, not nodes and the cluster's controllers"},
-        {.name = "reverse", OPTION_IN(w->reverse), .help = "the oldest change first"},
+         .help = "show only changes by people and their programs, not by nodes or the cluster's "
+                 "controllers"},
+        {.name = "reverse", OPTION_IN(w->reverse), .help = "show the oldest change first"},
         {.name = "limit",
          OPTION_IN(w->limit),
-         .help = "N  at most so many changes (default: 1000; 0: all)"},
+         .help = "N  maximum number of changes to show (default: 1000; 0: no limit)"},
         PAST_OPTIONS(w->past),
     };
     struct error err = {0};

@@ -8,9 +8,10 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Prints what differs between two times: for each object the fields that changed, and who\n"
-    "changed them. What was changed and changed back in between is there too, as 'reverted'.\n"
-    "Name a TYPE or TYPE/NAME to see only these. Changes of the status are shown with -o wide.\n\n"
+    "Show the differences between two points in time: the fields that changed in each object,\n"
+    "and who changed them. Anything that was changed and then changed back is listed as\n"
+    "'reverted'. Specify a TYPE or TYPE/NAME to limit the output to those objects. Status\n"
+    "changes are shown with -o wide.\n\n"
     "    kubectl past diff --since 00:05 --until 00:10\n"
     "    kubectl past diff deployments --since 1d -A";
 
@@ -141,7 +142,7 @@ int past_verb_diff(int argc, char **argv)
          .help = "TIME  the later time or revision (default: now)"},
         {.name = "no-consequences",
          OPTION_IN(no_consequences),
-         .help = "without objects that only controllers and nodes changed"},
+         .help = "omit objects that only controllers and nodes changed"},
         PAST_OPTIONS(p),
     };
     struct error err = {0};

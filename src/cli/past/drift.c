@@ -15,11 +15,10 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Prints where live objects differ from their manifests, and who changed them there. FILE is\n"
-    "also a folder, or - for standard input. As with 'kubectl diff', the exit code is 0 without "
-    "and\n"
-    "1 with differences, and 2 or more after an error. Objects are compared by a dry run of\n"
-    "'kubectl apply', so it needs the right to patch them.\n\n"
+    "Show how live objects differ from their manifests, and who made those changes. FILE can\n"
+    "also be a directory, or - for standard input. As with 'kubectl diff', the exit status is 0\n"
+    "if there are no differences, 1 if there are, and 2 or higher after an error. The\n"
+    "comparison uses a dry run of 'kubectl apply', so you need permission to patch the objects.\n\n"
     "    kubectl past drift -f manifests/";
 
 struct drift_args {
@@ -194,12 +193,14 @@ int past_verb_drift(int argc, char **argv)
 {
     struct drift_args w = {0};
     const struct option_row rows[] = {
-        {.name = "filename", OPTION_IN(w.files), .help = "FILE  manifests; may be repeated"},
-        {.name = "f", OPTION_IN(w.files), .help = "FILE  the same as --filename"},
+        {.name = "filename",
+         OPTION_IN(w.files),
+         .help = "FILE  manifests to compare with; may be repeated"},
+        {.name = "f", OPTION_IN(w.files), .help = "FILE  same as --filename"},
         {.name = "recursive",
          OPTION_IN(w.recursive),
-         .help = "also folders below those of --filename"},
-        {.name = "R", OPTION_IN(w.recursive), .help = "the same as --recursive"},
+         .help = "read the directories in --filename recursively"},
+        {.name = "R", OPTION_IN(w.recursive), .help = "same as --recursive"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

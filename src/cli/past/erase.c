@@ -9,14 +9,11 @@
 #include <time.h>
 
 static const char about[] =
-    "Erases the old values of an object for good, from the files of all masters. Who reads the "
-    "past\n"
-    "then sees (erased), by whom and when; all other changes are still proved by the log. What "
-    "the\n"
-    "object holds now is not past yet and stays: change or delete it first. Objects that had the\n"
-    "same name before count, too. Backups are not changed: see\n"
-    "docs/concepts/history.md.\n"
-    "\n"
+    "Permanently erase an object's old values from the files of all masters. History then shows\n"
+    "(erased) in their place, with who erased them and when. All other changes in the log can\n"
+    "still be verified. Values that the object currently holds are not erased, so change or\n"
+    "delete the object first. Earlier objects with the same name are included. Backups are not\n"
+    "modified; see docs/concepts/history.md.\n\n"
     "    kubectl past erase secret/db --dry-run\n"
     "    kubectl past erase cm/customers --field data.carol";
 
@@ -132,11 +129,13 @@ int past_verb_erase(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "field",
          OPTION_IN(w.fields),
-         .help = "FIELD  only this field, such as data.carol; may be repeated"},
+         .help = "FIELD  erase only this field, such as data.carol; may be repeated"},
         {.name = "until",
          OPTION_IN(w.until),
-         .help = "TIME  only versions up to this time or revision"},
-        {.name = "dry-run", OPTION_IN(w.dry_run), .help = "only say what would be erased"},
+         .help = "TIME  erase only versions up to this time or revision"},
+        {.name = "dry-run",
+         OPTION_IN(w.dry_run),
+         .help = "show what would be erased, without erasing it"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

@@ -19,15 +19,16 @@ struct get_args {
 
 static int get_help(const char *verb)
 {
-    printf(
-        "usage: %s past %s --as-of TIME [options of kubectl %s]\n\n"
-        "Runs 'kubectl %s' on the cluster as it was at that time or revision, with ages as they\n"
-        "were. All other options go to kubectl. These do the same:\n\n"
-        "    kubectl past %s pods -A --as-of 5m\n"
-        "    kubectl --server https://192.0.2.1:6443/logship/at/5m %s pods -A\n\n"
-        "options:\n  %-26s %s (required)\n  %-26s %s\n",
-        cli_program, verb, verb, verb, verb, verb, "--as-of TIME",
-        "as 5m (ago), 00:05, 2026-12-20, or a revision", "--help", "print this text");
+    printf("usage: %s past %s --as-of TIME [kubectl %s options]\n\n"
+           "Run 'kubectl %s' against the cluster as it was at the given time or revision.\n"
+           "Ages are relative to that time. All other options are passed to kubectl. These two\n"
+           "commands are equivalent:\n\n"
+           "    kubectl past %s pods -A --as-of 5m\n"
+           "    kubectl --server https://192.0.2.1:6443/logship/at/5m %s pods -A\n\n"
+           "options:\n  %-26s %s (required)\n  %-26s %s\n",
+           cli_program, verb, verb, verb, verb, verb, "--as-of TIME",
+           "point in time, such as 5m (ago), 00:05, 2026-12-20, or a revision", "--help",
+           "show this help");
     return 0;
 }
 

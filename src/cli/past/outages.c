@@ -13,10 +13,9 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Prints when Services had no endpoints, or fewer than wanted: for how many seconds, what\n"
-    "happened to their pods, and the likely cause if the log has one. Without NAME, of all "
-    "Services\n"
-    "in the last 24 hours. NAME may also be written as svc/NAME.\n\n"
+    "Show when Services had no endpoints or fewer than desired: the duration in seconds, what\n"
+    "happened to their pods, and the likely cause if the log contains one. Specify a Service as\n"
+    "NAME or svc/NAME. Without a name, show all Services for the last 24 hours.\n\n"
     "    kubectl past outages svc/web --since 1d\n"
     "    kubectl past outages -A --since 20:00";
 
@@ -187,8 +186,8 @@ int past_verb_outages(int argc, char **argv)
     const char *since = NULL, *until = NULL;
     int words = 0;
     const struct option_row rows[] = {
-        {.name = "since", OPTION_IN(since), .help = "TIME  from this time or revision on"},
-        {.name = "until", OPTION_IN(until), .help = "TIME  up to this time or revision"},
+        {.name = "since", OPTION_IN(since), .help = "TIME  start at this time or revision"},
+        {.name = "until", OPTION_IN(until), .help = "TIME  end at this time or revision"},
         PAST_OPTIONS(p),
     };
     struct error err = {0};

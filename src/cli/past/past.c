@@ -11,61 +11,65 @@ struct past_verb {
 
 static const struct past_verb verbs[] = {
     {.name = "changes",
-     .summary = "who changed what: a line for each field",
+     .summary = "Show who changed what, field by field",
      .run = past_verb_changes},
     {.name = "blame",
-     .summary = "the manifest, with who set each line, and when",
+     .summary = "Show who last set each line of a manifest, and when",
      .run = past_verb_blame},
-    {.name = "get", .summary = "kubectl get, as it was at a time", .run = past_verb_get},
+    {.name = "get",
+     .summary = "Run 'kubectl get' at an earlier point in time",
+     .run = past_verb_get},
     {.name = "describe",
-     .summary = "kubectl describe, as it was at a time",
+     .summary = "Run 'kubectl describe' at an earlier point in time",
      .run = past_verb_describe},
     {.name = "why",
-     .summary = "how something came about, back to the request",
+     .summary = "Trace an object's state back to the request that caused it",
      .run = past_verb_why},
     {.name = "restore",
-     .summary = "gets objects or a whole namespace back",
+     .summary = "Restore objects or a whole namespace to an earlier state",
      .run = past_verb_restore},
-    {.name = "undo", .summary = "takes back what was changed since a time", .run = past_verb_undo},
+    {.name = "undo",
+     .summary = "Revert the changes made since a given time",
+     .run = past_verb_undo},
     {.name = "bisect",
-     .summary = "since which change a condition no longer holds",
+     .summary = "Find the change that made a condition false",
      .run = past_verb_bisect},
-    {.name = "diff", .summary = "what differs between two times", .run = past_verb_diff},
+    {.name = "diff",
+     .summary = "Show the differences between two points in time",
+     .run = past_verb_diff},
     {.name = "what-broke",
-     .summary = "what is in trouble, and which change did it",
+     .summary = "Show problems and the changes that likely caused them",
      .run = past_verb_what_broke},
     {.name = "outages",
-     .summary = "when Services had no endpoints or too few, and why",
+     .summary = "Show when and why Services had too few endpoints or none",
      .run = past_verb_outages},
     {.name = "drift",
-     .summary = "what differs from manifests, and who changed it",
+     .summary = "Show how objects differ from their manifests, and who changed them",
      .run = past_verb_drift},
-    {.name = "audit", .summary = "everything that a user changed", .run = past_verb_audit},
+    {.name = "audit", .summary = "Show everything that a user changed", .run = past_verb_audit},
     {.name = "trail",
-     .summary = "what a person did, also with --as, tokens and certificates",
+     .summary = "Show what a person did, including with --as, tokens and certificates",
      .run = past_verb_trail},
     {.name = "access",
-     .summary = "who opened shells, forwarded ports and read Secrets",
+     .summary = "Show who opened shells, forwarded ports and read Secrets",
      .run = past_verb_access},
-    {.name = "search",
-     .summary = "where a value stands, and where it stood",
-     .run = past_verb_search},
-    {.name = "erase", .summary = "erases old values for good", .run = past_verb_erase},
+    {.name = "search", .summary = "Find where a value is or was stored", .run = past_verb_search},
+    {.name = "erase", .summary = "Permanently erase old values", .run = past_verb_erase},
 };
 
 static int past_cli_usage(FILE *out)
 {
     fprintf(out,
             "usage: %s past VERB [options]\n\n"
-            "Answers questions about the past of a cluster, and gets it back. Needs nothing but a\n"
-            "kubeconfig, as kubectl; 'kubectl past' is the same as 'logship past'. Times are "
-            "typed as\n"
-            "5m (ago), 00:05, 2026-12-20, 2026-12-20T03:12+01:00 or 03:12@Europe/Berlin; a number\n"
-            "is a revision.\n\n",
+            "Query a cluster's history, undo changes and restore objects. Like kubectl, it needs\n"
+            "only a kubeconfig. 'kubectl past' and 'logship past' are the same command.\n\n"
+            "Specify times as 5m (ago), 00:05, 2026-12-20, 2026-12-20T03:12+01:00 or\n"
+            "03:12@Europe/Berlin. A plain number is a revision.\n\n",
             cli_program);
     for (size_t i = 0; i < COUNT_OF(verbs); i++)
         fprintf(out, "  %-10s %s\n", verbs[i].name, verbs[i].summary);
-    fprintf(out, "\n'%s past VERB --help' explains a verb.\n", cli_program);
+    fprintf(out, "\nUse '%s past VERB --help' for more information about a command.\n",
+            cli_program);
     return out == stdout ? 0 : 2;
 }
 

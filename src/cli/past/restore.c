@@ -10,11 +10,12 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Gets objects back as they were: deleted ones as new objects, changed ones by a change. Name\n"
-    "them as TYPE/NAME. A namespace comes with all that was in it, in the right order. What\n"
-    "controllers make anew, such as the pods of a Deployment, is left to them. What was added to\n"
-    "a namespace since then is listed, and stays unless you say --remove-added. Run it again\n"
-    "after a failure: what is back already stays as it is.\n\n"
+    "Restore objects to an earlier state. Deleted objects are recreated, and changed objects\n"
+    "are updated. Specify each object as TYPE/NAME. A namespace is restored with all of its\n"
+    "contents, in dependency order. Objects that controllers recreate, such as the pods of a\n"
+    "Deployment, are left to those controllers. Objects that were added to the namespace later\n"
+    "are listed, and are kept unless you pass --remove-added. After a failure, run the command\n"
+    "again; objects that are already restored are left unchanged.\n\n"
     "    kubectl past restore ns/payments --dry-run\n"
     "    kubectl past restore ns/payments\n"
     "    kubectl past restore cm/web-config --as-of 00:05:10";
@@ -204,14 +205,15 @@ int past_verb_restore(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "as-of",
          OPTION_IN(w.as_of),
-         .help = "TIME  as it was at this time or revision (default: before it was deleted)"},
+         .help = "TIME  restore the state at this time or revision (default: just before the "
+                 "deletion)"},
         {.name = "dry-run",
          OPTION_IN(w.dry_run),
-         .help = "only show what would be done, field by field; with -o yaml as manifests"},
+         .help = "only show what would be done, field by field, or as manifests with -o yaml"},
         {.name = "remove-added",
          OPTION_IN(w.remove_added),
-         .help =
-             "of a namespace, also delete what was added since then; claims stay, with their data"},
+         .help = "when restoring a namespace, also delete objects that were added later; "
+                 "PersistentVolumeClaims and their data are kept"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

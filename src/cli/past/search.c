@@ -15,11 +15,12 @@
 enum { LIMIT = 1000 };
 
 static const char about[] =
-    "Prints in which objects and fields a text stands or stood, from which revision until which,\n"
-    "and the commands that erase it. It finds the text in any case of ASCII letters, also in\n"
-    "base64, and in Secrets if you may read old ones. In all namespaces unless -n is given; a\n"
-    "TYPE or TYPE/NAME behind the text makes it faster. No master logs the text; with - it is\n"
-    "read from the standard input, and stays out of your shell's history too.\n\n"
+    "Find the objects and fields that contain or once contained a text, and print the range of\n"
+    "revisions and the commands that erase it. The search ignores ASCII case and also matches\n"
+    "base64-encoded text. It includes Secrets if you have permission to read their history. It\n"
+    "covers all namespaces unless -n is given, and is faster if you add a TYPE or TYPE/NAME\n"
+    "after the text. Masters never log the text. To keep it out of your shell history as well,\n"
+    "pass - and supply it on standard input.\n\n"
     "    kubectl past search carol@example.com\n"
     "    kubectl past search 'Baker Street' configmaps -n shop\n"
     "    kubectl past search - secrets < leaked-key";
@@ -94,16 +95,16 @@ int past_verb_search(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "since",
          OPTION_IN(w.since),
-         .help = "TIME  only in versions that were written from this time or revision on"},
+         .help = "TIME  search only versions written at or after this time or revision"},
         {.name = "until",
          OPTION_IN(w.until),
-         .help = "TIME  only in versions that were written up to this time or revision"},
+         .help = "TIME  search only versions written at or before this time or revision"},
         {.name = "limit",
          OPTION_IN(w.limit),
-         .help = "N  stop after about so many finds (default: 1000; 0: never)"},
+         .help = "N  stop after approximately N matches (default: 1000; 0: no limit)"},
         {.name = "continue",
          OPTION_IN(w.past.resume),
-         .help = "PLACE  go on where a search has stopped"},
+         .help = "PLACE  resume a search from the position that it printed when it stopped"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

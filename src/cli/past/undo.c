@@ -14,11 +14,12 @@
 #include <strings.h>
 
 static const char about[] =
-    "Takes back what people and their programs changed since a time, field by field: what was\n"
-    "added is deleted, and what was deleted comes back. What others changed later stays, and is\n"
-    "listed; others are controllers, users that --user does not name, and all after --until.\n"
-    "It shows what it would do and asks once. Afterwards it prints the command that takes the\n"
-    "undo back. Name a TYPE or TYPE/NAME for only these objects.\n\n"
+    "Revert the changes that people and their programs made since a given time, field by field.\n"
+    "Anything that they added is deleted, and anything that they deleted is restored. Later\n"
+    "changes by others are kept and listed. These include changes by controllers, changes by\n"
+    "users that --user does not name, and all changes after --until.\n\n"
+    "The command shows a preview and asks once for confirmation. Afterwards, it prints the\n"
+    "command that reverses the undo. Specify a TYPE or TYPE/NAME to revert only those objects.\n\n"
     "    kubectl past undo --since 04:09 -n shop\n"
     "    kubectl past undo --since 1h -A --user bob --dry-run\n"
     "    kubectl past undo deploy/web --since 1042 --until 1050 --yes";
@@ -301,21 +302,23 @@ int past_verb_undo(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "since",
          OPTION_IN(w.since),
-         .help = "TIME  take back changes from this time or revision on",
+         .help = "TIME  revert changes at or after this time or revision",
          .required = true},
-        {.name = "until", OPTION_IN(w.until), .help = "TIME  and up to this one (default: now)"},
+        {.name = "until",
+         OPTION_IN(w.until),
+         .help = "TIME  revert changes at or before this time or revision (default: now)"},
         {.name = "user",
          OPTION_IN(w.users),
-         .help = "NAME  only changes by this user; may be repeated"},
+         .help = "NAME  revert only changes by this user; may be repeated"},
         {.name = "not-user",
          OPTION_IN(w.spared),
-         .help = "NAME  not those by this user, such as an operator; may be repeated"},
+         .help = "NAME  do not revert changes by this user, such as an operator; may be repeated"},
         {.name = "request",
          OPTION_IN(w.request),
-         .help = "ID  only changes of this request (Audit-Id)"},
+         .help = "ID  revert only changes made by this request (Audit-Id)"},
         {.name = "dry-run", OPTION_IN(w.dry_run), .help = "only show what would be done"},
-        {.name = "yes", OPTION_IN(w.yes), .help = "do not ask"},
-        {.name = "y", OPTION_IN(w.yes), .help = "the same as --yes"},
+        {.name = "yes", OPTION_IN(w.yes), .help = "do not ask for confirmation"},
+        {.name = "y", OPTION_IN(w.yes), .help = "same as --yes"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

@@ -14,19 +14,19 @@
 enum { LIMIT = 1000 };
 
 static const char access_about[] =
-    "Prints who opened shells (exec, attach, cp, debug), forwarded ports and read Secrets, the\n"
-    "newest first. Name a pod, a workload for all its pods, or a Secret; or only a TYPE, or\n"
-    "nothing for the whole namespace. Masters record this if --audit has the words shells,\n"
-    "port-forwards and secret-reads.\n\n"
+    "Show who opened shells (exec, attach, cp, debug), forwarded ports and read Secrets, newest\n"
+    "first. Specify a pod, a workload (for all of its pods), a Secret, or only a TYPE. With no\n"
+    "argument, show the whole namespace. Masters record this activity if their --audit option\n"
+    "includes shells, port-forwards and secret-reads.\n\n"
     "    kubectl past access statefulset/db\n"
     "    kubectl past access secret/tls --since 00:00\n"
     "    kubectl past access -A --user carol -o wide";
 
 static const char trail_about[] =
-    "Prints what a person did, the newest first: under their own name, with --as, and with the\n"
-    "tokens and certificates that they obtained, over any number of steps. Each step has its\n"
-    "evidence. What others did with the same account, or in this person's name with --as, is\n"
-    "left out. In all namespaces unless -n is given.\n\n"
+    "Show what a person did, newest first: under their own name, with --as, and with any tokens\n"
+    "and certificates that they obtained, directly or through any number of steps. Each step is\n"
+    "shown with its evidence. The output excludes what others did with the same account, or by\n"
+    "impersonating this person with --as. It covers all namespaces unless -n is given.\n\n"
     "    kubectl past trail mallory\n"
     "    kubectl past trail mallory --since 2h -o wide";
 
@@ -145,12 +145,16 @@ static int user_actions_main(const char *verb, const char *about,
     struct user_actions_args w = {.past.verb = verb, .limit = LIMIT};
     int words = 0;
     const struct option_row rows[] = {
-        {.name = "since", OPTION_IN(w.since), .help = "TIME  only from this time or revision on"},
-        {.name = "until", OPTION_IN(w.until), .help = "TIME  only up to this time or revision"},
-        {.name = "user", OPTION_IN(w.user), .help = "NAME  of this user"},
+        {.name = "since",
+         OPTION_IN(w.since),
+         .help = "TIME  show only activity at or after this time or revision"},
+        {.name = "until",
+         OPTION_IN(w.until),
+         .help = "TIME  show only activity at or before this time or revision"},
+        {.name = "user", OPTION_IN(w.user), .help = "NAME  show the activity of this user"},
         {.name = "limit",
          OPTION_IN(w.limit),
-         .help = "N  at most so many lines (default: 1000; 0: all)"},
+         .help = "N  maximum number of lines to show (default: 1000; 0: no limit)"},
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};

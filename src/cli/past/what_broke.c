@@ -6,10 +6,10 @@
 #include <stdio.h>
 
 static const char about[] =
-    "Prints what is in trouble or was in the last hour, since when, and which change did it. The\n"
-    "first line is the likely cause, or says that it is unknown. Changes that are merely "
-    "connected,\n"
-    "or only happened at the same time, stand apart. Without TYPE/NAME, of the whole namespace.\n\n"
+    "Show problems that are ongoing or occurred in the last hour, when each began, and which\n"
+    "change caused it. The first line gives the likely cause, or says that the cause is\n"
+    "unknown. Changes that are only related, or that merely happened at the same time, are\n"
+    "listed separately. Without TYPE/NAME, check the whole namespace.\n\n"
     "    kubectl past what-broke deploy/web\n"
     "    kubectl past what-broke -n shop --since 03:00 --until 04:30";
 
@@ -64,10 +64,10 @@ int past_verb_what_broke(int argc, char **argv)
         {.name = "since",
          OPTION_IN(since),
          .help =
-             "TIME  leave out troubles that were over before (default: an hour before --until)"},
+             "TIME  omit problems that ended before this time (default: one hour before --until)"},
         {.name = "until",
          OPTION_IN(until),
-         .help = "TIME  as it was known at this time or revision (default: now)"},
+         .help = "TIME  use only what was known at this time or revision (default: now)"},
         PAST_OPTIONS(p),
     };
     struct error err = {0};

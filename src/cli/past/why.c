@@ -5,11 +5,11 @@
 
 #include <stdio.h>
 
-static const char about[] = "Explains how an object came to be as it is, in sentences: the newest "
-                            "cause first, back to the\n"
-                            "request of a user, a lost node, or what is missing.\n\n"
-                            "    kubectl past why pod/web-0\n"
-                            "    kubectl past why pod/web-0 --as-of 00:05";
+static const char about[] =
+    "Explain how an object reached its state. The causes are described in sentences, newest\n"
+    "first, back to a user's request, a lost node, or something that is missing.\n\n"
+    "    kubectl past why pod/web-0\n"
+    "    kubectl past why pod/web-0 --as-of 00:05";
 
 static void why_show(const struct past_cli *p, struct mp chain)
 {

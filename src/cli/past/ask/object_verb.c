@@ -11,7 +11,7 @@ int past_cli_object_verb(const char *verb, const char *about, past_object_fn *ru
     const struct option_row rows[] = {
         {.name = "as-of",
          OPTION_IN(as_of),
-         .help = "TIME  as it was at this time or revision (default: now)"},
+         .help = "TIME  use the state at this time or revision (default: now)"},
         PAST_OPTIONS(p),
     };
     struct error err = {0};

@@ -25,17 +25,17 @@ struct past_cli {
 #define PAST_OPTIONS(p)                                                                            \
     {.name = "namespace",                                                                          \
      OPTION_IN((p).ns),                                                                            \
-     .help = "NS  namespace (default: that of the context)"},                                      \
-        {.name = "n", OPTION_IN((p).ns), .help = "NS  the same as --namespace"},                   \
-        {.name = "all-namespaces", OPTION_IN((p).all), .help = "in all namespaces"},               \
-        {.name = "A", OPTION_IN((p).all), .help = "the same as --all-namespaces"},                 \
+     .help = "NS  namespace to use (default: the context's namespace)"},                           \
+        {.name = "n", OPTION_IN((p).ns), .help = "NS  same as --namespace"},                       \
+        {.name = "all-namespaces", OPTION_IN((p).all), .help = "include all namespaces"},          \
+        {.name = "A", OPTION_IN((p).all), .help = "same as --all-namespaces"},                     \
         {.name = "output",                                                                         \
          OPTION_IN((p).output),                                                                    \
-         .help = "FORMAT  json, yaml, or wide for texts in full length"},                          \
-        {.name = "o", OPTION_IN((p).output), .help = "FORMAT  the same as --output"},              \
+         .help = "FORMAT  output format: json, yaml, or wide (do not truncate long values)"},      \
+        {.name = "o", OPTION_IN((p).output), .help = "FORMAT  same as --output"},                  \
         {.name = "utc",                                                                            \
          OPTION_IN((p).utc),                                                                       \
-         .help = "show times in UTC, not in this machine's zone"},                                 \
+         .help = "show times in UTC instead of the local time zone"},                              \
         ACCESS_OPTIONS((p).access)
 
 /* Rewrites --dry-run=client and --dry-run=server, which people know from kubectl, to --dry-run. Call it before parsing
