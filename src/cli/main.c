@@ -55,6 +55,16 @@ static int usage(FILE *out)
     return out == stdout ? 0 : 2;
 }
 
+/* Prints the help of the command `name`, or the general usage if `name` is NULL or unknown. */
+static int help(char *name)
+{
+    char option[] = "--help";
+    for (size_t i = 0; name && i < COUNT_OF(verbs); i++)
+        if (strcmp(name, verbs[i]->name) == 0)
+            return verbs[i]->run(2, (char *[]){name, option, NULL});
+    return usage(stdout);
+}
+
 /* Returns whether this program was started as a kubectl plugin. For `kubectl past`, kubectl runs `kubectl-past`, which
  * is a link to this program. */
 static bool is_plugin(const char *path)
@@ -76,9 +86,8 @@ int main(int argc, char **argv)
         return verb_past.run(argc, argv);
     }
     if (argc < 2) return usage(stderr);
-    if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0 ||
-        strcmp(argv[1], "help") == 0)
-        return usage(stdout);
+    if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) return usage(stdout);
+    if (strcmp(argv[1], "help") == 0) return help(argv[2]);
     if (strcmp(argv[1], "--version") == 0) return print_version();
     for (size_t i = 0; i < COUNT_OF(verbs); i++)
         if (strcmp(argv[1], verbs[i]->name) == 0) return verbs[i]->run(argc - 1, argv + 1);

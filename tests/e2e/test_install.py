@@ -48,6 +48,9 @@ class Installed(unittest.TestCase):
                          rf"^logship 0\.1\.0 \(commit {commit}\)\nbuild 0\.1\.0\+\d{{8}}\.\d{{6}}\.{commit[:8]}\n$")
         self.assertEqual(run(self.logship, "version"), run(self.logship, "--version"))
 
+    def test_help_with_a_command_prints_the_help_of_that_command(self):
+        self.assertEqual(run(self.logship, "help", "up"), run(self.logship, "up", "--help"))
+
     def package_version(self, source):
         script = source / "print.cmake"
         script.write_text(f"set(CPACK_LOGSHIP_BUILD {source})\ninclude({source}/packaging/package_version.cmake)\n"
