@@ -12,27 +12,25 @@ COMMENT_OR_STRING = re.compile(r"""(/\*.*?\*/|//[^\n]*)|"(?:\\.|[^"\\\n])*"|'(?:
 
 
 @functools.cache
-def retired() -> tuple[re.Pattern[str], list[str]]:
-    """One pattern with a named group for each row, and the replacement for each row."""
+def replacements() -> dict[str, str]:
+    """What to write instead, by the pattern of the retired word."""
     lines = (TOP / "tests/style/retired_words.tsv").read_text().splitlines()
     rows = [line.split("\t") for line in lines if not line.startswith("#")]
-    groups = "|".join(f"(?P<row{i}>{row[0]})" for i, row in enumerate(rows)).replace(" ", r"[\s*]+")
-    return re.compile(rf"\b(?:{groups})\b"), [row[1] for row in rows]
+    return {pattern.replace(" ", r"[\s*]+"): better for pattern, better in rows}
 
 
 def names_and_comments(source: str) -> str:
-    """Leaves out strings, also those that a comment quotes, and splits names into words."""
+    """Splits names into words. Leaves out strings, and the output and the tests that a comment quotes."""
     def keep_comment(found: re.Match[str]) -> str:
-        return re.sub(r'"[^"]*"', blank, found[1]) if found[1] else ""
+        return re.sub(r'"[^"]*"|test_\w+', blank, found[1]) if found[1] else ""
     return COMMENT_OR_STRING.sub(keep_comment, source).replace("_", " ")
 
 
 def violations(path: str, content: str) -> Iterator[str]:
-    pattern, replacements = retired()
     text = (prose(content) if path.endswith(".md") else names_and_comments(content)).lower()
-    for found in pattern.finditer(text):
+    for found in re.finditer(rf"\b(?:{'|'.join(replacements())})\b", text):
         word = " ".join(found[0].replace("*", " ").split())
-        better = replacements[int(str(found.lastgroup).removeprefix("row"))]
+        better = next(better for pattern, better in replacements().items() if re.fullmatch(pattern, found[0]))
         yield f'{path}:{line_of(text, found)}: "{word}" is retired; write: {better}'
 
 
