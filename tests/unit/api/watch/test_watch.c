@@ -60,6 +60,7 @@ static void an_object_named_like_the_wildcard_is_reported_once(void **state)
     watch_wait(c, w, 3);
     assert_event(w, 1, "ADDED", "*");
     assert_event(w, 2, "ADDED", "last");
+    response_free(c, w);
 }
 
 static void a_watch_begins_with_existing_objects(void **state)
