@@ -18,7 +18,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { START_MS = 10 * 1000, WAIT_MS = 10, TRIES = START_MS / WAIT_MS };
+enum {
+    START_MS = 10 * 1000,
+    WAIT_MS = 10,
+    TRIES = START_MS / WAIT_MS,
+    TRIES_PER_SIGNAL = 500 / WAIT_MS
+};
 
 static char *proxy_dir(const char *device)
 {
@@ -123,12 +128,40 @@ static bool proxy_starts(const char *dir)
            clock_wall_s() - file.st_mtime <= START_MS / 1000;
 }
 
+/* Returns the process ID of the worker that HAProxy's master process started last, which the kernel lists last. Returns
+ * 0 if there is no worker, and -1 if the master has exited or the kernel does not list children. */
+static long proxy_newest_worker(pid_t master)
+{
+    mem_auto char *path = mem_printf("/proc/%d/task/%d/children", (int)master, (int)master);
+    struct buf buf_auto text = BUF_INIT;
+    if (path_read(path, &text, NULL)) return -1;
+    long newest = 0;
+    char *at = text.data;
+    for (long pid; text.len && (pid = strtol(at, &at, 10)) > 0;) newest = pid;
+    return newest;
+}
+
+/* HAProxy loses a reload signal that arrives while it starts or reloads, and would then serve the old routes until the
+ * next change. So the signal is repeated until a new worker has started. */
+static int proxy_signal_reload(pid_t pid, struct error *err)
+{
+    long before = 0;
+    for (int i = 0; i < TRIES_PER_SIGNAL && !(before = proxy_newest_worker(pid)); i++)
+        poll(NULL, 0, WAIT_MS);
+    for (int i = 0; i < TRIES; i++) {
+        if (i % TRIES_PER_SIGNAL == 0) kill(pid, SIGUSR2);
+        poll(NULL, 0, WAIT_MS);
+        long newest = proxy_newest_worker(pid);
+        if (newest < 0 || (newest && newest != before)) return 0;
+    }
+    return error_set(err, E_TIMEOUT, "HAProxy did not load its new configuration");
+}
+
 static int proxy_reload(const char *dir, pid_t pid, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/reloaded-pid", dir), *text = mem_printf("%d\n", (int)pid);
     int rc = path_replace(path, str_of(text), 0600, err);
-    if (!rc) kill(pid, SIGUSR2);
-    return rc;
+    return rc ? rc : proxy_signal_reload(pid, err);
 }
 
 static int proxy_start(const char *dir, struct error *err)

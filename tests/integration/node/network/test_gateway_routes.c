@@ -406,6 +406,34 @@ static void a_proxy_stops_also_while_it_loads(void **state)
     view_free(v);
 }
 
+/* HAProxy loses a reload signal that arrives during the previous reload. The last routes must take effect anyway. */
+static void the_last_of_several_quick_changes_is_served(void **state)
+{
+    (void)state;
+    if (!can_run()) skip();
+    const struct asked request = {.host = "a", .path = "/", .method = "GET"};
+    struct view *v = view_new(istr_of("n1"));
+    struct routes *routes[3] = {routes_new(v), routes_new(v), routes_new(v)};
+    struct error err = {0};
+    char answer[8] = "";
+    buf_puts(&routes[1]->exact, "b/ 0.0.0.0_0\n");
+    buf_puts(&routes[2]->exact, "a/ 0.0.0.0_0\n");
+    for (int i = 0; i < 3; i++) {
+        if (haproxy_serve(&(struct haproxy){.self = &self}, routes[i], NULL, &err))
+            fail_msg("%s", err.text);
+        if (i == 0) ask(&request, answer);
+    }
+    /* The earlier routes give 404. The last one leads to a Service without endpoints. */
+    for (int i = 0; i < 500 && strcmp(answer, "503") != 0; i++) {
+        poll(NULL, 0, 20);
+        ask(&request, answer);
+    }
+    haproxy_stop(self.device);
+    assert_string_equal(answer, "503");
+    for (int i = 0; i < 3; i++) routes_free(routes[i]);
+    view_free(v);
+}
+
 /* HAProxy's master process can exit before its worker, which keeps listening. The test forces that order by
  * pausing both processes, killing the master, and resuming the worker later. */
 static void stopping_waits_for_a_worker_that_outlives_its_master(void **state)
@@ -456,6 +484,7 @@ int main(void)
         cmocka_unit_test(backends_get_their_protocol),
         cmocka_unit_test(refused_configurations_stay_errors),
         cmocka_unit_test(a_proxy_stops_also_while_it_loads),
+        cmocka_unit_test(the_last_of_several_quick_changes_is_served),
         cmocka_unit_test(stopping_waits_for_a_worker_that_outlives_its_master),
         cmocka_unit_test(requests_get_the_most_precise_rule)};
     return cmocka_run_group_tests(tests, NULL, NULL);
