@@ -133,8 +133,9 @@ class Entrances(unittest.TestCase):
             return self.ask("outsider", url, "-i", "--resolve", f"route.example:8000:{address}", *options)
         self.assert_both_answer(lambda: ask("/").rpartition("\n")[2])
         self.assertNotIn("x-by", ask("/"))
-        self.assertIn("x-by: a b", ask("/", "-H", "Version: 2"))
-        self.assertIn("location: https://route.example/old/x", ask("/old/x"))
+        # HAProxy's old worker, which has no route yet, accepts connections for a moment after the new one has started.
+        eventually(lambda: "x-by: a b" in ask("/", "-H", "Version: 2"))
+        eventually(lambda: "location: https://route.example/old/x" in ask("/old/x"))
         self.assertIn(" 404 ", self.ask("outsider", f"http://{address}:8000/", "-i"))
 
     def test_a_load_balancer_moves_when_its_node_dies(self):
