@@ -51,7 +51,8 @@ struct actor {
     struct list mailbox;
     /* The length of the mailbox, plus one while a command is being decided. Unless it is 0, the actor is kept. */
     uint32_t waiting;
-    /* The actor is not in by_name yet, and node.priority holds its position in the kind's `unsorted` array. */
+    /* Set while a new actor waits to be inserted into its kind's tree of names (struct kind_actors in world.h). Until
+     * then it is in that kind's `unsorted` array, at the index that node.priority holds. */
     bool unsorted;
     /* The kind, namespace and name, taken from the first object that had this name. */
     union {

@@ -1,4 +1,5 @@
-/* Delivers the existing pods, in batches, to subscribers that were started late. */
+/* Delivers the existing pods, in batches, to subscribers that start when the world already has pods, such as the
+ * controllers of a new leader. */
 #include "actors/objects/world/world_internal.h"
 
 void world_notify_restored(struct world *w)
