@@ -190,6 +190,7 @@ FOLDERS = {
         "access",
         "master",
         "cluster",
+        "bench/report",
         "bench",
         "past/text",
         "past/ask",

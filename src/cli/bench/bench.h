@@ -8,6 +8,7 @@
 #include "cli/bench/bench_failures.h"
 #include "cli/bench/bench_log.h"
 #include "cli/bench/bench_times.h"
+#include "cli/bench/report/bench_report.h"
 #include "cli/cluster/cluster_dir.h"
 
 #include <stdint.h>
@@ -40,6 +41,7 @@ struct bench_request {
     bool http2;               /* All requests and the watch share one HTTP/2 connection. */
     bool memory;              /* After the run, measure the masters' memory once they are idle. */
     bool json;
+    struct bench_report *report; /* The report of --report, or NULL. */
     /* Variants of `bench place`: all nodes are full; the pods of each Deployment have anti-affinity; they are spread
      * evenly; these rules are preferred instead of required. */
     bool full, anti_affinity, spread, preferred;

@@ -1,5 +1,6 @@
 #include "cli/bench/bench_compare.h"
 
+#include "base/files.h"
 #include "base/mem.h"
 #include "cli/options/options.h"
 #include "proto/codec/json.h"
@@ -12,13 +13,14 @@
 
 /* --- one round --- */
 
-enum { MORE_WORDS = 5 };
+enum { MORE_WORDS = 7 };
 
 /* Builds the command line for one round from the user's arguments. It omits the options of the comparison itself and,
  * if the round uses a cluster that is already running, those that configure a new cluster. */
-static char **words_of(const struct comparison *c, bool there, bool program)
+static char **words_of(const struct comparison *c, bool there, bool program, char *report)
 {
-    static const char *const dropped[] = {"against", "rounds", "output", "o", "node-shape"};
+    static const char *const dropped[] = {"against", "rounds", "output",
+                                          "o",       "report", "node-shape"};
     size_t drops = COUNT_OF(dropped) - (there && !program ? 0 : 1);
     char **words = mem_zalloc(((size_t)c->argc + 1 + MORE_WORDS) * sizeof *words);
     size_t n = 0;
@@ -36,6 +38,10 @@ static char **words_of(const struct comparison *c, bool there, bool program)
     }
     words[n++] = (char *)"--output";
     words[n++] = (char *)"json";
+    if (report) {
+        words[n++] = (char *)"--report";
+        words[n++] = report;
+    }
     if (there && !c->in_process) {
         words[n++] = (char *)(program ? "--program" : "--kubeconfig");
         words[n++] = (char *)c->other;
@@ -44,12 +50,12 @@ static char **words_of(const struct comparison *c, bool there, bool program)
 }
 
 /* Runs one round in a child process, and appends its parsed results to `packed`. */
-static int run_round(const struct comparison *c, bool there, struct buf *packed)
+static int run_child(const struct comparison *c, bool there, char *report, struct buf *packed)
 {
     bool program = access(c->other, X_OK) == 0;
     int ends[2], status = -1;
     if (pipe(ends)) return 1;
-    mem_auto char **words = words_of(c, there, program);
+    mem_auto char **words = words_of(c, there, program, report);
     fflush(stdout);
     pid_t pid = fork();
     if (pid == 0) {
@@ -68,6 +74,25 @@ static int run_round(const struct comparison *c, bool there, struct buf *packed)
     waitpid(pid, &status, 0);
     if (pid < 0 || !WIFEXITED(status) || WEXITSTATUS(status)) return 1;
     return json_parse(text.data ? text.data : "", text.len, packed, NULL);
+}
+
+/* Runs one round. With --report, the child writes a temporary report, whose runs are then added to ours. */
+static int run_round(const struct comparison *c, bool there, struct buf *packed)
+{
+    if (!c->report) return run_child(c, there, NULL, packed);
+    char path[] = "/tmp/logship-report-XXXXXX";
+    struct error err = {0};
+    int fd = mkstemp(path);
+    if (fd < 0) {
+        files_errno(&err, "create", path);
+        return cli_fail("bench", &err);
+    }
+    close(fd);
+    int rc = run_child(c, there, path, packed);
+    if (!rc && bench_report_merge(c->report, path, there ? c->other : "this build", &err))
+        rc = cli_fail("bench", &err);
+    unlink(path);
+    return rc;
 }
 
 /* --- the table --- */

@@ -4,6 +4,7 @@
 #define LOGSHIP_CLI_BENCH_BENCH_COMPARE_H
 
 #include "base/buf.h"
+#include "cli/bench/report/bench_report.h"
 #include "proto/codec/mp.h"
 
 #include <stdbool.h>
@@ -18,6 +19,7 @@ struct comparison {
     /* The benchmark needs no cluster, so the other binary runs the benchmark itself. */
     bool in_process;
     bool json;
+    struct bench_report *report; /* Collects the reports of all rounds. It may be NULL. */
 };
 /* Runs all rounds, prints the comparison, and returns the exit status. */
 int bench_compare(const struct comparison *c);

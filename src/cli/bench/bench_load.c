@@ -50,6 +50,7 @@ struct load {
     /* The loop time at which the last pod is due to start. It is 0 until the wait for idle masters begins. */
     uint64_t rest_from_ms;
     bool watching;
+    struct bench_recorder *recorder;
     struct error err;
 };
 
@@ -61,6 +62,11 @@ static struct seen_pod *load_pod(struct load *l, struct str name)
     memcpy(pod->name, name.p, name.n);
     map_put(&l->by_name, pod->name, name.n, pod);
     return pod;
+}
+
+static double load_waited_ms(const struct seen_pod *pod)
+{
+    return (double)(pod->bound_ns - (pod->asked_ns ? pod->asked_ns : pod->created_ns)) / 1e6;
 }
 
 static bool load_is_by_api(const struct load *l)
@@ -121,11 +127,13 @@ static void load_pod_line(struct load *l, struct str line)
     uint64_t now = uv_hrtime();
     if (!pod->created_ns) {
         pod->created_ns = now;
+        bench_recorder_created(l->recorder);
         if (!load_is_by_api(l)) l->last_created_ns = now;
     }
     if (pod->bound_ns || !line_text(line, "\"nodeName\":\"").n) return;
     pod->bound_ns = l->last_bound_ns = now;
     l->bound++;
+    bench_recorder_bound(l->recorder, load_waited_ms(pod) / 1e3);
     /* With a workload, failures start only after all its pods are bound. Until then, original pods could not be told
      * apart from replacements. */
     if (l->bound == l->b->pods && l->disruption && !load_is_by_api(l))
@@ -136,7 +144,7 @@ static void load_line(void *ctx, struct str line)
 {
     struct load *l = ctx;
     if (l->rest_from_ms) rest_restart(l);
-    load_pod_line(l, line);
+    if (l->recorder) load_pod_line(l, line);
     if (l->disruption) disruption_line(l->disruption, line);
     load_check(l);
 }
@@ -288,11 +296,8 @@ static void load_results(const struct load *l, struct bench_results *out)
 {
     double *ms = mem_alloc(l->bound * sizeof *ms);
     uint64_t n = 0;
-    for (uint64_t i = 0; i < l->seen; i++) {
-        const struct seen_pod *pod = &l->pods[i];
-        uint64_t from = pod->asked_ns ? pod->asked_ns : pod->created_ns;
-        if (pod->bound_ns) ms[n++] = (double)(pod->bound_ns - from) / 1e6;
-    }
+    for (uint64_t i = 0; i < l->seen; i++)
+        if (l->pods[i].bound_ns) ms[n++] = load_waited_ms(&l->pods[i]);
     out->created = l->seen;
     out->bound = l->bound;
     out->failed = l->failed;
@@ -301,6 +306,24 @@ static void load_results(const struct load *l, struct bench_results *out)
     out->bound_per_s = (double)l->bound / out->bound_s;
     out->waited = bench_times_of(ms, n);
     mem_free(ms);
+}
+
+static void load_report(struct load *l, const struct bench_results *f)
+{
+    double cpu_us = f->cost.leader_cpu_us + f->cost.others_cpu_us;
+    bench_recorder_finish(
+        l->recorder,
+        FIELD_IF(!l->err.code,
+                 RECORD(OMIT_EMPTY(FIELD_UINT("Nodes", l->b->nodes)), FIELD_UINT("Pods", f->bound),
+                        FIELD_DOUBLE("Pods created per second", f->created_per_s),
+                        FIELD_DOUBLE("Pods bound per second", f->bound_per_s),
+                        FIELD_DOUBLE("Time until all were bound (s)", f->bound_s),
+                        FIELD_DOUBLE("Latency, median (ms)", f->waited.p50_ms),
+                        FIELD_DOUBLE("Latency, 99th percentile (ms)", f->waited.p99_ms),
+                        FIELD_DOUBLE("Latency, maximum (ms)", f->waited.max_ms),
+                        FIELD_UINT("Failed requests", f->failed),
+                        FIELD_IF(cpu_us > 0, FIELD_DOUBLE("CPU time per pod (µs)", cpu_us)))));
+    l->recorder = NULL;
 }
 
 static void rest_expired(uv_timer_t *timer)
@@ -374,6 +397,7 @@ int bench_load(const struct bench_request *b, const struct bench_target *t, void
     struct log_meter *meter = log_meter_start(t);
     load_open(l, b, t);
     struct cost before = control_plane_cost(&t->control_plane);
+    l->recorder = bench_recorder_start(b->report, "schedule", NULL, b->pods);
     rc = load_run(l);
     struct cost after = control_plane_cost(&t->control_plane);
     f->log = log_meter_stop(meter);
@@ -382,6 +406,7 @@ int bench_load(const struct bench_request *b, const struct bench_target *t, void
         if (l->disruption) disruption_results(l->disruption, &f->failures);
         f->cost = cost_for_each(&before, &after, b->pods);
     }
+    load_report(l, f);
     if (!rc && b->memory) rc = load_measure_at_rest(l, &t->control_plane, &f->at_rest);
     if (rc) *err = l->err;
     return rc; /* The connections and tables are freed when the process exits. */

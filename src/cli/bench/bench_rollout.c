@@ -77,6 +77,7 @@ static void rollout_update(uv_timer_t *timer)
     r->before = control_plane_cost(r->control_plane);
     r->f->least = r->pods.available;
     r->start_ns = uv_hrtime();
+    r->pods.recorder = bench_recorder_start(r->b->report, "rollout", NULL, r->b->pods);
     rollout_write(r, 1);
 }
 
@@ -163,6 +164,20 @@ static int rollout_check(struct rollout_results *f, uint64_t pods, struct error 
                      (unsigned long long)f->most, (unsigned long long)f->most_allowed);
 }
 
+static void rollout_report(const struct rollout *r)
+{
+    const struct rollout_results *f = r->f;
+    double cpu_us = f->cost.leader_cpu_us + f->cost.others_cpu_us;
+    bench_recorder_finish(
+        r->pods.recorder,
+        RECORD(OMIT_EMPTY(FIELD_UINT("Nodes", r->b->nodes)), FIELD_UINT("Pods", r->b->pods),
+               FIELD_DOUBLE("Pods replaced per second", (double)r->b->pods / f->seconds),
+               FIELD_DOUBLE("Time until all were replaced (s)", f->seconds),
+               FIELD_UINT("Available pods, minimum", f->least),
+               FIELD_UINT("Pods, maximum", f->most),
+               FIELD_IF(cpu_us > 0, FIELD_DOUBLE("CPU time per pod (µs)", cpu_us))));
+}
+
 int bench_rollout(const struct bench_request *b, const struct bench_target *t, void *results,
                   struct error *err)
 {
@@ -173,9 +188,11 @@ int bench_rollout(const struct bench_request *b, const struct bench_target *t, v
     rollout_open(r, t);
     uv_run(&r->loop, UV_RUN_DEFAULT);
     *err = r->err;
+    if (err->code && r->pods.recorder) bench_recorder_finish(r->pods.recorder, FIELD_NONE);
     if (err->code) return err->code;
     struct cost after = control_plane_cost(&t->control_plane);
     r->f->cost = cost_for_each(&r->before, &after, b->pods);
+    rollout_report(r);
     /* The connections are freed when the process exits. */
     return rollout_check(r->f, b->pods, err);
 }

@@ -1,11 +1,14 @@
 #include "cli/bench/bench_rollout_pods.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
+#include "cli/bench/report/bench_report.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
 
 struct counted_pod {
-    bool ending, available, updated;
+    bool ending, available, updated, bound;
+    uint64_t created_us;
     size_t name_len;
     char name[];
 };
@@ -33,6 +36,17 @@ static struct counted_pod *find_or_add(struct rollout_pods *c, struct str name)
     return pod;
 }
 
+static void record_new_pod(struct bench_recorder *recorder, struct counted_pod *pod, bool bound)
+{
+    if (!pod->created_us) {
+        pod->created_us = clock_now_us();
+        bench_recorder_created(recorder);
+    }
+    if (bound && !pod->bound)
+        bench_recorder_bound(recorder, (double)(clock_now_us() - pod->created_us) / 1e6);
+    pod->bound = bound;
+}
+
 int rollout_pods_line(struct rollout_pods *c, struct str line, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
@@ -54,6 +68,8 @@ int rollout_pods_line(struct rollout_pods *c, struct str line, struct error *err
         !pod->ending && condition_is_true(mp_path(object, "status.conditions"), STR("Ready"));
     pod->updated = mp_is(mp_path(metadata, "labels.template"), "1");
     count(c, pod, 1);
+    if (c->recorder && pod->updated)
+        record_new_pod(c->recorder, pod, mp_str(mp_path(object, "spec.nodeName")).n > 0);
     return 0;
 }
 

@@ -1,4 +1,4 @@
-/* Counts the pods of a rollout by state, from the lines of a watch. This code does no I/O. */
+/* Counts the pods of a rollout by state, from the lines of a watch. */
 #ifndef LOGSHIP_CLI_BENCH_BENCH_ROLLOUT_PODS_H
 #define LOGSHIP_CLI_BENCH_BENCH_ROLLOUT_PODS_H
 
@@ -6,12 +6,16 @@
 #include "base/map.h"
 #include "base/str.h"
 
+struct bench_recorder;
+
 struct rollout_pods {
     struct map pods; /* All current pods, by name. */
     uint64_t ending; /* The number of terminating pods, which the other counts exclude. */
     uint64_t active;
     uint64_t available; /* The number of active pods that are Ready. */
     uint64_t updated;   /* The number of available pods that have the new template. */
+    /* If it is set, this records when the pods of the new template are created and bound. */
+    struct bench_recorder *recorder;
 };
 /* Updates the counts from one watch event. The watch must deliver every version of each pod in order, so that the
  * counts are correct at each revision. Pods of the new template have the label template=1. */

@@ -171,7 +171,7 @@ static int bench_placement(const struct bench_request *b)
     return 0;
 }
 
-static const char *output, *against, *fail_pods, *lose_nodes;
+static const char *output, *against, *fail_pods, *lose_nodes, *report;
 static unsigned long long rounds = 3, seed = 1;
 
 static int check_failures(struct bench_request *b, const char *name, struct error *err)
@@ -231,6 +231,11 @@ static int check_request(struct bench_request *b, const char *name, struct error
                          "pods itself, all alike");
     if ((b->http2 || b->memory) && strcmp(name, "schedule") != 0)
         return error_set(err, E_INVALID, "--http2 and --memory are for 'bench schedule'");
+    if (report && (!strcmp(name, "list") || !strcmp(name, "watch") || !strcmp(name, "place")))
+        return error_set(err, E_INVALID,
+                         "--report plots how a cluster schedules pods, which 'bench %s' does not "
+                         "measure; use --output json to save its results",
+                         name);
     if (b->memory && foreign && !b->processes)
         return error_set(err, E_INVALID,
                          "--memory needs --processes for the cluster of a kubeconfig: the programs "
@@ -341,6 +346,9 @@ static const struct option_row rows[] = {
     {.name = "replicas",
      OPTION_IN(asked.replicas),
      .help = "N  pods per Deployment, with --anti-affinity or --spread (default: 100)"},
+    {.name = "report",
+     OPTION_IN(report),
+     .help = "FILE  also write an HTML report with plots of throughput and latency"},
     {.name = "output", OPTION_IN(output), .help = "json  print the results as JSON"},
     {.name = "o", OPTION_IN(output), .help = "json  same as --output"},
 };
@@ -378,13 +386,16 @@ static int cmd_bench(int argc, char **argv)
     struct error err = {0};
     asked.passed = passed_options_given();
     asked.strategy = master_args()->core.scoring_strategy;
-    if (check_request(&asked, name, &err)) {
+    if (check_request(&asked, name, &err) ||
+        bench_report_open(report, argc, given, &asked.report, &err)) {
         cli_fail("bench", &err);
         return 2;
     }
-    if (!against || !rounds || !*name) return run_benchmark(&asked, name);
     bool places = strcmp(name, "place") == 0;
-    return bench_compare(&(struct comparison){given, argc, against, rounds, places, asked.json});
+    const struct comparison sides = {given,  argc,       against,     rounds,
+                                     places, asked.json, asked.report};
+    rc = against && rounds && *name ? bench_compare(&sides) : run_benchmark(&asked, name);
+    return bench_report_close(asked.report, &err) ? cli_fail("bench", &err) : rc;
 }
 
 const struct verb verb_bench = {

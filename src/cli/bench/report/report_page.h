@@ -1,0 +1,25 @@
+/* Renders benchmark runs as one self-contained HTML page. This code does no I/O.
+ *
+ * A run is a map with a "name", a "side", "figures" (a map from row titles to numbers or text) and "series". A series
+ * is an array in which x and y alternate. A plot appears if any run of its section has one of its series:
+ *
+ *     created, bound              Pods per second, by seconds since the start of the run.
+ *     p50, p99                    Latency in seconds, by seconds since the start of the run.
+ *     distribution                The percentage of bound pods, by latency in seconds.
+ *     cpu, memory, gpu            The requested percentage of the capacity, by seconds of trace time.
+ *     nodes, pending              The number of nodes in use and of waiting pods, by seconds of trace time. */
+#ifndef LOGSHIP_CLI_BENCH_REPORT_REPORT_PAGE_H
+#define LOGSHIP_CLI_BENCH_REPORT_REPORT_PAGE_H
+
+#include "proto/record/record.h"
+
+/* Appends the page for an array of runs. The page also contains the runs as JSON. */
+void report_page(struct str command, struct mp runs, struct buf *out);
+/* Returns the JSON within a page, or an empty slice if there is none. */
+struct str report_page_data(struct str page);
+
+/* Adds a series to a list of pairs, unless it has no points. */
+void report_series_add(struct record_list *series, const char *key, const double *xy,
+                       size_t points);
+
+#endif
