@@ -161,7 +161,7 @@ struct resident pod_resident(struct scheduler *s, const struct object *pod)
                                 : pod->grace_s  ? RESIDENT_TERMINATING
                                                 : RESIDENT_UNEVICTABLE;
     return (struct resident){.order = pod->id->created_revision,
-                             .pod = pod_view_on_node(&s->placer.nodes.names, pod),
+                             .pod = pod_views_get_bound(&s->placer.views, pod),
                              .start_s = start_of(pod),
                              .state = (uint8_t)state};
 }

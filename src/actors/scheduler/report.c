@@ -53,7 +53,6 @@ static bool pod_group_explain(struct scheduler *s, struct pod_group *group, uint
     buf_auto struct buf why = BUF_INIT;
     const struct pod_view *pod = pending_view(s, pod_group_first(group));
     placer_explain(&s->placer, pod, &why);
-    s->placer.work += pod->only_node ? 1 : nodes->count;
     group->first_half = why.len;
     if (system_has_feature(s->system, FEATURE_NOMINATION))
         preemption_explain(&s->preemption, pod, &why);

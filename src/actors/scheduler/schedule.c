@@ -16,6 +16,9 @@ enum { WAIT_DOUBLINGS = 3, WAIT_MS = 1000, RETRY_MS = 30000 };
  * later turns. */
 enum { WORK_PER_S = 2000000, WORK_BURST = 200000 };
 
+/* Each turn checks this many slots of the table of pod views for unused views. */
+enum { VIEW_SLOTS_PER_TURN = 8 };
+
 const struct rate_limit schedule_rate = {.per_s = WORK_PER_S, .burst = WORK_BURST};
 
 void pod_report_bound(struct scheduler *s, const struct result *r)
@@ -121,6 +124,7 @@ void schedule_turn(struct subscriber *sub, uint64_t now_ms)
     struct pending *p;
     unsigned bound = claiming_turn(s, now_ms);
     left -= bound < left ? bound : left;
+    pod_views_sweep(&s->placer.views, VIEW_SLOTS_PER_TURN);
     schedule_retry(s, now_ms);
     while (left && s->placer.work < before + allowed && (p = queue_first(&s->queue))) {
         s->placer.work++;

@@ -70,10 +70,10 @@ static void pod_uncount(struct scheduler *s, const struct object *pod)
 static bool pod_takes_same_room(struct scheduler *s, const struct object *before,
                                 const struct object *after)
 {
-    struct resource_names *names = &s->placer.nodes.names;
+    struct pod_views *views = &s->placer.views;
     return before->body == after->body &&
            (!resize_may_have_occurred(after) ||
-            pod_view_on_node(names, before) == pod_view_on_node(names, after));
+            pod_views_get_bound(views, before) == pod_views_get_bound(views, after));
 }
 
 static void pod_recount(struct scheduler *s, const struct object *before,

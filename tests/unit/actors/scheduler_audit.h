@@ -20,7 +20,7 @@ static inline void audit_fill(struct placer *fresh, struct scheduler *s, struct 
     for (struct actor *a = world_first(w, kind_pod, NULL); a; a = world_next(a, NULL)) {
         const struct object *o = a->object;
         if (!o->node || pod_is_finished(o)) continue;
-        const struct pod_view *pod = pod_view_on_node(&s->placer.nodes.names, o);
+        const struct pod_view *pod = pod_views_get_bound(&s->placer.views, o);
         placer_use(fresh, o->node, pod, 1);
         if (o->deleted_s) placer_leave(fresh, o->node, pod, 1);
     }

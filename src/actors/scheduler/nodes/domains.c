@@ -31,10 +31,16 @@ static void domains_make_node(struct domains *d, uint32_t node)
     for (; d->nodes_cap < cap; d->nodes_cap++) d->nodes[d->nodes_cap].domain = NO_DOMAIN;
 }
 
-static uint32_t domains_find_or_make(struct domains *d, istr value)
+uint32_t domains_find(const struct domains *d, istr value)
 {
     const uint32_t *known = map_get(&d->by_value, value, strlen(value) + 1);
-    if (known) return *known;
+    return known ? *known : NO_DOMAIN;
+}
+
+static uint32_t domains_find_or_make(struct domains *d, istr value)
+{
+    uint32_t known = domains_find(d, value);
+    if (known != NO_DOMAIN) return known;
     uint32_t number = d->free;
     if (number == NO_DOMAIN) {
         mem_grow(d->all, d->count, d->cap, 8);
@@ -57,7 +63,9 @@ void domains_add(struct domains *d, uint32_t node, const struct object *object)
     uint32_t number = domains_find_or_make(d, istr_get(value.s));
     struct domain *domain = &d->all[number];
     d->nodes[node].domain = number;
+    d->nodes[node].previous = NO_NODE;
     d->nodes[node].next = domain->first;
+    if (domain->first != NO_NODE) d->nodes[domain->first].previous = node;
     domain->first = node;
     domain->nodes++;
     d->members++;
@@ -68,9 +76,9 @@ void domains_remove(struct domains *d, uint32_t node)
     uint32_t number = domain_of(d, node);
     if (number == NO_DOMAIN) return;
     struct domain *domain = &d->all[number];
-    uint32_t *link = &domain->first;
-    while (*link != node) link = &d->nodes[*link].next;
-    *link = d->nodes[node].next;
+    uint32_t previous = d->nodes[node].previous, next = d->nodes[node].next;
+    *(previous == NO_NODE ? &domain->first : &d->nodes[previous].next) = next;
+    if (next != NO_NODE) d->nodes[next].previous = previous;
     d->nodes[node].domain = NO_DOMAIN;
     d->members--;
     if (--domain->nodes) return;

@@ -9,6 +9,8 @@
 #define NO_DOMAIN UINT32_MAX /* The domain of a node that lacks the label. */
 #define NO_NODE   UINT32_MAX
 
+typedef void node_visit_fn(void *ctx, uint32_t node);
+
 struct domain {
     istr value;     /* The label's value, or NULL if this domain number is free. */
     uint32_t nodes; /* The number of nodes in the domain. */
@@ -25,8 +27,9 @@ struct domains {
     uint32_t alive;      /* The number of domains that have nodes. */
     uint32_t members;    /* The total number of nodes in all domains. */
     struct map by_value; /* Maps a label value to its domain number. */
-    struct { /* For each node index, the node's domain and the next node in that domain. */
-        uint32_t domain, next;
+    struct
+    { /* For each node index, the node's domain and its neighbors in the list of that domain. */
+        uint32_t domain, previous, next;
     } * nodes;
     uint32_t nodes_cap;
 };
@@ -36,6 +39,8 @@ void domains_free(struct domains *d);
 /* Adds a node to the domain that its label selects, if it has the label. The node must not be in a domain already. */
 void domains_add(struct domains *d, uint32_t node, const struct object *object);
 void domains_remove(struct domains *d, uint32_t node);
+/* Returns the domain with this label value, or NO_DOMAIN if no node has that value. */
+uint32_t domains_find(const struct domains *d, istr value);
 static inline uint32_t domain_of(const struct domains *d, uint32_t node)
 {
     return node < d->nodes_cap ? d->nodes[node].domain : NO_DOMAIN;

@@ -3,7 +3,6 @@
 #include "actors/scheduler/pods/volumes.h"
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
-#include "proto/object/condition.h"
 
 bool fit_room(const struct node_table *t, const struct node_row *row, const struct pod_view *p)
 {
@@ -15,21 +14,23 @@ bool fit_room(const struct node_table *t, const struct node_row *row, const stru
 
 bool fit_ready(const struct node_row *row, const struct pod_view *p)
 {
-    if (row->ready) return true;
-    struct mp ready = status_condition(row->object->status, "Ready");
-    return taints_tolerate_unready(p->tolerations, mp_is(mp_get(ready, "status"), "Unknown"));
+    return row->ready || taints_tolerate_unready(p->tolerations, row->unreachable);
 }
 
-bool fit_allowed(const struct node_row *row, const struct pod_view *p)
+bool fit_selects(const struct node_row *row, const struct pod_view *p)
 {
     if (!row->object || !fit_ready(row, p)) return false;
     if (row->unschedulable && !taints_tolerate_cordon(p->tolerations)) return false;
     if (!affinity_matches_node_selector(p->selector, row->object)) return false;
     if (!affinity_allows(p->affinity, row->object)) return false;
-    if (p->volumes && !volumes_allow(p->volumes, row->object)) return false;
     if (!row->tainted) return true;
     struct mp taints = doc_path(row->object->body, "spec.taints");
     return taints_first_untolerated(taints, p->tolerations).type == MP_END;
+}
+
+bool fit_allowed(const struct node_row *row, const struct pod_view *p)
+{
+    return fit_selects(row, p) && (!p->volumes || volumes_allow(p->volumes, row->object));
 }
 
 /* A single taint outweighs any amount of preferred affinity. */

@@ -11,6 +11,8 @@
 bool fit_ready(const struct node_row *row, const struct pod_view *p);
 /* Returns whether the node exists, is ready and schedulable, and is selected and tolerated by the pod. The result
  * changes only when the row's version does. */
+bool fit_selects(const struct node_row *row, const struct pod_view *p);
+/* Works like fit_selects, and also checks that the node can use the pod's volumes. */
 bool fit_allowed(const struct node_row *row, const struct pod_view *p);
 /* fit_penalty scores a node by preferred node affinity and PreferNoSchedule taints, from 0 (best) to FIT_PENALTY_MAX
  * (worst). The score changes only when the row's version does. */

@@ -124,9 +124,14 @@ static bool row_read_status(struct node_table *t, struct node_row *row, struct m
     int64_t pods = resource_count(mp_get(allocatable, "pods"));
     uint32_t pods_max = pods > UINT32_MAX ? UINT32_MAX : (uint32_t)pods;
     bool ready = condition_is_true(mp_get(status, "conditions"), STR("Ready"));
-    bool changed = ready != row->ready || pods_max != row->pods_max ||
+    bool unreachable =
+        !ready &&
+        mp_is(mp_get(status_condition(row->object->status, "Ready"), "status"), "Unknown");
+    bool changed = ready != row->ready || unreachable != row->unreachable ||
+                   pods_max != row->pods_max ||
                    memcmp(&amounts, &row->allocatable, sizeof amounts) != 0;
     row->ready = ready;
+    row->unreachable = unreachable;
     row->pods_max = pods_max;
     row->allocatable = amounts;
     return changed;
@@ -172,7 +177,8 @@ void node_table_drop(struct node_table *t, istr name)
 
 struct same_pods *node_row_same(const struct node_row *row, const struct pod_view *pod)
 {
-    for (uint32_t i = 0; i < row->same_count; i++)
+    /* The search runs backward, because the most recently added view is the most likely one. */
+    for (uint32_t i = row->same_count; i-- > 0;)
         if (row->same[i].view == pod) return &row->same[i];
     return NULL;
 }

@@ -27,7 +27,8 @@ struct node_row {
      * removing pods with node_table_use does not change it. */
     uint64_t version;
     bool unschedulable, ready, tainted;
-    uint32_t zone; /* The node's zone, as an index into node_table.zones. */
+    bool unreachable; /* The status of the Ready condition is Unknown. */
+    uint32_t zone;    /* The node's zone, as an index into node_table.zones. */
     uint32_t pods, pods_max;
     uint32_t next_free;
     struct resource_row allocatable;

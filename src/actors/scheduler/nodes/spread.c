@@ -59,22 +59,6 @@ void spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone,
     spread_alter(s, owner, SPREAD_ALL, sign);
 }
 
-void spread_move(struct spread *s, uint32_t index, uint32_t from, uint32_t to)
-{
-    struct spread_slot *moving = NULL;
-    size_t count = 0;
-    for (size_t i = 0; i < s->cap; i++) {
-        if (!s->slots[i].count || s->slots[i].where != index) continue;
-        moving = mem_resize(moving, (count + 1) * sizeof *moving);
-        moving[count++] = s->slots[i];
-    }
-    for (size_t i = 0; i < count; i++) {
-        spread_alter(s, moving[i].owner, SPREAD_ZONE + from, -(int64_t)moving[i].count);
-        spread_alter(s, moving[i].owner, SPREAD_ZONE + to, moving[i].count);
-    }
-    mem_free(moving);
-}
-
 void spread_free(struct spread *s)
 {
     mem_free(s->slots);

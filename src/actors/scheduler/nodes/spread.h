@@ -35,8 +35,6 @@ void spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t by);
 /* Adds a pod to its owner's node, zone and total counts if `sign` is 1, or subtracts it if `sign` is -1. Pods whose
  * owner is 0 are not counted. */
 void spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int sign);
-/* Moves the counts of a node's pods to the node's new zone. This scans the whole table. */
-void spread_move(struct spread *s, uint32_t index, uint32_t from, uint32_t to);
 void spread_free(struct spread *s);
 
 #endif

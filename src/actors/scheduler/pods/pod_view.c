@@ -4,24 +4,13 @@
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
 #include "proto/object/pod.h"
-#include "proto/object/pod_resize.h"
 
-struct doc_view {
-    /* The next view of the same body, for another namespace or other requests. */
-    struct doc_view *next;
-    bool is_resizing; /* The requests differ from those in the body. */
-    struct pod_view pod;
-};
-
-static void pod_view_free(struct doc_view *view)
+void pod_view_free(struct pod_view *p)
 {
-    while (view) {
-        struct doc_view *next = view->next;
-        host_ports_free(&view->pod.ports);
-        pod_rules_unref(view->pod.rules);
-        mem_free(view);
-        view = next;
-    }
+    host_ports_free(&p->ports);
+    pod_rules_unref(p->rules);
+    mem_free(p->node_keys.at);
+    mem_free(p->bytes);
 }
 
 static struct mp filled_or_nothing(struct mp v)
@@ -29,9 +18,9 @@ static struct mp filled_or_nothing(struct mp v)
     return (v.type == MP_MAP || v.type == MP_ARRAY) && v.count ? v : (struct mp){0};
 }
 
-static uint64_t owner_id(struct mp metadata)
+static uint64_t owner_id(struct mp owners)
 {
-    for (struct mp_iter it = mp_items(mp_get(metadata, "ownerReferences")); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);) {
         if (!mp_bool(mp_get(it.value, "controller"), false)) continue;
         struct str uid = mp_str(mp_get(it.value, "uid"));
         uint64_t owner = digest_of(uid.p, uid.n).lane[0];
@@ -58,13 +47,17 @@ static struct digest digest_of_strings(const struct str *part, unsigned count)
     return digest_of_parts(parts, 2 * count);
 }
 
-static struct digest shape_of(const struct pod_view *p)
+static struct digest filter_of(const struct pod_view *p)
+{
+    const struct str part[] = {p->selector.raw, p->affinity.raw, p->tolerations.raw};
+    return digest_of_strings(part, COUNT_OF(part));
+}
+
+static struct digest shape_of(const struct pod_view *p, const struct digest *filter)
 {
     const struct str part[] = {{(const char *)&p->requests, sizeof p->requests},
                                p->unplaced,
-                               p->selector.raw,
-                               p->affinity.raw,
-                               p->tolerations.raw,
+                               {(const char *)filter, sizeof *filter},
                                {(const char *)p->ports.at, p->ports.count * sizeof *p->ports.at}};
     return digest_of_strings(part, COUNT_OF(part));
 }
@@ -82,59 +75,105 @@ static struct digest rule_group_of(const struct pod_view *p, struct mp spec)
     return digest_of_strings(part, p->rules ? COUNT_OF(part) : 2);
 }
 
-static struct pod_view *pod_view_read(struct resource_names *names, istr ns, struct doc *body)
+struct pod_source pod_source_of(istr ns, const struct doc *body)
 {
-    struct doc_view *view = mem_new(struct doc_view);
-    struct pod_view *p = &view->pod;
-    struct mp spec = doc_path(body, "spec");
-    p->ns = ns;
-    p->labels = filled_or_nothing(doc_path(body, "metadata.labels"));
-    p->rules = pod_rules_read(ns, p->labels, spec);
+    return (struct pod_source){.ns = ns,
+                               .owner = owner_id(doc_path(body, "metadata.ownerReferences")),
+                               .labels = filled_or_nothing(doc_path(body, "metadata.labels")),
+                               .spec = doc_path(body, "spec")};
+}
+
+/* --- the relevant fields of a spec --- */
+
+static const char *const container_fields[] = {"resources", "ports", "restartPolicy", NULL};
+static const char *const spec_fields[] = {"affinity",        "topologySpreadConstraints",
+                                          "nodeSelector",    "tolerations",
+                                          "resources",       "overhead",
+                                          "hostNetwork",     "priority",
+                                          "schedulerName",   "preemptionPolicy",
+                                          "schedulingGates", NULL};
+
+/* Appends the iterator's current field if it is one of `fields`, and returns whether it was. */
+static bool field_copy(const struct mp_iter *it, const char *const *fields, struct buf *out)
+{
+    while (*fields && !str_is(it->key, *fields)) fields++;
+    if (!*fields) return false;
+    mp_put_str(out, it->key);
+    mp_put(out, it->value);
+    return true;
+}
+
+static void containers_reduce(struct mp containers, struct buf *out)
+{
+    mp_put_array(out, containers.count);
+    for (struct mp_iter one = mp_items(containers); mp_iter_next(&one);) {
+        size_t mark = mp_begin(out);
+        uint32_t count = 0;
+        for (struct mp_iter it = mp_items(one.value); mp_iter_next(&it);)
+            count += field_copy(&it, container_fields, out);
+        mp_end_map(out, mark, count);
+    }
+}
+
+/* Appends a spec with only the fields that the view needs, so that the large rest is walked only once. Returns whether
+ * the pod has claims. */
+static bool spec_reduce(struct mp spec, struct buf *out)
+{
+    size_t mark = mp_begin(out);
+    uint32_t count = 0;
+    bool claims = false;
+    for (struct mp_iter it = mp_items(spec); mp_iter_next(&it);) {
+        if (it.value.type == MP_ARRAY &&
+            (str_is(it.key, "containers") || str_is(it.key, "initContainers"))) {
+            mp_put_str(out, it.key);
+            containers_reduce(it.value, out);
+            count++;
+        } else if (str_is(it.key, "volumes")) {
+            claims = volumes_claimed(it.value);
+        } else {
+            count += field_copy(&it, spec_fields, out);
+        }
+    }
+    mp_end_map(out, mark, count);
+    return claims;
+}
+
+/* Copies the labels and the reduced spec into the view, and returns that spec. */
+static struct mp pod_view_copy(struct pod_view *p, const struct pod_source *from)
+{
+    buf_auto struct buf copy = BUF_INIT;
+    size_t labels = from->labels.raw.n;
+    if (labels) mp_put(&copy, from->labels);
+    p->claims = spec_reduce(from->spec, &copy);
+    p->bytes = mem_copy(copy.data, copy.len);
+    if (labels) p->labels = mp_whole(p->bytes, labels);
+    return mp_whole(p->bytes + labels, copy.len - labels);
+}
+
+void pod_view_read(struct pod_view *p, struct resource_names *names, const struct pod_source *from,
+                   const struct resource_row *requests)
+{
+    struct mp spec = pod_view_copy(p, from);
+    p->ns = from->ns;
+    p->owner = from->owner;
+    p->rules = pod_rules_read(p->ns, p->labels, spec);
     p->unplaced = resource_row_of_pod(names, spec, &p->requests);
+    if (requests) p->requests = *requests;
     p->selector = filled_or_nothing(mp_get(spec, "nodeSelector"));
     p->affinity = filled_or_nothing(mp_path(spec, "affinity.nodeAffinity"));
     p->tolerations = filled_or_nothing(mp_get(spec, "tolerations"));
+    p->node_keys = node_keys_read(p->selector, p->affinity);
     struct str only = affinity_only_node(p->affinity);
     p->only_node = only.n ? istr_get(only) : NULL;
     host_ports_of_pod(spec, &p->ports);
-    p->owner = owner_id(doc_path(body, "metadata"));
     p->priority = priority_of(spec);
     struct str scheduler = mp_str(mp_get(spec, "schedulerName"));
     p->ours = !scheduler.n || str_is(scheduler, "default-scheduler");
     p->gated = pod_is_gated(spec);
     p->preempts = !mp_is(mp_get(spec, "preemptionPolicy"), "Never");
-    p->claims = volumes_claimed(spec);
     p->spreads = mp_get(spec, "topologySpreadConstraints").count > 0;
-    p->shape = shape_of(p);
+    struct digest filter = filter_of(p);
+    p->filter = filter.lane[0] | 1;
+    p->shape = shape_of(p, &filter);
     p->rule_group = rule_group_of(p, spec);
-    view->next = body->view;
-    body->view = view;
-    body->view_free = pod_view_free;
-    return p;
-}
-
-const struct pod_view *pod_view(struct resource_names *names, istr ns, struct doc *body)
-{
-    for (struct doc_view *view = body->view; view; view = view->next)
-        if (view->pod.ns == ns && !view->is_resizing) return &view->pod;
-    return pod_view_read(names, ns, body);
-}
-
-const struct pod_view *pod_view_on_node(struct resource_names *names, const struct object *pod)
-{
-    istr ns = pod->id->ns;
-    const struct pod_view *desired = pod_view(names, ns, pod->body);
-    if (!resize_may_have_occurred(pod)) return desired;
-    struct resource_row requests;
-    struct doc *held = resize_held_body(pod, pod->body);
-    (void)resource_row_of_pod(names, doc_path(held, "spec"), &requests);
-    doc_unref(held);
-    for (struct doc_view *view = pod->body->view; view; view = view->next)
-        if (view->pod.ns == ns && memcmp(&view->pod.requests, &requests, sizeof requests) == 0)
-            return &view->pod;
-    struct pod_view *resizing = pod_view_read(names, ns, pod->body);
-    container_of(resizing, struct doc_view, pod)->is_resizing = true;
-    resizing->requests = requests;
-    resizing->shape = shape_of(resizing);
-    return resizing;
 }

@@ -1,10 +1,11 @@
-/* A pod view holds the parsed fields of a pod that the scheduler needs. It is computed once for each distinct body and
- * namespace, and cached in the body (`view` in doc.h), so ten thousand pods from one template are parsed only once.
- * Only the core thread may use it. */
+/* A pod view holds the parsed fields of a pod that the scheduler needs. It is computed once for each distinct
+ * spec, and is shared between pods (pod_views.h), so ten thousand pods from one template are parsed only once. Only the
+ * core thread may use it. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_PODS_POD_VIEW_H
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_POD_VIEW_H
 
 #include "actors/scheduler/pods/host_ports.h"
+#include "actors/scheduler/pods/node_keys.h"
 #include "actors/scheduler/pods/pod_rules.h"
 #include "actors/scheduler/pods/resources.h"
 
@@ -12,7 +13,9 @@ struct pod_volumes;
 
 struct pod_view {
     istr ns;
-    struct mp labels; /* The pod's labels, which point into the body. */
+    /* A copy of the labels and of the relevant fields of the spec. All slices in the view point into it. */
+    char *bytes;
+    struct mp labels;
     /* The pod's affinity and spread rules about other pods, or NULL if it has none. */
     struct pod_rules *rules;
     /* A digest that is equal for pods with the same labels and rules (topology.h). */
@@ -24,9 +27,11 @@ struct pod_view {
     /* A digest of the requests, node selector, node affinity, tolerations and host ports, which determine where the pod
      * may run. */
     struct digest shape;
-    struct mp selector;    /* spec.nodeSelector, pointing into the body. */
-    struct mp affinity;    /* spec.affinity.nodeAffinity, pointing into the body. */
-    struct mp tolerations; /* spec.tolerations, pointing into the body. */
+    struct mp selector;    /* spec.nodeSelector. */
+    struct mp affinity;    /* spec.affinity.nodeAffinity. */
+    struct mp tolerations; /* spec.tolerations. */
+    uint64_t filter;       /* A digest of the last three fields, which is never 0. */
+    struct node_keys node_keys;
     /* The only node that the node affinity can match, or NULL if the affinity does not name one. */
     istr only_node;
     struct host_ports ports;
@@ -43,9 +48,17 @@ struct pod_view {
      * looked up yet, because they depend on other objects in the pod's namespace. */
     const struct pod_volumes *volumes;
 };
-const struct pod_view *pod_view(struct resource_names *names, istr ns, struct doc *body);
-/* Returns the view of a pod that is bound to a node. While the pod is being resized, its requests are the maximum of
- * the desired, allocated and actual values. Pods with the same body and equal requests get the same view. */
-const struct pod_view *pod_view_on_node(struct resource_names *names, const struct object *pod);
+
+/* The parts of a pod on which its view depends. The slices point into the pod's body. */
+struct pod_source {
+    istr ns;
+    uint64_t owner;
+    struct mp labels, spec;
+};
+struct pod_source pod_source_of(istr ns, const struct doc *body);
+/* Fills a zeroed view. `requests` replaces the requests in the spec, unless it is NULL. */
+void pod_view_read(struct pod_view *p, struct resource_names *names, const struct pod_source *from,
+                   const struct resource_row *requests);
+void pod_view_free(struct pod_view *p);
 
 #endif

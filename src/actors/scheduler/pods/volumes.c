@@ -7,10 +7,10 @@
 #include "kube/selector/affinity.h"
 #include "proto/object/pod.h"
 
-bool volumes_claimed(struct mp pod_spec)
+bool volumes_claimed(struct mp volumes)
 {
     char name[CLAIM_NAME];
-    for (struct mp_iter it = mp_items(mp_get(pod_spec, "volumes")); mp_iter_next(&it);)
+    for (struct mp_iter it = mp_items(volumes); mp_iter_next(&it);)
         if (pod_claim_name(STR(""), it.value, name) || mp_get(it.value, "csi").type == MP_MAP)
             return true;
     return false;

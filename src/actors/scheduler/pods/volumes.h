@@ -28,8 +28,8 @@ struct pod_volumes {
     struct digest digest; /* A digest of all the constraints in this struct. */
 };
 
-/* Returns whether any of the pod's volumes is a claim or an inline CSI volume. */
-bool volumes_claimed(struct mp pod_spec);
+/* Returns whether any element of a pod's spec.volumes is a claim or an inline CSI volume. */
+bool volumes_claimed(struct mp volumes);
 void volumes_read(const struct volume_source *from, const struct object *pod,
                   struct pod_volumes *out);
 void volumes_free(struct pod_volumes *v);

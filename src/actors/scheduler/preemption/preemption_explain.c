@@ -4,7 +4,8 @@
 #include "actors/scheduler/ranking/reasons.h"
 #include "base/mem.h"
 
-static const char NO_HELP[] = "Preemption is not helpful for scheduling";
+static const char NO_HELP[] = "Preemption is not helpful for scheduling",
+                  NO_VICTIMS[] = "No preemption victims found for incoming pod";
 
 /* Returns whether the pod would not fit even if the node were empty. */
 static bool node_is_too_small(const struct node_table *t, const struct node_row *row,
@@ -45,21 +46,89 @@ static void reasons_of_rest(struct reasons *r, struct preemption *e, uint32_t no
                   : "node(s) didn't have free ports for the requested pod ports");
 }
 
-static void reasons_of_node(struct reasons *r, struct preemption *e, uint32_t node,
-                            const struct pod_view *pod)
+/* The pod whose failure is being explained, and the reasons that have been found so far. */
+struct victim_question {
+    struct preemption *preemption;
+    const struct pod_view *pod;
+    struct demands *demands; /* The pod's affinity and spread constraints, or NULL. */
+    struct reasons *reasons;
+};
+
+static void reasons_of_node(const struct victim_question *q, uint32_t node)
 {
+    struct preemption *e = q->preemption;
+    struct reasons *r = q->reasons;
+    const struct pod_view *pod = q->pod;
     const struct node_table *t = &e->placer->nodes;
     const struct node_residents on = residents_on(&e->residents, node);
-    const struct demands *d = topology_demands(&e->placer->topology, pod);
+    struct demands *d = q->demands;
+    if (d)
+        demands_refresh(d); /* reasons_of_rest leaves them as they would be without the victims. */
     if ((pod->volumes && pod->volumes->problem) || !fit_allowed(&t->rows[node], pod) ||
         node_is_too_small(t, &t->rows[node], pod) ||
         (d && obstacle_survives_eviction(demands_obstacle(d, node))))
-        reasons_add(r, "%s", NO_HELP);
+        reasons_add_nodes(r, 1, NO_HELP);
     else if (residents_below(&e->residents, node, pod->priority) == on.count)
-        reasons_add(r, "No preemption victims found for incoming pod");
+        reasons_add_nodes(r, 1, NO_VICTIMS);
     else
         reasons_of_rest(r, e, node, pod);
-    e->placer->work += 1 + on.count;
+    e->placer->work += 1 + (on.count - residents_below(&e->residents, node, pod->priority));
+}
+
+/* --- without pods of lower priority --- */
+
+static void reasons_of_tree(const struct victim_question *q, const struct load_item *items,
+                            uint32_t node)
+{
+    for (; node != NO_NODE; node = items[node].right) {
+        reasons_of_node(q, node);
+        reasons_of_tree(q, items, items[node].left);
+    }
+}
+
+/* Returns whether all nodes of the bucket have the same reason. */
+static bool bucket_is_uniform(const struct node_bucket *b, const struct victim_question *q)
+{
+    bool all_large = true;
+    for (unsigned i = 0; i < RESOURCE_MAX; i++) {
+        if (q->pod->requests.amount[i] > b->largest.amount[i]) return true;
+        all_large &= q->pod->requests.amount[i] <= b->smallest.amount[i];
+    }
+    return all_large && !q->pod->volumes && !(q->demands && demands_need_peers(q->demands));
+}
+
+static void reasons_of_class(const struct victim_question *q, const struct shared_ranking *ranking,
+                             struct node_class *class)
+{
+    bool rejected = node_class_penalty(ranking, class, q->pod) == CLASS_REJECTED;
+    list_each(it, &class->buckets)
+    {
+        const struct node_bucket *b = container_of(it, struct node_bucket, link);
+        const struct node_table *t = ranking->nodes;
+        if (!rejected && !bucket_is_uniform(b, q)) {
+            reasons_of_tree(q, ranking->items, b->root);
+            continue;
+        }
+        bool useless = rejected || node_is_too_small(t, &t->rows[b->root], q->pod);
+        reasons_add_nodes(q->reasons, ranking->items[b->root].count,
+                          useless ? NO_HELP : NO_VICTIMS);
+    }
+}
+
+static void reasons_of_all_nodes(const struct victim_question *q)
+{
+    struct placer *placer = q->preemption->placer;
+    bool victims = residents_any_below(&q->preemption->residents, q->pod->priority);
+    const struct shared_ranking *ranking =
+        victims ? NULL : placer_shared_ranking(placer, q->pod, q->demands);
+    if (ranking) {
+        list_each(it, &ranking->classes)
+            reasons_of_class(q, ranking, container_of(it, struct node_class, link));
+        placer->work += ranking->bucket_by_id.count / CHECKS_PER_STEP;
+        return;
+    }
+    for (uint32_t i = 0; i < placer->nodes.count; i++)
+        if (placer->nodes.rows[i].object) reasons_of_node(q, i);
 }
 
 void preemption_explain(struct preemption *e, const struct pod_view *pod, struct buf *out)
@@ -71,12 +140,12 @@ void preemption_explain(struct preemption *e, const struct pod_view *pod, struct
         return;
     }
     struct reasons *r = mem_new(struct reasons);
+    const struct victim_question q = {e, pod, topology_demands(&e->placer->topology, pod), r};
     int64_t only = pod->only_node ? node_table_index(t, pod->only_node) : -1;
     bool exists = only >= 0 && t->rows[only].object;
-    if (exists) reasons_of_node(r, e, (uint32_t)only, pod);
+    if (exists) reasons_of_node(&q, (uint32_t)only);
     if (pod->only_node && t->present > exists) reasons_add_nodes(r, t->present - exists, NO_HELP);
-    for (uint32_t i = 0; !pod->only_node && i < t->count; i++)
-        if (t->rows[i].object) reasons_of_node(r, e, i, pod);
+    if (!pod->only_node) reasons_of_all_nodes(&q);
     buf_puts(out, " preemption: ");
     reasons_put(r, t->present, out);
     mem_free(r);

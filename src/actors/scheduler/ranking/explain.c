@@ -2,29 +2,33 @@
 
 #include "actors/scheduler/pods/volumes.h"
 #include "actors/scheduler/ranking/reasons.h"
+#include "actors/scheduler/ranking/shortages.h"
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
 
-/* Adds one reason for each resource that the node lacks, and returns whether there was any. */
-static bool reasons_resources(struct reasons *r, const struct node_table *t,
-                              const struct node_row *row, const struct pod_view *p)
-{
-    bool full = row->pods >= row->pods_max, shorts = full || p->unplaced.p;
-    if (full) reasons_add(r, "Too many pods");
-    for (unsigned i = 0; i < t->names.count; i++) {
-        if (!fit_short_of(row, p, i)) continue;
-        reasons_add(r, "Insufficient %s", t->names.name[i]);
-        shorts = true;
-    }
-    if (p->unplaced.p) reasons_add(r, "Insufficient %.*s", STR_ARGS(p->unplaced));
-    return shorts;
-}
+#include <stdio.h>
 
-static void reason_taint(struct reasons *r, struct str key, struct str value)
+static const char CORDONED[] = "node(s) were unschedulable";
+
+/* The pod whose failure is being explained, and the reasons that have been found so far. */
+struct question {
+    const struct node_table *nodes;
+    const struct pod_view *pod;
+    struct demands *demands; /* The pod's affinity and spread constraints, or NULL. */
+    struct reasons *reasons;
+    /* The most frequent reasons are only counted, and are added to `reasons` at the end. */
+    struct shortages shortages;
+    uint32_t obstacles[OBSTACLE_REPELLED + 1];
+    uint64_t work;
+};
+
+static void reason_taint(struct reasons *r, uint32_t nodes, struct str key, struct str value)
 {
-    reasons_add(r, "node(s) had taint {%.*s: %.*s}, that the pod didn't tolerate", STR_ARGS(key),
-                STR_ARGS(value));
+    char text[REASON_TEXT];
+    snprintf(text, sizeof text, "node(s) had taint {%.*s: %.*s}, that the pod didn't tolerate",
+             STR_ARGS(key), STR_ARGS(value));
+    reasons_add_nodes(r, nodes, text);
 }
 
 static bool reasons_of_storage(struct reasons *r, const struct pod_volumes *v,
@@ -48,59 +52,134 @@ static bool reasons_of_storage(struct reasons *r, const struct pod_volumes *v,
     return true;
 }
 
-/* The pod whose failure is being explained, and the nodes to check it against. */
-struct question {
-    const struct node_table *nodes;
-    const struct pod_view *pod;
-    const struct demands *demands; /* The pod's affinity and spread constraints, or NULL. */
-};
-
-/* Adds the reason of the first filter that rejects the node, checking the filters in the same order as Kubernetes. */
-static void reasons_of_node(struct reasons *r, const struct question *q, uint32_t node)
+/* Adds the reason why the pod's host ports or volumes rule out the node, if any. `selected` says whether the pod's node
+ * selector and affinity match, which Kubernetes checks between the two. */
+static bool reasons_of_ports_and_volumes(struct reasons *r, const struct node_row *row,
+                                         const struct pod_view *p, bool selected)
 {
-    const struct node_table *t = q->nodes;
-    const struct node_row *row = &t->rows[node];
-    const struct pod_view *p = q->pod;
-    if (row->unschedulable && !taints_tolerate_cordon(p->tolerations)) {
-        reasons_add(r, "node(s) were unschedulable");
-        return;
-    }
-    if (reasons_resources(r, t, row, p)) return;
-    if (host_ports_collide(&row->ports, &p->ports)) {
+    if (host_ports_collide(&row->ports, &p->ports))
         reasons_add(r, "node(s) didn't have free ports for the requested pod ports");
-        return;
-    }
-    if (!affinity_matches_node_selector(p->selector, row->object) ||
-        !affinity_allows(p->affinity, row->object)) {
-        reasons_add(r, "node(s) didn't match Pod's node affinity/selector");
-        return;
-    }
-    if (p->volumes && !volumes_allow_affinity(p->volumes, row->object)) {
+    else if (!selected || !p->volumes)
+        return false;
+    else if (!volumes_allow_affinity(p->volumes, row->object))
         reasons_add(r, "node(s) didn't match PersistentVolume's node affinity");
-        return;
-    }
-    if (p->volumes && !volumes_allow_zone(p->volumes, row->object)) {
+    else if (!volumes_allow_zone(p->volumes, row->object))
         reasons_add(r, "node(s) had no available volume zone");
+    else
+        return reasons_of_storage(r, p->volumes, row->object);
+    return true;
+}
+
+static void reasons_of_demands(void *ctx, uint32_t node)
+{
+    struct question *q = ctx;
+    if (q->demands) q->obstacles[demands_obstacle(q->demands, node)]++;
+}
+
+/* Adds the reason of the first filter that rejects a node with enough space, checking the filters in the same order as
+ * Kubernetes. If the reason is one that the node's whole class shares, it is added for `nodes` nodes. */
+static void reasons_with_space(struct question *q, uint32_t node, uint32_t nodes)
+{
+    const struct node_row *row = &q->nodes->rows[node];
+    const struct pod_view *p = q->pod;
+    struct reasons *r = q->reasons;
+    bool selected = affinity_matches_node_selector(p->selector, row->object) &&
+                    affinity_allows(p->affinity, row->object);
+    q->work++;
+    if (reasons_of_ports_and_volumes(r, row, p, selected)) return;
+    if (!selected) {
+        reasons_add_nodes(r, nodes, "node(s) didn't match Pod's node affinity/selector");
         return;
     }
-    if (p->volumes && reasons_of_storage(r, p->volumes, row->object)) return;
     struct mp taint =
         taints_first_untolerated(doc_path(row->object->body, "spec.taints"), p->tolerations);
     if (taint.type != MP_END)
-        reason_taint(r, mp_str(mp_get(taint, "key")), mp_str(mp_get(taint, "value")));
+        reason_taint(r, nodes, mp_str(mp_get(taint, "key")), mp_str(mp_get(taint, "value")));
     else if (!fit_ready(row, p)) /* An unready node will get this taint shortly. */
-        reason_taint(r, STR("node.kubernetes.io/not-ready"), STR(""));
-    else if (q->demands && demands_obstacle(q->demands, node))
-        reasons_add(r, "%s", obstacle_text(demands_obstacle(q->demands, node)));
+        reason_taint(r, nodes, STR("node.kubernetes.io/not-ready"), STR(""));
+    else
+        reasons_of_demands(q, node);
+}
+
+static void reasons_of_node_with_space(void *ctx, uint32_t node)
+{
+    reasons_with_space(ctx, node, 1);
+}
+
+static bool is_cordoned(const struct node_row *row, const struct pod_view *p)
+{
+    return row->unschedulable && !taints_tolerate_cordon(p->tolerations);
+}
+
+static void reasons_of_node(struct question *q, uint32_t node)
+{
+    const struct node_row *row = &q->nodes->rows[node];
+    if (is_cordoned(row, q->pod)) {
+        reasons_add_nodes(q->reasons, 1, CORDONED);
+        return;
+    }
+    bool lacks = shortages_add_node(&q->shortages, row, q->pod);
+    if (q->pod->unplaced.p)
+        reasons_add(q->reasons, "Insufficient %.*s", STR_ARGS(q->pod->unplaced));
+    else if (!lacks)
+        reasons_with_space(q, node, 1);
+}
+
+/* Has the same result as calling reasons_of_node for each node of the class. */
+static void reasons_of_class(struct question *q, const struct shared_ranking *ranking,
+                             struct node_class *class)
+{
+    uint32_t node = node_class_any(class);
+    if (is_cordoned(&q->nodes->rows[node], q->pod)) {
+        list_each(it, &class->buckets) reasons_add_nodes(
+            q->reasons, ranking->items[container_of(it, struct node_bucket, link)->root].count,
+            CORDONED);
+        return;
+    }
+    struct shortage_count count = {
+        .ranking = ranking, .pod = q->pod, .shortages = &q->shortages, .ctx = q};
+    if (q->pod->ports.count || q->pod->volumes)
+        count.visit = reasons_of_node_with_space;
+    else if (node_class_penalty(ranking, class, q->pod) != CLASS_REJECTED)
+        count.visit = reasons_of_demands;
+    uint32_t with_space = shortages_add_class(&count, class);
+    if (with_space && !count.visit) reasons_with_space(q, node, with_space);
+    q->work += count.checks / CHECKS_PER_STEP;
+}
+
+static void reasons_of_all_nodes(struct question *q, struct placer *placer)
+{
+    const struct shared_ranking *ranking =
+        q->pod->unplaced.p ? NULL : placer_shared_ranking(placer, q->pod, q->demands);
+    if (ranking) {
+        list_each(it, &ranking->classes)
+            reasons_of_class(q, ranking, container_of(it, struct node_class, link));
+        return;
+    }
+    for (uint32_t i = 0; i < q->nodes->count; i++)
+        if (q->nodes->rows[i].object) reasons_of_node(q, i);
+    q->work = q->nodes->count;
+}
+
+static void reasons_add_counted(const struct question *q)
+{
+    char text[REASON_TEXT];
+    reasons_add_nodes(q->reasons, q->shortages.nodes[SPACE_POD_SLOT], "Too many pods");
+    for (unsigned i = 0; i < q->nodes->names.count; i++) {
+        snprintf(text, sizeof text, "Insufficient %s", q->nodes->names.name[i]);
+        reasons_add_nodes(q->reasons, q->shortages.nodes[i], text);
+    }
+    for (enum obstacle o = OBSTACLE_NO_LABEL; o <= OBSTACLE_REPELLED; o++)
+        reasons_add_nodes(q->reasons, q->obstacles[o], obstacle_text(o));
 }
 
 /* Handles a pod whose node affinity names a single node. The other nodes are not examined. */
-static void reasons_of_only_node(struct reasons *r, const struct question *q)
+static void reasons_of_only_node(struct question *q)
 {
     int64_t index = node_table_index(q->nodes, q->pod->only_node);
     bool exists = index >= 0 && q->nodes->rows[index].object;
-    if (exists) reasons_of_node(r, q, (uint32_t)index);
-    reasons_add_nodes(r, q->nodes->present - exists,
+    if (exists) reasons_of_node(q, (uint32_t)index);
+    reasons_add_nodes(q->reasons, q->nodes->present - exists,
                       "node(s) didn't satisfy plugin(s) [NodeAffinity]");
 }
 
@@ -115,11 +194,16 @@ void placer_explain(struct placer *placer, const struct pod_view *pod, struct bu
         buf_printf(out, "0/%u nodes are available: %s.", t->present, pod->volumes->problem);
         return;
     }
-    struct question q = {t, pod, topology_demands(&placer->topology, pod)};
-    struct reasons *r = mem_new(struct reasons);
-    if (pod->only_node) reasons_of_only_node(r, &q);
-    for (uint32_t i = 0; !pod->only_node && i < t->count; i++)
-        if (t->rows[i].object) reasons_of_node(r, &q, i);
-    reasons_put(r, t->present, out);
-    mem_free(r);
+    struct question q = {.nodes = t,
+                         .pod = pod,
+                         .demands = topology_demands(&placer->topology, pod),
+                         .reasons = mem_new(struct reasons)};
+    if (pod->only_node)
+        reasons_of_only_node(&q);
+    else
+        reasons_of_all_nodes(&q, placer);
+    reasons_add_counted(&q);
+    reasons_put(q.reasons, t->present, out);
+    mem_free(q.reasons);
+    placer->work += 1 + q.work;
 }

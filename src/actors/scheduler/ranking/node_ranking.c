@@ -1,10 +1,11 @@
 #include "actors/scheduler/ranking/node_ranking.h"
 
+#include "actors/scheduler/nodes/node_load.h"
 #include "base/mem.h"
 
-/* From the highest bits down, a sort key has 16 bits of penalty, 20 bits for the number of pods of the same owner, 12
- * bits of load, and 16 bits for the total number of pods. With MOST_ALLOCATED, the lowest 28 bits are inverted. */
-enum { KEY_SAME_SHIFT = 28, KEY_LOAD_SHIFT = 16, KEY_SAME_MAX = 0xfffff, KEY_PODS_MAX = 0xffff };
+/* From the highest bits down, a sort key has 16 bits of penalty, 20 bits for the number of pods of the same owner, and
+ * 28 bits of load. With MOST_ALLOCATED, the load is inverted. */
+enum { KEY_SAME_SHIFT = LOAD_BITS, KEY_SAME_MAX = 0xfffff };
 enum { KEY_LOAD_MAX = (1 << KEY_SAME_SHIFT) - 1 };
 /* With a partition, a sort key has 4 bits for the number of taints, 40 bits of cost, and 20 bits for the number of pods
  * of the same owner. */
@@ -82,31 +83,12 @@ static void heap_remove(struct ranking *c, const struct node_table *t, struct no
     heap_down(c, t, h, c->ranked[last.index].at);
 }
 
-/* Returns the fraction of a resource that is in use, in units of 1/1024. */
-static uint64_t share_used(__int128 used, int64_t allocatable)
-{
-    if (allocatable <= 0 || used >= allocatable) return 1024;
-    uint64_t part = (uint64_t)used, whole = (uint64_t)allocatable;
-    unsigned wide = (unsigned)(64 - __builtin_clzll(whole));
-    if (wide > 53) {
-        part >>= wide - 53;
-        whole >>= wide - 53;
-    }
-    return part * 1024 / whole;
-}
-
-/* Returns the load part of a sort key, where smaller is better. It consists of the summed utilization of CPU, memory
- * and pod slots with the pod added, followed by the number of pods. */
+/* Returns the load part of a sort key, where smaller is better. */
 static uint32_t row_load(const struct node_row *row, const struct pod_view *pod,
                          enum scoring_strategy strategy)
 {
-    uint64_t load = 0;
-    for (unsigned i = RESOURCE_CPU; i <= RESOURCE_MEMORY; i++)
-        load +=
-            share_used(row->used.amount[i] + pod->requests.amount[i], row->allocatable.amount[i]);
-    load += share_used((__int128)row->pods + 1, row->pods_max);
-    uint32_t key =
-        (uint32_t)(load << KEY_LOAD_SHIFT) | (row->pods > KEY_PODS_MAX ? KEY_PODS_MAX : row->pods);
+    struct node_size size = node_size_of(row);
+    uint32_t key = (uint32_t)(load_of_node(row) + load_of_requests(&size, pod));
     return strategy == MOST_ALLOCATED ? KEY_LOAD_MAX - key : key;
 }
 
@@ -243,18 +225,39 @@ static uint32_t ranking_refresh_domains(struct ranking *c, const struct nodes_an
     return looked;
 }
 
+/* Adds the rows that the node table has gained. They are unfit until their entries in the change log are applied. */
+static void ranking_add_rows(struct ranking *c, const struct node_table *t)
+{
+    uint32_t first = c->count;
+    ranking_make_room(c, t->count);
+    for (uint32_t i = first; i < t->count; i++) {
+        c->ranked[i].heap = ranking_heap(c, t, i);
+        struct node_heap *h = &c->heaps[c->ranked[i].heap];
+        heap_append(c, h, (struct heap_item){.key = UNFIT, .tiebreak = UINT32_MAX, .index = i});
+        heap_up(c, t, h, c->ranked[i].at);
+    }
+}
+
+uint32_t ranking_lag(const struct ranking *c, const struct node_table *t)
+{
+    uint64_t behind = t->sequence - c->sequence;
+    bool moved = c->partition && c->partition->layout != c->partition->topology->layout;
+    return !c->count || moved || behind >= NODE_LOG || behind > t->count ? t->count
+                                                                         : (uint32_t)behind;
+}
+
 uint32_t ranking_catch_up(struct ranking *c, const struct nodes_and_pods *w,
                           const struct pod_view *pod)
 {
     const struct node_table *t = w->nodes;
-    uint64_t behind = t->sequence - c->sequence, looked = behind;
-    bool moved = c->partition && c->partition->layout != c->partition->topology->layout;
+    uint64_t looked = ranking_lag(c, t);
     if (c->partition && c->partition->fine) demands_refresh(c->partition->fine);
-    if (c->count != t->count || behind >= NODE_LOG || behind > t->count || moved) {
+    if (looked == t->count) {
         ranking_build(c, w, pod);
         c->sequence = t->sequence;
         return t->count;
     }
+    ranking_add_rows(c, t);
     for (; c->sequence < t->sequence && looked <= t->count; c->sequence++) {
         uint32_t index = t->changed[c->sequence & (NODE_LOG - 1)];
         ranking_refresh(c, w, index, pod);

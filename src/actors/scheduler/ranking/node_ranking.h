@@ -64,6 +64,8 @@ struct nodes_and_pods {
 /* Creates a ranking and takes ownership of `partition`, which may be NULL. */
 struct ranking *ranking_new(const struct ranking_id *id, struct ranking_partition *partition);
 void ranking_free(struct ranking *r);
+/* Returns about how many nodes ranking_catch_up would examine. */
+uint32_t ranking_lag(const struct ranking *r, const struct node_table *t);
 /* Applies the node changes since the last call. Returns the number of nodes examined. */
 uint32_t ranking_catch_up(struct ranking *r, const struct nodes_and_pods *w,
                           const struct pod_view *pod);

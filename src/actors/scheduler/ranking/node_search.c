@@ -14,8 +14,9 @@ static struct worth worth_of(const struct node_search *s, const struct heap_item
                           .load = item->tiebreak};
 }
 
-static bool worth_more(const struct node_search *s, const struct worth *a, const struct worth *b)
+bool search_is_improved_by(const struct node_search *s, const struct worth *a)
 {
+    const struct worth *b = &s->best;
     if (b->index < 0) return true;
     if (a->taints != b->taints) return a->taints < b->taints;
     if (a->cost != b->cost) return a->cost < b->cost;
@@ -27,11 +28,10 @@ static bool worth_more(const struct node_search *s, const struct worth *a, const
 
 static void search_offer(struct node_search *s, const struct worth *w)
 {
-    if (worth_more(s, w, &s->best)) s->best = *w;
+    if (search_is_improved_by(s, w)) s->best = *w;
 }
 
-/* Returns the cost of the constraints whose key has few domains, which is the same for all nodes of a heap. */
-static int64_t few_domains_cost(const struct demands *d, uint32_t node)
+int64_t few_domains_cost(const struct demands *d, uint32_t node)
 {
     int64_t cost = 0;
     for (uint32_t i = 0; i < d->count; i++)
@@ -39,12 +39,53 @@ static int64_t few_domains_cost(const struct demands *d, uint32_t node)
     return cost;
 }
 
-static bool few_domains_allow(const struct demands *d, uint32_t node)
+bool few_domains_allow(const struct demands *d, uint32_t node)
 {
     for (uint32_t i = 0; i < d->count; i++)
         if (!d->of[i].many_domains && !demand_allows(&d->of[i], demand_domain(&d->of[i], node)))
             return false;
     return true;
+}
+
+/* --- near peers --- */
+
+/* Visits the domains with peers if the demand is required affinity, and otherwise those with a negative cost. */
+static void search_domains(struct node_search *s, const struct demand *d, node_visit_fn *visit,
+                           void *ctx)
+{
+    enum { SLOTS_PER_STEP = 16 };
+    const struct domain_counts *counts = &d->term->counts;
+    for (uint32_t i = 0; i < counts->cap && s->steps <= s->steps_max; i++) {
+        const struct domain_count *e = &counts->entries[i];
+        s->steps += i % SLOTS_PER_STEP == SLOTS_PER_STEP - 1;
+        if (!e->domain || (d->kind == RULE_AFFINITY ? !e->pods : demand_cost(d, e) >= 0)) continue;
+        for (uint32_t n = domain_first(d->term->domains, e->domain - 1);
+             n != NO_NODE && s->steps <= s->steps_max; n = domain_next(d->term->domains, n)) {
+            s->steps++;
+            visit(ctx, n);
+        }
+    }
+}
+
+static bool demand_attracts(const struct demand *d)
+{
+    if (d->kind == RULE_PREFERRED_AFFINITY) return d->weight > 0;
+    return d->kind == RULE_PREFERRED_BY_OTHERS && d->term->attractive;
+}
+
+bool search_near_peers(struct node_search *s, node_visit_fn *visit, void *ctx)
+{
+    const struct demands *all = s->demands;
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct demand *d = &all->of[i];
+        if (!d->many_domains || d->kind != RULE_AFFINITY || d->first) continue;
+        search_domains(s, d, visit, ctx);
+        return true;
+    }
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->of[i].many_domains && demand_attracts(&all->of[i]))
+            search_domains(s, &all->of[i], visit, ctx);
+    return false;
 }
 
 /* --- with a fine partition --- */
@@ -73,34 +114,11 @@ static void search_look(struct node_search *s, const struct heap_item *item)
     search_offer(s, &w);
 }
 
-/* Examines all nodes of a domain. */
-static void search_domain(struct node_search *s, const struct domains *d, uint32_t domain)
+static void search_node(void *ctx, uint32_t index)
 {
-    for (uint32_t n = domain_first(d, domain); n != NO_NODE && s->steps <= s->steps_max;
-         n = domain_next(d, n)) {
-        s->steps++;
-        const struct ranked_node *node = &s->ranking->ranked[n];
-        search_look(s, &s->ranking->heaps[node->heap].items[node->at]);
-    }
-}
-
-/* Examines the domains that have a negative cost for the pod. Every other node costs at least as much as its heap key
- * says. */
-static void search_attractive(struct node_search *s, const struct demand *d)
-{
-    const struct domain_counts *counts = &d->term->counts;
-    for (uint32_t i = 0; i < counts->cap && s->steps <= s->steps_max; i++)
-        if (counts->entries[i].domain && demand_cost(d, &counts->entries[i]) < 0)
-            search_domain(s, d->term->domains, counts->entries[i].domain - 1);
-}
-
-/* Examines the domains that contain peers, because required affinity allows the pod nowhere else. */
-static void search_near(struct node_search *s, const struct demand *d)
-{
-    const struct domain_counts *counts = &d->term->counts;
-    for (uint32_t i = 0; i < counts->cap && s->steps <= s->steps_max; i++)
-        if (counts->entries[i].domain && counts->entries[i].pods)
-            search_domain(s, d->term->domains, counts->entries[i].domain - 1);
+    struct node_search *s = ctx;
+    const struct ranked_node *node = &s->ranking->ranked[index];
+    search_look(s, &s->ranking->heaps[node->heap].items[node->at]);
 }
 
 /* Examines the nodes of a heap in order, until no later node can be better than the best one so far. */
@@ -117,7 +135,7 @@ static void search_heap(struct node_search *s, const struct node_heap *h)
         frontier[next] = frontier[--width];
         struct worth least = worth_of(s, &h->items[at]);
         least.cost += shared;
-        if (h->items[at].key == UNFIT || !worth_more(s, &least, &s->best)) break;
+        if (h->items[at].key == UNFIT || !search_is_improved_by(s, &least)) break;
         search_look(s, &h->items[at]);
         for (uint32_t child = 2 * at + 1; child <= 2 * at + 2 && child < h->count; child++)
             frontier[width++] = child;
@@ -126,15 +144,7 @@ static void search_heap(struct node_search *s, const struct node_heap *h)
 
 bool search_by_steps(struct node_search *s)
 {
-    const struct demand *near = NULL;
-    for (uint32_t i = 0; i < s->demands->count; i++) {
-        const struct demand *d = &s->demands->of[i];
-        if (!d->many_domains) continue;
-        if (d->kind == RULE_AFFINITY && !d->first) near = d;
-        if (d->kind == RULE_PREFERRED_AFFINITY || d->kind == RULE_PREFERRED_BY_OTHERS)
-            search_attractive(s, d);
-    }
-    if (near) search_near(s, near);
+    bool near = search_near_peers(s, search_node, s);
     for (uint32_t i = 0; !near && i < s->ranking->heap_count && s->steps <= s->steps_max; i++) {
         const struct node_heap *h = &s->ranking->heaps[i];
         if (h->count && few_domains_allow(s->demands, h->items[0].index)) search_heap(s, h);

@@ -12,7 +12,7 @@ struct worth {
     int64_t cost; /* The combined cost from node affinity, pod affinity and topology spread. */
     /* The number of pods of the same owner on the node and in its zone. */
     uint64_t same, same_in_zone;
-    uint32_t load;
+    int64_t load;
 };
 
 struct node_search {
@@ -25,6 +25,15 @@ struct node_search {
     /* The number of nodes that were examined individually, and the limit for that number. */
     uint32_t steps, steps_max;
 };
+
+/* Returns whether this score is better than that of the best node so far. */
+bool search_is_improved_by(const struct node_search *s, const struct worth *w);
+/* These two functions evaluate the constraints whose topology keys have few domains. */
+int64_t few_domains_cost(const struct demands *d, uint32_t node);
+bool few_domains_allow(const struct demands *d, uint32_t node);
+/* Visits the nodes to which peers attract the pod, under the constraints whose keys have many domains. On every other
+ * node, those constraints have no negative cost. Returns true if required affinity rules out all other nodes. */
+bool search_near_peers(struct node_search *s, node_visit_fn *visit, void *ctx);
 
 /* Stores the best node in s->best, skipping nodes in unsuitable domains one at a time. Returns false if that takes more
  * than steps_max steps. */

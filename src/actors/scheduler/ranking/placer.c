@@ -1,6 +1,6 @@
 #include "actors/scheduler/ranking/placer.h"
 
-#include "actors/scheduler/ranking/node_search.h"
+#include "actors/scheduler/ranking/shared_search.h"
 #include "base/mem.h"
 
 #include <assert.h>
@@ -40,6 +40,8 @@ void placer_init(struct placer *p)
 {
     *p = (struct placer){0};
     node_table_init(&p->nodes);
+    pod_views_init(&p->views, &p->nodes.names);
+    shared_rankings_init(&p->shared);
     topology_init(&p->topology, &p->nodes);
     list_init(&p->recent);
 }
@@ -48,6 +50,8 @@ void placer_clear(struct placer *p)
 {
     while (!list_empty(&p->recent))
         placer_forget(p, container_of(p->recent.next, struct ranking, link));
+    shared_rankings_clear(&p->shared);
+    memset(p->spent_without, 0, sizeof p->spent_without);
     topology_clear(&p->topology);
     spread_free(&p->spread);
     node_table_clear(&p->nodes);
@@ -57,12 +61,13 @@ void placer_free(struct placer *p)
 {
     placer_clear(p);
     map_free(&p->rankings);
+    pod_views_free(&p->views);
     node_table_free(&p->nodes);
 }
 
 const struct pod_view *placer_view(struct placer *p, istr ns, struct doc *body)
 {
-    return pod_view(&p->nodes.names, ns, body);
+    return pod_views_get(&p->views, ns, body);
 }
 
 struct digest placer_class(struct placer *p, const struct pod_view *pod)
@@ -91,46 +96,103 @@ static uint64_t placer_spread_owner(const struct placer *p, const struct pod_vie
     return pod->spreads || p->strategy == MOST_ALLOCATED ? 0 : pod->owner;
 }
 
-/* Finds the best node for a pod that has affinity or spread constraints about other pods. */
-static int64_t placer_search(struct placer *p, const struct pod_view *pod, struct demands *d)
+/* --- rankings of one shape --- */
+
+/* Returns the ID of the ranking that includes everything about the pod, so that its search takes no steps. */
+static struct ranking_id exact_ranking_id(const struct pod_view *pod, const struct node_search *s)
 {
-    struct nodes_and_pods world = {&p->nodes, &p->spread, p->strategy};
-    struct node_search s = {.world = &world,
-                            .demands = d,
-                            .owner = placer_spread_owner(p, pod),
-                            .steps_max = p->topology.steps_max,
-                            .best = {.index = -1}};
-    partition_mark_demands(&p->topology, d);
-    struct ranking_id id = {pod->shape, 0, partition_id(d, false)};
-    struct ranking_id fine = {pod->shape, s.owner, partition_id(d, true)};
-    if (!map_get(&p->rankings, &fine, sizeof fine)) {
-        struct ranking *c = placer_ranking(p, &id, d, false);
+    return (struct ranking_id){pod->shape, s->owner,
+                               s->demands ? partition_id(s->demands, true) : 0};
+}
+
+/* Returns the ID of the ranking that placer_search_shape tries first. */
+static struct ranking_id first_ranking_id(const struct placer *p, const struct pod_view *pod,
+                                          const struct node_search *s)
+{
+    struct ranking_id exact = exact_ranking_id(pod, s);
+    if (s->demands ? map_get(&p->rankings, &exact, sizeof exact) != NULL
+                   : spread_total(&p->spread, s->owner) >= SMALL_OWNER)
+        return exact;
+    return (struct ranking_id){pod->shape, 0, s->demands ? partition_id(s->demands, false) : 0};
+}
+
+static int64_t placer_search_shape(struct placer *p, const struct pod_view *pod,
+                                   const struct ranking_id *first, struct node_search s)
+{
+    const struct ranking *known = map_get(&p->rankings, first, sizeof *first);
+    if (!s.demands || !known || !known->partition->fine) {
+        struct ranking *c = placer_ranking(p, first, s.demands, false);
+        p->work += ranking_catch_up(c, s.world, pod);
+        if (!s.demands) return ranking_best(c, s.world, s.owner);
         s.ranking = c;
-        p->work += ranking_catch_up(c, &world, pod);
         bool found = search_by_steps(&s);
         p->work += s.steps;
         if (found) return s.best.index;
     }
-    struct ranking *c = placer_ranking(p, &fine, d, true);
+    struct ranking_id exact = exact_ranking_id(pod, &s);
+    struct ranking *c = placer_ranking(p, &exact, s.demands, true);
+    p->work += ranking_catch_up(c, s.world, pod);
     s.ranking = c;
-    p->work += ranking_catch_up(c, &world, pod);
     s.best.index = -1;
     search_tops(&s);
     return s.best.index;
+}
+
+/* --- shared rankings --- */
+
+/* `otherwise` is the number of nodes that the caller examines if the result is NULL. */
+static struct shared_ranking *placer_shared(struct placer *p, const struct pod_view *pod,
+                                            const struct demands *d, uint32_t otherwise)
+{
+    buf_auto struct buf keys = BUF_INIT;
+    shared_ranking_keys(pod, d, &keys);
+    struct shared_ranking *r =
+        shared_rankings_get(&p->shared, &p->nodes, p->strategy, buf_str(&keys), otherwise);
+    if (r) p->work += shared_ranking_catch_up(r);
+    return r;
+}
+
+struct shared_ranking *placer_shared_ranking(struct placer *p, const struct pod_view *pod,
+                                             struct demands *d)
+{
+    if (d) partition_mark_demands(&p->topology, d);
+    return placer_shared(p, pod, d, p->nodes.count);
+}
+
+/* Searches the shared ranking and stores the result in *best. Returns false if the ranking `id` should be used instead,
+ * because it is almost up to date, or because long searches have already cost as much as updating it would. */
+static bool placer_search_shared(struct placer *p, const struct pod_view *pod,
+                                 const struct ranking_id *id, struct node_search s, int64_t *best)
+{
+    const struct ranking *own = map_get(&p->rankings, id, sizeof *id);
+    uint32_t lag = own ? ranking_lag(own, &p->nodes) : p->nodes.count, free_steps = s.steps_max;
+    if (own && lag <= free_steps / 4) return false;
+    const struct shared_ranking *r = placer_shared(p, pod, s.demands, lag);
+    if (!r) return false;
+    /* The partition's ID is left out because it contains addresses, and the amount of work must be reproducible. */
+    uint32_t *spent = &p->spent_without[(id->shape.lane[0] ^ id->owner) % SPENT_SLOTS];
+    s.steps_max += lag > *spent ? lag - *spent : 0;
+    bool found = shared_search(r, pod, &s);
+    p->work += s.steps;
+    *spent = !found ? 0 : *spent + (s.steps > free_steps ? s.steps - free_steps : 0);
+    *best = s.best.index;
+    return found;
 }
 
 int64_t placer_best(struct placer *p, const struct pod_view *pod)
 {
     struct demands *d = topology_demands(&p->topology, pod);
     if (pod->only_node) return placer_only(p, pod, d);
-    if (d) return placer_search(p, pod, d);
-    uint64_t owner = placer_spread_owner(p, pod);
-    bool large = spread_total(&p->spread, owner) >= SMALL_OWNER;
-    struct ranking_id id = {pod->shape, large ? owner : 0, 0};
+    if (d) partition_mark_demands(&p->topology, d);
     struct nodes_and_pods world = {&p->nodes, &p->spread, p->strategy};
-    struct ranking *c = placer_ranking(p, &id, NULL, false);
-    p->work += ranking_catch_up(c, &world, pod);
-    return ranking_best(c, &world, owner);
+    const struct node_search s = {.world = &world,
+                                  .demands = d,
+                                  .owner = placer_spread_owner(p, pod),
+                                  .steps_max = p->topology.steps_max,
+                                  .best = {.index = -1}};
+    struct ranking_id id = first_ranking_id(p, pod, &s);
+    int64_t best;
+    return placer_search_shared(p, pod, &id, s, &best) ? best : placer_search_shape(p, pod, &id, s);
 }
 
 int64_t placer_best_again(struct placer *p, const struct pod_view *pod, istr node,
@@ -148,11 +210,13 @@ bool placer_may_fit_now(struct placer *p, const struct pod_view *pod, uint64_t s
 {
     const struct node_table *t = &p->nodes;
     uint64_t behind = t->sequence - since;
-    const struct demands *d = topology_demands(&p->topology, pod);
+    struct demands *d = topology_demands(&p->topology, pod);
     if (d && topology_may_unblock(&p->topology, d, since)) return true;
     /* Trying the one node is cheaper than searching the changes. */
     if (pod->only_node) return true;
     if (behind > t->count || behind >= NODE_LOG) return true;
+    /* A search in a shared ranking is cheaper than examining many changes. */
+    if (behind > STEPS_MAX && placer_shared_ranking(p, pod, d)) return true;
     for (; since < t->sequence; since++) {
         uint32_t index = t->changed[since & (NODE_LOG - 1)];
         const struct node_row *row = &t->rows[index];
@@ -196,8 +260,14 @@ static uint32_t placer_zone(const struct placer *p, istr node)
 static void placer_rezone(struct placer *p, istr node, uint32_t before)
 {
     int64_t index = node_table_index(&p->nodes, node);
-    if (index < 0 || !p->nodes.rows[index].pods || p->nodes.rows[index].zone == before) return;
-    spread_move(&p->spread, (uint32_t)index, before, p->nodes.rows[index].zone);
+    if (index < 0 || p->nodes.rows[index].zone == before) return;
+    const struct node_row *row = &p->nodes.rows[index];
+    for (uint32_t i = 0; i < row->same_count; i++) {
+        const struct same_pods *same = &row->same[i];
+        if (!same->view->owner) continue;
+        spread_alter(&p->spread, same->view->owner, SPREAD_ZONE + before, -(int64_t)same->count);
+        spread_alter(&p->spread, same->view->owner, SPREAD_ZONE + row->zone, same->count);
+    }
 }
 
 /* Takes a node out of its topology domains before a change that could affect them. Returns whether the node must rejoin

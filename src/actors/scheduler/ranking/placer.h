@@ -1,15 +1,20 @@
 /* The placer chooses the node for a pod.
  *
- * It keeps the node table, the number of pods of each owner on each node, and a ranking of the nodes (node_ranking.h)
- * for each pod shape that was placed recently. A placement costs O(log nodes), and a new ranking costs O(nodes). The
- * number of rankings is bounded, and the least recently used one is dropped first.
+ * It keeps the node table, the number of pods of each owner on each node, and two kinds of rankings of the nodes. A
+ * shared ranking (shared_ranking.h) serves pods of all shapes in O(log nodes), but its search takes longer if many
+ * nodes with a low load are unsuitable, such as when one application already runs on most nodes. The ranking of one pod
+ * shape (node_ranking.h) has no such weakness, but costs O(nodes) to build. Both choose the same node. The placer
+ * builds a ranking of either kind once managing without it has cost about as much. The numbers of rankings are bounded,
+ * and the least recently used one is dropped first.
  *
  * The placer uses only integer arithmetic and breaks ties by node name, so equal worlds give equal placements on every
  * master, regardless of earlier events. It does no I/O and runs on the core thread. */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_PLACER_H
 #define LOGSHIP_ACTORS_SCHEDULER_RANKING_PLACER_H
 
+#include "actors/scheduler/pods/pod_views.h"
 #include "actors/scheduler/ranking/node_ranking.h"
+#include "actors/scheduler/ranking/shared_rankings.h"
 #include "actors/scheduler/topology/topology.h"
 
 /* The number of rankings is limited so that together they hold at most RANKED_NODES_MAX nodes of 32 bytes each, but the
@@ -19,11 +24,15 @@ enum { RANKED_NODES_MAX = 512 * 1024, RANKINGS_MIN = 8, RANKINGS_MAX = 256 };
 struct placer {
     enum scoring_strategy strategy; /* Must be set before the first pod is placed. */
     struct node_table nodes;
+    struct pod_views views;
     struct spread spread;
     struct topology topology;
     struct map rankings; /* Maps a ranking_id to its struct ranking. */
     struct list recent;  /* The rankings, most recently used first. */
     uint32_t ranking_count;
+    struct shared_rankings shared;
+    /* The steps that searches in shared rankings took because a ranking was missing or stale, by a hash of its ID. */
+    uint32_t spent_without[SPENT_SLOTS];
     /* The total number of nodes examined so far, which is used to measure the cost of a turn. */
     uint64_t work;
     /* Other pods or topology domains have changed in a way that may let a blocked pod fit. The code that retries pods
@@ -39,6 +48,10 @@ const struct pod_view *placer_view(struct placer *p, istr ns, struct doc *body);
 struct digest placer_class(struct placer *p, const struct pod_view *pod);
 /* Returns the index in `nodes` of the best node for this pod, or -1 if it fits nowhere. The pod is not placed. */
 int64_t placer_best(struct placer *p, const struct pod_view *pod);
+/* Returns the up-to-date shared ranking for this pod and its demands, which may be NULL. If there is none and building
+ * it is not worthwhile yet, it returns NULL and assumes that the caller examines all nodes instead. */
+struct shared_ranking *placer_shared_ranking(struct placer *p, const struct pod_view *pod,
+                                             struct demands *d);
 /* Works like placer_best for a pod that is already counted on `node` with the view `counted`. The pod is not counted
  * against its own affinity and spread constraints. */
 int64_t placer_best_again(struct placer *p, const struct pod_view *pod, istr node,

@@ -14,7 +14,9 @@ struct counted_nodes {
     struct digest id;
     uint32_t refs;
     struct domains *domains; /* The domains of the constraint's own topology key. */
-    istr *keys;              /* The topology keys of all the pod's constraints of the same kind. */
+    /* The domains of the first key in the node selector, which narrow the search, or NULL if there is none. */
+    struct domains *selected;
+    istr *keys; /* The topology keys of all the pod's constraints of the same kind. */
     uint32_t key_count;
     /* A copy of the pod's node selector, affinity and tolerations, so that the set can outlive the pod. */
     struct buf filter;

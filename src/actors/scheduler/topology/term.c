@@ -42,7 +42,9 @@ void term_count(struct term *t, const struct term_change *c)
     uint32_t before = e->pods;
     e->pods = (uint32_t)(e->pods + c->pods);
     e->repelling = (uint32_t)(e->repelling + c->repelling);
+    t->attractive -= e->preference > 0;
     e->preference += c->preference;
+    t->attractive += e->preference > 0;
     t->pods += (uint64_t)c->pods;
     if (t->counted && c->pods) term_move_level(t, before, e->pods);
     if (!c->at) return;

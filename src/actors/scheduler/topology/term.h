@@ -37,7 +37,8 @@ struct term {
     /* The numbers of known rule groups that use this term to repel its peers, and to express a preference about
      * them. */
     uint32_t repelling, preference;
-    bool wanted; /* Some pods may become schedulable when the number of peers rises. */
+    uint32_t attractive; /* The number of domains whose `preference` is positive. */
+    bool wanted;         /* Some pods may become schedulable when the number of peers rises. */
     /* The times (topology.at) at which a domain last gained peers, and last lost peers or repelling pods. */
     uint64_t rose, fell;
     uint64_t changed; /* The time (topology.at) at which any count last changed. */

@@ -28,6 +28,24 @@ void topology_drop_domains(struct topology *t, struct domains *d)
     domains_free(d);
 }
 
+/* Adds the existing nodes to a new set. With a node selector, only the nodes that have its first label are checked. */
+static void counted_nodes_fill(struct topology *t, struct counted_nodes *r)
+{
+    const struct node_row *rows = t->nodes->rows;
+    struct mp_iter label = mp_items(r->selector);
+    if (r->selector.type != MP_MAP || !mp_iter_next(&label)) {
+        for (uint32_t i = 0; i < t->nodes->count; i++)
+            if (rows[i].object) counted_nodes_add(r, i, rows[i].object);
+        return;
+    }
+    r->selected = topology_domains(t, istr_get(label.key));
+    uint32_t domain = domains_find(r->selected, istr_get(mp_str(label.value)));
+    if (domain == NO_DOMAIN) return;
+    for (uint32_t n = domain_first(r->selected, domain); n != NO_NODE;
+         n = domain_next(r->selected, n))
+        counted_nodes_add(r, n, rows[n].object);
+}
+
 static struct counted_nodes *
 topology_counted_nodes(struct topology *t, const struct pod_constraint *of, struct domains *domains)
 {
@@ -36,8 +54,7 @@ topology_counted_nodes(struct topology *t, const struct pod_constraint *of, stru
     if (!r) {
         r = counted_nodes_new(of, domains);
         map_put(&t->counted_nodes, &r->id, sizeof r->id, r);
-        for (uint32_t i = 0; i < t->nodes->count; i++)
-            if (t->nodes->rows[i].object) counted_nodes_add(r, i, t->nodes->rows[i].object);
+        counted_nodes_fill(t, r);
     }
     r->refs++;
     return r;
@@ -47,6 +64,7 @@ static void topology_drop_counted_nodes(struct topology *t, struct counted_nodes
 {
     if (!r || --r->refs) return;
     map_del(&t->counted_nodes, &r->id, sizeof r->id);
+    if (r->selected) topology_drop_domains(t, r->selected);
     counted_nodes_free(r);
 }
 
@@ -143,16 +161,23 @@ void topology_drop_retired(struct topology *t)
     for (size_t i = 0; (g = map_next(&t->groups, &i));) rule_group_drop_retired(t, g);
 }
 
+static bool groups_have_label(const struct topology *t, const struct peers *p, struct str key,
+                              struct str value)
+{
+    bool have =
+        p->namespaces_by_labels && spread_count(&t->labels, label_number(NULL, key, value), 0);
+    for (uint32_t i = 0; i < p->namespace_count; i++)
+        have |= spread_count(&t->labels, label_number(p->namespaces[i], key, value), 0) > 0;
+    return have;
+}
+
+/* The term of a new application usually requires a label that no group has yet, which makes a search unnecessary. */
 static bool groups_may_match(const struct topology *t, const struct term *term)
 {
     struct str key, value;
-    const struct peers *p = term->peers;
-    if (!selector_required_label(p->labels, &key, &value)) return true;
-    bool may =
-        p->namespaces_by_labels && spread_count(&t->labels, label_number(NULL, key, value), 0);
-    for (uint32_t i = 0; i < p->namespace_count; i++)
-        may |= spread_count(&t->labels, label_number(p->namespaces[i], key, value), 0) > 0;
-    return may;
+    for (size_t at = 0; selector_next_required_label(term->peers->labels, &at, &key, &value);)
+        if (!groups_have_label(t, term->peers, key, value)) return false;
+    return true;
 }
 
 /* Counts the already placed pods of the groups that the new term selects. */

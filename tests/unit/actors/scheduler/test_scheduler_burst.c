@@ -61,7 +61,7 @@ static void pods_that_fit_nowhere_are_reported_once_and_delay_no_others(void **s
 static void many_shapes_that_fit_nowhere_cost_a_bounded_share_of_each_turn(void **state)
 {
     (void)state;
-    enum { NODES = 300, SHAPES = 1500, PER_S = 2000000, AT_ONCE = 200000 };
+    enum { NODES = 300, SHAPES = 1500, AT_ONCE = 200000 };
     struct sched_fixture p = sched_open();
     for (unsigned i = 0; i < NODES; i++) {
         mem_auto char *name = mem_printf("node-%u", i);
@@ -75,7 +75,7 @@ static void many_shapes_that_fit_nowhere_cost_a_bounded_share_of_each_turn(void 
         assert_in_range(p.scheduler->placer.work - last, 0, AT_ONCE + 2 * NODES);
         last = p.scheduler->placer.work;
     }
-    assert_in_range(last - begin, SHAPES * NODES, AT_ONCE + 2 * PER_S);
+    assert_in_range(last - begin, SHAPES, SHAPES * NODES / 20);
     sched_assert_waits(&p, "burst-7", "0/300 nodes are available: 300 Insufficient cpu.");
     sched_assert_waits(&p, "burst-1499", "0/300 nodes are available: 300 Insufficient cpu.");
     /* One node changed: each shape looks at this one only. */

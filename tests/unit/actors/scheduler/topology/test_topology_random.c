@@ -194,6 +194,7 @@ static void place(struct yard *y, const struct pod_kind *kind)
     if (best != wanted)
         fail_msg("a pod of kind %d goes to %s, not to %s", (int)(kind - y->kinds),
                  best < 0 ? "none" : rows[best].name, wanted < 0 ? "none" : rows[wanted].name);
+    assert_int_equal(shared_choice(&y->placer, pod), wanted);
     y->placed += best >= 0;
     y->refused += best < 0;
     if (best < 0 || y->w.pod_count == REF_PODS) return;

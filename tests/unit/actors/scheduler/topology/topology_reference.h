@@ -3,7 +3,7 @@
 #ifndef LOGSHIP_TESTS_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_REFERENCE_H
 #define LOGSHIP_TESTS_ACTORS_SCHEDULER_TOPOLOGY_TOPOLOGY_REFERENCE_H
 
-#include "actors/scheduler_fixture.h"
+#include "actors/scheduler/ranking/placement_reference.h"
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
 
@@ -309,40 +309,6 @@ static inline void ref_answer(const struct ref_world *w, const struct ref_pod *p
 }
 
 /* --- the choice --- */
-
-static inline int64_t ref_share(__int128 used, int64_t all)
-{
-    return all <= 0 || used >= all ? 1024 : (int64_t)(used * 1024 / all);
-}
-
-/* All that counts for a node, the most important first; smaller is better. */
-struct ref_rank {
-    int64_t of[6];
-};
-
-static inline struct ref_rank ref_rank(const struct placer *p, const struct pod_view *pod,
-                                       uint32_t row, int64_t cost)
-{
-    const struct node_row *r = &p->nodes.rows[row];
-    uint32_t penalty = fit_penalty(r, pod);
-    bool packs = p->strategy == MOST_ALLOCATED; /* then more load is better, also from the owner */
-    uint64_t owner = pod->spreads || packs ? 0 : pod->owner;
-    int64_t load = ref_share((__int128)r->pods + 1, r->pods_max);
-    for (int i = 0; i < 2; i++)
-        load += ref_share(r->used.amount[i] + pod->requests.amount[i], r->allocatable.amount[i]);
-    return (struct ref_rank){{penalty / 4096, penalty % 4096 + cost,
-                              spread_count(&p->spread, owner, row),
-                              spread_in_zone(&p->spread, owner, r->zone), packs ? -load : load,
-                              packs ? -(int64_t)r->pods : r->pods}};
-}
-
-static inline bool ref_ranks_before(const struct placer *p, const struct ref_rank *a, uint32_t x,
-                                    const struct ref_rank *b, uint32_t other)
-{
-    for (int i = 0; i < 6; i++)
-        if (a->of[i] != b->of[i]) return a->of[i] < b->of[i];
-    return node_table_before(&p->nodes, x, other);
-}
 
 /* The index of the best node for a new pod with this body; -1: none. */
 static inline int64_t ref_best(const struct ref_world *w, struct placer *p, struct doc *body,

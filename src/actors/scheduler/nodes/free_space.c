@@ -1,0 +1,55 @@
+#include "actors/scheduler/nodes/free_space.h"
+
+/* The first combined lane is for 2^18 bytes per millicore, which is about 256 MiB per CPU. Each further lane doubles
+ * that ratio. */
+enum { FRACTION_BITS = 9, FIRST_RATIO_BITS = 18 };
+
+/* Returns 0 for no amount, and otherwise approximately 1 + log2(amount) as a fixed-point number. A larger amount never
+ * gets a smaller result. */
+static int16_t space_log(int64_t amount)
+{
+    if (amount <= 0) return 0;
+    unsigned zeros = (unsigned)__builtin_clzll((uint64_t)amount);
+    uint64_t fraction = (uint64_t)amount << zeros << 1 >> (64 - FRACTION_BITS);
+    uint64_t log = (64 - zeros) << FRACTION_BITS | fraction;
+    return (int16_t)(log < INT16_MAX ? log : INT16_MAX - 1); /* space_enough_for adds 1. */
+}
+
+/* Marks the pod slot as free or needed, and fills the combined lanes. */
+static void space_combine(struct space *s)
+{
+    s->lane[SPACE_POD_SLOT] = 1;
+    for (int i = SPACE_COMBINED; i < SPACE_LANES; i++) {
+        int cpu =
+            s->lane[RESOURCE_CPU] + ((FIRST_RATIO_BITS + i - SPACE_COMBINED) << FRACTION_BITS);
+        int memory = s->lane[RESOURCE_MEMORY] ? s->lane[RESOURCE_MEMORY] : 1;
+        s->lane[i] = (int16_t)(cpu < memory ? cpu : memory);
+    }
+}
+
+struct space space_free_on(const struct node_table *t, const struct node_row *row)
+{
+    struct space s = {0};
+    for (unsigned i = 0; i < t->names.count; i++)
+        if (row->used.amount[i] < row->allocatable.amount[i])
+            s.lane[i] = space_log(row->allocatable.amount[i] - (int64_t)row->used.amount[i]);
+    if (row->pods < row->pods_max) space_combine(&s);
+    return s;
+}
+
+struct space space_needed_by(const struct pod_view *pod)
+{
+    struct space s = {0};
+    for (unsigned i = 0; i < RESOURCE_MAX; i++) s.lane[i] = space_log(pod->requests.amount[i]);
+    space_combine(&s);
+    return s;
+}
+
+struct space space_enough_for(const struct pod_view *pod)
+{
+    struct space s = {.lane[SPACE_POD_SLOT] = 1};
+    for (unsigned i = 0; i < RESOURCE_MAX; i++)
+        if (pod->requests.amount[i])
+            s.lane[i] = (int16_t)(space_log(pod->requests.amount[i] - 1) + 1);
+    return s;
+}

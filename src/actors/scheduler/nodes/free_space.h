@@ -1,0 +1,45 @@
+/* A compact summary of the free space on a node, or of the space that a pod needs.
+ *
+ * Each lane holds a logarithm of an amount, rounded down. A pod can fit on a node only if none of the pod's lanes is
+ * above the node's, so the maximum of each lane over a set of nodes can rule out the whole set with one comparison. The
+ * summary never rules out a node that has space, but only fit_room (fit.h) confirms that it has. This code does no
+ * I/O. */
+#ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_FREE_SPACE_H
+#define LOGSHIP_ACTORS_SCHEDULER_NODES_FREE_SPACE_H
+
+#include "actors/scheduler/nodes/node_table.h"
+
+/* The first lanes are the resources, and the next one stands for a free pod slot. Each remaining lane combines the pod
+ * slot, CPU and memory, for one ratio of memory to CPU. Without those lanes, a set in which some nodes lack CPU and all
+ * others lack memory would seem to have space. */
+enum { SPACE_POD_SLOT = RESOURCE_MAX, SPACE_COMBINED, SPACE_LANES = 24 };
+struct space {
+    int16_t lane[SPACE_LANES];
+};
+
+struct space space_free_on(const struct node_table *t, const struct node_row *row);
+/* Returns the summary that a node must cover if the pod is to fit. */
+struct space space_needed_by(const struct pod_view *pod);
+/* Returns the lowest values that prove, lane by lane, that a node has enough of a resource or a free pod slot. The
+ * combined lanes are 0. */
+struct space space_enough_for(const struct pod_view *pod);
+
+static inline bool space_covers(const struct space *free, const struct space *needed)
+{
+    int16_t lacks = 0;
+    for (unsigned i = 0; i < SPACE_LANES; i++)
+        lacks = (int16_t)(lacks | (free->lane[i] - needed->lane[i]));
+    return lacks >= 0;
+}
+static inline void space_raise(struct space *restrict s, const struct space *restrict to)
+{
+    for (unsigned i = 0; i < SPACE_LANES; i++)
+        s->lane[i] = (int16_t)(to->lane[i] > s->lane[i] ? to->lane[i] : s->lane[i]);
+}
+static inline void space_lower(struct space *restrict s, const struct space *restrict to)
+{
+    for (unsigned i = 0; i < SPACE_LANES; i++)
+        s->lane[i] = (int16_t)(to->lane[i] < s->lane[i] ? to->lane[i] : s->lane[i]);
+}
+
+#endif

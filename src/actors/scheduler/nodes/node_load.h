@@ -1,0 +1,26 @@
+/* Measures the load of a node, which is the last criterion for choosing one: the sum of its shares of CPU, memory and
+ * pod slots in use with the new pod added, followed by its number of pods.
+ *
+ * The load is the sum of a part that depends only on the node, and a part that depends only on the pod's requests and
+ * the node's rounded size. Nodes of about the same size are therefore in the same order for all pods, so that pods with
+ * different requests can share a ranking. This code does no I/O. */
+#ifndef LOGSHIP_ACTORS_SCHEDULER_NODES_NODE_LOAD_H
+#define LOGSHIP_ACTORS_SCHEDULER_NODES_NODE_LOAD_H
+
+#include "actors/scheduler/nodes/node_table.h"
+
+/* The load of a node on which the pod fits is always below 1 << LOAD_BITS. */
+enum { LOAD_BITS = 28 };
+
+/* A node's allocatable CPU and memory, rounded to three significant bits. Nodes of one machine type usually differ by a
+ * little memory, and the rounding makes them equal. */
+struct node_size {
+    uint64_t cpu, memory;
+};
+struct node_size node_size_of(const struct node_row *row);
+/* Returns the part of the load that is the same for every pod. */
+int32_t load_of_node(const struct node_row *row);
+/* Returns the part of the load that the pod's requests add to a node of this size. */
+int32_t load_of_requests(const struct node_size *size, const struct pod_view *pod);
+
+#endif

@@ -1,0 +1,48 @@
+#include "actors/scheduler/pods/node_keys.h"
+
+#include "base/mem.h"
+
+const char node_key_name[] = "metadata.name";
+
+struct key_list {
+    istr *at;
+    uint32_t count, cap;
+};
+
+static void key_list_add(struct key_list *list, istr key)
+{
+    mem_grow(list->at, list->count, list->cap, 2);
+    list->at[list->count++] = key;
+}
+
+static void key_list_add_term(struct key_list *list, struct mp term)
+{
+    for (struct mp_iter it = mp_items(mp_get(term, "matchExpressions")); mp_iter_next(&it);)
+        key_list_add(list, istr_get(mp_str(mp_get(it.value, "key"))));
+    if (mp_get(term, "matchFields").count) key_list_add(list, node_key_name);
+}
+
+static int key_order(const void *a, const void *b)
+{
+    istr one = *(const istr *)a, other = *(const istr *)b;
+    int order = strcmp(one, other);
+    return order ? order : (one == node_key_name) - (other == node_key_name);
+}
+
+struct node_keys node_keys_read(struct mp node_selector, struct mp node_affinity)
+{
+    struct key_list list = {0};
+    struct mp required = mp_get(node_affinity, "requiredDuringSchedulingIgnoredDuringExecution"),
+              preferred = mp_get(node_affinity, "preferredDuringSchedulingIgnoredDuringExecution");
+    for (struct mp_iter it = mp_items(node_selector); mp_iter_next(&it);)
+        key_list_add(&list, istr_get(it.key));
+    for (struct mp_iter it = mp_items(mp_get(required, "nodeSelectorTerms")); mp_iter_next(&it);)
+        key_list_add_term(&list, it.value);
+    for (struct mp_iter it = mp_items(preferred); mp_iter_next(&it);)
+        key_list_add_term(&list, mp_get(it.value, "preference"));
+    struct node_keys keys = {.at = list.at};
+    if (list.count) qsort(list.at, list.count, sizeof *list.at, key_order);
+    for (uint32_t i = 0; i < list.count; i++)
+        if (!i || list.at[i] != list.at[i - 1]) keys.at[keys.count++] = list.at[i];
+    return keys;
+}

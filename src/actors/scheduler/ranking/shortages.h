@@ -1,0 +1,29 @@
+/* Counts the nodes that lack space for a pod, for the message that explains why it is unschedulable. The summaries in a
+ * shared ranking usually decide this for whole subtrees of nodes. Only the core thread may use it. */
+#ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_SHORTAGES_H
+#define LOGSHIP_ACTORS_SCHEDULER_RANKING_SHORTAGES_H
+
+#include "actors/scheduler/ranking/shared_ranking.h"
+
+struct shortages {
+    /* The number of nodes that lack each resource. The last element is for nodes without a free pod slot. */
+    uint32_t nodes[SPACE_POD_SLOT + 1];
+};
+
+/* Adds the shortages of one node, and returns whether it has any. */
+bool shortages_add_node(struct shortages *s, const struct node_row *row,
+                        const struct pod_view *pod);
+
+struct shortage_count {
+    const struct shared_ranking *ranking;
+    const struct pod_view *pod;
+    struct shortages *shortages;
+    /* Called for each node that has no shortage, unless it is NULL. */
+    node_visit_fn *visit;
+    void *ctx;
+    uint64_t checks; /* The number of subtrees that have been checked. */
+};
+/* Adds the shortages of all nodes of a class, and returns the number of nodes that have none. */
+uint32_t shortages_add_class(struct shortage_count *c, const struct node_class *class);
+
+#endif
