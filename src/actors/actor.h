@@ -105,6 +105,8 @@ struct subscriber {
     /* If set, the subscriber does not read the existing pods in `restored`, which could take seconds. It receives
      * them afterwards through `changed`, in batches, as if they had just been created (world_catch_up). */
     bool takes_pods;
+    /* If set together with takes_pods, the subscriber receives all existing pods before the others receive any. */
+    bool is_urgent;
     /* Not all pods have been delivered yet. Until they are, the subscriber does not lead and gets no turns. */
     bool behind;
     /* The value that was last passed to `lead`. */

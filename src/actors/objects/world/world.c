@@ -122,12 +122,14 @@ void world_subscribe(struct world *w, struct subscriber *s)
 {
     learn_uids(w);
     /* Subscribers that were behind may have unsubscribed before catching up, so reset the position. */
-    if (!any_is_behind(w)) w->catch_up.ns = NULL;
+    if (!any_is_behind(w)) {
+        w->catch_up.ns = NULL;
+        w->catch_up.urgent = false;
+    }
     /* A subscriber that joined during a catch-up would miss the first pods. */
     assert(!s->takes_pods || !w->catch_up.ns);
     list_push(&w->subscribers, &s->link);
-    s->behind = s->takes_pods;
-    w->catch_up.under_way |= s->behind;
+    catch_up_enlist(w, s);
 }
 
 static bool actor_has_key(const void *item, const void *key)

@@ -31,11 +31,12 @@ struct bound_status {
     int64_t time_s;
 };
 
-/* The progress of world_catch_up. `ns` and `name` identify the last pod that was delivered to the subscribers that are
- * behind. */
+/* The progress of world_catch_up. `ns` and `name` identify the last pod that was delivered to the subscribers of the
+ * current pass. The first pass serves the urgent subscribers, and the second pass serves all others that are behind. */
 struct catch_up {
     bool under_way;
-    istr ns; /* The pod's namespace, or NULL if no pod has been delivered yet. */
+    bool urgent; /* The first pass is in progress. */
+    istr ns;     /* The pod's namespace, or NULL if no pod has been delivered yet. */
     struct buf name;
 };
 
@@ -87,7 +88,8 @@ void world_free(struct world *w);
 void world_subscribe(struct world *w, struct subscriber *s);
 /* Delivers the next `count` pods, in name order, to the subscribers that do not know all pods yet, as if the pods had
  * just been created. These subscribers receive no changes to a pod until it has been delivered. Working in batches lets
- * a new leader with a million pods do other work between calls. Returns whether more pods remain. */
+ * a new leader with a million pods do other work between calls. Urgent subscribers get a pass of their own, before
+ * the others. Returns whether more pods remain. */
 bool world_catch_up(struct world *w, unsigned count);
 /* Returns whether the pod has been delivered to this subscriber. The world may already contain pods that have not been.
  * A subscriber must not index those, because it would not be notified of their removal. */

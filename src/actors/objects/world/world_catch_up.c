@@ -2,15 +2,22 @@
  * controllers of a new leader. */
 #include "actors/objects/world/world_internal.h"
 
+void catch_up_enlist(struct world *w, struct subscriber *s)
+{
+    s->behind = s->takes_pods;
+    w->catch_up.under_way |= s->behind;
+    w->catch_up.urgent |= s->behind && s->is_urgent;
+}
+
 void world_notify_restored(struct world *w)
 {
     w->catch_up.ns = NULL;
+    w->catch_up.urgent = false;
     list_each(it, &w->subscribers)
     {
         struct subscriber *s = container_of(it, struct subscriber, link);
         if (s->restored) s->restored(s);
-        s->behind = s->takes_pods;
-        w->catch_up.under_way |= s->behind;
+        catch_up_enlist(w, s);
     }
 }
 
@@ -19,49 +26,82 @@ static struct str last_name(const struct world *w)
     return buf_str(&w->catch_up.name);
 }
 
-bool world_has_delivered(const struct world *w, const struct subscriber *s, const struct actor *pod)
+static bool is_in_pass(const struct world *w, const struct subscriber *s)
 {
-    return !s->behind || (w->catch_up.ns && order_compare(pod, w->catch_up.ns, last_name(w)) <= 0);
+    return s->behind && s->is_urgent == w->catch_up.urgent;
 }
 
-static void tell(struct world *w, struct object *pod)
+bool world_has_delivered(const struct world *w, const struct subscriber *s, const struct actor *pod)
+{
+    if (!s->behind) return true;
+    return is_in_pass(w, s) && w->catch_up.ns &&
+           order_compare(pod, w->catch_up.ns, last_name(w)) <= 0;
+}
+
+/* Each subscriber receives the whole batch before the next one does, which keeps its indexes in the CPU's caches. */
+static void deliver(struct world *w, struct object *const *pods, size_t count)
 {
     static const struct txn nobody;
-    struct change c = {EVENT_CREATED, pod->revision, w->time_ms, &nobody, NULL, pod};
     list_each(it, &w->subscribers)
     {
         struct subscriber *s = container_of(it, struct subscriber, link);
-        if (s->behind) s->changed(s, &c);
+        for (size_t i = 0; i < count && is_in_pass(w, s); i++) {
+            struct change c = {EVENT_CREATED, pods[i]->revision, w->time_ms, &nobody, NULL,
+                               pods[i]};
+            s->changed(s, &c);
+        }
     }
 }
 
-static void catch_up_end(struct world *w)
-{
-    w->catch_up.under_way = false;
-    w->catch_up.ns = NULL;
-    buf_free(&w->catch_up.name);
-    list_each(it, &w->subscribers) container_of(it, struct subscriber, link)->behind = false;
-}
-
-bool world_catch_up(struct world *w, unsigned count)
+static void pass_end(struct world *w)
 {
     struct catch_up *c = &w->catch_up;
-    if (!c->under_way) return false;
-    struct kind_actors *pods = &w->kinds[kind_pod->index];
-    struct actor *a = c->ns ? order_after(pods, c->ns, last_name(w)) : order_first(pods, NULL);
+    c->under_way = false;
+    list_each(it, &w->subscribers)
+    {
+        struct subscriber *s = container_of(it, struct subscriber, link);
+        if (is_in_pass(w, s)) s->behind = false;
+        c->under_way |= s->behind;
+    }
+    c->urgent = false;
+    c->ns = NULL;
+    buf_free(&c->name);
+}
+
+/* Delivers the next pods of the current pass, and returns how many of `most` remain for another pass. */
+static unsigned pass_continue(struct world *w, unsigned most)
+{
+    enum { BATCH = 128 };
+    struct catch_up *c = &w->catch_up;
+    struct kind_actors *actors = &w->kinds[kind_pod->index];
+    struct actor *a = c->ns ? order_after(actors, c->ns, last_name(w)) : order_first(actors, NULL);
     struct actor *last = NULL;
-    for (; a && count; a = order_next(a), count--) {
-        if (a->object) tell(w, a->object);
-        last = a;
+    while (a && most) {
+        struct object *pods[BATCH];
+        size_t count = 0;
+        for (; a && most && count < BATCH; a = order_next(a), most--) {
+            last = a;
+            if (!a->object) continue;
+            pods[count++] = a->object;
+            __builtin_prefetch(a->object);
+            __builtin_prefetch(&a->object->node);
+            __builtin_prefetch(&a->created_revision);
+        }
+        for (size_t i = 0; i < count; i++) __builtin_prefetch(pods[i]->status.own);
+        deliver(w, pods, count);
     }
     if (!a) {
-        catch_up_end(w);
-        return false;
-    }
-    if (last) {
+        pass_end(w);
+    } else if (last) {
         c->ns = last->ns;
         buf_clear(&c->name);
         buf_append(&c->name, last->name, last->name_len);
     }
-    return true;
+    return most;
+}
+
+bool world_catch_up(struct world *w, unsigned count)
+{
+    while (w->catch_up.under_way && (count = pass_continue(w, count))) continue;
+    return w->catch_up.under_way;
 }

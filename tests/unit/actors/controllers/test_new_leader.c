@@ -80,6 +80,45 @@ static void a_follower_counts_quotas_without_their_controller(void **state)
     fixture_close(s);
 }
 
+struct pod_counter {
+    struct subscriber subscriber;
+    int pods;
+};
+
+static void pod_counter_changed(struct subscriber *sub, const struct change *c)
+{
+    if (change_object(c)->id->kind == kind_pod)
+        container_of(sub, struct pod_counter, subscriber)->pods += !c->before - !c->after;
+}
+
+static void an_urgent_subscriber_leads_before_the_others_get_any_pod(void **state)
+{
+    (void)state;
+    struct fixture *s = begin("'replicas':5");
+    struct pod_counter other = {.subscriber = {.changed = pod_counter_changed, .takes_pods = true}},
+                       urgent = other;
+    urgent.subscriber.is_urgent = true;
+    world_subscribe(s->world, &other.subscriber);
+    world_subscribe(s->world, &urgent.subscriber);
+    world_catch_up(s->world, 1);
+    /* This name comes before the pod that has just been delivered. */
+    fixture_create(s, kind_pod, "{'metadata':{'name':'a'}}");
+    assert_true(urgent.subscriber.behind);
+    while (!urgent.subscriber.leads) {
+        assert_int_equal(other.pods, 0);
+        fixture_turn(s);
+    }
+    assert_int_equal(urgent.pods, 6);
+    assert_false(other.subscriber.leads);
+    fixture_run(s, 1000);
+    assert_true(other.subscriber.leads);
+    assert_int_equal(other.pods, 6);
+    assert_int_equal(urgent.pods, 6);
+    list_remove(&other.subscriber.link);
+    list_remove(&urgent.subscriber.link);
+    fixture_close(s);
+}
+
 static void serve(struct fixture *s, const char *name)
 {
     mem_auto char *text = mem_printf("{'metadata':{'name':'%s','labels':{'app':'db'}},"
@@ -159,6 +198,7 @@ static void a_definition_waits_for_the_collector(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_urgent_subscriber_leads_before_the_others_get_any_pod),
         cmocka_unit_test(the_lead_is_lost_and_taken_again_before_all_pods_are_known),
         cmocka_unit_test(recreate_waits_for_old_pods_that_are_not_known_yet),
         cmocka_unit_test(a_follower_counts_quotas_without_their_controller),
