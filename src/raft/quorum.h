@@ -95,7 +95,8 @@ struct quorum_options {
     size_t piece_bytes; /* The limit for the bytes of entries in one message. 0 means 1 MiB. */
     /* The bytes of a keyframe in one message. 0 means 256 KiB, which is also the maximum. */
     size_t chunk_bytes;
-    /* A peer gets no further entries while more than this many bytes are queued for it. 0 means 4 MiB. */
+    /* A peer gets no further entries while more than this many bytes are queued for it. As many bytes of applied
+     * entries stay in memory, and older ones are read from disk when needed. 0 means 4 MiB. */
     size_t window_bytes;
     /* Bit k-1 disables guard Sk (guards/guards.h). Only the simulation uses it. */
     uint32_t guards_off;

@@ -9,14 +9,31 @@
 #include "raft/state/quorum_state.h"
 
 void io_fill(struct quorum *q);
+/* Returns a record in the form in which libraft holds it. The caller frees the payload with raft_free. */
+struct raft_entry io_entry_of(const struct record *r);
 
 /* --- io_send.c --- */
 /* Cancels every send request that libraft is waiting for. */
 void io_cancel_sends(struct quorum *q);
 /* Fails the send requests that the network has not completed for five election timeouts. */
 void io_expire_sends(struct quorum *q);
+/* Returns the lowest index that an outstanding send to the peer holds, or UINT64_MAX if there is none. */
+uint64_t io_first_sent_index(const struct peer *peer);
 int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
             raft_io_send_cb cb);
+
+/* --- io_payloads.c --- */
+/* Frees the payloads that are no longer needed in memory. It must be called at the start of an event. */
+void io_release_payloads(struct quorum *q);
+struct loaded_entries {
+    struct raft_entry *items;
+    unsigned count;
+};
+/* Reads at most `count` of the entries from disk, starting at index `first`, which must not be above released_index.
+ * If not even the first one is readable, the result is empty and has_unreadable_entry is set. */
+struct loaded_entries io_load_payloads(struct quorum *q, uint64_t first,
+                                       const struct raft_entry *entries, unsigned count);
+void loaded_entries_free(struct loaded_entries *loaded);
 
 /* --- io_append.c --- */
 int io_append(struct raft_io *io, struct raft_io_append *req, const struct raft_entry entries[],

@@ -16,6 +16,8 @@ struct send_op {
     struct raft_io_send *req;
     raft_io_send_cb cb;
     uint64_t since_ms;
+    uint64_t
+        first_index; /* The first entry that the request holds, or UINT64_MAX if it holds none. */
 };
 
 static void io_send_written(void *arg, int status)
@@ -67,6 +69,17 @@ void io_expire_sends(struct quorum *q)
     }
 }
 
+uint64_t io_first_sent_index(const struct peer *peer)
+{
+    uint64_t first = UINT64_MAX;
+    list_each(it, &peer->sends)
+    {
+        const struct send_op *op = container_of(it, struct send_op, link);
+        if (op->first_index < first) first = op->first_index;
+    }
+    return first;
+}
+
 /* Returns how many of the entries to send now, because libraft always passes the whole tail of its log. */
 static unsigned io_send_fit(struct quorum *q, const struct peer *to,
                             const struct raft_append_entries *args)
@@ -104,6 +117,19 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
                            const struct raft_append_entries *args, raft_io_send_cb cb)
 {
     unsigned n = io_send_fit(q, to, args);
+    uint64_t first = args->prev_log_index + 1;
+    struct loaded_entries loaded = {0};
+    if (n && first <= q->released_index) {
+        loaded = io_load_payloads(q, first, args->entries, n);
+        n = loaded.count;
+    }
+    if (loaded.items && !n) {
+        /* An empty message would be acknowledged. libraft would then try again at once, and a leader that cannot supply
+         * a quorum of followers would never step down. */
+        loaded_entries_free(&loaded);
+        libraft_complete_send(q, req, cb, RAFT_NOCONNECTION);
+        return;
+    }
     struct wire w = {.type = WIRE_APPEND, .term = args->term};
     w.append.prev_index = args->prev_log_index;
     w.append.prev_term = args->prev_log_term;
@@ -121,9 +147,14 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
         dispatch_defer(q, &r->deferred, io_send_rewind);
     }
     struct buf buf_auto frame = BUF_INIT;
-    wire_write_append(&frame, &w, args->entries, n);
+    wire_write_append(&frame, &w, loaded.items ? loaded.items : args->entries, n);
+    loaded_entries_free(&loaded);
     struct send_op *op = mem_new(struct send_op);
-    *op = (struct send_op){.q = q, .req = req, .cb = cb, .since_ms = now_ms(q)};
+    *op = (struct send_op){.q = q,
+                           .req = req,
+                           .cb = cb,
+                           .since_ms = now_ms(q),
+                           .first_index = args->n_entries ? first : UINT64_MAX};
     list_push(&to->sends, &op->link);
     q->options.net->send(q->options.net, to->id, frame.data, frame.len, io_send_written, op);
 }

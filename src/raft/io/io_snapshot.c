@@ -95,7 +95,7 @@ static unsigned io_trailing(struct quorum *q, uint64_t index)
     unsigned n = 0;
     for (const struct raft_entry *e; n < most && (e = libraft_entry(q, index - n)); n++) {
         bytes += e->buf.len + sizeof *e;
-        if (bytes > TRAILING_BYTES) break;
+        if (bytes > TRAILING_BYTES || index - n <= q->released_index) break;
     }
     return n ? n : 1;
 }

@@ -71,7 +71,7 @@ int io_recover(struct raft_io *io, const struct raft_configuration *conf)
 }
 
 /* libraft holds entries in their wire format, in which a command starts with its record's revision and time. */
-static struct raft_entry io_entry_of(const struct record *r)
+struct raft_entry io_entry_of(const struct record *r)
 {
     bool replacement = r->type == RECORD_REPLACEMENT, members = r->type == RECORD_MEMBERS;
     size_t head = r->type == RAFT_COMMAND || replacement || members ? ENTRY_HEADER : 0;

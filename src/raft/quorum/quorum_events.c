@@ -11,6 +11,7 @@
 #include "raft/quorum/receive.h"
 #include "raft/quorum/stand_back.h"
 #include "raft/snapshot/install.h"
+#include "raft/snapshot/keyframes.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/libraft.h"
 #include "raft/state/peer.h"
@@ -46,7 +47,8 @@ void quorum_tick(struct quorum *q)
 {
     if (!q->started || q->closing) return;
     dispatch_begin(q);
-    bool stalled = quorum_stalled(q, now_ms(q));
+    io_release_payloads(q);
+bool stalled = quorum_stalled(q, now_ms(q));
     receive_retry_held(q);
     if (!stalled) election_tick(q);
     if (!stalled && !quorum_leads_without_disk(q) && !guard_s4_withholds_tick(q) &&
@@ -56,6 +58,7 @@ void quorum_tick(struct quorum *q)
         RAFT_CALL(q, q->tick(&q->io));
     }
     io_expire_sends(q);
+keyframes_replace_unreadable(q);
     install_sources_tick(q);
     install_target_tick(q);
     reads_tick(q);

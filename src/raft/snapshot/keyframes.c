@@ -48,6 +48,14 @@ void keyframes_renew(struct quorum *q)
     q->renewing = rc == 0;
 }
 
+void keyframes_replace_unreadable(struct quorum *q)
+{
+    if (!q->has_unreadable_entry) return;
+    q->has_unreadable_entry = false;
+    quorum_forget_entries(q, q->released_index);
+    keyframes_renew(q);
+}
+
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
     struct quorum *q = fsm->data;
@@ -60,6 +68,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
     else
         q->options.fsm.apply(q->options.fsm.ctx, index, libraft_term(q, index), payload);
     q->since_bytes += buf->len;
+q->bytes_since_release += buf->len;
     keyframes_set_threshold(q);
     *result = NULL;
     return 0;

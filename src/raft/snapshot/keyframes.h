@@ -11,6 +11,8 @@ void keyframes_fill_fsm(struct quorum *q);
 /* Makes the application write a new keyframe, because a follower needs one and none is readable. Keyframes start only
  * when an entry is applied, so the leader appends a barrier, which is an empty entry. */
 void keyframes_renew(struct quorum *q);
+/* If a follower needs a released entry that cannot be read, this starts a keyframe that it receives instead. */
+void keyframes_replace_unreadable(struct quorum *q);
 /* Restores the newest undamaged keyframe. A damaged one is logged and the previous one is used, at the cost of
  * replaying more of the log. */
 int keyframes_restore_at_start(struct quorum *q, struct error *err);

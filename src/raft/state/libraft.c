@@ -79,6 +79,15 @@ const struct raft_entry *libraft_entry(const struct quorum *q, uint64_t index)
     return &l->entries[(l->front + (index - 1 - l->offset)) % l->size];
 }
 
+void libraft_release_payload(struct quorum *q, uint64_t index)
+{
+    struct raft_entry *e = (struct raft_entry *)libraft_entry(q, index);
+    /* A payload that is part of a batch has no allocation of its own. */
+    if (e->type != RAFT_COMMAND || e->batch) return;
+    raft_free(e->buf.base);
+    e->buf.base = NULL;
+}
+
 uint64_t libraft_term(const struct quorum *q, uint64_t index)
 {
     if (index == 0) return 0;

@@ -22,8 +22,10 @@ void libraft_complete_send(struct quorum *q, struct raft_io_send *req, raft_io_s
                            int status);
 
 uint64_t libraft_last_index(const struct quorum *q);
-/* Returns the entry, or NULL if it is not in memory. */
+/* Returns the entry, or NULL if it is not in memory. Its payload is NULL if it has been released. */
 const struct raft_entry *libraft_entry(const struct quorum *q, uint64_t index);
+/* Frees the payload of an entry that is in memory, if it is a command. No request of libraft may hold the entry. */
+void libraft_release_payload(struct quorum *q, uint64_t index);
 /* Returns the entry's term, or 0 if the entry is neither in memory nor the last entry of libraft's snapshot. */
 uint64_t libraft_term(const struct quorum *q, uint64_t index);
 /* Returns the replication progress of server `id`, or NULL if this server is not the leader or has no such peer. */

@@ -182,6 +182,11 @@ struct quorum {
     struct reads reads;
     struct stale_disk stale_disk;
 
+    /* --- Released payloads (io/io_payloads.c) --- */
+    uint64_t released_index; /* The entries up to this index must be read from disk to be sent. */
+    uint64_t bytes_since_release; /* The bytes of commands applied since payloads were last released. */
+    bool has_unreadable_entry; /* A follower needs a released entry that cannot be read. */
+
     /* --- Keyframes --- */
     uint64_t keyframe_index; /* The index of the newest keyframe that libraft knows. */
     /* The entries up to this index must leave memory (quorum_forget_entries). */

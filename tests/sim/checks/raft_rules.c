@@ -89,7 +89,7 @@ static void raft_check_logs(struct master_process *proc, struct seen *seen)
     for (uint64_t i = from; i <= last; i++) {
         const struct raft_entry *e = libraft_entry(q, i);
         uint64_t before = libraft_term(q, i - 1);
-        if (!e || (i > 1 && !before)) continue;
+        if (!e || !e->buf.base || (i > 1 && !before)) continue;
         uint64_t content = XXH3_64bits(&before, sizeof before) + e->type;
         if (e->type == RAFT_COMMAND) content += XXH3_64bits(e->buf.base, e->buf.len);
         if (lie_now(s, LIE_LOG_OTHER)) content++;

@@ -158,6 +158,7 @@ static void schedule_run(uint64_t seed, unsigned minutes)
         if (schedule_draw(&s, 3) == 0)
             c->value_bytes = 50000; /* a backfill then takes many pieces */
     }
+    if (seed % 2) c->options.window_bytes = 2000; /* Old entries are then read from disk. */
     cluster_start(c);
     for (uint64_t end = c->world.now + minutes * 60000ull; c->world.now < end;) {
         cluster_run(c, 1 + schedule_draw(&s, s.pace));
