@@ -53,11 +53,23 @@ static void batch_reset(struct system *s)
  * of its size, and clients that are answered now will probably send their next request immediately. */
 static void batch_await_clients(struct system *s, const struct list *answered)
 {
-    s->awaited_clients = s->open_clients;
-    list_each(it, answered) s->awaited_clients +=
+    uint32_t clients = 0;
+    list_each(it, answered) clients +=
         request_id_is_given(&container_of(it, struct command, link)->request);
-    if (s->options.hold_clients && s->awaited_clients >= s->options.hold_clients)
-        s->held_until_ms = s->options.host->monotonic_ms(s->options.host) + SYSTEM_HOLD_MS;
+    if (!s->options.hold_clients) return;
+    uint64_t now_ms = s->options.host->monotonic_ms(s->options.host);
+    if (clients) {
+        bool is_steady = now_ms - s->client_answered_ms < SYSTEM_STEADY_MS;
+        s->steady_entries = is_steady ? s->steady_entries + 1 : 1;
+        s->client_answered_ms = now_ms;
+    }
+    s->awaited_clients = s->open_clients + clients;
+    if (s->awaited_clients >= s->options.hold_clients) {
+        s->held_until_ms = now_ms + SYSTEM_HOLD_MS;
+    } else if (clients && s->steady_entries >= SYSTEM_STEADY_ENTRIES) {
+        s->awaited_clients = 1;
+        s->held_until_ms = now_ms + SYSTEM_STEADY_MS;
+    }
 }
 
 bool batch_waits(struct system *s, uint64_t now_ms)

@@ -36,6 +36,9 @@ struct system {
     uint32_t open_clients, awaited_clients;
     /* The time until which the next entry waits for more clients, or 0 if it is not waiting. */
     uint64_t held_until_ms;
+    /* The time at which a client was last answered, and how many entries with client commands preceded that without a
+     * pause (see SYSTEM_STEADY_MS). */
+    uint64_t client_answered_ms, steady_entries;
     uint32_t backlog_count, report_count, in_flight_events;
     /* The reviews in progress (struct review_ticket), ordered by deadline. */
     struct list reviewed;

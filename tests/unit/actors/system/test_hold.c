@@ -30,7 +30,36 @@ static void a_lone_client_never_waits(void **state)
     (void)state;
     struct fixture *s = open_holding();
     for (int i = 0; i < 3 * MANY; i++) assert_int_equal(send(s, 1), 1);
-    assert_int_equal(system_held_until(s->system), 0);
+
+    assert_int_equal(system_load(s->system).open_events, 0);
+    fixture_close(s);
+}
+
+/* Sends a command without a request ID, as controllers do, and returns how many entries the next turn writes. */
+static uint64_t send_own(struct fixture *s)
+{
+    mem_auto char *text =
+        mem_printf("{'metadata':{'name':'c%llu'}}", (unsigned long long)fixture_random64(s));
+    system_send(s->system, fixture_command(COMMAND_CREATE, kind_configmap, text));
+    return send(s, 0);
+}
+
+static void controllers_share_the_entries_of_a_steady_client(void **state)
+{
+    (void)state;
+    struct fixture *s = open_holding();
+    for (int i = 1; i <= 2 * SYSTEM_STEADY_ENTRIES; i++) {
+        s->now_ms += SYSTEM_STEADY_MS - 1;
+        assert_int_equal(send(s, 1), 1);
+        assert_int_equal(system_load(s->system).open_events, 0);
+        assert_int_equal(send_own(s), i < SYSTEM_STEADY_ENTRIES);
+    }
+    /* Once the client stops, the controllers wait only one more time. */
+    s->now_ms += SYSTEM_STEADY_MS;
+    assert_int_equal(send(s, 0), 1);
+    assert_int_equal(send_own(s), 1);
+    assert_int_equal(send(s, 1), 1);
+    assert_int_equal(send_own(s), 1);
     fixture_close(s);
 }
 
@@ -74,6 +103,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lone_client_never_waits),
+        cmocka_unit_test(controllers_share_the_entries_of_a_steady_client),
         cmocka_unit_test(the_wait_ends_when_all_are_back),
         cmocka_unit_test(the_wait_ends_in_time_and_does_not_repeat),
         cmocka_unit_test(a_new_leader_does_not_wait),
