@@ -126,8 +126,23 @@ static int order_field(const void *key, const void *entry)
 
 const struct field *type_field(const struct type *type, struct str name)
 {
-    if (!type->field_count) return NULL;
-    return bsearch(&name, type->fields, type->field_count, sizeof *type->fields, order_field);
+    /* Each slot holds the index of the field that was last found for it. That is only a guess, because different
+     * names share a slot, but it is usually right and saves the mispredicted branches of a binary search. */
+    enum { SLOT_BITS = 12 };
+    static _Thread_local uint8_t guesses[1 << SLOT_BITS];
+    if (!type->field_count || !name.n) return NULL;
+    const unsigned char *p = (const unsigned char *)name.p;
+    uint64_t mixed =
+        (uintptr_t)type->fields + (name.n << 32 | (uint64_t)p[0] << 24 |
+                                   (uint64_t)p[name.n / 2] << 16 | (uint64_t)p[name.n - 1] << 8) *
+                                      31;
+    uint8_t *guess = &guesses[mixed * UINT64_C(0x9e3779b97f4a7c15) >> (64 - SLOT_BITS)];
+    if (*guess < type->field_count && str_is(name, type->fields[*guess].name))
+        return &type->fields[*guess];
+    const struct field *found =
+        bsearch(&name, type->fields, type->field_count, sizeof *type->fields, order_field);
+    if (found) *guess = (uint8_t)(found - type->fields);
+    return found;
 }
 
 static void schema_init_once(void)
