@@ -36,10 +36,10 @@ static void needs_container(const struct reference_walk *w, struct mp container)
     }
 }
 
-void pod_references_each(struct mp body, pod_reference_fn *fn, void *ctx)
+void pod_references_each(struct mp spec, pod_reference_fn *fn, void *ctx)
 {
     struct reference_walk w = {fn, ctx};
-    struct mp spec = mp_get(body, "spec");
+
     for (struct mp_iter it = mp_items(mp_get(spec, "imagePullSecrets")); mp_iter_next(&it);) {
         needs_name(&w, kind_secret, mp_get(it.value, "name"));
     }

@@ -5,8 +5,8 @@
 #include "proto/object/object.h"
 
 /* pod_references_each calls this function for each reference. The same name may be reported more than once. `name`
- * points into the pod's body. */
+ * points into the pod's spec. */
 typedef void pod_reference_fn(void *ctx, const struct kind *kind, struct str name);
-void pod_references_each(struct mp body, pod_reference_fn *fn, void *ctx);
+void pod_references_each(struct mp spec, pod_reference_fn *fn, void *ctx);
 
 #endif

@@ -168,7 +168,7 @@ static void remotes_reference_changed(struct remotes *r, const struct change *c)
         for (size_t at = 0; remote->edge && (id = map_next(&remote->pods, &at));) {
             struct object *pod = id->ns == o->id->ns ? remotes_pod(r, id) : NULL;
             struct reference_search m = {o->id->kind, object_name(o), false};
-            if (pod) pod_references_each(doc_root(pod->body), reference_search_add, &m);
+            if (pod) pod_references_each(doc_path(pod->body, "spec"), reference_search_add, &m);
             if (m.found) remotes_queue_pod(r, remote, pod);
         }
     }

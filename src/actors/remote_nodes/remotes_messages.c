@@ -1,5 +1,6 @@
 #include "actors/remote_nodes/pod_references.h"
 #include "actors/remote_nodes/remotes_internal.h"
+#include "proto/object/doc_split.h"
 
 enum {
     /* Edges are told to slow down when more pod statuses than this are waiting to be written to the log. */
@@ -126,7 +127,7 @@ struct interest *interest_find(struct remotes *r, const struct object *need)
 /* The cached list of ConfigMaps and Secrets that a pod body refers to. The pods of a ReplicaSet share one body, and the
  * pods of one node belong to many ReplicaSets, so many bodies are cached. */
 struct referring {
-    struct doc *body;
+    struct doc *key; /* A reference to the result of referring_key. */
     /* The `object` field of these references is not set. */
     struct remote_reference *references;
     size_t count;
@@ -147,13 +148,20 @@ static void referring_free(struct referring *known)
 {
     if (!known) return;
     mem_free(known->references);
-    doc_unref(known->body);
+    doc_unref(known->key);
     mem_free(known);
+}
+
+/* Returns the document under which a body is cached. Pods with equal specs share one entry. */
+static struct doc *referring_key(const struct doc *body)
+{
+    return body->part_count ? doc_spec_part(body) : (struct doc *)body;
 }
 
 void remotes_forget_body(struct remotes *r, const struct doc *body)
 {
-    referring_free(map_del(&r->referring, &body, sizeof(struct doc *)));
+    const struct doc *key = referring_key(body);
+    referring_free(map_del(&r->referring, &key, sizeof(struct doc *)));
 }
 
 void remotes_forget_bodies(struct remotes *r)
@@ -165,13 +173,14 @@ void remotes_forget_bodies(struct remotes *r)
 
 static const struct referring *referring_of(struct remotes *r, struct doc *body)
 {
-    struct referring *known = map_get(&r->referring, &body, sizeof(struct doc *));
+    struct doc *key = referring_key(body);
+    struct referring *known = map_get(&r->referring, &key, sizeof(struct doc *));
     if (known) return known;
     if (r->referring.count == BODIES_MAX) remotes_forget_bodies(r);
     known = mem_new(struct referring);
-    known->body = doc_ref(body);
-    pod_references_each(doc_root(body), reference_add, known);
-    map_put(&r->referring, &known->body, sizeof(struct doc *), known);
+    known->key = doc_ref(key);
+    pod_references_each(doc_path(body, "spec"), reference_add, known);
+    map_put(&r->referring, &known->key, sizeof(struct doc *), known);
     return known;
 }
 

@@ -120,7 +120,7 @@ static void replace(struct doc **slot, struct doc *by)
 
 static void apply_status(struct command *c, const struct review *r)
 {
-    bool same_metadata = mp_same(doc_path(r->body, "metadata"), doc_path(r->old->body, "metadata"));
+    bool same_metadata = doc_same_at(r->body, r->old->body, "metadata");
     /* A command that set a single condition now replaces the whole status. */
     c->op = COMMAND_STATUS;
     replace(&c->status, r->status ? doc_ref(r->status) : doc_empty());

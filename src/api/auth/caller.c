@@ -41,7 +41,7 @@ static struct doc *cache_doc(struct caller_cache *c, const struct buf *bytes)
     if (d) return doc_ref(d);
     if (c->by_bytes.count >= CACHED_MAX) cache_clear(c);
     d = doc_new(bytes->data, bytes->len);
-    map_put(&c->by_bytes, d->bytes, d->len, d);
+    map_put(&c->by_bytes, doc_bytes(d).p, d->len, d);
     return doc_ref(d);
 }
 

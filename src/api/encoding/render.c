@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "proto/codec/json.h"
+#include "proto/object/doc_split.h"
 #include "proto/scalar/timefmt.h"
 
 /* The cached JSON of one document. A body is split into three parts: `metadata` has the fields that follow the object's
@@ -26,31 +27,91 @@ static struct fragment *fragment_entry(const struct doc *d)
     return &fragments[mixed >> 32 & (FRAGMENTS - 1)];
 }
 
-static void fragment_put_pairs(struct mp map, const char *except, struct buf *out)
+/* The cached JSON of a part that several pod bodies share (doc_split.h). */
+struct part_json {
+    struct doc *part;
+    size_t len;
+    char text[];
+};
+
+/* The cache maps a part's address to its struct part_json. It is cleared when it exceeds PART_JSON_BYTES_MAX. */
+enum { PART_JSON_BYTES_MAX = 8 << 20 };
+static _Thread_local struct map part_jsons;
+static _Thread_local size_t part_json_bytes;
+
+static void part_jsons_clear(void)
 {
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
-        if (except && str_is(it.key, except)) continue;
-        buf_putc(out, ',');
-        json_write_str(it.key, out);
-        buf_putc(out, ':');
-        json_write(it.value, out);
+    struct part_json *p;
+    for (size_t i = 0; (p = map_next(&part_jsons, &i));) {
+        doc_unref(p->part);
+        mem_free(p);
     }
+    map_free(&part_jsons);
+    part_json_bytes = 0;
 }
 
-static void fragment_of_body(struct fragment *f, struct mp body)
+static void put_part(struct doc *part, struct buf *out)
 {
-    for (struct mp_iter it = mp_items(body); mp_iter_next(&it);) {
+    struct part_json *p = map_get(&part_jsons, &part, sizeof(struct doc *));
+    if (p) {
+        buf_append(out, p->text, p->len);
+        return;
+    }
+    size_t from = out->len;
+    json_write(doc_root(part), out);
+    size_t len = out->len - from, bytes = sizeof *p + len + part->len;
+    if (part_json_bytes + bytes > PART_JSON_BYTES_MAX) part_jsons_clear();
+    p = mem_alloc(sizeof *p + len);
+    *p = (struct part_json){doc_ref(part), len};
+    memcpy(p->text, out->data + from, len);
+    map_put(&part_jsons, &p->part, sizeof(struct doc *), p);
+    part_json_bytes += bytes;
+}
+
+/* Appends the JSON of a value in the outline of a body, with the parts in place of their placeholders. */
+static void put_outline_value(const struct doc *body, struct mp value, struct buf *out)
+{
+    if (!body->part_count) {
+        json_write(value, out);
+        return;
+    }
+    buf_auto struct buf text = BUF_INIT;
+    size_t from = 0;
+    json_write(value, &text);
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] < JSON_HOLE || text.data[i] > JSON_HOLE_LAST) continue;
+        buf_append(out, text.data + from, i - from);
+        put_part(doc_part(body, (unsigned)(text.data[i] - JSON_HOLE)), out);
+        from = i + 1;
+    }
+    buf_append(out, text.data + from, text.len - from);
+}
+
+static void put_key(struct str key, struct buf *out)
+{
+    buf_putc(out, ',');
+    json_write_str(key, out);
+    buf_putc(out, ':');
+}
+
+static void fragment_of_body(struct fragment *f, const struct doc *body)
+{
+    for (struct mp_iter it = mp_items(doc_outline(body)); mp_iter_next(&it);) {
         if (str_is(it.key, "metadata")) {
-            fragment_put_pairs(it.value, NULL, &f->metadata);
-        } else if (str_is(it.key, "spec") && it.value.type == MP_MAP) {
+            for (struct mp_iter field = mp_items(it.value); mp_iter_next(&field);) {
+                put_key(field.key, &f->metadata);
+                if (str_is(field.key, "managedFields"))
+                    put_outline_value(body, field.value, &f->metadata);
+                else
+                    json_write(field.value, &f->metadata);
+            }
+        } else if (str_is(it.key, "spec") && (it.value.type == MP_MAP || body->part_count)) {
             f->has_spec = true;
-            json_write(it.value, &f->spec);
+            put_outline_value(body, it.value, &f->spec);
             f->spec.len--; /* put_spec adds the closing brace after nodeName. */
-            f->spec_empty = it.value.count == 0;
+            f->spec_empty = f->spec.len == 1;
         } else {
-            buf_putc(&f->rest, ',');
-            json_write_str(it.key, &f->rest);
-            buf_putc(&f->rest, ':');
+            put_key(it.key, &f->rest);
             json_write(it.value, &f->rest);
         }
     }
@@ -74,7 +135,7 @@ static void fragment_make(struct fragment *f, const struct doc *d, bool status)
     if (status)
         fragment_of_status(f, doc_root(d));
     else
-        fragment_of_body(f, doc_root(d));
+        fragment_of_body(f, d);
 }
 
 /* Returns the document's JSON. A document is used either as a body or as a status, never both, so one entry per
@@ -99,6 +160,7 @@ static void fragment_free(struct fragment *f)
 
 void render_forget(void)
 {
+    part_jsons_clear();
     for (size_t i = 0; i < FRAGMENTS; i++) {
         doc_unref(fragments[i].doc);
         fragments[i].doc = NULL;

@@ -95,12 +95,12 @@ bool body_read(struct request *r, const struct type *type, bool may_be_empty, st
     struct str body = http_body(r->x);
     if (body.n == 0 && may_be_empty) return true;
     int rc = body_decode(r, body, type, out, &err);
-    if (rc == 0 && mp_read_buf(out).type == MP_NIL) {
+    if (rc == 0 && mp_whole(out->data, out->len).type == MP_NIL) {
         buf_clear(out);
         record_write(out, RECORD(FIELD_NONE)); /* A null body counts as an empty object. */
     }
-    if (rc == 0 && mp_read_buf(out).type == MP_MAP) {
-        request_audit_body(r, mp_read_buf(out), true);
+    if (rc == 0 && mp_whole(out->data, out->len).type == MP_MAP) {
+        request_audit_body(r, mp_whole(out->data, out->len), true);
         return true;
     }
     if (rc == E_UNSUPPORTED)

@@ -168,7 +168,7 @@ void fetch_unchanged(struct request *r, const struct kind *kind, struct str ns, 
 
 static bool command_doc_is_valid(const struct doc *d)
 {
-    return !d || mp_valid(d->bytes, d->len);
+    return !d || mp_valid(doc_bytes(d).p, d->len);
 }
 
 void request_send_command(struct request *r, struct command *c,

@@ -110,14 +110,14 @@ static void mutate_keep_final_version(struct mutation *m, const struct object *s
 
 static bool mutate_same_metadata(const struct attempt *a, const struct object_parts *next)
 {
-    return mp_same(doc_path(a->old->body, "metadata"), doc_path(next->body, "metadata"));
+    return doc_same_at(a->old->body, next->body, "metadata");
 }
 
 /* Compares only the parts that this write target can change. */
 static bool mutate_is_same(const struct mutation *m, const struct attempt *a,
                            const struct object_parts *next)
 {
-    if (m->target != TARGET_STATUS) return mp_same(doc_root(a->old->body), doc_root(next->body));
+    if (m->target != TARGET_STATUS) return doc_same_at(a->old->body, next->body, NULL);
     return status_same(a->old->status, next->status) && mutate_same_metadata(a, next);
 }
 

@@ -115,7 +115,7 @@ static void check_mirror(struct str node, struct mp pod, struct buf *why)
     else if (is_owned_by_others(node, pod))
         buf_puts(why, "can only create pods with an owner reference set to itself");
     else
-        pod_references_each(pod, put_reference, why);
+        pod_references_each(mp_get(pod, "spec"), put_reference, why);
     for (struct mp_iter it = mp_items(mp_path(pod, "spec.volumes")); mp_iter_next(&it);) {
         char claim[CLAIM_NAME];
         if (pod_claim_name(STR("pod"), it.value, claim))

@@ -133,8 +133,9 @@ void pod_security_warn_existing(struct request *r, const struct pod_standard *en
     const struct doc *last = NULL; /* Pods from one template share their body. */
     size_t checked = count < CHECKED_MAX ? count : CHECKED_MAX;
     for (size_t i = 0; i < checked; i++) {
-        struct mp body = doc_root(pods[i]->body);
         if (pods[i]->body != last) {
+            doc_auto struct doc *whole = doc_whole(pods[i]->body);
+            struct mp body = doc_root(whole);
             buf_clear(&why);
             pod_standard_allows(enforced, mp_get(body, "metadata"), mp_get(body, "spec"), false,
                                 &why);

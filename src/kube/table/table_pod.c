@@ -54,7 +54,7 @@ static void pod_read_status(struct pod_summary *p, struct object_status status)
 {
     p->all = status;
     if (!status.form) return;
-    struct mp_pairs w = mp_pairs_of(status.form->bytes, status.form->len);
+    struct mp_pairs w = mp_pairs_of(doc_bytes(status.form).p, status.form->len);
     for (struct str key; mp_pairs_key(&w, &key);) {
         unsigned i = 0;
         while (i < POD_FIELDS && !str_eq(key, pod_fields[i])) i++;

@@ -243,6 +243,7 @@ static void link_send_pod(struct node_link *nl, const struct remote_message *mes
 {
     const struct object *pod = message->pod;
     struct buf buf_auto needs = BUF_INIT;
+    doc_auto struct doc *body = doc_whole(pod->body);
     struct doc *status = status_whole(pod->status);
     needs_put(nl->gateway, message, &needs);
     struct node_message m = {
@@ -254,7 +255,7 @@ static void link_send_pod(struct node_link *nl, const struct remote_message *mes
         .created_s = pod->id->created_s,
         .deleted_s = pod->deleted_s,
         .grace_s = pod->grace_s,
-        .body = doc_root(pod->body).raw,
+        .body = doc_bytes(body),
         .status = doc_root(status).raw,
         .needs = {needs.data, needs.len},
         .generation = object_generation(pod),

@@ -177,7 +177,7 @@ static bool awaits_masters(const struct pod_brief *b)
 {
     bool any = false;
     if (!b->needs || !doc_root(b->needs).count)
-        pod_references_each(doc_root(b->body), note_reference, &any);
+        pod_references_each(doc_path(b->body, "spec"), note_reference, &any);
     return any;
 }
 

@@ -284,7 +284,7 @@ static void pod_take_status(struct agent_pod *p, const struct node_message *m)
     p->sync = p->agent->sync;
     /* The next status must be compared with the one that the masters have. */
     buf_clear(&p->reported);
-    if (p->master_status) buf_append(&p->reported, p->master_status->bytes, p->master_status->len);
+    if (p->master_status) doc_put(p->master_status, &p->reported);
 }
 
 static void pod_update(struct agent_pod *p, const struct node_message *m)

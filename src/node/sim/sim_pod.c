@@ -174,8 +174,7 @@ static struct doc *sim_intern(struct sim *sim, struct str raw)
 static struct doc *sim_intern_body(struct sim *sim, struct str raw)
 {
     const struct doc *last = sim->last_body;
-    if (last && last->len == raw.n && memcmp(last->bytes, raw.p, raw.n) == 0)
-        return doc_ref(sim->last_body);
+    if (last && str_eq(doc_bytes(last), raw)) return doc_ref(sim->last_body);
     doc_unref(sim->last_body);
     sim->last_body = sim_intern(sim, raw);
     sim->last_is_measured = sim_behavior_of(doc_root(sim->last_body)).is_measured;

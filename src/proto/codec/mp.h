@@ -28,7 +28,7 @@ enum mp_type {
     MP_BIN,
     MP_ARRAY,
     MP_MAP,
-    /* A placeholder for a value that is stored elsewhere. The field `i` holds its number (object_status.h). */
+    /* A placeholder for a value that is stored elsewhere. The field `i` holds its number (object_status.h, doc_split.h). */
     MP_HOLE
 };
 
@@ -52,7 +52,7 @@ struct mp_cursor {
     const char *p, *end;
 };
 
-enum { MP_DEPTH_MAX = 64 };
+enum { MP_DEPTH_MAX = 64, MP_HOLE_BYTES = 10 };
 
 /* Reads one whole value. For a container, `raw` spans all its elements. Returns false at the end of the input or if the
  * input is damaged. */
@@ -85,6 +85,7 @@ bool mp_valid(const void *bytes, size_t n);
  *
  *     for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) ... */
 struct mp_iter {
+    /* The cursor must end exactly where the last item does, because that item is not traversed to find its end. */
     struct mp_cursor c;
     uint32_t left;
     bool map;
@@ -132,6 +133,7 @@ void mp_put_str(struct buf *b, struct str s);
 void mp_put_str_head(struct buf *b, size_t n);
 void mp_put_z(struct buf *b, const char *z);
 void mp_put_bin(struct buf *b, const void *bytes, size_t n);
+void mp_put_bin_head(struct buf *b, size_t n); /* Works like mp_put_str_head for a bin value. */
 void mp_put_array(struct buf *b, uint32_t count);
 void mp_put_map(struct buf *b, uint32_t count);
 /* Appends bytes that are already encoded as msgpack. */

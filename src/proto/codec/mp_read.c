@@ -75,6 +75,7 @@ static bool mp_sized(struct mp_cursor *c, unsigned width, enum mp_type type, str
  * hole. */
 enum { HOLE_TAG = 0xd7 };
 static uint64_t hole_mark;
+_Static_assert(2 + sizeof hole_mark == MP_HOLE_BYTES, "a hole is a tag, a number and the mark");
 
 __attribute__((constructor)) static void draw_hole_mark(void)
 {
@@ -288,5 +289,5 @@ bool mp_iter_next(struct mp_iter *it)
     if (!it->left) return false;
     it->left--;
     if (it->map && !mp_iter_key(it)) return false;
-    return mp_next(&it->c, &it->value);
+    return it->left ? mp_next(&it->c, &it->value) : mp_take_last(&it->c, &it->value);
 }

@@ -70,9 +70,14 @@ void mp_put_z(struct buf *b, const char *z)
     mp_put_str(b, str_of(z));
 }
 
-void mp_put_bin(struct buf *b, const void *bytes, size_t n)
+void mp_put_bin_head(struct buf *b, size_t n)
 {
     MP_PACK(b, msgpack_pack_bin, n);
+}
+
+void mp_put_bin(struct buf *b, const void *bytes, size_t n)
+{
+    mp_put_bin_head(b, n);
     buf_append(b, bytes, n);
 }
 

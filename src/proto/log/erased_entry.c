@@ -46,7 +46,7 @@ struct doc *expired_body(const struct digest *was)
 
 bool body_has_expired(const struct doc *body)
 {
-    return body && body->stored && str_eq((struct str){body->bytes, body->len}, EXPIRED_BODY);
+    return body && body->stored && str_eq(doc_bytes(body), EXPIRED_BODY);
 }
 
 struct doc *erased_version_doc(struct mp v)

@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "proto/log/event_internal.h"
 #include "proto/log/split_status.h"
+#include "proto/object/doc_split.h"
 
 #include <assert.h>
 
@@ -58,22 +59,28 @@ void entry_txn(struct entry_writer *w, const struct txn *txn)
     w->txn_count++;
 }
 
+static bool doc_has_placeholder(const struct doc *d)
+{
+    struct digest_part pieces[DOC_PIECES_MAX];
+    for (size_t i = 0, count = doc_pieces(d, pieces); i < count; i++)
+        if (mp_has_hole(pieces[i].bytes, pieces[i].n)) return true;
+    return false;
+}
+
 /* Returns the document's index in the entry, and adds the document if it is new. doc_index stores each index plus 1,
- * because a map cannot hold NULL. Documents are looked up by their bytes, but erased ones by their key, because the
- * remains of different documents may be equal. */
+ * because a map cannot hold NULL. */
 static uint32_t entry_doc_number(struct entry_writer *w, struct doc *d)
 {
-    const void *key = d->stored ? (const void *)d->stored : d->bytes;
-    size_t key_size = d->stored ? sizeof *d->stored : d->len;
-    void *known = map_get(&w->doc_index, key, key_size);
+    struct str key = doc_identity(d);
+    void *known = map_get(&w->doc_index, key.p, key.n);
     if (known) return (uint32_t)((uintptr_t)known - 1);
     /* No master could read an entry that contains an in-memory placeholder (object_status.h). */
-    assert(!mp_has_hole(d->bytes, d->len));
+    assert(!doc_has_placeholder(d));
     doc_ref(d);
     buf_append(&w->docs, &d, sizeof(struct doc *));
     w->doc_bytes += d->len + sizeof(uint32_t) + 1;
     uintptr_t number = ++w->doc_count;
-    map_put(&w->doc_index, key, key_size, (void *)number); // NOLINT(*-int-to-ptr)
+    map_put(&w->doc_index, key.p, key.n, (void *)number); // NOLINT(*-int-to-ptr)
     return w->doc_count - 1;
 }
 

@@ -75,7 +75,7 @@ void split_status_put_docs(struct doc *const *docs, uint32_t count, const uint32
     for (uint32_t i = 0; i < count; i++) {
         const struct parts *p = &s.parts[i];
         if (!p->form || !p->form->number) {
-            mp_put_bin(out, docs[i]->bytes, docs[i]->len);
+            doc_put_bin(docs[i], out);
             continue;
         }
         mp_put_array(out, 2);

@@ -4,6 +4,8 @@
  * They can also be shared between threads, because the count is atomic and the bytes never change. docs_intern
  * deduplicates equal documents, so that ten thousand pods of a ReplicaSet need only one body.
  *
+ * The body of a pod can also be split, so that it shares its large parts with other pods (doc_split.h).
+ *
  * An erased document (erasure.h) contains only the bytes that may be kept, but retains the digest of the original. The
  * digests of objects and of the whole state therefore remain correct. */
 #ifndef LOGSHIP_PROTO_OBJECT_DOC_H
@@ -22,20 +24,24 @@ struct doc_view;
 
 struct doc {
     atomic_uint refs;
-    uint32_t len;
+    uint32_t len; /* The length of the content, including the parts of a split document. */
     struct digest own_digest; /* The cached digest. Read it with doc_digest. */
     atomic_uchar has_digest;  /* The state of own_digest, as an enum doc_digest_state. */
     /* The document is in a `struct docs` table. Only the core thread may access this field. */
     bool interned;
     /* For a pod's status, the cached phase and readiness (pod.c). It is 0 until they are first needed. */
     atomic_uchar pod_flags;
-    atomic_uint hash; /* The cached hash for docs_intern. It is 0 until it is first needed. */
+    uint8_t part_count; /* The number of parts if the document is split, and otherwise 0. */
+    atomic_uint hash;   /* The cached hash for docs_intern. It is 0 until it is first needed. */
+    /* The cached offset at which the leading metadata ends, or 0 until doc_path first needs it. */
+    atomic_uint metadata_end;
     /* For an erased document, the digest of its stored form (doc_store). Otherwise it is NULL. */
     struct digest *stored;
     /* The scheduler's cached data, which only the core thread may access. view_free frees it with the document. */
     struct doc_view *view;
     void (*view_free)(struct doc_view *);
-    char bytes[];
+    /* The content, unless the document is split. Other modules read it with doc_bytes. */
+    _Alignas(void *) char own[];
 };
 
 /* Copies the bytes into a new document with one reference. The bytes must satisfy mp_valid. */
@@ -74,18 +80,41 @@ static inline const struct digest *doc_key(const struct doc *d)
 }
 struct doc *doc_ref(struct doc *d); /* Takes a reference and returns `d`, which may be NULL. */
 void doc_unref(struct doc *d);
+static inline void doc_cleanup(struct doc **d)
+{
+    doc_unref(*d);
+}
+#define doc_auto __attribute__((cleanup(doc_cleanup)))
+
+const char *doc_joined_bytes(const struct doc *d);
+
+
+/* Returns the document's content.
+ *
+ * For a split document, this function and doc_root join the parts into a copy that exists as long as the document does,
+ * which undoes the saving of memory. Code that runs for every pod must use doc_path, doc_put or doc_whole instead. */
+static inline struct str doc_bytes(const struct doc *d)
+{
+    return (struct str){d->part_count ? doc_joined_bytes(d) : d->own, d->len};
+}
 /* Returns the document's top-level value, or MP_END if `d` is NULL. This takes constant time, because the bytes are
  * known to be one whole value. */
 static inline struct mp doc_root(const struct doc *d)
 {
-    return d ? mp_whole(d->bytes, d->len) : (struct mp){0};
+    return d ? mp_whole(doc_bytes(d).p, d->len) : (struct mp){0};
 }
-static inline struct mp doc_path(const struct doc *d, const char *dotted)
-{
-    return mp_path(doc_root(d), dotted);
-}
-/* Returns whether the documents have the same content, or are both NULL. */
+/* Returns the value at the path. It joins a split document only for "metadata" and "metadata.managedFields". */
+struct mp doc_path(const struct doc *d, const char *dotted);
+/* Appends the document's content. */
+void doc_put(const struct doc *d, struct buf *out);
+/* Appends the document's content as a msgpack bin value. */
+void doc_put_bin(const struct doc *d, struct buf *out);
+/* Returns a new reference to an equal document that is not split, which is `d` itself or a copy. `d` may be NULL. */
+struct doc *doc_whole(const struct doc *d);
+/* Returns whether the documents have the same bytes, or are both NULL. */
 bool doc_equal(const struct doc *a, const struct doc *b);
+/* Returns whether the documents have the same value at this path, as mp_same compares. A NULL path is the root. */
+bool doc_same_at(const struct doc *a, const struct doc *b, const char *dotted);
 
 /* The table of interned documents of one world (the cluster state), in which equal documents exist only once. The table
  * holds a reference to each. docs_sweep drops the documents that have no other references, and checks a few slots per
@@ -103,6 +132,11 @@ struct docs {
 };
 /* Takes over the caller's reference to `d`, and returns a reference to the table's document with the same bytes. */
 struct doc *docs_intern(struct docs *table, struct doc *d);
+/* Returns a new reference to the table's document with these bytes, which are copied only if there is none yet. */
+struct doc *docs_intern_bytes(struct docs *table, struct str bytes);
+/* Access the cache in `last`. docs_recall returns a new reference, or NULL if `given` is not in the cache. */
+void docs_remember(struct docs *table, struct doc *given, struct doc *known);
+struct doc *docs_recall(struct docs *table, const struct doc *given);
 void docs_sweep(struct docs *table, size_t steps);
 void docs_free(struct docs *table);
 

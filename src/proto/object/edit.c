@@ -81,6 +81,7 @@ void edit_put(struct buf *out, struct mp map, const char *path, struct str value
 struct doc *edit_doc(const struct doc *d, const char *path, struct str value)
 {
     buf_auto struct buf out = BUF_INIT;
-    edit_put(&out, doc_root(d), path, value);
+    doc_auto struct doc *whole = doc_whole(d);
+    edit_put(&out, doc_root(whole), path, value);
     return doc_from_buf(&out);
 }

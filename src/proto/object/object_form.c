@@ -269,7 +269,8 @@ static const struct kind_version *form_stored_version(const struct kind *kind)
 
 void object_put_doc(const struct object *o, const struct kind_version *version, struct buf *out)
 {
-    struct mp body = doc_root(o->body);
+    doc_auto struct doc *whole = doc_whole(o->body);
+    struct mp body = doc_root(whole);
     assert(body.type == MP_MAP);
     struct mp metadata = mp_get(body, "metadata"), spec = mp_get(body, "spec");
     if (metadata.type != MP_MAP) metadata = (struct mp){0};

@@ -202,7 +202,7 @@ static bool split_next(struct splitter *s, enum field field)
 static bool split_status(const struct doc *whole, bool for_log, struct buf *form, struct buf *own)
 {
     struct splitter s = {
-        {whole->bytes, whole->bytes + whole->len}, whole->bytes, form, {{0}}, 0, for_log};
+        {whole->own, whole->own + whole->len}, whole->own, form, {{0}}, 0, for_log};
     buf_clear(form);
     buf_clear(own);
     if (!split_next(&s, FIELD_ABOVE) || !s.count) return false;
@@ -221,14 +221,14 @@ bool status_split_for_log(const struct doc *whole, struct buf *form, struct buf 
 static uint64_t form_hash(const void *item)
 {
     const struct doc *form = item;
-    return hash_bytes(form->bytes, form->len);
+    return hash_bytes(form->own, form->len);
 }
 
 static bool form_is(const void *item, const void *key)
 {
     const struct doc *form = item;
     const struct buf *bytes = key;
-    return form->len == bytes->len && memcmp(form->bytes, bytes->data, bytes->len) == 0;
+    return form->len == bytes->len && memcmp(form->own, bytes->data, bytes->len) == 0;
 }
 
 static void sweep_forms(struct status_forms *forms)

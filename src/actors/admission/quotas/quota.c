@@ -49,7 +49,8 @@ struct quota *quotas_find(const struct quotas *q, istr ns, struct str name)
 void quota_measure(struct quota *q, const struct kind *kind, const struct doc *body)
 {
     if (kind == kind_pod && q->measured == body) return;
-    struct mp root = doc_root(body);
+    doc_auto struct doc *whole = doc_whole(body);
+    struct mp root = doc_root(whole);
     bool mine = scope_matches(doc_path(q->object->body, "spec"), kind, root);
     for (unsigned i = 0; i < q->count; i++) {
         struct quota_entry *entry = &q->entries[i];

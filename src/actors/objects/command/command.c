@@ -96,7 +96,7 @@ enum { COMMAND_WIRE = 1, COMMAND_FIELDS = 22 };
 
 static struct record_field doc_or_null(const struct doc *d)
 {
-    return d ? FIELD_BYTES(NULL, d->bytes, d->len) : FIELD_NULL(NULL);
+    return d ? FIELD_BYTES(NULL, doc_bytes(d).p, d->len) : FIELD_NULL(NULL);
 }
 
 static struct record_field text_or_null(const char *z)

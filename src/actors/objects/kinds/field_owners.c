@@ -1,6 +1,7 @@
 #include "actors/objects/kinds/field_owners.h"
 
 #include "kube/apply/managed.h"
+#include "proto/object/doc_split.h"
 #include "proto/object/edit.h"
 
 #define MANAGED_FIELDS "metadata.managedFields"
@@ -43,9 +44,10 @@ void field_owners_record(const struct actor *a, const struct command *c, int64_t
     for (unsigned i = 0; i < d->count; i++) {
         struct event *e = &d->events[i];
         bool updates = e->type == EVENT_UPDATED || e->type == EVENT_STATUS;
-        if (!updates || !e->body || !doc_path(e->body, MANAGED_FIELDS).count) continue;
+        if (!updates || !e->body || !mp_path(doc_outline(e->body), MANAGED_FIELDS).count) continue;
+        doc_auto struct doc *before = doc_whole(a->object->body);
         buf_auto struct buf managed = BUF_INIT;
-        track_body(a->kind, w, doc_root(a->object->body), doc_root(e->body), &managed);
+        track_body(a->kind, w, doc_root(before), doc_root(e->body), &managed);
         struct doc *body =
             edit_doc(e->body, MANAGED_FIELDS, managed.len ? buf_str(&managed) : (struct str){0});
         doc_unref(e->body);

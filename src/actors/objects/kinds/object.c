@@ -65,7 +65,12 @@ static bool is_spec(struct str key)
 /* Returns whether anything other than metadata differs, in which case the generation is incremented. */
 static bool spec_differs(const struct doc *old, const struct doc *new)
 {
-    struct mp a = doc_root(old), b = doc_root(new);
+    /* A split body has only metadata and a spec. */
+    if (old->part_count && new->part_count)
+        return !mp_same(doc_path(old, "spec"), doc_path(new, "spec"));
+    doc_auto struct doc *old_whole = doc_whole(old);
+    doc_auto struct doc *new_whole = doc_whole(new);
+    struct mp a = doc_root(old_whole), b = doc_root(new_whole);
     if (a.count - (mp_get(a, "apiVersion").type != MP_END) !=
         b.count - (mp_get(b, "apiVersion").type != MP_END))
         return true;
@@ -87,8 +92,7 @@ void object_decide_body(const struct actor *a, struct doc *body, struct decision
 {
     const struct object *o = a->object;
     bool spec = !doc_equal(o->body, body) && spec_differs(o->body, body);
-    if (doc_equal(o->body, body) ||
-        (!spec && mp_same(doc_path(o->body, "metadata"), doc_path(body, "metadata")))) {
+    if (doc_equal(o->body, body) || (!spec && doc_same_at(o->body, body, "metadata"))) {
         doc_unref(body);
         return;
     }
@@ -136,7 +140,7 @@ static void decide_owned_status(const struct actor *a, const struct command *c, 
 {
     struct doc *noted = body_with_metadata(a, c);
     struct doc *body = edit_doc(noted, "metadata.managedFields", managed.raw);
-    bool same = mp_same(doc_path(a->object->body, "metadata"), doc_path(body, "metadata"));
+    bool same = doc_same_at(a->object->body, body, "metadata");
     doc_unref(noted);
     if (same && status_same(a->object->status, c->status)) {
         doc_unref(body);

@@ -1,5 +1,6 @@
 #include "actors/objects/kinds/pod_topology.h"
 
+#include "proto/object/doc_split.h"
 #include "proto/object/object_fields.h"
 
 #define ZONE   "topology.kubernetes.io/zone"
@@ -49,6 +50,6 @@ struct doc *pod_with_topology(struct world *w, struct doc *body, istr node)
     if (region.type == RECORD_ABSENT && zone.type == RECORD_ABSENT) return body;
     struct mp labels = doc_path(body, "metadata.labels");
     /* Interning lets pods from the same template and in the same zone continue to share one body. */
-    return docs_intern(&w->docs,
-                       replace_field(body, FIELD_EDIT("metadata.labels", labels, region, zone)));
+    return docs_intern_pod(
+        &w->docs, replace_field(body, FIELD_EDIT("metadata.labels", labels, region, zone)));
 }

@@ -5,6 +5,7 @@
 #include "actors/objects/world/world_internal.h"
 #include "base/mem.h"
 #include "proto/log/kept_change.h"
+#include "proto/object/doc_split.h"
 
 #include <stdio.h>
 
@@ -104,6 +105,9 @@ static int restore_objects(struct world *w, struct doc_index *docs, const struct
     int rc = 0;
     for (; !rc && count < p->object_count; count += !rc)
         rc = object_from_reference(&p->objects[count], find_doc, docs, &objects[count], err);
+    for (size_t i = 0; i < count; i++)
+        if (objects[i]->id->kind == kind_pod)
+            objects[i]->body = doc_index_intern_pod(docs, &w->docs, objects[i]->body);
     if (count) objects_seal(objects, count);
     for (size_t i = 0; i < count; i++) {
         const char *kind = objects[i]->id->kind->key;

@@ -22,10 +22,12 @@ bool world_put(struct world *w, struct object *o)
 void world_fold_event(struct world *w, const struct entry_head *head, const struct txn *txn,
                       uint64_t revision, const struct event *e)
 {
-    struct fold_step step = {*e, *txn, revision, {e->ns.p ? istr_get(e->ns) : NULL, e->name}, 0};
+    struct fold_step step = {*e, *txn, revision, {e->ns.p ? istr_get(e->ns) : NULL, e->name},
+                             0,  NULL};
     step.hash = actor_key_hash(&step.key);
     world_prepare_steps(w, &step, 1);
     world_fold_step(w, head, &step);
+    doc_unref(step.interned);
     w->time_ms = head->time_ms;
     if (head->format > w->format) w->format = head->format;
     docs_sweep(&w->docs, 4);

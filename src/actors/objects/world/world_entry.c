@@ -50,7 +50,10 @@ static void run_fold(struct fold_run *r, const struct entry_head *head)
         near[i] = actor_guess(r->w, r->steps[i].event.kind, r->steps[i].hash);
     actors_fetch(near, r->count);
     world_prepare_steps(r->w, r->steps, r->count);
-    for (unsigned i = 0; i < r->count; i++) world_fold_step(r->w, head, &r->steps[i]);
+    for (unsigned i = 0; i < r->count; i++) {
+        world_fold_step(r->w, head, &r->steps[i]);
+        doc_unref(r->steps[i].interned);
+    }
     r->count = 0;
 }
 
@@ -67,7 +70,7 @@ static int run_add(void *ctx, const struct entry_head *head, const struct txn *t
     struct fold_run *r = ctx;
     if (revision > r->last) return 1;
     struct fold_step *s = &r->steps[r->count++];
-    *s = (struct fold_step){*e, *txn, revision, {run_namespace(r, e->ns), e->name}, 0};
+    *s = (struct fold_step){*e, *txn, revision, {run_namespace(r, e->ns), e->name}, 0, NULL};
     s->hash = actor_key_hash(&s->key);
     actor_prefetch_slot(r->w, e->kind, s->hash);
     if (r->count == ACTORS_FETCHED) run_fold(r, head);

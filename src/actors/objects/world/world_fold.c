@@ -3,6 +3,7 @@
 #include "actors/objects/world/world_internal.h"
 
 #include "base/mem.h"
+#include "proto/object/doc_split.h"
 
 #include <assert.h>
 
@@ -48,20 +49,30 @@ static bool event_shares_status(const struct event *e)
     return e->type != EVENT_STATUS;
 }
 
-void world_prepare_steps(const struct world *w, struct fold_step *steps, unsigned count)
+static struct doc *world_intern_body(struct world *w, const struct kind *kind, struct doc *body)
+{
+    if (w->borrowed) return body;
+    return kind == kind_pod ? docs_intern_pod(&w->docs, body) : docs_intern(&w->docs, body);
+}
+
+void world_prepare_steps(struct world *w, struct fold_step *steps, unsigned count)
 {
     struct fold_step *created[ACTORS_FETCHED];
-    /* Only unshared statuses are digested here. Other documents often have an interned equal that already has a
-     * digest. */
-    struct doc *own[ACTORS_FETCHED];
-    unsigned n = 0, own_count = 0;
+    struct doc *docs[2 * ACTORS_FETCHED];
+    unsigned n = 0, doc_count = 0;
     for (unsigned i = 0; i < count; i++) {
-        const struct event *e = &steps[i].event;
+        struct event *e = &steps[i].event;
         if (e->type == EVENT_CREATED) created[n++] = &steps[i];
-        if (e->status && !event_shares_status(e)) own[own_count++] = e->status;
+        if (w->bulk) continue;
+        /* Shared statuses are not digested here, because they usually have an interned equal with a digest. Bodies are
+         * interned first for the same reason. */
+        if (e->status && !event_shares_status(e)) docs[doc_count++] = e->status;
+        if (!e->body || !event_changes_object(e->type)) continue;
+        steps[i].interned = world_intern_body(w, e->kind, doc_ref(e->body));
+        docs[doc_count++] = e->body = steps[i].interned;
     }
     steps_give_uids(w, created, n);
-    if (!w->bulk) docs_digest(own, own_count);
+    docs_digest(docs, doc_count);
 }
 
 struct uid world_uid(const struct world *w, uint64_t revision)
@@ -89,7 +100,7 @@ static void world_finish_version(struct world *w, struct object *o, const struct
         o->id->created_revision = revision;
         if (!o->id->created_s) o->id->created_s = time_ms / 1000;
     }
-    if (!w->borrowed) o->body = docs_intern(&w->docs, o->body);
+    o->body = world_intern_body(w, o->id->kind, o->body);
     if (!w->borrowed && event_shares_status(e) && !o->status.own)
         o->status.form = docs_intern(&w->docs, o->status.form);
     o->revision = revision;

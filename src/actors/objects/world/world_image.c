@@ -43,7 +43,7 @@ static int image_put_doc(struct image_writer *iw, struct doc *d, struct error *e
         doc_store(d, &form);
         mp_put_bin(&iw->record, form.data, form.len);
     } else {
-        mp_put_bin(&iw->record, d->bytes, d->len);
+        doc_put_bin(d, &iw->record);
     }
     return image_put(iw, err);
 }
@@ -102,7 +102,7 @@ static int image_put_drop(struct image_writer *iw, const struct last_drop *drop,
     mp_put_array(&iw->record, 3);
     mp_put_z(&iw->record, "p");
     mp_put_uint(&iw->record, drop->revision);
-    mp_put_bin(&iw->record, drop->body->bytes, drop->body->len);
+    doc_put_bin(drop->body, &iw->record);
     return image_put(iw, err);
 }
 

@@ -43,10 +43,12 @@ struct fold_step {
     uint64_t revision;
     struct actor_key key;
     uint64_t hash; /* The hash of `key`. */
+    /* A reference to the event's body once it has been interned, or NULL. It is released after the step is folded. */
+    struct doc *interned;
 };
 /* Prepares up to ACTORS_FETCHED steps for folding. It sets the UIDs of the objects that they create and, outside bulk
- * mode, computes the digests of the statuses in their status events. Hashing in one batch is several times faster. */
-void world_prepare_steps(const struct world *w, struct fold_step *steps, unsigned count);
+ * mode, interns their bodies and computes the digests of their documents, which is several times faster in one batch. */
+void world_prepare_steps(struct world *w, struct fold_step *steps, unsigned count);
 void world_fold_step(struct world *w, const struct entry_head *head, const struct fold_step *s);
 /* Returns E_CORRUPT if the entry cannot follow `revision` in the log, and 0 otherwise. */
 int entry_check_place(const struct entry_head *head, uint64_t index, uint64_t revision,

@@ -369,7 +369,7 @@ static bool pod_uses(const struct object *pod, const struct kind *kind, struct s
         return str_eq(mp_str(mp_get(spec, "serviceAccountName")), name);
     if (kind == kind_pvc) return pod_claims(pod, spec, name);
     struct reference_search s = {kind, name, false};
-    pod_references_each(doc_root(pod->body), search_reference, &s);
+    pod_references_each(doc_path(pod->body, "spec"), search_reference, &s);
     return s.found;
 }
 

@@ -57,7 +57,7 @@ static void put_copy(struct fork *f, const struct object *o, struct mp body, boo
     id->created_s = o->id->created_s;
     struct object *copy =
         object_new(id, docs_intern(&f->world->docs, doc_new(body.raw.p, body.raw.n)),
-                   status ? doc_new(status->bytes, status->len) : NULL);
+                   status ? doc_new(doc_bytes(status).p, status->len) : NULL);
     doc_unref(status);
     copy->generation = o->generation + (is_changed && o->id->kind->has_generation);
     copy->revision = o->revision;

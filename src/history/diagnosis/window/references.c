@@ -22,7 +22,7 @@ static void add_config(void *ctx, const struct kind *kind, struct str name)
 
 void pod_add_configs(struct window *w, struct mp pod, struct str ns, struct timelines *out)
 {
-    pod_references_each(pod, add_config, &(struct config_search){w, ns, out});
+    pod_references_each(mp_get(pod, "spec"), add_config, &(struct config_search){w, ns, out});
 }
 
 void pod_put_text(struct window *w, struct mp pod, struct str ns, uint64_t revision,

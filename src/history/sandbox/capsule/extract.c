@@ -135,8 +135,8 @@ static struct str extract_text(const struct extract *x, struct str text, struct 
 static struct doc *extract_doc(const struct extract *x, const struct doc *d)
 {
     if (!d) return NULL;
-    struct doc *copy = doc_new(d->bytes, d->len);
-    extract_renew_uids(x, copy->bytes, copy->len);
+    struct doc *copy = doc_new(doc_bytes(d).p, d->len);
+    extract_renew_uids(x, copy->own, copy->len);
     return copy;
 }
 

@@ -204,8 +204,8 @@ static void rule_define(const struct object *definition, struct world *w, uint64
     const struct event e = {.type = EVENT_CREATED,
                             .kind = kind_crd,
                             .name = object_name(definition),
-                            .body = doc_new(body->bytes, body->len),
-                            .status = status ? doc_new(status->bytes, status->len) : NULL};
+                            .body = doc_new(doc_bytes(body).p, body->len),
+                            .status = status ? doc_new(doc_bytes(status).p, status->len) : NULL};
     world_fold_event(w, &(struct entry_head){.time_ms = w->time_ms}, &(struct txn){0}, revision,
                      &e);
     doc_unref(e.body);

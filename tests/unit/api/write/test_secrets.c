@@ -26,8 +26,8 @@ static void secrets_are_stored_encrypted(void **state)
     const struct doc *body = inside(c, "s")->body;
     assert_int_equal(doc_path(body, "data").type, MP_END);
     assert_int_equal(doc_path(body, "sealed").type, MP_BIN);
-    assert_null(memmem(body->bytes, body->len, "hunter2", 7));
-    assert_null(memmem(body->bytes, body->len, "aHVudGVyMg", 10));
+    assert_null(memmem(body->own, body->len, "hunter2", 7));
+    assert_null(memmem(body->own, body->len, "aHVudGVyMg", 10));
     for (size_t i = 0; i < c->entry_count; i++) {
         assert_null(memmem(c->entries[i].bytes.data, c->entries[i].bytes.len, "hunter2", 7));
         assert_null(memmem(c->entries[i].bytes.data, c->entries[i].bytes.len, "aHVudGVyMg", 10));

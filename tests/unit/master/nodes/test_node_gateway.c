@@ -25,7 +25,7 @@ static void a_node_with_a_token_joins_and_gets_its_pods_with_decrypted_secrets(v
                                         .name = STR("web"),
                                         .uid = pod->id->uid,
                                         .revision = pod->revision,
-                                        .status = {status->bytes, status->len}});
+                                        .status = {status->own, status->len}});
     UNTIL(d, mp_is(status_path(fixture_get(d->s, kind_pod, "web")->status, "phase"), "Running"));
     doc_unref(status);
     link_close(d->link, E_CLOSED, "over");
@@ -147,7 +147,7 @@ static void a_node_that_reports_nonsense_is_refused_and_not_stored(void **state)
     static const char *const fields[] = {"status.capacity", "status.conditions",
                                          "status.allocatable"};
     for (unsigned i = 0; i < 3; i++) {
-        m.status = (struct str){bad[i]->bytes, bad[i]->len};
+        m.status = (struct str){bad[i]->own, bad[i]->len};
         node_hello(d, &m);
         UNTIL(d, d->closed == i + 1);
         assert_non_null(strstr(d->refused, fields[i]));
@@ -183,14 +183,14 @@ static void an_invalid_report_on_a_pod_is_refused_alone(void **state)
     for (unsigned i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct doc *bad = fixture_doc(cases[i].status);
         d->said[0] = '\0';
-        m.status = (struct str){bad->bytes, bad->len};
+        m.status = (struct str){bad->own, bad->len};
         node_send(d, &m);
         UNTIL(d, d->said[0]);
         if (!strstr(d->said, cases[i].says)) fail_msg("%s", d->said);
         doc_unref(bad);
     }
     struct doc *good = fixture_doc("{'phase':'Running'}");
-    m.status = (struct str){good->bytes, good->len};
+    m.status = (struct str){good->own, good->len};
     node_send(d, &m);
     UNTIL(d, mp_is(status_path(fixture_get(d->s, kind_pod, "web")->status, "phase"), "Running"));
     assert_int_equal(d->closed, 0);
@@ -208,20 +208,20 @@ static void an_invalid_event_is_refused_alone(void **state)
     m = (struct node_message){.type = NODE_MESSAGE_EVENT,
                               .ns = STR("default"),
                               .name = STR("bad"),
-                              .body = {bad->bytes, bad->len}};
+                              .body = {bad->own, bad->len}};
     node_send(d, &m);
     UNTIL(d, d->said[0]);
     assert_non_null(strstr(d->said, "event of default/bad refused: involvedObject.namespace"));
     struct doc *mistyped =
         fixture_doc("{'metadata':{},'involvedObject':{'namespace':'default'},'count':'1'}");
     d->said[0] = '\0';
-    m.body = (struct str){mistyped->bytes, mistyped->len};
+    m.body = (struct str){mistyped->own, mistyped->len};
     node_send(d, &m);
     UNTIL(d, d->said[0]);
     assert_non_null(strstr(d->said, "count: expected an integer"));
     doc_unref(mistyped);
     m.name = STR("good");
-    m.body = (struct str){good->bytes, good->len};
+    m.body = (struct str){good->own, good->len};
     node_send(d, &m);
     UNTIL(d, fixture_get(d->s, kind_event, "good"));
     assert_null(fixture_get(d->s, kind_event, "bad"));
@@ -237,7 +237,7 @@ static void a_new_node_cannot_give_itself_trusted_labels(void **state)
     struct doc *labels =
         fixture_doc("{'metadata':{'labels':{'x.node-restriction.kubernetes.io/a':'b'}}}");
     struct node_message m = hello("first");
-    m.body = (struct str){labels->bytes, labels->len};
+    m.body = (struct str){labels->own, labels->len};
     node_hello(d, &m);
     UNTIL(d, d->closed == 1);
     assert_non_null(strstr(d->refused, "may not give itself the label"));
@@ -250,7 +250,7 @@ static void only_a_new_node_is_refused_for_its_labels(void **state)
     struct door *d = *state;
     struct doc *labels = fixture_doc("{'metadata':{'labels':{'a b':'c'}}}");
     struct node_message m = hello("first");
-    m.body = (struct str){labels->bytes, labels->len};
+    m.body = (struct str){labels->own, labels->len};
     node_hello(d, &m);
     UNTIL(d, d->closed == 1);
     assert_non_null(strstr(d->refused, "metadata.labels"));
@@ -261,7 +261,7 @@ static void only_a_new_node_is_refused_for_its_labels(void **state)
     UNTIL(d, d->synced == 1);
     struct doc *bad = fixture_doc("{'capacity':{'cpu':'lots'}}");
     node_send(d, &(struct node_message){.type = NODE_MESSAGE_NODE_STATUS,
-                                        .status = {bad->bytes, bad->len}});
+                                        .status = {bad->own, bad->len}});
     UNTIL(d, d->closed == 2);
     assert_non_null(strstr(d->refused, "status.capacity"));
     doc_unref(labels);

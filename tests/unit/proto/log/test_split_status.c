@@ -55,7 +55,7 @@ static int compare(void *ctx, const struct entry_head *head, const struct txn *t
     const struct doc *wanted = r->status[revision - 1];
     (void)head, (void)txn;
     assert_int_equal(e->status->len, wanted->len);
-    assert_memory_equal(e->status->bytes, wanted->bytes, wanted->len);
+    assert_memory_equal(e->status->own, wanted->own, wanted->len);
     r->seen++;
     return 0;
 }
@@ -148,7 +148,7 @@ static int check_status(void *ctx, const struct entry_head *head, const struct t
                         uint64_t revision, const struct event *e)
 {
     (void)ctx, (void)head, (void)txn, (void)revision;
-    assert_true(!e->status || mp_valid(e->status->bytes, e->status->len));
+    assert_true(!e->status || mp_valid(e->status->own, e->status->len));
     return 0;
 }
 

@@ -151,7 +151,7 @@ static void any_thread_may_ask_for_a_digest_first(void **state)
     for (int i = 0; i < 200; i++) {
         pthread_t threads[THREADS];
         struct doc *d = doc_number(i);
-        struct digest expected = digest_of(d->bytes, d->len);
+        struct digest expected = digest_of(d->own, d->len);
         for (int t = 0; t < THREADS; t++) pthread_create(&threads[t], NULL, ask_digest, d);
         for (int t = 0; t < THREADS; t++) {
             void *got;

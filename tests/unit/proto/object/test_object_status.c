@@ -36,7 +36,7 @@ static void assert_comes_back(struct status_forms *forms, struct doc *whole)
     struct object_status s = shared(forms, doc_ref(whole));
     struct doc *back = status_whole(s);
     assert_int_equal(back->len, whole->len);
-    assert_memory_equal(back->bytes, whole->bytes, whole->len);
+    assert_memory_equal(back->own, whole->own, whole->len);
     struct digest digest = status_digest(s);
     assert_true(digest_equal(&digest, doc_digest(whole)));
     assert_true(status_same(s, whole));
@@ -93,8 +93,8 @@ static void pods_of_one_template_share_a_form(void **state)
     assert_int_equal(mp_get(ready, "lastTransitionTime").type, MP_HOLE);
     assert_true(
         mp_is(status_value(b, mp_get(ready, "lastTransitionTime")), "2026-01-01T00:00:02Z"));
-    assert_false(mp_valid(a.form->bytes, a.form->len));
-    assert_true(mp_has_hole(a.form->bytes, a.form->len));
+    assert_false(mp_valid(a.form->own, a.form->len));
+    assert_true(mp_has_hole(a.form->own, a.form->len));
     status_unref(first);
     status_unref(a);
     status_unref(b);
@@ -144,7 +144,7 @@ static void real_statuses_come_back_as_they_were(void **state)
                                      "\"finishedAt\":\"b\",\"containerID\":\"c\"}}}]}"));
     struct doc *erased = doc_of("{\"podIP\":\"1.1.1.1\"}");
     struct object_status s = {
-        .form = doc_new_erased(doc_digest(erased), (struct str){erased->bytes, erased->len})};
+        .form = doc_new_erased(doc_digest(erased), (struct str){erased->own, erased->len})};
     for (int i = 0; i < 2; i++) status_share(&forms, &s);
     assert_null(s.own);
     status_unref(s);

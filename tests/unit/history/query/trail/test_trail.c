@@ -120,7 +120,7 @@ static void a_record_holds_only_utf8_of_a_limited_length(void **state)
     for (int i = 0; i < 1000; i++) buf_puts(&command, "\xc3\xa4");
     struct doc *body = access_record_write(
         &(struct access_record){ACCESS_SHELL, .name = STR("a\xff\n"), .detail = buf_str(&command)});
-    assert_true(mp_valid(body->bytes, body->len) && access_record_read(doc_root(body), &read));
+    assert_true(mp_valid(body->own, body->len) && access_record_read(doc_root(body), &read));
     assert_true(str_is(read.name, "a??") && str_ends(read.detail, "\xc3\xa4..."));
     assert_in_range(read.detail.n, 500, 520);
     doc_unref(body);
