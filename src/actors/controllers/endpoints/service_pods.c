@@ -3,6 +3,7 @@
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
+#include "proto/object/doc_split.h"
 #include "proto/record/record.h"
 #include "proto/scalar/address.h"
 
@@ -95,15 +96,33 @@ static struct str pod_address(const struct object *pod, uint8_t family, bool oth
     return others ? first : (struct str){0};
 }
 
-static struct endpoint endpoint_of(const struct object *service, const struct object *pod,
-                                   bool in_any_state)
+static struct endpoint endpoint_of(const struct object *pod, bool in_any_state)
 {
     bool serving = pod_is_ready(pod), terminating = pod->deleted_s != 0;
     return (struct endpoint){.pod = pod,
-                             .hostname = endpoint_hostname(service, pod),
+
                              .ready = in_any_state || (serving && !terminating),
                              .serving = serving,
                              .terminating = terminating};
+}
+
+/* Sets the hostname and the ports of endpoint `i`. They are copied from the previous endpoint if its pod has the same
+ * spec, which is nearly always the case. */
+static void endpoint_read_spec(struct endpoint_list *l, size_t i, const struct object *service)
+{
+    struct endpoint *e = &l->items[i];
+    const struct doc *body = e->pod->body, *previous = i ? e[-1].pod->body : NULL;
+    if (previous && (previous == body ||
+                     (body->part_count && doc_spec_part(previous) == doc_spec_part(body)))) {
+        e->hostname = e[-1].hostname;
+        e->ports = e[-1].ports;
+        e->ports_len = e[-1].ports_len;
+        return;
+    }
+    e->hostname = endpoint_hostname(service, e->pod);
+    e->ports = l->arena.len;
+    put_ports(&l->arena, service, e->pod);
+    e->ports_len = l->arena.len - e->ports;
 }
 
 struct endpoint_list endpoints_collect(const struct service *s, uint8_t family,
@@ -119,15 +138,11 @@ struct endpoint_list endpoints_collect(const struct service *s, uint8_t family,
     for (size_t i = 0; (pod = map_next(&s->pods, &i));) {
         struct str ip = pod_address(pod, family, others);
         if (!ip.n || (pod->deleted_s && !with_terminating && !in_any_state)) continue;
-        l.items[l.count] = endpoint_of(s->object, pod, in_any_state);
+        l.items[l.count] = endpoint_of(pod, in_any_state);
         l.items[l.count++].ip = ip;
     }
     qsort(l.items, l.count, sizeof *l.items, endpoint_compare);
-    for (size_t i = 0; i < l.count; i++) {
-        l.items[i].ports = l.arena.len;
-        put_ports(&l.arena, s->object, l.items[i].pod);
-        l.items[i].ports_len = l.arena.len - l.items[i].ports;
-    }
+    for (size_t i = 0; i < l.count; i++) endpoint_read_spec(&l, i, s->object);
     return l;
 }
 
