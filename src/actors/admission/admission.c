@@ -8,12 +8,14 @@
 #include "actors/admission/plugins/account_volume.h"
 #include "actors/admission/plugins/node_taint.h"
 #include "actors/admission/plugins/plugin.h"
+#include "actors/admission/pod_input.h"
 #include "actors/admission/quotas/quota.h"
 #include "actors/admission/role_journal.h"
 #include "actors/admission/rule_index.h"
 #include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "kube/defaults/defaults.h"
+#include "proto/object/doc_split.h"
 #include "proto/object/edit.h"
 #include "proto/object/namespace_labels.h"
 #include "proto/object/pod_resize.h"
@@ -42,7 +44,8 @@ struct admission {
 enum { ON_CREATE = 1, ON_UPDATE = 2, ON_RESIZE = 4, MUTATES = 8 };
 
 /* The plugins run in the same order as in Kubernetes, after NamespaceLifecycle (namespace_accepts). The result for a
- * pod is cached, so it may depend only on the pod's body and on the kinds that admission_changed handles. */
+ * new pod is cached, so it may depend only on the reduced body (pod_input.h) and on the kinds that admission_changed
+ * handles. */
 static const struct {
     const struct kind *const *kind;
     unsigned on;
@@ -112,6 +115,7 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
 {
     struct admission *all = w->admission;
     assert(all);
+    doc_auto struct doc *whole = doc_whole(body);
     struct admission_request r = {.world = w,
                                   .issuer = all->issuer,
                                   .token_secrets = all->older_nodes > 0 && all->has_legacy_behavior,
@@ -121,10 +125,11 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
                                   .node_ranges = &all->node_ranges,
                                   .actor = a,
                                   .command = c,
-                                  .body = doc_root(body),
+                                  .body = doc_root(whole),
                                   .out = out};
     bool good = true;
-    if (on == ON_UPDATE) r.old = doc_root(a->object->body);
+    doc_auto struct doc *old = on == ON_UPDATE ? doc_whole(a->object->body) : NULL;
+    r.old = doc_root(old);
     if (on == ON_UPDATE && a->kind == kind_pod && update_resizes_pod(r.body, r.old))
         on |= ON_RESIZE;
     for (unsigned i = 0; good && i < COUNT_OF(plugins); i++)
@@ -138,29 +143,50 @@ static struct doc *run_plugins(struct world *w, const struct actor *a, const str
     return admitted;
 }
 
-/* Computes the admitted body and its initial status, using the cache for pods. It does not check quotas. Takes over the
- * reference to `body`. */
+/* Runs the plugins on the reduced body of a new pod, unless their result is cached. */
+static bool admit_pod_input(struct world *w, const struct actor *a, const struct command *c,
+                            const struct doc *body, initial_status_fn *first,
+                            struct admitted_pod *result, struct decision *out)
+{
+    struct admission_cache *cache = &w->admission->cache;
+    doc_auto struct doc *input = pod_input_of(body);
+    if (admission_cache_find(cache, a->ns, input, result)) return true;
+    struct doc *admitted = run_plugins(w, a, c, doc_ref(input), ON_CREATE, out);
+    if (!admitted) return false;
+    result->status = docs_intern(&w->docs, first ? first(c, admitted) : NULL);
+    result->body = docs_intern_pod(&w->docs, admitted);
+    admission_cache_keep(cache, a->ns, input, *result);
+    return true;
+}
+
+static bool admit_pod(struct world *w, const struct actor *a, const struct command *c,
+                      struct doc *body, initial_status_fn *first, struct admitted_pod *result,
+                      struct decision *out)
+{
+    struct admission_cache *cache = &w->admission->cache;
+    if (admission_cache_find_recent(cache, a->ns, body, result)) return true;
+    if (!admit_pod_input(w, a, c, body, first, result, out)) return false;
+    doc_auto struct doc *reduced = result->body;
+    result->body = docs_intern_pod(&w->docs, pod_input_merge(body, reduced));
+    admission_cache_keep_recent(cache, a->ns, body, *result);
+    return true;
+}
+
+/* Computes the admitted body and its initial status. It does not check quotas. Takes over the reference to `body`. */
 static bool admitted(struct world *w, const struct actor *a, const struct command *c,
                      struct doc *body, initial_status_fn *first, struct doc **out_body,
                      struct doc **out_status, struct decision *out)
 {
-    struct admission_cache *cache = &w->admission->cache;
-    bool is_pod = a->kind == kind_pod;
-    if (is_pod && admission_cache_find(cache, a->ns, body, out_body, out_status)) {
+    if (a->kind == kind_pod) {
+        struct admitted_pod result = {0};
+        bool good = admit_pod(w, a, c, body, first, &result, out);
         doc_unref(body);
-        return true;
+        *out_body = result.body;
+        *out_status = result.status;
+        return good;
     }
-    struct doc *given = doc_ref(body);
     *out_body = run_plugins(w, a, c, body, ON_CREATE, out);
-    if (*out_body) {
-        *out_status = first ? first(c, *out_body) : NULL;
-        if (is_pod) {
-            *out_body = docs_intern(&w->docs, *out_body);
-            *out_status = docs_intern(&w->docs, *out_status);
-            admission_cache_keep(cache, a->ns, given, *out_body, *out_status);
-        }
-    }
-    doc_unref(given);
+    if (*out_body) *out_status = first ? first(c, *out_body) : NULL;
     return *out_body != NULL;
 }
 

@@ -1,21 +1,38 @@
-/* Caches the admission results of pod bodies per namespace, so that the pods of one template are admitted only once.
+/* Caches the admission results of new pods, so that pods with the same spec are admitted only once in each namespace.
  * The cache has a size limit and is cleared when it is full. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_ADMISSION_CACHE_H
 #define LOGSHIP_ACTORS_ADMISSION_ADMISSION_CACHE_H
 
 #include "proto/object/doc.h"
 
-struct admission_cache {
-    struct map namespaces; /* Maps a namespace to its cached results. */
-    size_t count;
+/* An admitted body and its initial status. */
+struct admitted_pod {
+    struct doc *body, *status;
 };
 
-/* Looks up the result for the submitted body `given`. If it is cached, returns true and stores new references in *body
- * and *status. */
-bool admission_cache_find(const struct admission_cache *c, istr ns, const struct doc *given,
-                          struct doc **body, struct doc **status);
-void admission_cache_keep(struct admission_cache *c, istr ns, struct doc *given, struct doc *body,
-                          struct doc *status);
+enum { ADMISSION_RECENT = 64 };
+
+struct admission_cache {
+    struct map namespaces; /* Maps a namespace to its results for reduced bodies (pod_input.h). */
+    size_t count;
+    /* The results for whole bodies, found by their address. A controller sends the same document for all pods of a
+     * template, and these need not even be reduced. */
+    struct recent_admission {
+        istr ns;
+        struct doc *given;
+        struct admitted_pod result;
+    } recent[ADMISSION_RECENT];
+};
+
+/* The find functions return false if the result is not cached. Otherwise they store new references in *out. */
+bool admission_cache_find(const struct admission_cache *c, istr ns, const struct doc *input,
+                          struct admitted_pod *out);
+void admission_cache_keep(struct admission_cache *c, istr ns, const struct doc *input,
+                          struct admitted_pod result);
+bool admission_cache_find_recent(const struct admission_cache *c, istr ns, const struct doc *given,
+                                 struct admitted_pod *out);
+void admission_cache_keep_recent(struct admission_cache *c, istr ns, struct doc *given,
+                                 struct admitted_pod result);
 void admission_cache_drop_namespace(struct admission_cache *c, istr ns);
 void admission_cache_clear(struct admission_cache *c);
 void admission_cache_free(struct admission_cache *c);
