@@ -18,6 +18,7 @@
 #include "api/server/request_metrics.h"
 #include "api/watch/watch.h"
 #include "api/write/equal_pods.h"
+#include "api/write/known_specs.h"
 
 #include "api/webhooks/converter.h"
 #include "base/mem.h"
@@ -83,6 +84,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
     randombytes_buf(a->id, sizeof a->id);
     a->callers = caller_cache_new();
     a->equal_pods = equal_pods_new();
+    a->known_specs = known_specs_new();
     a->access_events = access_events_new(a, options->audit);
     a->snapshots = snapshots_new();
     a->definitions = definitions_new(api_kind_changed, a);
@@ -176,6 +178,7 @@ void api_free(struct api *a)
     access_events_free(a->access_events);
     caller_cache_free(a->callers);
     equal_pods_free(a->equal_pods);
+    known_specs_free(a->known_specs);
     auth_free(a->auth);
     if (!a->options.metrics) request_metrics_free(a->metrics);
     mem_free(a);

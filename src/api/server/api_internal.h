@@ -13,6 +13,7 @@ struct authorizer;
 struct caller_cache;
 struct definitions;
 struct equal_pods;
+struct known_specs;
 struct flows;
 struct http_server;
 struct network_feed;
@@ -47,6 +48,7 @@ struct api {
     struct flows *flows;
     struct caller_cache *callers;
     struct equal_pods *equal_pods;
+    struct known_specs *known_specs;
     struct request_metrics *metrics;
     /* Records accesses in the log. It is NULL if none are recorded. */
     struct access_events *access_events;

@@ -11,6 +11,7 @@
 #include "api/server/legacy_setting.h"
 #include "api/server/pod_policies.h"
 #include "api/write/equal_pods.h"
+#include "api/write/known_specs.h"
 #include "base/mem.h"
 #include "proto/codec/json_forget.h"
 
@@ -129,6 +130,7 @@ static void hub_forget(struct watch_hub *h, const struct feed_batch *b)
     snapshots_expire(h->api->snapshots, UINT64_MAX);
     if (h->api->converter) h->api->converter->forget(h->api->converter);
     equal_pods_forget(h->api->equal_pods);
+    known_specs_forget(h->api->known_specs);
     render_forget();
     json_forget();
 }

@@ -145,7 +145,7 @@ static void find_errors(const struct subject *s, struct mp doc, struct causes *e
         validate_inherited(s->kind, doc, errors);
         if (is_new_pod) validate_support(s->kind, doc, errors);
     } else if (is_new_pod) {
-        validate_new_pod(doc, errors);
+        validate_new_pod(doc, false, errors);
     } else {
         (r->has_legacy_behavior ? validate_legacy : validate_document)(s->kind, doc, old,
                                                                        r->subresource, errors);

@@ -6,11 +6,13 @@
 #include "api/auth/user_info.h"
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
+#include "api/server/legacy_setting.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "api/write/equal_pods.h"
 #include "api/write/escalation.h"
 #include "api/write/handlers.h"
+#include "api/write/known_specs.h"
 #include "api/write/node_restriction.h"
 #include "api/write/ownership.h"
 #include "api/write/pod_security.h"
@@ -19,6 +21,8 @@
 #include "api/write/signer.h"
 #include "base/mem.h"
 #include "kube/defaults/adjust.h"
+#include "kube/validation/validate.h"
+#include "proto/object/edit.h"
 #include "proto/scalar/names.h"
 
 #include <sodium.h>
@@ -32,6 +36,10 @@ struct creation {
     /* The object's managedFields, if they are already known, which is the case after an apply or mutating admission. */
     struct buf managed;
     bool is_admitted; /* `doc` has been through the mutating phase. */
+    /* If a pod's spec is in the known_specs cache, this holds it and `doc` does not. */
+    struct known_spec known;
+    struct digest spec_key;
+    bool may_keep_spec; /* The spec is not in the cache, and nothing so far prevents adding it. */
     struct causes errors;
     unsigned tries;
     bool generates; /* The name is generated from metadata.generateName. */
@@ -43,6 +51,7 @@ static void creation_free(void *state)
     struct creation *c = state;
     buf_free(&c->doc);
     buf_free(&c->managed);
+    known_spec_release(&c->known);
     causes_free(&c->errors);
     mem_free(c);
 }
@@ -106,6 +115,8 @@ static void create_track(struct request *r, struct mp sent, struct mp doc, struc
     }
     struct mp shown = version_from_stored(r->route.served, sent, &own);
     struct mp given = mp_path(create_read(&c->doc), "metadata.managedFields");
+    if (c->known.fields) writer.spec_fields = doc_bytes(c->known.fields);
+    if (given.type != MP_END) c->may_keep_spec = false;
     managed_track(&writer, (struct mp){0}, shown, given, &managed);
     ownership_put(doc, &managed, out);
 }
@@ -151,7 +162,10 @@ static void create_refuse(struct request *r, struct fetch *f)
 static bool create_check(struct request *r, struct mp doc)
 {
     struct creation *c = r->state;
-    write_find_errors(r, doc, (struct mp){0}, &c->errors);
+    if (r->route.kind == kind_pod)
+        c->may_keep_spec &= validate_new_pod(doc, c->known.complete, &c->errors);
+    else
+        write_find_errors(r, doc, (struct mp){0}, &c->errors);
     if (!c->errors.count) {
         write_warn(r, doc, (struct mp){0});
         return true;
@@ -162,6 +176,16 @@ static bool create_check(struct request *r, struct mp doc)
     else
         create_refuse(r, NULL);
     return false;
+}
+
+static void create_put_defaulted(struct request *r, struct mp doc, struct buf *out)
+{
+    const struct creation *c = r->state;
+    buf_auto struct buf rest = BUF_INIT;
+    write_defaults(r, doc, (struct mp){0}, c->known.complete ? &rest : out);
+    if (!c->known.complete) return;
+    buf_reserve(out, rest.len + c->known.complete->len + sizeof "spec");
+    edit_put(out, create_read(&rest), "spec", doc_bytes(c->known.complete));
 }
 
 /* Appends the complete, validated document, with metadata, initial status, defaults and managedFields. Returns false if
@@ -180,7 +204,7 @@ static bool create_document(struct request *r, struct buf *out)
     }
     prepare_new(r->route.kind, create_read(&named), create_read(&user),
                 gate_wall_s(r->api->options.gate), &initial);
-    write_defaults(r, create_read(&initial), (struct mp){0}, &whole);
+    create_put_defaulted(r, create_read(&initial), &whole);
     bool is_adjusted = adjust_write(r->route.kind, create_read(&whole), (struct mp){0}, &adjusted);
     struct mp complete = create_read(is_adjusted ? &adjusted : &whole);
     if (!create_check(r, complete)) return false;
@@ -264,6 +288,7 @@ static void create_try(struct request *r)
     }
     if (r->route.kind == kind_secret)
         parts.body = seal_encrypt(r->api->options.seal_key, parts.body, NULL);
+    if (c->may_keep_spec) known_specs_keep(r->api->known_specs, &c->spec_key, create_read(&whole));
     create_remember(r, &parts);
     create_send(r, &parts);
 }
@@ -278,6 +303,7 @@ static void create_mutated(struct request *r, struct mp doc)
     mp_put(&c->doc, doc);
     ownership_take_admitted(r, doc, &c->managed);
     c->is_admitted = true;
+    c->may_keep_spec = false;
     create_try(r);
 }
 
@@ -312,7 +338,7 @@ static void create_decoded(struct request *r)
     } else {
         buf_free(&stored);
     }
-    if (admit_is_needed(r, RULE_CREATE, REVIEW_MUTATE))
+    if (!c->known.complete && admit_is_needed(r, RULE_CREATE, REVIEW_MUTATE))
         create_mutate(r);
     else
         create_try(r);
@@ -320,14 +346,32 @@ static void create_decoded(struct request *r)
 
 /* --- the request --- */
 
+/* Prunes the document into c->doc, but leaves out a pod's spec if it is known. Mutating admission needs the whole
+ * document, so the cache is not used with it. */
+static bool create_prune(struct request *r, struct mp doc)
+{
+    struct creation *c = r->state;
+    if (r->route.kind != kind_pod || admit_is_needed(r, RULE_CREATE, REVIEW_MUTATE))
+        return body_check_structure(r, &c->options, doc, &c->doc);
+    buf_auto struct buf rest = BUF_INIT;
+    c->spec_key = known_spec_key(mp_get(doc, "spec"), c->options.unknown_fields,
+                                 legacy_setting_is_enabled(r->api));
+    c->known = known_specs_find(r->api->known_specs, &c->spec_key);
+    if (c->known.complete) edit_put(&rest, doc, "spec", (struct str){0});
+    if (!body_check_structure(r, &c->options, rest.len ? create_read(&rest) : doc, &c->doc))
+        return false;
+    /* A warning may be about the spec, and would be missing from the response to the next request. */
+    c->may_keep_spec = !c->known.complete && !r->warned;
+    return true;
+}
+
 static void create_parse(struct request *r)
 {
     struct creation *c = r->state;
     buf_auto struct buf body = BUF_INIT;
     if (!body_read(r, r->route.served->type, false, &body)) return;
-    struct mp doc = mp_read_buf(&body);
-    if (!body_check_kind(r, doc) || !body_check_path(r, doc)) return;
-    if (!body_check_structure(r, &c->options, doc, &c->doc)) return;
+    struct mp doc = create_read(&body);
+    if (!body_check_kind(r, doc) || !body_check_path(r, doc) || !create_prune(r, doc)) return;
     doc = create_read(&c->doc);
     uint64_t version = 0;
     /* A PUT may carry the resourceVersion of a deleted object. */

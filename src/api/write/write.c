@@ -52,7 +52,7 @@ void write_find_errors(struct request *r, struct mp doc, struct mp old, struct c
     const struct subresource *part = r->route.sub;
     const char *sub = part && part->target != TARGET_SCALE ? part->name : NULL;
     if (r->route.kind == kind_pod && old.type == MP_END)
-        validate_new_pod(doc, errors);
+        validate_new_pod(doc, false, errors);
     else if (r->route.kind->custom)
         write_find_custom_errors(r, doc, old, sub, errors);
     else if (legacy_setting_is_enabled(r->api))

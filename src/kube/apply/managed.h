@@ -51,6 +51,8 @@ struct writer {
     int64_t now_s;
     /* The webhook converter, or NULL if versions are converted by the schema's rules. */
     struct version_converter *converter;
+    /* The FieldsV1 of a new object's spec if the caller already knows it, and otherwise empty. */
+    struct str spec_fields;
 };
 
 /* Parses a managedFields list. Returns E_INVALID if it is malformed. */

@@ -11,6 +11,7 @@ struct creating {
     struct arena *arena;
     /* The top-level field that the server resets, such as "status". The creator does not own it. */
     struct str reset;
+    struct str spec_fields; /* See struct writer. */
     struct buf out;
 };
 
@@ -100,6 +101,12 @@ static bool creating_map(struct creating *c, struct typed_view v, struct mp map,
     if (typed && !there) count = creating_implied(v, members, all, count);
     bool good = owned_sort(all, count);
     for (uint32_t i = 0; good && i < count; i++) {
+        if (!v.depth && c->spec_fields.n && str_is(all[i].text, "spec")) {
+            step_write((struct step){STEP_FIELD, all[i].text}, &c->out);
+            mp_put_raw(&c->out, c->spec_fields);
+            ++*written;
+            continue;
+        }
         struct typed_view member = view_member(v, all[i].text);
         bool metadata = managed_is_metadata(member);
         if (metadata && all[i].value.type != MP_MAP) continue;
@@ -132,7 +139,8 @@ static bool creating_value(struct creating *c, struct typed_view v, struct mp va
 
 bool managers_track_create(struct managers *m, const struct writer *w, struct mp doc)
 {
-    struct creating c = {.arena = m->arena, .reset = str_of(managed_reset_paths(w))};
+    struct creating c = {
+        .arena = m->arena, .reset = str_of(managed_reset_paths(w)), .spec_fields = w->spec_fields};
     uint32_t written = 0;
     buf_reserve(&c.out, doc.raw.n);
     size_t mark = mp_begin(&c.out);

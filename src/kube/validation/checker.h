@@ -36,6 +36,9 @@ struct checker {
     bool inherited;
     /* Suppresses the errors that the stored object already has. If it is NULL, all errors are reported. */
     struct ratchet *ratchet;
+    /* A field of the root object whose value is known to be valid, so that the walk does not enter it, or NULL. */
+    const struct field *known_valid;
+    bool has_read_metadata; /* A rule has called check_root_metadata. */
     struct buf path;
     struct buf quoted; /* The buffer for the result of check_quote and check_format_value. */
     /* The label keys of the root object, which is a new pod. The affinity rules collect them on first use. */
@@ -62,6 +65,10 @@ struct mp check_get(const struct check_scope *at, const char *field);
 bool check_is_in(const struct check_scope *at, const char *type);
 /* Returns metadata.name of the root object. It takes constant time, so it can be called for each item of a list. */
 struct str check_object_name(const struct check_scope *at);
+
+/* Returns the metadata of the root object. A rule within a pod's spec must read the metadata only with this function,
+ * because otherwise its verdict is reused for other pods with the same spec (validate_new_pod). */
+struct mp check_root_metadata(struct checker *c);
 
 /* Applies the rules of `type` to a value that the walk does not visit as that type. Errors are reported under `sub`. */
 void check_as_type(struct checker *c, const struct check_scope *at, const char *sub,

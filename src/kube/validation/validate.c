@@ -35,6 +35,12 @@ struct str check_object_name(const struct check_scope *at)
     return mp_str(mp_get(check_get(at, "metadata"), "name"));
 }
 
+struct mp check_root_metadata(struct checker *c)
+{
+    c->has_read_metadata = true;
+    return mp_get(c->root, "metadata");
+}
+
 static void validate_unique(struct checker *c, const char *sub, struct mp list, const char *key,
                             bool strict)
 {
@@ -302,8 +308,8 @@ static void validate_object(struct checker *c, const struct check_scope *outer,
     }
     for (unsigned i = 0; i < type->field_count; i++) {
         const struct field *f = &type->fields[i];
-        if (f->type && validate_applies(c, f->type) && values[i].type != MP_END &&
-            (!f->unchecked || c->checks == CHECK_SUPPORTED))
+        if (f->type && values[i].type != MP_END && f != c->known_valid &&
+            validate_applies(c, f->type) && (!f->unchecked || c->checks == CHECK_SUPPORTED))
             validate_field(c, &at, f, values[i]);
     }
 }
@@ -428,10 +434,12 @@ void validate_custom(const struct kind *kind, struct mp doc, struct mp old, cons
     validate_all(&c);
 }
 
-void validate_new_pod(struct mp doc, struct causes *causes)
+bool validate_new_pod(struct mp doc, bool is_spec_valid, struct causes *causes)
 {
     struct checker c = {.kind = kind_pod, .causes = causes, .root = doc, .checks = CHECK_BOTH};
+    if (is_spec_valid) c.known_valid = type_field(kind_pod->versions[0].type, STR("spec"));
     validate_all(&c);
+    return !c.has_read_metadata;
 }
 
 void validate_inherited(const struct kind *kind, struct mp doc, struct causes *causes)

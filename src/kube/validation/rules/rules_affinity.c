@@ -61,7 +61,8 @@ static bool affinity_is_pod_label(struct checker *c, struct str key)
 {
     if (c->kind != kind_pod || check_is_update(c)) return false;
     if (!c->labels.count)
-        for (struct mp_iter it = mp_items(mp_path(c->root, "metadata.labels")); mp_iter_next(&it);)
+        for (struct mp_iter it = mp_items(mp_get(check_root_metadata(c), "labels"));
+             mp_iter_next(&it);)
             affinity_add(&c->labels, it.key);
     return map_get(&c->labels, key.p, key.n) != NULL;
 }

@@ -110,8 +110,18 @@ static void check_container_profile(struct checker *c, const char *where, struct
                         mp_get(p->annotations, key));
 }
 
+static bool has_profile_annotation(struct mp annotations)
+{
+    for (struct mp_iter it = mp_items(annotations); mp_iter_next(&it);)
+        if (str_is(it.key, SECCOMP_POD_ANNOTATION) ||
+            str_starts(it.key, SECCOMP_CONTAINER_PREFIX) || str_starts(it.key, APPARMOR))
+            return true;
+    return false;
+}
+
 static void check_profiles_match(struct checker *c, struct mp annotations, struct mp spec)
 {
+    if (!has_profile_annotation(annotations)) return;
     struct mp context = mp_get(spec, "securityContext");
     struct profile_check seccomp = {
         "seccompProfile", "seccomp", SECCOMP_CONTAINER_PREFIX, annotations, {0}};
@@ -172,7 +182,7 @@ check_fn check_template_profiles;
 void check_template_profiles(struct checker *c, const struct check_scope *at)
 {
     struct mp annotations = mp_get(check_get(at, "metadata"), "annotations");
-    if (annotations.count) check_profiles_match(c, annotations, check_get(at, "spec"));
+    check_profiles_match(c, annotations, check_get(at, "spec"));
 }
 
 /* Returns whether the text is a 32-bit integer without a plus sign or leading zeros. */

@@ -30,7 +30,7 @@ static void check_iscsi_name(struct checker *c, const char *sub, struct mp name,
 static void check_total_length(struct checker *c, struct mp portal)
 {
     enum { TOTAL_MAX = 64 };
-    struct str volume = mp_str(mp_path(c->root, "metadata.name"));
+    struct str volume = mp_str(mp_get(check_root_metadata(c), "name"));
     if (volume.n + 1 + mp_str(portal).n > TOTAL_MAX)
         check_invalid(c, "targetportal", portal, ISCSI_TOO_LONG);
 }

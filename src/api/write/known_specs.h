@@ -1,0 +1,35 @@
+/* A cache of the pod specs that clients have recently sent. The pods that an operator or a batch system creates usually
+ * differ in their metadata but have one of a few specs. A known spec is not pruned, defaulted and validated again, and
+ * its part of managedFields is not computed again.
+ *
+ * The cache is cleared when it reaches its size limit. It does no I/O and belongs to one thread. */
+#ifndef LOGSHIP_API_WRITE_KNOWN_SPECS_H
+#define LOGSHIP_API_WRITE_KNOWN_SPECS_H
+
+#include "proto/object/doc.h"
+
+/* The result for a valid spec. Both documents are NULL if the spec is not known. */
+struct known_spec {
+    struct doc *complete; /* The spec with its defaults. */
+    /* The fields that the pod's creator owns, which is the value of "f:spec" in managedFields. */
+    struct doc *fields;
+};
+void known_spec_release(struct known_spec *s);
+
+/* Returns the cache key, which covers everything that the result depends on: the spec as it was sent, how the request
+ * treats unknown fields (an enum strictness), and whether legacy behavior is enabled. */
+struct digest known_spec_key(struct mp spec, unsigned strictness, bool is_legacy);
+
+struct known_specs;
+struct known_specs *known_specs_new(void);
+void known_specs_forget(struct known_specs *k);
+void known_specs_free(struct known_specs *k);
+
+/* Looks up a spec. The caller releases the result with known_spec_release. */
+struct known_spec known_specs_find(struct known_specs *k, const struct digest *key);
+/* Returns the number of cache hits. */
+uint64_t known_specs_hits(const struct known_specs *k);
+/* Remembers the spec of a valid new pod, whose managedFields must have only the entry of its creator. */
+void known_specs_keep(struct known_specs *k, const struct digest *key, struct mp pod);
+
+#endif
