@@ -1,6 +1,6 @@
 #include "actors/scheduler/nodes/node_load.h"
 
-enum { SIZE_BITS = 3, LOAD_SHARE_SHIFT = 16, LOAD_PODS_MAX = 0xffff, SHARE_WHOLE = 1024 };
+enum { SIZE_BITS = 8, LOAD_SHARE_SHIFT = 16, LOAD_PODS_MAX = 0xffff, SHARE_WHOLE = 1024 };
 
 static uint64_t size_round(int64_t amount)
 {

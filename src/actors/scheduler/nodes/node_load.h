@@ -12,8 +12,9 @@
 /* The load of a node on which the pod fits is always below 1 << LOAD_BITS. */
 enum { LOAD_BITS = 28 };
 
-/* A node's allocatable CPU and memory, rounded to three significant bits. Nodes of one machine type usually differ by a
- * little memory, and the rounding makes them equal. */
+/* A node's allocatable CPU and memory, rounded to eight significant bits. Nodes of one machine type usually differ by a
+ * little memory, and the rounding makes them equal. Coarser rounding would favor some machine types over others,
+ * which leaves more capacity stranded in a full cluster. */
 struct node_size {
     uint64_t cpu, memory;
 };

@@ -11,11 +11,11 @@ static inline int64_t ref_share(__int128 used, __int128 all)
     return all <= 0 || used >= all ? 1024 : (int64_t)(used * 1024 / all);
 }
 
-/* Rounds to three significant bits. */
+/* Rounds to eight significant bits. */
 static inline __int128 ref_rounded(int64_t size)
 {
     __int128 unit = 1;
-    while (size / unit >= 8) unit *= 2;
+    while (size / unit >= 256) unit *= 2;
     return (size + unit / 2) / unit * unit;
 }
 

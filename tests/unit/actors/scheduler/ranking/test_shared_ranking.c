@@ -96,7 +96,7 @@ static void random_node(struct test_cluster *c, unsigned n)
                       "'taints':[{'key':'k','value':'a','effect':'PreferNoSchedule'}]"));
     buf_printf(&status, "{'conditions':[{'type':'Ready','status':'%s'}],'allocatable':{",
                pick(c, 12) ? "True" : ONE_OF(c, "False", "Unknown"));
-    buf_printf(&status, "%s,", ONE_OF(c, "'cpu':'2'", "'cpu':'2'", "'cpu':'1990m'", "'cpu':'5'"));
+    buf_printf(&status, "%s,", ONE_OF(c, "'cpu':'2'", "'cpu':'2'", "'cpu':'1998m'", "'cpu':'5'"));
     buf_printf(&status, "'memory':'%uKi',", 4000000 + pick(c, 3));
     buf_puts(&status, ONE_OF(c, "", "", "", "'example.com/gpu':'1',", "'example.com/gpu':'4',"));
     buf_printf(&status, "'pods':'%s'}}", ONE_OF(c, "0", "2", "9", "9", "9", "9", "9", "9"));
