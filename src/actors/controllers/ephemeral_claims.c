@@ -131,6 +131,7 @@ static const struct reconciler_type ephemeral_type = {
     .user = "system:serviceaccount:kube-system:ephemeral-volume-controller",
     .size = sizeof(struct ephemeral_claims),
     .items_per_turn = 200,
+    .takes_pods = true, /* This postpones ephemeral_add_all until a new leader places pods. */
     .init = ephemeral_init,
     .free = ephemeral_free,
     .changed = ephemeral_changed,

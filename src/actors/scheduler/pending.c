@@ -147,10 +147,27 @@ bool pending_reevaluate(struct scheduler *s, struct pending *p)
     return true;
 }
 
-static uint32_t start_of(const struct object *pod)
+void pod_start_forget(struct scheduler *s)
+{
+    doc_unref(s->start.form);
+    s->start.form = NULL;
+}
+
+static struct mp start_field(struct scheduler *s, struct object_status status)
+{
+    if (!s->subscriber.behind || !status.form) return status_path(status, "startTime");
+    if (s->start.form != status.form) {
+        pod_start_forget(s);
+        s->start.form = doc_ref(status.form);
+        s->start.field = doc_path(status.form, "startTime");
+    }
+    return status_value(status, s->start.field);
+}
+
+static uint32_t start_of(struct scheduler *s, const struct object *pod)
 {
     int64_t us;
-    struct str start = mp_str(status_path(pod->status, "startTime"));
+    struct str start = mp_str(start_field(s, pod->status));
     if (!start.n || !time_parse(start, &us)) return NOT_STARTED;
     return us < 0 ? 0 : us / 1000000 < NOT_STARTED ? (uint32_t)(us / 1000000) : NOT_STARTED;
 }
@@ -162,6 +179,6 @@ struct resident pod_resident(struct scheduler *s, const struct object *pod)
                                                 : RESIDENT_UNEVICTABLE;
     return (struct resident){.order = pod->id->created_revision,
                              .pod = pod_views_get_bound(&s->placer.views, pod),
-                             .start_s = start_of(pod),
+                             .start_s = start_of(s, pod),
                              .state = (uint8_t)state};
 }

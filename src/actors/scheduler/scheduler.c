@@ -48,7 +48,8 @@ static void pod_count(struct scheduler *s, const struct object *pod)
 {
     struct resident one = pod_resident(s, pod);
     preemption_add(&s->preemption, pod->node, &one);
-    preemption_guard(&s->preemption, pod->node, &one, pod->id->ns, object_labels(pod));
+    if (s->preemption.budgets.by_uid.count)
+        preemption_guard(&s->preemption, pod->node, &one, pod->id->ns, object_labels(pod));
     if (one.pod->claims)
         pod_count_volumes(s, pod->node, pod->id->ns, object_name(pod), pod->body, 1);
     if (pod->deleted_s) placer_leave(&s->placer, pod->node, one.pod, 1);
@@ -184,6 +185,7 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
 static void scheduler_forget(struct scheduler *s)
 {
     at_once_forget(s);
+    pod_start_forget(s);
     queue_clear(&s->queue);
     pod_uids_clear(&s->uids);
     pod_finder_clear(&s->finder);
@@ -210,6 +212,7 @@ static void scheduler_lead(struct subscriber *sub, bool leads)
 {
     struct scheduler *s = container_of(sub, struct scheduler, subscriber);
     if (!leads) return;
+    pod_start_forget(s);
     s->helped = s->claims_changed = true;
     s->woken_ms = 0;
     report_restart(s);

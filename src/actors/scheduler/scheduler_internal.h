@@ -55,6 +55,12 @@ struct scheduler {
     struct pod_uids uids;
     struct pod_finder finder; /* Finds the pods that a PodDisruptionBudget selects. */
     struct at_once at_once;
+    /* While the existing pods are delivered, this caches the `startTime` field of the last status form, because
+     * consecutive pods usually share the form. It holds a reference to the form. */
+    struct {
+        struct doc *form;
+        struct mp field;
+    } start;
     bool helped;       /* Something has changed that may allow blocked groups to be scheduled. */
     uint64_t woken_ms; /* The time at which the blocked groups were last retried. */
     struct rate_limit work;     /* Limits the rate at which nodes are examined. */
@@ -94,6 +100,8 @@ void pod_count_volumes(struct scheduler *s, istr node, istr ns, struct str name,
                        int sign);
 /* Returns the record that describes a bound pod to preemption (preemption/residents.h). */
 struct resident pod_resident(struct scheduler *s, const struct object *pod);
+/* Empties the cache of start times. */
+void pod_start_forget(struct scheduler *s);
 
 /* Preempts pods of lower priority for `p`, the first pod of a group that fits on no node. The pod is nominated for the
  * victims' node, or bound immediately if only nominations were in its way. Returns the number of commands sent, or 0 if

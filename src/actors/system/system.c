@@ -13,7 +13,6 @@ struct system *system_new(const struct system_options *options)
     s->options = *options;
     if (!s->options.batch_bytes) s->options.batch_bytes = 1 << 20;
     if (!s->options.batch_events) s->options.batch_events = 16384;
-    if (!s->options.catch_up_pods) s->options.catch_up_pods = 1000;
     if (!s->options.review_ms) s->options.review_ms = 60000;
     if (!s->options.reviews_max) s->options.reviews_max = 4096;
     if (!s->options.mailbox_max) s->options.mailbox_max = 1024;
@@ -354,6 +353,15 @@ void system_committed(struct system *s, uint64_t index, struct str entry)
     s->events += s->world->revision - before;
 }
 
+/* Returns how many pods to deliver in one turn. The scheduler's pass gets longer turns, of some tens of milliseconds,
+ * because it competes with thousands of nodes that reconnect to a new leader. */
+static unsigned system_catch_up_pods(const struct system *s)
+{
+    enum { PODS = 1000, URGENT_PODS = 20000 };
+    if (s->options.catch_up_pods) return s->options.catch_up_pods;
+    return s->world->catch_up.urgent ? URGENT_PODS : PODS;
+}
+
 void system_turn(struct system *s, uint64_t now_ms)
 {
     size_t whole = s->options.batch_bytes;
@@ -362,7 +370,7 @@ void system_turn(struct system *s, uint64_t now_ms)
     /* Pod status updates are guaranteed a quarter of the batch. */
     system_take(s, &s->reports, &s->report_count, whole / 4);
     if (s->leads) {
-        world_catch_up(s->world, s->options.catch_up_pods);
+        world_catch_up(s->world, system_catch_up_pods(s));
         list_each(it, &s->world->subscribers)
         {
             struct subscriber *sub = container_of(it, struct subscriber, link);

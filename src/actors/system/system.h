@@ -72,7 +72,7 @@ struct system_options {
     /* The next batch waits for further requests if at least this many clients are active. 0 means that it never
      * waits. */
     unsigned hold_clients;
-    /* The number of pods that world_catch_up delivers to subscribers in one turn. 0 means 1,000. */
+    /* The number of pods that world_catch_up delivers to subscribers in one turn. 0 selects the default. */
     uint32_t catch_up_pods;
     /* The maximum number of commands that wait for one actor. 0 means 1,024. */
     uint32_t mailbox_max;

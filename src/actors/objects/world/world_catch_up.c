@@ -53,6 +53,19 @@ static void deliver(struct world *w, struct object *const *pods, size_t count)
     }
 }
 
+/* Prefetches the statuses of a batch. Returns how many further pods the batch counts as, because the scheduler takes
+ * much longer for a pod whose body it has not parsed yet. */
+static unsigned batch_prepare(const struct world *w, struct object *const *pods, size_t count)
+{
+    enum { PODS_PER_NEW_BODY = 4 };
+    unsigned extra = 0;
+    for (size_t i = 0; i < count; i++) {
+        __builtin_prefetch(pods[i]->status.own);
+        if (w->catch_up.urgent && !pods[i]->body->view) extra += PODS_PER_NEW_BODY;
+    }
+    return extra;
+}
+
 static void pass_end(struct world *w)
 {
     struct catch_up *c = &w->catch_up;
@@ -68,8 +81,8 @@ static void pass_end(struct world *w)
     buf_free(&c->name);
 }
 
-/* Delivers the next pods of the current pass, and returns how many of `most` remain for another pass. */
-static unsigned pass_continue(struct world *w, unsigned most)
+/* Delivers the next pods of the current pass, at most `most` of them. */
+static void pass_continue(struct world *w, unsigned most)
 {
     enum { BATCH = 128 };
     struct catch_up *c = &w->catch_up;
@@ -87,7 +100,8 @@ static unsigned pass_continue(struct world *w, unsigned most)
             __builtin_prefetch(&a->object->node);
             __builtin_prefetch(&a->created_revision);
         }
-        for (size_t i = 0; i < count; i++) __builtin_prefetch(pods[i]->status.own);
+        unsigned extra = batch_prepare(w, pods, count);
+        most -= extra < most ? extra : most;
         deliver(w, pods, count);
     }
     if (!a) {
@@ -97,11 +111,10 @@ static unsigned pass_continue(struct world *w, unsigned most)
         buf_clear(&c->name);
         buf_append(&c->name, last->name, last->name_len);
     }
-    return most;
 }
 
 bool world_catch_up(struct world *w, unsigned count)
 {
-    while (w->catch_up.under_way && (count = pass_continue(w, count))) continue;
+    if (w->catch_up.under_way) pass_continue(w, count);
     return w->catch_up.under_way;
 }

@@ -56,7 +56,7 @@ static void node_table_grow(struct node_table *t)
             map_put(&t->by_name, &t->rows[i].name, sizeof t->rows[i].name, &t->rows[i]);
 }
 
-static uint32_t node_table_make(struct node_table *t, istr name)
+uint32_t node_table_make(struct node_table *t, istr name)
 {
     int64_t known = node_table_index(t, name);
     if (known >= 0) return (uint32_t)known;
@@ -183,19 +183,6 @@ struct same_pods *node_row_same(const struct node_row *row, const struct pod_vie
     return NULL;
 }
 
-static void row_count_same(struct node_row *row, const struct pod_view *pod, int sign)
-{
-    struct same_pods *same = node_row_same(row, pod);
-    if (!same) {
-        mem_grow(row->same, row->same_count, row->same_cap, 4);
-        same = &row->same[row->same_count++];
-        *same = (struct same_pods){.view = pod};
-    }
-    assert(sign > 0 || same->count > same->leaving);
-    same->count += (uint32_t)sign;
-    if (!same->count) *same = row->same[--row->same_count];
-}
-
 void node_table_leave(struct node_table *t, uint32_t index, const struct pod_view *pod, int more)
 {
     struct same_pods *same = node_row_same(&t->rows[index], pod);
@@ -203,19 +190,38 @@ void node_table_leave(struct node_table *t, uint32_t index, const struct pod_vie
     same->leaving += (uint32_t)more;
 }
 
-void node_table_use(struct node_table *t, istr node, const struct pod_view *pod, int sign)
+static void row_count_pod(struct node_table *t, uint32_t index, const struct pod_view *pod,
+                          int sign)
 {
-    uint32_t index = node_table_make(t, node);
     struct node_row *row = &t->rows[index];
-    assert(sign > 0 || row->pods);
     for (unsigned i = 0; i < t->names.count; i++)
         row->used.amount[i] += sign * (__int128)pod->requests.amount[i];
     row->pods += (uint32_t)sign;
-    row_count_same(row, pod, sign);
-    if (sign > 0)
-        host_ports_add(&row->ports, &pod->ports);
-    else
-        host_ports_drop(&row->ports, &pod->ports);
     node_table_touch(t, index);
+}
+
+void node_table_add_pod(struct node_table *t, uint32_t index, const struct pod_view *pod,
+                        bool is_first)
+{
+    struct node_row *row = &t->rows[index];
+    struct same_pods *same = is_first ? NULL : node_row_same(row, pod);
+    if (same) {
+        same->count++;
+    } else {
+        mem_grow(row->same, row->same_count, row->same_cap, 4);
+        row->same[row->same_count++] = (struct same_pods){.view = pod, .count = 1};
+    }
+    host_ports_add(&row->ports, &pod->ports);
+    row_count_pod(t, index, pod, 1);
+}
+
+void node_table_remove_pod(struct node_table *t, uint32_t index, const struct pod_view *pod)
+{
+    struct node_row *row = &t->rows[index];
+    struct same_pods *same = node_row_same(row, pod);
+    assert(same && same->count > same->leaving);
+    if (!--same->count) *same = row->same[--row->same_count];
+    host_ports_drop(&row->ports, &pod->ports);
+    row_count_pod(t, index, pod, -1);
     node_table_settle(t, index);
 }

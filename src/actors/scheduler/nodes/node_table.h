@@ -24,7 +24,7 @@ struct node_row {
     /* A reference to the Node object. It is NULL if pods are bound to the name but no such Node exists. */
     struct object *object;
     /* Changes when the Node object changes in a way that matters for scheduling, and on node_table_renew. Adding or
-     * removing pods with node_table_use does not change it. */
+     * removing pods does not change it. */
     uint64_t version;
     bool unschedulable, ready, tainted;
     bool unreachable; /* The status of the Ready condition is Unknown. */
@@ -65,8 +65,13 @@ void node_table_clear(struct node_table *t);
 /* Adds or updates a node. Returns false if nothing that matters for scheduling has changed. */
 bool node_table_put(struct node_table *t, struct object *node);
 void node_table_drop(struct node_table *t, istr name);
-/* Adds a pod to its node's usage if `sign` is 1, or subtracts it if `sign` is -1. */
-void node_table_use(struct node_table *t, istr node, const struct pod_view *pod, int sign);
+/* Returns the index of the node's row, and creates the row if necessary. A new row must then get a pod. */
+uint32_t node_table_make(struct node_table *t, istr name);
+/* Adds a pod to its node's usage. Set `is_first`, which saves a search, only if no pod there has this view. */
+void node_table_add_pod(struct node_table *t, uint32_t index, const struct pod_view *pod,
+                        bool is_first);
+/* Subtracts a pod from its node's usage, and frees the row if it has neither a Node object nor pods. */
+void node_table_remove_pod(struct node_table *t, uint32_t index, const struct pod_view *pod);
 /* Logs the row as changed, so that all data derived from it is re-evaluated. */
 void node_table_touch(struct node_table *t, uint32_t index);
 /* Logs the node's row as changed and gives it a new version, which also invalidates results that are cached by version.

@@ -38,7 +38,7 @@ static void spread_grow(struct spread *s)
     mem_free(old.slots);
 }
 
-void spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t by)
+uint32_t spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t by)
 {
     if ((s->used + 1) * 3 > s->cap * 2) spread_grow(s);
     struct spread_slot *slot = spread_find(s, owner, where);
@@ -48,15 +48,15 @@ void spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t by)
         s->used++;
     }
     assert(by > 0 || slot->count >= (uint64_t)-by);
-    slot->count = (uint32_t)(slot->count + by);
+    return slot->count = (uint32_t)(slot->count + by);
 }
 
-void spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int sign)
+uint32_t spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int sign)
 {
-    if (!owner) return;
-    spread_alter(s, owner, index, sign);
+    if (!owner) return 0;
     spread_alter(s, owner, SPREAD_ZONE + zone, sign);
     spread_alter(s, owner, SPREAD_ALL, sign);
+    return spread_alter(s, owner, index, sign);
 }
 
 void spread_free(struct spread *s)

@@ -30,11 +30,11 @@ static inline uint32_t spread_in_zone(const struct spread *s, uint64_t owner, ui
 {
     return spread_count(s, owner, SPREAD_ZONE + zone);
 }
-/* Adds `by` to the single count for (owner, where). */
-void spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t by);
+/* Adds `by` to the single count for (owner, where), and returns the new count. */
+uint32_t spread_alter(struct spread *s, uint64_t owner, uint32_t where, int64_t by);
 /* Adds a pod to its owner's node, zone and total counts if `sign` is 1, or subtracts it if `sign` is -1. Pods whose
- * owner is 0 are not counted. */
-void spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int sign);
+ * owner is 0 are not counted. Returns the new count for the node. */
+uint32_t spread_add(struct spread *s, uint64_t owner, uint32_t index, uint32_t zone, int sign);
 void spread_free(struct spread *s);
 
 #endif

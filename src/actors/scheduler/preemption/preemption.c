@@ -44,10 +44,9 @@ static uint32_t preemption_node(const struct preemption *e, istr node)
     return (uint32_t)index;
 }
 
-struct resident *preemption_add(struct preemption *e, istr node, const struct resident *one)
+void preemption_add(struct preemption *e, istr node, const struct resident *one)
 {
-    placer_use(e->placer, node, one->pod, 1);
-    return residents_add(&e->residents, preemption_node(e, node), one);
+    residents_add(&e->residents, placer_use(e->placer, node, one->pod, 1), one);
 }
 
 /* Makes the rankings re-evaluate a node after a change to its pods that the node table does not track. */
@@ -161,6 +160,7 @@ struct preemption_input preemption_input_for(struct preemption *e, const struct 
 bool preemption_done(struct preemption *e, uint32_t node, const struct resident *like)
 {
     struct preemption_input in = preemption_input_for(e, like->pod);
+    node_residents_sort(&e->residents.nodes[node]);
     return victims_are_gone(&in, node, residents_find(&e->residents, node, like));
 }
 

@@ -27,7 +27,7 @@ void preemption_clear(struct preemption *e);
 
 /* preemption_add counts a pod on its node, which includes calling placer_use, and preemption_remove reverses that.
  * `like` identifies the pod as in residents_find. */
-struct resident *preemption_add(struct preemption *e, istr node, const struct resident *one);
+void preemption_add(struct preemption *e, istr node, const struct resident *one);
 void preemption_remove(struct preemption *e, istr node, const struct resident *like);
 
 /* Updates the state and start time of a counted pod whose body has not changed. */

@@ -12,10 +12,10 @@ static int compare(const struct resident *a, const struct resident *b)
     return a->order < b->order ? -1 : a->order > b->order;
 }
 
-/* Returns the position of the first pod that is not more important than `like`. */
+/* Returns the position of the first sorted pod that is not more important than `like`. */
 static uint32_t search(const struct node_residents *on, const struct resident *like)
 {
-    uint32_t low = 0, high = on->count;
+    uint32_t low = 0, high = on->sorted;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
         if (compare(&on->at[middle], like) < 0)
@@ -24,6 +24,26 @@ static uint32_t search(const struct node_residents *on, const struct resident *l
             high = middle;
     }
     return low;
+}
+
+static int resident_order(const void *a, const void *b)
+{
+    return compare(a, b);
+}
+
+void node_residents_sort(struct node_residents *on)
+{
+    enum { INSERTIONS_MAX = 16 };
+    if (on->count - on->sorted > INSERTIONS_MAX) {
+        qsort(on->at, on->count, sizeof *on->at, resident_order);
+        on->sorted = on->count;
+    }
+    for (; on->sorted < on->count; on->sorted++) {
+        struct resident one = on->at[on->sorted];
+        uint32_t i = search(on, &one);
+        memmove(&on->at[i + 1], &on->at[i], (on->sorted - i) * sizeof *on->at);
+        on->at[i] = one;
+    }
 }
 
 /* --- priorities --- */
@@ -120,7 +140,7 @@ static void residents_make_node(struct residents *r, uint32_t node)
     r->cap = cap;
 }
 
-struct resident *residents_add(struct residents *r, uint32_t node, const struct resident *one)
+void residents_add(struct residents *r, uint32_t node, const struct resident *one)
 {
     residents_make_node(r, node);
     struct node_residents *on = &r->nodes[node];
@@ -128,19 +148,18 @@ struct resident *residents_add(struct residents *r, uint32_t node, const struct 
         on->cap = on->cap ? on->cap * 2 : 4;
         on->at = mem_resize(on->at, on->cap * sizeof *on->at);
     }
-    uint32_t i = search(on, one);
-    memmove(&on->at[i + 1], &on->at[i], (on->count++ - i) * sizeof *on->at);
-    on->at[i] = *one;
+    on->at[on->count++] = *one;
     count_state(on, one, 1);
     priority_add(r, one->pod->priority);
-    return &on->at[i];
 }
 
 struct resident *residents_find(const struct residents *r, uint32_t node,
                                 const struct resident *like)
 {
     assert(node < r->cap);
-    const struct node_residents *on = &r->nodes[node];
+    struct node_residents *on = &r->nodes[node];
+    if (on->count && !compare(&on->at[on->count - 1], like)) return &on->at[on->count - 1];
+    node_residents_sort(on);
     uint32_t i = search(on, like);
     assert(i < on->count && on->at[i].order == like->order);
     return &on->at[i];
@@ -152,6 +171,7 @@ void residents_remove(struct residents *r, uint32_t node, struct resident *one)
     uint32_t i = (uint32_t)(one - on->at);
     priority_remove(r, one->pod->priority);
     count_state(on, one, -1);
+    on->sorted -= i < on->sorted;
     memmove(&on->at[i], &on->at[i + 1], (--on->count - i) * sizeof *on->at);
 }
 

@@ -40,7 +40,9 @@ struct resident_level {
 };
 struct node_residents {
     struct resident *at;
-    uint32_t count, cap;
+    /* The first `sorted` pods are in order. The others are sorted in when the list is read, so that a new leader does
+     * not sort the pods of nodes on which nothing is preempted. */
+    uint32_t count, cap, sorted;
     /* The numbers of pods that are nominated, terminating, and covered by a budget, respectively. */
     uint32_t coming, ending, guarded;
     struct resident_level *levels; /* The totals for each priority, lowest priority first. */
@@ -61,10 +63,9 @@ struct residents {
 };
 
 void residents_free(struct residents *r);
-/* Adds a copy of `one` to the node and returns it. A pointer to a resident stays valid only until the next change on
- * its node. */
-struct resident *residents_add(struct residents *r, uint32_t node, const struct resident *one);
-/* Returns the resident that has the same order, priority and start time as `like`. It must exist. */
+void residents_add(struct residents *r, uint32_t node, const struct resident *one);
+/* Returns the resident that has the same order, priority and start time as `like`. It must exist. The pointer
+ * stays valid only until the node's residents are next changed or listed. */
 struct resident *residents_find(const struct residents *r, uint32_t node,
                                 const struct resident *like);
 void residents_remove(struct residents *r, uint32_t node, struct resident *one);
@@ -77,9 +78,13 @@ void resident_set_guards(struct residents *r, uint32_t node, struct resident *on
 uint32_t residents_below(const struct residents *r, uint32_t node, int32_t priority);
 /* Returns whether any pod on any node has a priority below `priority`. */
 bool residents_any_below(const struct residents *r, int32_t priority);
+void node_residents_sort(struct node_residents *on);
+/* Returns the node's residents, in order. */
 static inline struct node_residents residents_on(const struct residents *r, uint32_t node)
 {
-    return node < r->cap ? r->nodes[node] : (struct node_residents){0};
+    if (node >= r->cap) return (struct node_residents){0};
+    if (r->nodes[node].sorted < r->nodes[node].count) node_residents_sort(&r->nodes[node]);
+    return r->nodes[node];
 }
 
 #endif

@@ -227,16 +227,17 @@ bool placer_may_fit_now(struct placer *p, const struct pod_view *pod, uint64_t s
     return false;
 }
 
-void placer_use(struct placer *p, istr node, const struct pod_view *pod, int sign)
+uint32_t placer_use(struct placer *p, istr node, const struct pod_view *pod, int sign)
 {
     p->topology.at = p->nodes.sequence;
+    uint32_t index = node_table_make(&p->nodes, node);
+    bool has_siblings =
+        spread_add(&p->spread, pod->owner, index, p->nodes.rows[index].zone, sign) > 1;
     /* Removing the last pod may free the node's row, so everything else is updated while the row exists. */
-    if (sign > 0) node_table_use(&p->nodes, node, pod, sign);
-    int64_t index = node_table_index(&p->nodes, node);
-    assert(index >= 0);
-    p->helped |= topology_count(&p->topology, (uint32_t)index, pod, sign, 0);
-    spread_add(&p->spread, pod->owner, (uint32_t)index, p->nodes.rows[index].zone, sign);
-    if (sign < 0) node_table_use(&p->nodes, node, pod, sign);
+    if (sign > 0) node_table_add_pod(&p->nodes, index, pod, pod->owner && !has_siblings);
+    p->helped |= topology_count(&p->topology, index, pod, sign, 0);
+    if (sign < 0) node_table_remove_pod(&p->nodes, index, pod);
+    return index;
 }
 
 void placer_leave(struct placer *p, istr node, const struct pod_view *pod, int more)

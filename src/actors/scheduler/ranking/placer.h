@@ -59,8 +59,8 @@ int64_t placer_best_again(struct placer *p, const struct pod_view *pod, istr nod
 /* Returns whether a pod that fit nowhere when the node table's sequence number was `since` may fit now. Only the nodes
  * that have changed since then are examined. If there are too many of them, it returns true. */
 bool placer_may_fit_now(struct placer *p, const struct pod_view *pod, uint64_t since);
-/* Counts a pod on its node if `sign` is 1, or stops counting it if `sign` is -1. */
-void placer_use(struct placer *p, istr node, const struct pod_view *pod, int sign);
+/* Counts a pod on its node if `sign` is 1, or stops counting it if `sign` is -1. Returns the node's index. */
+uint32_t placer_use(struct placer *p, istr node, const struct pod_view *pod, int sign);
 /* Adds `more` (1 or -1) to the number of terminating pods with this view on the node. Call it with -1 before such a pod
  * stops being counted. */
 void placer_leave(struct placer *p, istr node, const struct pod_view *pod, int more);
