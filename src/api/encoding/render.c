@@ -1,19 +1,20 @@
 #include "api/encoding/render.h"
 
+#include "api/encoding/part_json.h"
 #include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/object/doc_split.h"
 #include "proto/scalar/timefmt.h"
 
-/* The cached JSON of one document. A body is split into three parts: `metadata` has the fields that follow the object's
- * own metadata fields, `spec` has the spec without its closing brace, and `rest` has the other top-level fields. Each
- * field in `metadata` and `rest` has a leading comma. For a status, `rest` is the whole value, and put_status fills in
- * its holes (object_status.h). */
+/* The cached JSON of one document. For a body, `metadata` has the fields that follow the object's own metadata fields,
+ * `spec` has the spec, and `rest` has the other top-level fields. Each field in `metadata` and `rest` has a leading
+ * comma. The shared parts of a split body (doc_split.h) are left out, because part_json.h caches them. For a status,
+ * `rest` is the whole value, and put_status fills in its holes (object_status.h). */
 struct fragment {
     struct doc *doc; /* A reference to the cached document, or NULL if the entry is free. */
     struct buf metadata, spec, rest;
-    struct buf holes; /* The offsets of the holes in `rest`, as an array of uint32_t. */
-    bool has_spec, spec_empty;
+    /* The offsets of the holes in a status's `rest` or in a body's `metadata`, as an array of uint32_t. */
+    struct buf holes;
 };
 
 enum { FRAGMENTS = 512, FRAGMENT_DOC_MAX = 64 * 1024 };
@@ -27,102 +28,40 @@ static struct fragment *fragment_entry(const struct doc *d)
     return &fragments[mixed >> 32 & (FRAGMENTS - 1)];
 }
 
-/* The cached JSON of a part that several pod bodies share (doc_split.h). */
-struct part_json {
-    struct doc *part;
-    size_t len;
-    char text[];
-};
-
-/* The cache maps a part's address to its struct part_json. It is cleared when it exceeds PART_JSON_BYTES_MAX. */
-enum { PART_JSON_BYTES_MAX = 8 << 20 };
-static _Thread_local struct map part_jsons;
-static _Thread_local size_t part_json_bytes;
-
-static void part_jsons_clear(void)
-{
-    struct part_json *p;
-    for (size_t i = 0; (p = map_next(&part_jsons, &i));) {
-        doc_unref(p->part);
-        mem_free(p);
-    }
-    map_free(&part_jsons);
-    part_json_bytes = 0;
-}
-
-static void put_part(struct doc *part, struct buf *out)
-{
-    struct part_json *p = map_get(&part_jsons, &part, sizeof(struct doc *));
-    if (p) {
-        buf_append(out, p->text, p->len);
-        return;
-    }
-    size_t from = out->len;
-    json_write(doc_root(part), out);
-    size_t len = out->len - from, bytes = sizeof *p + len + part->len;
-    if (part_json_bytes + bytes > PART_JSON_BYTES_MAX) part_jsons_clear();
-    p = mem_alloc(sizeof *p + len);
-    *p = (struct part_json){doc_ref(part), len};
-    memcpy(p->text, out->data + from, len);
-    map_put(&part_jsons, &p->part, sizeof(struct doc *), p);
-    part_json_bytes += bytes;
-}
-
-/* Appends the JSON of a value in the outline of a body, with the parts in place of their placeholders. */
-static void put_outline_value(const struct doc *body, struct mp value, struct buf *out)
-{
-    if (!body->part_count) {
-        json_write(value, out);
-        return;
-    }
-    buf_auto struct buf text = BUF_INIT;
-    size_t from = 0;
-    json_write(value, &text);
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] < JSON_HOLE || text.data[i] > JSON_HOLE_LAST) continue;
-        buf_append(out, text.data + from, i - from);
-        put_part(doc_part(body, (unsigned)(text.data[i] - JSON_HOLE)), out);
-        from = i + 1;
-    }
-    buf_append(out, text.data + from, text.len - from);
-}
-
-static void put_key(struct str key, struct buf *out)
+static void put_pair(struct str key, struct mp value, struct buf *out)
 {
     buf_putc(out, ',');
     json_write_str(key, out);
     buf_putc(out, ':');
+    json_write(value, out);
+}
+
+static void fragment_find_holes(struct fragment *f, const struct buf *text)
+{
+    for (uint32_t i = 0; i < text->len; i++)
+        if (text->data[i] >= JSON_HOLE && text->data[i] <= JSON_HOLE_LAST)
+            buf_append(&f->holes, &i, sizeof i);
 }
 
 static void fragment_of_body(struct fragment *f, const struct doc *body)
 {
     for (struct mp_iter it = mp_items(doc_outline(body)); mp_iter_next(&it);) {
         if (str_is(it.key, "metadata")) {
-            for (struct mp_iter field = mp_items(it.value); mp_iter_next(&field);) {
-                put_key(field.key, &f->metadata);
-                if (str_is(field.key, "managedFields"))
-                    put_outline_value(body, field.value, &f->metadata);
-                else
-                    json_write(field.value, &f->metadata);
-            }
-        } else if (str_is(it.key, "spec") && (it.value.type == MP_MAP || body->part_count)) {
-            f->has_spec = true;
-            put_outline_value(body, it.value, &f->spec);
-            f->spec.len--; /* put_spec adds the closing brace after nodeName. */
-            f->spec_empty = f->spec.len == 1;
-        } else {
-            put_key(it.key, &f->rest);
-            json_write(it.value, &f->rest);
+            for (struct mp_iter field = mp_items(it.value); mp_iter_next(&field);)
+                put_pair(field.key, field.value, &f->metadata);
+        } else if (str_is(it.key, "spec") && it.value.type == MP_MAP) {
+            json_write(it.value, &f->spec);
+        } else if (it.value.type != MP_HOLE) {
+            put_pair(it.key, it.value, &f->rest);
         }
     }
+    if (body->part_count > 1) fragment_find_holes(f, &f->metadata);
 }
 
 static void fragment_of_status(struct fragment *f, struct mp status)
 {
     json_write(status, &f->rest);
-    for (uint32_t i = 0; i < f->rest.len; i++)
-        if (f->rest.data[i] >= JSON_HOLE && f->rest.data[i] <= JSON_HOLE_LAST)
-            buf_append(&f->holes, &i, sizeof i);
+    fragment_find_holes(f, &f->rest);
 }
 
 static void fragment_make(struct fragment *f, const struct doc *d, bool status)
@@ -131,7 +70,7 @@ static void fragment_make(struct fragment *f, const struct doc *d, bool status)
     buf_clear(&f->metadata);
     buf_clear(&f->spec);
     buf_clear(&f->rest);
-    f->has_spec = false;
+
     if (status)
         fragment_of_status(f, doc_root(d));
     else
@@ -160,7 +99,7 @@ static void fragment_free(struct fragment *f)
 
 void render_forget(void)
 {
-    part_jsons_clear();
+    part_json_forget();
     for (size_t i = 0; i < FRAGMENTS; i++) {
         doc_unref(fragments[i].doc);
         fragments[i].doc = NULL;
@@ -181,6 +120,18 @@ static void put_time(struct buf *json, const char *before, int64_t unix_s)
     char text[TIME_TEXT];
     time_format_s(unix_s, text);
     put_text(json, before, str_of(text));
+}
+
+static void put_body_metadata(const struct doc *body, const struct fragment *f, struct buf *json)
+{
+    const uint32_t *holes = (const uint32_t *)f->holes.data;
+    const char *text = str_not_null(f->metadata.data);
+    size_t at = 0;
+    for (size_t i = 0; i < f->holes.len / sizeof *holes; at = holes[i++] + 1) {
+        buf_append(json, text + at, holes[i] - at);
+        part_json_put(doc_part(body, (unsigned)(text[holes[i]] - JSON_HOLE)), json);
+    }
+    buf_append(json, text + at, f->metadata.len - at);
 }
 
 static void put_metadata(const struct object *o, const struct fragment *body, struct buf *json)
@@ -210,23 +161,27 @@ static void put_metadata(const struct object *o, const struct fragment *body, st
         buf_puts(json, ",\"deletionGracePeriodSeconds\":");
         buf_put_int(json, o->grace_s);
     }
-    buf_append(json, body->metadata.data, body->metadata.len);
+    put_body_metadata(o->body, body, json);
     buf_putc(json, '}');
 }
 
 static void put_spec(const struct object *o, const struct fragment *body, struct buf *json)
 {
-    if (!body->has_spec && !o->node) return;
+    struct doc *part = doc_spec_part(o->body);
+    if (!part && !body->spec.len && !o->node) return;
     buf_puts(json, ",\"spec\":");
-    if (body->has_spec)
+    size_t begin = json->len;
+    if (part)
+        part_json_put(part, json);
+    else if (body->spec.len)
         buf_append(json, body->spec.data, body->spec.len);
     else
-        buf_putc(json, '{');
-    if (o->node) {
-        if (body->has_spec && !body->spec_empty) buf_putc(json, ',');
-        buf_puts(json, "\"nodeName\":");
-        json_write_str(istr_str(o->node), json);
-    }
+        buf_puts(json, "{}");
+    if (!o->node) return;
+    json->len--; /* The node's name is inserted before the closing brace. */
+    if (json->len > begin + 1) buf_putc(json, ',');
+    buf_puts(json, "\"nodeName\":");
+    json_write_str(istr_str(o->node), json);
     buf_putc(json, '}');
 }
 
