@@ -8,6 +8,20 @@ struct open_values {
     bool map;
 };
 
+enum { SHORT_BYTES = 32 };
+
+/* Returns whether a string of less than SHORT_BYTES is ASCII. It reads SHORT_BYTES regardless of the length, because a
+ * loop over the length would be mispredicted for nearly every string. */
+static inline bool short_is_ascii(struct str s)
+{
+    static const unsigned char masks[2 * SHORT_BYTES] = {[0 ... SHORT_BYTES - 1] = 0x80};
+    uint64_t words[SHORT_BYTES / 8], mask[SHORT_BYTES / 8];
+    memcpy(words, s.p, sizeof words);
+    memcpy(mask, masks + SHORT_BYTES - s.n, sizeof mask);
+    return !((words[0] & mask[0]) | (words[1] & mask[1]) | (words[2] & mask[2]) |
+             (words[3] & mask[3]));
+}
+
 /* Checks the next value, which must be a string if `key` is set. For a container, it reads only the header and stores
  * the number of nested values in *below. */
 static inline bool mp_check_value(struct mp_cursor *c, bool key, struct open_values *below)
@@ -19,7 +33,9 @@ static inline bool mp_check_value(struct mp_cursor *c, bool key, struct open_val
     if ((tag & 0xe0) == 0xa0) { /* Most values are short strings, so they have a fast path. */
         size_t n = tag & 0x1f;
         struct str s = {c->p + 1, n};
-        if ((size_t)(c->end - c->p) <= n || !str_is_utf8(s)) return false;
+        size_t left = (size_t)(c->end - s.p);
+        if (left < n || !((left >= SHORT_BYTES && short_is_ascii(s)) || str_is_utf8(s)))
+            return false;
         c->p += 1 + n;
         return true;
     }

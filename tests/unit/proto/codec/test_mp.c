@@ -277,9 +277,28 @@ static void containers_get_the_shortest_header(void **state)
     }
 }
 
+/* Short strings are checked several bytes at a time, together with what follows them. */
+static void an_invalid_byte_is_found_at_every_position_of_a_short_string(void **state)
+{
+    (void)state;
+    char text[31], behind[40];
+    memset(behind, 0xff, sizeof behind);
+    for (size_t n = 0; n <= sizeof text; n++) {
+        for (size_t bad = 0; bad <= n; bad++) {
+            buf_auto struct buf b = BUF_INIT;
+            for (size_t i = 0; i < n; i++) text[i] = (char)(i == bad ? 0xff : 'a');
+            mp_put_array(&b, 2);
+            mp_put_str(&b, (struct str){text, n});
+            mp_put_bin(&b, behind, sizeof behind);
+            assert_int_equal(mp_valid(b.data, b.len), bad == n);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_invalid_byte_is_found_at_every_position_of_a_short_string),
         cmocka_unit_test(integers_take_their_shortest_form),
         cmocka_unit_test(strings_and_containers_of_all_sizes_are_read_back),
         cmocka_unit_test(unknown_counts_are_narrowed_to_canonical_bytes),
