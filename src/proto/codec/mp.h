@@ -28,7 +28,7 @@ enum mp_type {
     MP_BIN,
     MP_ARRAY,
     MP_MAP,
-    /* A placeholder for a value that is stored elsewhere. The field `i` holds its number (object_status.h, doc_split.h). */
+    /* A placeholder for a value that is stored elsewhere (object_status.h, doc_split.h). `i` holds its number. */
     MP_HOLE
 };
 

@@ -59,7 +59,7 @@ struct mp mp_path_in(struct mp_iter it, const char *dotted)
 
 struct mp mp_path(struct mp root, const char *dotted)
 {
-return mp_path_in(mp_items(root), dotted);
+    return mp_path_in(mp_items(root), dotted);
 }
 
 struct mp mp_at(struct mp array, uint32_t index)

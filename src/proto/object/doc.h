@@ -88,7 +88,6 @@ static inline void doc_cleanup(struct doc **d)
 
 const char *doc_joined_bytes(const struct doc *d);
 
-
 /* Returns the document's content.
  *
  * For a split document, this function and doc_root join the parts into a copy that exists as long as the document does,

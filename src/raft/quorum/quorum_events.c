@@ -48,7 +48,7 @@ void quorum_tick(struct quorum *q)
     if (!q->started || q->closing) return;
     dispatch_begin(q);
     io_release_payloads(q);
-bool stalled = quorum_stalled(q, now_ms(q));
+    bool stalled = quorum_stalled(q, now_ms(q));
     receive_retry_held(q);
     if (!stalled) election_tick(q);
     if (!stalled && !quorum_leads_without_disk(q) && !guard_s4_withholds_tick(q) &&
@@ -58,7 +58,7 @@ bool stalled = quorum_stalled(q, now_ms(q));
         RAFT_CALL(q, q->tick(&q->io));
     }
     io_expire_sends(q);
-keyframes_replace_unreadable(q);
+    keyframes_replace_unreadable(q);
     install_sources_tick(q);
     install_target_tick(q);
     reads_tick(q);

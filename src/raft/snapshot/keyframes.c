@@ -68,7 +68,7 @@ static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void *
     else
         q->options.fsm.apply(q->options.fsm.ctx, index, libraft_term(q, index), payload);
     q->since_bytes += buf->len;
-q->bytes_since_release += buf->len;
+    q->bytes_since_release += buf->len;
     keyframes_set_threshold(q);
     *result = NULL;
     return 0;

@@ -47,7 +47,7 @@ struct fold_step {
     struct doc *interned;
 };
 /* Prepares up to ACTORS_FETCHED steps for folding. It sets the UIDs of the objects that they create and, outside bulk
- * mode, interns their bodies and computes the digests of their documents, which is several times faster in one batch. */
+ * mode, interns their bodies and computes the digests of their documents, which is much faster in one batch. */
 void world_prepare_steps(struct world *w, struct fold_step *steps, unsigned count);
 void world_fold_step(struct world *w, const struct entry_head *head, const struct fold_step *s);
 /* Returns E_CORRUPT if the entry cannot follow `revision` in the log, and 0 otherwise. */
