@@ -1,4 +1,4 @@
-/* Pods share a view exactly if everything that it depends on is equal, and a view outlives the body that it came from. */
+/* Pods share a view exactly if everything that it depends on is equal. A view outlives its first body. */
 #include "actors/scheduler_fixture.h"
 
 static struct doc *body_of(const char *metadata, const char *spec)
