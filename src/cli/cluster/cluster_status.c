@@ -1,5 +1,6 @@
 #include "cli/cluster/cluster_status.h"
 
+#include "base/map.h"
 #include "base/mem.h"
 #include "master/members/key_check.h"
 #include "net/http_client/http_client.h"
@@ -11,11 +12,15 @@ enum { STATUS_CALL_MS = 2000, NODES_CALL_MS = 10000 };
 
 struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *err)
 {
-    static struct tls_config *tls;
+    /* A benchmark uses many clusters, one after another. Their configurations live until the process exits. */
+    static struct map loaded;
+    struct tls_config *tls = map_get(&loaded, d->path, strlen(d->path));
     if (tls) return tls;
     mem_auto char *ca = cluster_file(d, "pki/ca.crt"), *cert = cluster_file(d, "pki/admin.crt"),
                   *key = cluster_file(d, "pki/admin.key");
-    return tls_config_load(&tls, cert, key, ca, TLS_PEER_REQUIRED, err) ? NULL : tls;
+    if (tls_config_load(&tls, cert, key, ca, TLS_PEER_REQUIRED, err)) return NULL;
+    map_put(&loaded, mem_strdup(d->path), strlen(d->path), tls);
+    return tls;
 }
 
 void cluster_client_free(struct cluster_client *c)
