@@ -1,6 +1,7 @@
 #include "cli/bench/bench_cost.h"
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -41,16 +42,9 @@ void process_peak_reset(pid_t pid)
 
 double process_cpu_s(pid_t pid)
 {
-    buf_auto struct buf text = BUF_INIT;
-    mem_auto char *path = mem_printf("/proc/%d/stat", (int)pid);
-    unsigned long user = 0, kernel = 0;
-    if (files_read_all(path, &text, NULL)) return 0;
-    const char *behind_name = strrchr(text.data, ')');
-    if (!behind_name ||
-        sscanf(behind_name + 1, "%*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %lu %lu", &user,
-               &kernel) != 2)
-        return 0;
-    return (double)(user + kernel) / (double)sysconf(_SC_CLK_TCK);
+    /* Unlike /proc/PID/stat, this clock is not rounded to hundredths of a second. */
+    clockid_t clock;
+    return pid && !clock_getcpuclockid(pid, &clock) ? (double)clock_read_us(clock) / 1e6 : 0;
 }
 
 static bool add_named(struct control_plane *p, struct str name)
@@ -78,6 +72,13 @@ bool control_plane_add_named(struct control_plane *p, const char *names)
     bool found = true;
     while (rest.p && str_split(&rest, ',', &name)) found &= add_named(p, name);
     return found;
+}
+
+double control_plane_cpu_s(const struct control_plane *p)
+{
+    double total = 0;
+    for (size_t i = 0; i < p->count; i++) total += process_cpu_s(p->pids[i]);
+    return total;
 }
 
 struct cost control_plane_cost(const struct control_plane *p)

@@ -26,6 +26,7 @@ struct control_plane {
 /* Adds all processes on this machine that have one of these comma-separated program names, such as
  * "etcd,kube-apiserver". Returns false if any name matches no process. */
 bool control_plane_add_named(struct control_plane *p, const char *names);
+double control_plane_cpu_s(const struct control_plane *p);
 
 struct cost {
     /* The CPU time of the first process, and the total of all others. */
