@@ -63,6 +63,9 @@ typedef int bench_load_fn(const struct bench_request *b, const struct bench_targ
 /* Starts a cluster unless `b` names an existing one, waits for its nodes, and runs `load`. Afterwards, it stops the
  * cluster if it started it. Prints any errors and returns the exit status. */
 int bench_on_cluster(const struct bench_request *b, bench_load_fn *load, void *results);
+/* Finds the masters' processes and the leader's address. The load is sent to the leader, because it responds
+ * fastest. */
+void bench_find_masters(const struct cluster_dir *d, struct bench_target *out);
 /* Returns whether the benchmark targets an external cluster, given by a kubeconfig, context or server. Only `bench
  * schedule` and `bench rollout` can measure such a cluster. */
 bool bench_is_external(const struct bench_request *b);

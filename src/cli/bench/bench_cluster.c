@@ -106,9 +106,7 @@ static int bench_wait_nodes(const struct bench_request *b, const char *address,
                      b->nodes, limit_s);
 }
 
-/* Finds the masters' processes and the leader's address. The load is sent to the leader, because it responds
- * fastest. */
-static void bench_find_masters(const struct cluster_dir *d, struct bench_target *out)
+void bench_find_masters(const struct cluster_dir *d, struct bench_target *out)
 {
     struct control_plane *all = &out->control_plane;
     struct cluster_status status = {0};

@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "cli/bench/bench_times.h"
 #include "cli/options/options.h"
 #include "proto/codec/json.h"
 
@@ -97,32 +98,21 @@ static int run_round(const struct comparison *c, bool there, struct buf *packed)
 
 /* --- the table --- */
 
-struct summary {
-    bool known; /* False if no round reported this result. */
-    double median, min, max;
-};
-
-static int by_value(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-    return x < y ? -1 : x > y;
-}
-
-static double number_of(struct mp v)
+double bench_number(struct mp v)
 {
     return v.type == MP_DOUBLE ? v.d : (double)mp_i64(v, 0);
 }
 
-static struct summary summary_of(const struct mp *results, size_t rounds, struct str name)
+struct summary summary_of(const struct mp *results, size_t rounds, struct str name)
 {
     mem_auto double *values = mem_alloc(rounds * sizeof *values);
     size_t n = 0;
     for (size_t i = 0; i < rounds; i++) {
         struct mp value = mp_get_str(results[i], name);
-        if (value.type != MP_END) values[n++] = number_of(value);
+        if (value.type != MP_END) values[n++] = bench_number(value);
     }
     if (!n) return (struct summary){.known = false};
-    qsort(values, n, sizeof *values, by_value);
+    bench_sort(values, n);
     return (struct summary){true, values[n / 2], values[0], values[n - 1]};
 }
 
@@ -154,7 +144,8 @@ void comparison_table(const struct mp *here, const struct mp *there, size_t roun
     buf_puts(out, json ? "{" : "");
     bool first = true;
     for (struct mp_iter it = mp_items(here[0]); mp_iter_next(&it);) {
-        if (it.value.type == MP_STR || it.value.type == MP_ARRAY || it.value.type == MP_MAP)
+        if (it.value.type == MP_STR || it.value.type == MP_BOOL || it.value.type == MP_ARRAY ||
+            it.value.type == MP_MAP)
             continue;
         struct summary a = summary_of(here, rounds, it.key), b = summary_of(there, rounds, it.key);
         if (json) {

@@ -24,6 +24,16 @@ struct comparison {
 /* Runs all rounds, prints the comparison, and returns the exit status. */
 int bench_compare(const struct comparison *c);
 
+/* Returns the value of an integer or a double, or 0 for any other type. */
+double bench_number(struct mp v);
+
+struct summary {
+    bool known; /* False if no round reported this result. */
+    double median, min, max;
+};
+/* Summarizes one result over all rounds. `results` holds a map for each round. */
+struct summary summary_of(const struct mp *results, size_t rounds, struct str name);
+
 /* Appends the comparison table. `here` and `there` each hold one map of results per round. Every numeric result gets a
  * row with its median and range on both sides. A side that lacks the result shows "-", or null in JSON. It does no
  * I/O. */

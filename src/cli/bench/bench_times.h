@@ -10,4 +10,7 @@ struct bench_times {
 /* Sorts `ms` in place and returns its summary, which is all zeros if `n` is 0. */
 struct bench_times bench_times_of(double *ms, size_t n);
 
+/* Sorts numbers in ascending order. */
+void bench_sort(double *values, size_t n);
+
 #endif

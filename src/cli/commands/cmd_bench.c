@@ -18,6 +18,8 @@ static const char about[] =
     "Measure the performance of a cluster. Unless --dir names a running cluster, the benchmark\n"
     "starts one in a temporary directory, with three masters, simulated nodes, and every write\n"
     "synced to disk.\n\n"
+    "  logship bench run       run workload files in the format of Kubernetes' scheduler_perf\n"
+    "  logship bench table     compare this build with the Kubernetes programs on PATH\n"
     "  logship bench schedule  create pods through the API and wait until all are bound\n"
     "  logship bench rollout   replace the pods of a Deployment with a rolling update\n"
     "  logship bench list      list all pods several times, as JSON and as a table\n"
@@ -374,6 +376,8 @@ static int run_benchmark(const struct bench_request *b, const char *name)
 
 static int cmd_bench(int argc, char **argv)
 {
+    if (argc > 1 && strcmp(argv[1], "run") == 0) return cmd_bench_run(argc, argv);
+    if (argc > 1 && strcmp(argv[1], "table") == 0) return cmd_bench_table(argc, argv);
     /* This copy keeps the original order, because parsing reorders argv. */
     char **given = mem_alloc(((size_t)argc + 1) * sizeof *argv);
     memcpy(given, argv, ((size_t)argc + 1) * sizeof *argv);

@@ -1,0 +1,29 @@
+/* Starts the programs of a temporary cluster, and turns termination signals into a request to stop them. */
+#ifndef LOGSHIP_CLI_BENCH_SERVERS_CHILDREN_H
+#define LOGSHIP_CLI_BENCH_SERVERS_CHILDREN_H
+
+#include "base/buf.h"
+#include "base/error.h"
+
+#include <signal.h>
+#include <sys/types.h>
+
+/* The number of SIGINT, SIGTERM and SIGHUP signals received. The first stops the run, and the second its cleanup. */
+extern volatile sig_atomic_t bench_interrupts;
+void bench_catch_interrupts(void);
+
+/* Starts a program, which is looked up on PATH unless its name has a slash, with its output appended to `log`. The
+ * program has its own process group, so that Ctrl-C does not reach it, and it is killed if this process dies. */
+int child_start(const char *program, const char *const *argv, const char *log, pid_t *out,
+                struct error *err);
+/* Runs a program to its end. If it fails, the error ends with the last line of its output. */
+int child_run(const char *program, const char *const *argv, const char *log, struct error *err);
+/* Returns an error like that of child_run if the program has exited, and then sets *pid to 0. */
+int child_check(pid_t *pid, const char *name, const char *log, struct error *err);
+/* Kills the program and waits for it, unless `pid` is 0. */
+void child_kill(pid_t pid);
+bool child_is_on_path(const char *program);
+/* Appends the first line that the program prints for --version. */
+void child_put_version(const char *program, struct buf *out);
+
+#endif

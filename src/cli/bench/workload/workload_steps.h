@@ -1,0 +1,12 @@
+/* Reads the workloadTemplate of a test case, for workload_plan.c. */
+#ifndef LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_STEPS_H
+#define LOGSHIP_CLI_BENCH_WORKLOAD_WORKLOAD_STEPS_H
+
+#include "cli/bench/workload/workload_fields.h"
+#include "cli/bench/workload/workload_plan.h"
+
+/* Fills in the plan's steps. `default_pod` is the test case's defaultPodTemplatePath, or NULL. */
+int workload_steps_read(struct settings_reader *r, struct mp steps, const char *default_pod,
+                        struct workload_plan *plan, struct error *err);
+
+#endif

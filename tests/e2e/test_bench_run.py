@@ -1,0 +1,99 @@
+"""`logship bench run` on a running cluster that has a node and a namespace of its own. No rate is checked here."""
+import json
+import pathlib
+import subprocess
+import tempfile
+import unittest
+from typing import Any
+
+from cluster import LOGSHIP, Cluster
+
+SHIPPED = pathlib.Path(__file__).resolve().parents[2] / "bench/workloads"
+COLLECTIONS = ("/api/v1/namespaces", "/api/v1/nodes", "/api/v1/persistentvolumes", "/api/v1/pods",
+               "/apis/scheduling.k8s.io/v1/priorityclasses")
+
+TEMPLATES = {
+    "node.yaml": "{apiVersion: v1, kind: Node, metadata: {name: 'held-{{.Index}}'}, spec: {unschedulable: {{.held}} },"
+                 " status: {capacity: {cpu: '4', memory: 8Gi, pods: '110'}}}",
+    "pod.yaml": "{apiVersion: v1, kind: Pod, metadata: {name: 'p{{.Index}}', labels: {role: {{.role}} }},"
+                " spec: {terminationGracePeriodSeconds: 0, containers: [{name: c, image: i}]}}",
+    "wrong.yaml": "{metadata: {generateName: p-}, spec: {contaners: []}}",
+    "volume.yaml": "{spec: {accessModes: [ReadOnlyMany], capacity: {storage: 1Gi}, csi: {driver: d.example}}}",
+    "claim.yaml": "{spec: {accessModes: [ReadOnlyMany], resources: {requests: {storage: 1Gi}}}}",
+}
+
+WORKLOADS = """
+- name: Devices
+  workloadTemplate: [{opcode: createResourceDriver}]
+  workloads: &one [{name: w}]
+- name: Misspelled
+  workloadTemplate: [{opcode: createPods, count: 1, podTemplatePath: wrong.yaml, collectMetrics: true}]
+  workloads: *one
+- name: Trespassing
+  workloadTemplate: [{opcode: createPods, count: 1, namespace: default, collectMetrics: true}]
+  workloads: *one
+- name: Steps
+  featureGates: {SomeGate: true}
+  workloadTemplate:
+  - {opcode: startCollectingMetrics, namespaces: [waiting], labelSelector: {role: new}}
+  - {opcode: createNodes, count: 1, nodeTemplatePath: node.yaml, templateParams: {held: true}}
+  - {opcode: createPods, count: 3, namespace: waiting, podTemplatePath: pod.yaml, templateParams: {role: old},
+     skipWaitToCompletion: true}
+  - {opcode: barrier, stageRequirement: Attempted}
+  - {opcode: updateAny, count: 2, namespace: waiting, templatePath: pod.yaml, templateParams: {role: new}}
+  - {opcode: updateAny, templatePath: node.yaml, templateParams: {held: false}}
+  - {opcode: barrier}
+  - {opcode: stopCollectingMetrics}
+  - {opcode: deletePods, namespace: waiting, labelSelector: {role: new}, deletePodsPerSecond: 1000}
+  - {opcode: createPods, countParam: $pods, persistentVolumeTemplatePath: volume.yaml,
+     persistentVolumeClaimTemplatePath: claim.yaml, collectMetrics: true}
+  workloads: [{name: w, params: {pods: 4}, threshold: 1000000000}]
+"""
+
+
+class BenchRun(unittest.TestCase):
+    cluster: Cluster
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.cluster = Cluster("--nodes", "0", "--sim-nodes", "1", masters=1)
+        cls.addClassCleanup(cls.cluster.close)
+
+    def names(self) -> list[str]:
+        return [f"{path}/{item['metadata']['name']}"
+                for path in COLLECTIONS for item in self.cluster.get(path)["items"]]
+
+    def run_workloads(self, status: int, *arguments: str | pathlib.Path) -> dict[str, Any]:
+        """Returns the results by test case, and checks that the run has left nothing behind."""
+        before = self.names()
+        done = subprocess.run([LOGSHIP, "bench", "run", *arguments, "--dir", self.cluster.dir, "--connections", "4",
+                               "--timeout", "1m", "-o", "json"], capture_output=True, text=True, timeout=300)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        self.assertEqual(self.names(), before)
+        return {result["workload"].split("/")[0]: result for result in json.loads(done.stdout)["workloads"]}
+
+    def test_shipped_workloads(self) -> None:
+        results = self.run_workloads(0, SHIPPED, "--labels", "integration-test")
+        pods = {name: [each["pods"] for each in result["measurements"]] for name, result in results.items()}
+        self.assertEqual(pods, {"ChartPods": [20], "Applications": [30], "DifferentPods": [20], "BarePods": [20],
+                                "Churn": [20], "ZoneSpread": [20], "ZoneAffinity": [20], "HostAntiAffinity": [6],
+                                "Preemption": [6]})
+        self.assertEqual(results["Applications"]["measurements"][0]["until"], "serving")
+
+    def test_a_workload_that_cannot_run_does_not_stop_the_others(self) -> None:
+        with tempfile.TemporaryDirectory() as directory:
+            for name, text in {**TEMPLATES, "performance-config.yaml": WORKLOADS}.items():
+                (pathlib.Path(directory) / name).write_text(text, encoding="utf-16", newline="\r\n")
+            results = self.run_workloads(1, directory)
+        self.assertEqual({name: result["result"] for name, result in results.items()},
+                         {"Devices": "unsupported", "Misspelled": "unsupported", "Trespassing": "failed",
+                          "Steps": "misses threshold"}, results)
+        self.assertIn("step 1 (createResourceDriver)", results["Devices"]["error"])
+        self.assertIn("contaners", results["Misspelled"]["error"])
+        self.assertIn("namespace default", results["Trespassing"]["error"])
+        self.assertEqual(results["Steps"]["not_applied"], ["featureGates SomeGate=true"])
+        self.assertEqual([each["pods"] for each in results["Steps"]["measurements"]], [2, 4])
+
+
+if __name__ == "__main__":
+    unittest.main()
