@@ -1,5 +1,5 @@
 /* Measures questions about the past on a long log: how long the index takes, how large it is, and how fast
- * it answers.
+ * it answers before and after the log is compressed.
  *
  *   bench_past [EVENTS [DIR]]   default: 10 million, in a new directory below the working directory */
 #include "base/mem.h"
@@ -8,7 +8,7 @@
 #include "history/query/question.h"
 #include "proto/codec/json.h"
 #include "proto/log/event.h"
-#include "store/store.h"
+#include "store/compression/compressor.h"
 
 #include <ftw.h>
 #include <inttypes.h>
@@ -226,6 +226,49 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
     return remove(path);
 }
 
+/* Returns whether the cause of the incident was found. */
+static bool ask_all(struct past_log *log, uint64_t events)
+{
+    char late[32];
+    snprintf(late, sizeof late, "%" PRIu64, events - 5000);
+    ask("changes of a config map that changes rarely", past_changes, log,
+        (struct past_params){.resource = "cm", .ns = "default", .name = "web-config"});
+    ask("the same again", past_changes, log,
+        (struct past_params){.resource = "cm", .ns = "default", .name = "web-config"});
+    ask("changes by a user who changes little", past_changes, log,
+        (struct past_params){.user = "carol"});
+    ask("the last 100 changes in a namespace", past_changes, log,
+        (struct past_params){.ns = "shop"});
+    ask("what 1,000 nodes reported", past_changes, log, (struct past_params){.limit = "1000"});
+    ask("why a config map is as it is", past_why, log,
+        (struct past_params){.resource = "cm", .ns = "default", .name = "web-config"});
+    ask("a name that never was", past_changes, log,
+        (struct past_params){.resource = "pods", .ns = "default", .name = "never"});
+    ask("what 5,000 events changed in a namespace", past_diff, log,
+        (struct past_params){.ns = "shop", .since = late});
+    bool right = ask("what broke a Service", diagnosis_what_broke, log,
+                     (struct past_params){.resource = "svc", .ns = "shop", .name = "shop"});
+    right &= ask("what broke in a namespace", diagnosis_what_broke, log,
+                 (struct past_params){.ns = "shop"});
+    right &= ask("what broke in the cluster", diagnosis_what_broke, log, (struct past_params){0});
+    right &= ask("the outages of all Services", diagnosis_outages, log, (struct past_params){0});
+    return right;
+}
+
+static void compress_log(struct store *s, const char *dir)
+{
+    struct error err = {0};
+    struct compressor *c = compressor_new(s, 0);
+    double cpu = clock_s(CLOCK_PROCESS_CPUTIME_ID);
+    int rc = store_roll(s, &err);
+    while (!rc) rc = compressor_compress(c, true, &err);
+    check(rc == E_NOTFOUND ? 0 : rc, &err);
+    compressor_free(c);
+    mem_auto char *log_dir = mem_printf("%s/log", dir);
+    printf("compressed log: %.0f MB in %.1f s of CPU\n", (double)size_of(log_dir) / 1e6,
+           clock_s(CLOCK_PROCESS_CPUTIME_ID) - cpu);
+}
+
 int main(int argc, char **argv)
 {
     uint64_t events = argc > 1 ? strtoull(argv[1], NULL, 10) : 10000000;
@@ -233,9 +276,8 @@ int main(int argc, char **argv)
     struct error err = {0};
     struct store *s;
     schema_init();
-    check(
-        store_open(&s, &(struct store_options){.dir = dir, .create = true, .no_sync = true}, &err),
-        &err);
+    const struct store_options options = {.dir = dir, .create = true, .no_sync = true};
+    check(store_open(&s, &options, &err), &err);
     struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
     check(store_identity_set(s, &identity, &err), &err);
     check(store_hard_state_set(s, 1, 0, &err), &err);
@@ -252,29 +294,15 @@ int main(int argc, char **argv)
     while (past_index_work(log.index, &log)) continue;
     printf("index: %.0f MB in %.1f s\n", (double)size_of(index_dir) / 1e6, now() - start);
 
-    char late[32];
-    snprintf(late, sizeof late, "%" PRIu64, events - 5000);
-    ask("changes of a config map that changes rarely", past_changes, &log,
-        (struct past_params){.resource = "cm", .ns = "default", .name = "web-config"});
-    ask("the same again", past_changes, &log,
-        (struct past_params){.resource = "cm", .ns = "default", .name = "web-config"});
-    ask("changes by a user who changes little", past_changes, &log,
-        (struct past_params){.user = "carol"});
-    ask("the last 100 changes in a namespace", past_changes, &log,
-        (struct past_params){.ns = "shop"});
-    ask("what 1,000 nodes reported", past_changes, &log, (struct past_params){.limit = "1000"});
-    ask("why a config map is as it is", past_why, &log,
-        (struct past_params){.resource = "cm", .ns = "default", .name = "web-config"});
-    ask("a name that never was", past_changes, &log,
-        (struct past_params){.resource = "pods", .ns = "default", .name = "never"});
-    ask("what 5,000 events changed in a namespace", past_diff, &log,
-        (struct past_params){.ns = "shop", .since = late});
-    bool right = ask("what broke a Service", diagnosis_what_broke, &log,
-                     (struct past_params){.resource = "svc", .ns = "shop", .name = "shop"});
-    right &= ask("what broke in a namespace", diagnosis_what_broke, &log,
-                 (struct past_params){.ns = "shop"});
-    right &= ask("what broke in the cluster", diagnosis_what_broke, &log, (struct past_params){0});
-    right &= ask("the outages of all Services", diagnosis_outages, &log, (struct past_params){0});
+    bool right = true;
+    for (int compressed = 0; compressed < 2; compressed++) {
+        if (compressed) compress_log(s, dir);
+        /* Both rounds start like a master that has just started, with no segment open. */
+        store_close(s);
+        check(store_open(&s, &options, &err), &err);
+        log.store = s;
+        right &= ask_all(&log, events);
+    }
     if (!right) fputs("bench_past: the cause of the incident was not found\n", stderr);
     store_close(s);
     if (argc <= 2) nftw(dir, remove_one, 16, FTW_DEPTH | FTW_PHYS);

@@ -142,9 +142,11 @@ FOLDERS = {
 
     "store": [
         ".",
+        "blocks",
         "log",
         "keyframe",
         "state",
+        "compression",
         "integrity",
         "lifecycle",
     ],

@@ -1,16 +1,13 @@
-/* Helpers for the files of a data directory: testing the lock, replacing a small file atomically, wiping a deleted
- * file, and removing the files that a crash left behind. */
+/* Helpers for the files of a data directory: testing the lock, replacing a small file atomically, and removing the
+ * files that a crash left behind. */
 #include "store/marks.h"
 #include "store/store_internal.h"
-
-#include "base/trace.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 bool store_is_in_use(const char *dir)
@@ -35,37 +32,10 @@ int store_replace_file(struct store *s, const char *name, const void *bytes, siz
     return files_replace(path, bytes, n, 0600, !s->no_sync, err);
 }
 
-/* Returns whether another process still has the file open after a wait of up to two seconds. The kernel grants a write
- * lease only if no other process has the file open, so a refused lease reveals other readers. */
-static bool is_read_elsewhere(int fd)
+bool store_file_is_at(int fd, const char *path)
 {
-    enum { TRIES = 20, PAUSE_NS = 100 * 1000 * 1000 };
-    for (int i = 0; i < TRIES; i++) {
-        bool free = fcntl(fd, F_SETLEASE, F_WRLCK) == 0;
-        if (free) fcntl(fd, F_SETLEASE, F_UNLCK);
-        if (free || errno != EAGAIN) return false;
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
-    }
-    return true;
-}
-
-void store_wipe(int fd, const char *name)
-{
-    static const char zeros[1 << 16];
-    struct stat st;
-    if (fstat(fd, &st) || st.st_nlink) return; /* Another hard link still refers to the file. */
-    if (is_read_elsewhere(fd)) {
-        trace_warn("store",
-                   "%s: the old file was removed, but not overwritten: another process "
-                   "reads it",
-                   name);
-        return;
-    }
-    int rc = 0;
-    for (off_t at = 0; !rc && at < st.st_size; at += (off_t)sizeof zeros)
-        rc = files_write_at(fd, zeros, sizeof zeros, (uint64_t)at);
-    if (rc || fdatasync(fd))
-        trace_warn("store", "%s: the old file was removed, but could not be overwritten", name);
+    struct stat opened, named;
+    return fstat(fd, &opened) == 0 && stat(path, &named) == 0 && opened.st_ino == named.st_ino;
 }
 
 int store_remove_leftovers(const char *dir, const char *suffix, struct error *err)

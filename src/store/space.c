@@ -38,6 +38,12 @@ bool space_is_exhausted(const char *dir)
     return space_read(dir, &left, &all) && left < SPACE_NONE;
 }
 
+uint64_t space_free_bytes(const struct store *s)
+{
+    uint64_t left, all;
+    return space_read(s->dir, &left, &all) && all ? left : UINT64_MAX;
+}
+
 /* A commit into blocks that were allocated but never written waits for the filesystem's journal, and therefore for all
  * other writers on that filesystem. Writing zeros to the blocks beforehand avoids that wait. With three stores on one
  * ext4 filesystem, bench_store achieves two to five times as many commits. */

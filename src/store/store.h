@@ -15,10 +15,12 @@
  *                    completed from another master's log.
  *   log/N.mdb        The log segments. Each is an LMDB environment (MDB_NOSUBDIR) named after its first index.
  *                    Appends go to the newest. The others are not modified, unless a truncation makes one of
- *                    them the newest. store_rewrite replaces a segment with a new file.
+ *                    them the newest. store_rewrite replaces a segment with a new file, and so does compression
+ *                    (compression/compressor.h), which keeps the name.
  *   log/N.reset      The new log of an unfinished store_reset, which the next store_open completes.
  *   log/N.first      Marks the segments before N.mdb as dropped while their files are being deleted.
- *   keyframes/R.mdb  Snapshots of the whole state, named after their revision (keyframe/keyframe.h).
+ *   keyframes/R.mdb  Snapshots of the whole state, named after their revision (keyframe/keyframe.h). They
+ *                    may be compressed too.
  *   erased           The revision of the last erasure that was carried out on these files.
  *   clock-steps      The entries whose timestamp is earlier than the previous entry's because a wrong clock was
  *                    corrected. Searches by time need them.
@@ -149,6 +151,8 @@ int store_append(struct store *s, const struct record *records, size_t n, struct
  * whole store_append calls. Any thread may read them. */
 const struct histogram *store_commit_times(const struct store *s);
 const struct histogram *store_append_times(const struct store *s);
+/* Returns the total size of the records that were appended since the store was opened. Any thread may call it. */
+uint64_t store_appended_bytes(const struct store *s);
 /* Removes the entries from from_index to the end. A crash at any point leaves a prefix of the log. Does nothing if
  * from_index is last_index + 1. Returns E_INVALID if the entry is committed, and otherwise fails like store_append. */
 int store_truncate(struct store *s, uint64_t from_index, struct error *err);
@@ -157,7 +161,7 @@ int store_roll(struct store *s, struct error *err);
 /* store_rewrite rewrites the segment that contains entry `index`. For each record, `fn` appends the new payload to
  * `out`, or appends nothing to keep the old one. `chain` is the hash chain value after the record, which the new
  * payload must preserve. The new file is verified against the old one and replaces it atomically, and the old file is
- * then overwritten with zeros.
+ * then overwritten with zeros. A compressed segment is compressed again.
  *
  * Any thread may call it, concurrently with readers and the writer, but only one call may run at a time. Returns E_BUSY
  * if the segment is in use or is the newest one (see store_roll), and E_FULL if there is no space for a copy. */
@@ -173,10 +177,12 @@ int store_drop_before(struct store *s, uint64_t index, struct error *err);
  * even if the caller freed `freed_bytes` first. */
 int store_check_drop_space(struct store *s, uint64_t index, uint64_t freed_bytes,
                            struct error *err);
-uint64_t store_log_bytes(struct store *s); /* Returns the total size of all segments. */
+/* Returns the total size that the segments have without compression. Unlike their size on the disk, it is about the
+ * same on all masters, and it bounds the space that a master needs after it has expanded or received its log. */
+uint64_t store_log_bytes(struct store *s);
 /* Unmaps the log pages that were read since the last call, so that they no longer count as this process's memory. They
  * stay in the kernel's page cache. Any thread may call it, concurrently with readers and the writer. It takes a few
- * milliseconds for each full segment. */
+ * milliseconds for each full segment. It also frees the cached blocks of compressed segments. */
 void store_unmap_pages(struct store *s);
 /* Reads or durably stores the revision of the last erasure that was carried out. store_erased_get returns 0 if there
  * was none or if it is unknown. */
@@ -268,7 +274,8 @@ struct store_cursor;
 int store_cursor_open(struct store *s, uint64_t index, struct store_cursor **out,
                       struct error *err);
 int store_cursor_next(struct store_cursor *c, struct record *out, struct error *err);
-/* After E_CORRUPT, makes the next call continue after the damaged entry. */
+/* After E_CORRUPT, makes the next call continue after the damaged entry, or after the damaged block of a compressed
+ * segment. */
 void store_cursor_skip(struct store_cursor *c);
 /* Lets the cursor copy up to 8 MiB at a time, which is faster per record for a long scan. */
 void store_cursor_use_large_batches(struct store_cursor *c);
@@ -288,7 +295,7 @@ int store_find_time(struct store *s, int64_t time_ms, uint64_t *out_index, struc
 /* Finds the highest index up to which all entries were written at or before `time_ms`, or 0 if there is none. If the
  * clock was set back, the result may be lower than that of store_find_time. */
 int store_find_older(struct store *s, int64_t time_ms, uint64_t *out_index, struct error *err);
-/* Finds the last entry that must be dropped to shrink the log to about `bytes`, or 0 if none must be dropped. */
+/* Finds the last entry that must be dropped to shrink store_log_bytes to about `bytes`, or 0 if there is none. */
 int store_find_bytes(struct store *s, uint64_t bytes, uint64_t *out_index, struct error *err);
 
 struct store_usage {

@@ -21,12 +21,18 @@
 
 #define STORE_DBI 1 /* LMDB's main database, the only one in our environments. */
 
+struct block_file;
+
 struct segment {
     uint64_t first; /* The index of the segment's first record, which is also its file name. */
     ino_t inode;    /* Distinguishes the file from a later file with the same name. */
     char *path;
     char name[64]; /* The name for messages, such as "log/00000000000000000001.mdb". */
     MDB_env *env;  /* The LMDB environment, or NULL if it is not currently open. */
+    /* The file of a compressed segment, or NULL if it is not currently open. Such a segment has no `env`. */
+    struct block_file *blocks;
+    /* The size that a compressed segment had before, or 0 if it has not been read yet. */
+    uint64_t uncompressed_bytes;
     unsigned refs; /* The number of readers and writers that hold the segment. */
     /* How many of `refs` belong to threads that are waiting for another thread to finish checking the segment's pages
      * or replacing its file. */
@@ -72,6 +78,13 @@ struct store {
     /* The sequence number in the evidence file, and the `version` that store_stale_disk_set last wrote. */
     uint64_t evidence_sequence, evidence_version;
 
+    pthread_mutex_t identity_lock; /* Held while the identity file is read, changed and replaced. */
+
+    /* The descriptors of replaced files that are overwritten as soon as they have no readers (wipe.c). */
+    pthread_mutex_t unwiped_lock;
+    int unwiped[64];
+    size_t unwiped_count;
+
     pthread_mutex_t names; /* Held while the files of old segments are deleted or replaced. */
     /* Guards `segments`, `count`, `clock` and `bounds`, and each segment's reference counts and flags. */
     pthread_mutex_t lock;
@@ -80,7 +93,10 @@ struct store {
     struct segment **segments;
     size_t count;
     uint64_t clock;
+    bool
+        may_trim; /* A segment was opened since the open segments were last found within their limits. */
     struct log_bounds bounds;
+    _Atomic uint64_t appended_bytes;
     /* Whether last_time_ms is valid. Only the writer uses this flag and last_time_ms. */
     bool last_time_known;
     int64_t last_time_ms; /* The timestamp of the last command entry (log/clock_steps.c). */
@@ -97,9 +113,19 @@ int store_replace_file(struct store *s, const char *name, const void *bytes, siz
 /* Deletes all files in `dir` whose names end in `suffix`, to clean up after a crash. */
 int store_remove_leftovers(const char *dir, const char *suffix, struct error *err);
 
+/* Returns whether `path` still names the open file. */
+bool store_file_is_at(int fd, const char *path);
+
+/* --- wipe.c --- */
 /* Overwrites an open file with zeros after it has been deleted, unless it has another hard link or another process is
  * still reading it. */
 void store_wipe(int fd, const char *name);
+/* The rules differ only on filesystems that cannot tell whether a file has readers. */
+enum wipe_rule { WIPE_UNLESS_READ, WIPE_IF_UNREAD };
+/* Overwrites a deleted file like store_wipe and closes `fd`, but does not wait for readers. If there are any, a later
+ * store_wipe_waiting overwrites the file. */
+void store_wipe_later(struct store *s, int fd, enum wipe_rule rule);
+void store_wipe_waiting(struct store *s);
 
 /* Creates the ballast file if it is missing and the disk has enough free space. The ballast is reserved space that is
  * released when the disk is full (space.c). */
@@ -110,6 +136,8 @@ bool space_ballast_release(struct store *s);
  * and not later by LMDB. */
 int space_reserve(struct store *s, struct segment *seg, size_t bytes, struct error *err);
 bool space_is_exhausted(const char *dir);
+/* Returns the free space on the store's disk, or UINT64_MAX if it is unknown. */
+uint64_t space_free_bytes(const struct store *s);
 
 /* The advice that error messages give for a master whose data cannot be trusted. */
 #define STORE_REPLACE_ADVICE                                                                       \

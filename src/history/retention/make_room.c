@@ -9,17 +9,17 @@
 enum { GAIN_MIN = 256 << 10 };
 
 /* Finds the newest intact keyframe up to `revision`. Any later ones are damaged, or were just received from the
- * leader. */
+ * leader. out->bytes is the space that deleting it would free. */
 static int find_newest(struct store *s, uint64_t revision, struct keyframe_place *out,
                        struct error *err)
 {
     struct keyframe *k;
     int rc = keyframe_open(s, revision, &k, err);
     if (rc) return rc;
-    *out = (struct keyframe_place){keyframe_meta(k)->revision, keyframe_meta(k)->index, 0};
-    rc = keyframe_file_size(k, &out->bytes, err);
+    *out = (struct keyframe_place){keyframe_meta(k)->revision, keyframe_meta(k)->index,
+                                   keyframe_disk_bytes(k)};
     keyframe_close(k);
-    return rc;
+    return 0;
 }
 
 /* Deletes the keyframes before `revision`, except for the base. */

@@ -9,16 +9,14 @@
 #include <stdio.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-static uint64_t tail_start(MDB_env *env, const struct reader *r, uint64_t tail_bytes)
+static uint64_t tail_start(const struct reader *r, uint64_t tail_bytes)
 {
-    MDB_envinfo info;
-    MDB_stat stat;
-    mdb_env_info(env, &info);
-    mdb_env_stat(env, &stat);
-    uint64_t used = (uint64_t)(info.me_last_pgno + 1) * stat.ms_psize, n = r->last - r->base.index;
+    uint64_t used = r->compressed ? r->limit : segment_bytes_used(r->seg);
+    uint64_t n = r->last - r->base.index;
     if (used <= tail_bytes || n == 0) return r->base.index + 1;
     return r->last - (uint64_t)((double)n * (double)tail_bytes / (double)used);
 }
@@ -76,7 +74,10 @@ static int check_records(struct reader *r, uint64_t index, struct check_result *
         rc = batch_read(&b, r, index, BATCH_BYTES, &why);
         check_chain(r, &b, known, out, err);
         index += b.count;
-        if (rc == E_CORRUPT) check_found(out, index++, &why, err);
+        if (rc == E_CORRUPT) {
+            check_found(out, index, &why, err);
+            index = reader_damage_end(r, index) + 1;
+        }
         if (rc && rc != E_CORRUPT && err) *err = why;
     }
     batch_free(&b);
@@ -113,13 +114,30 @@ int check_disk(const struct segment *seg, int found, struct error *err)
     return found;
 }
 
+/* Checks the records of `seg`, which the caller has opened for this check alone. */
+static int check_opened(const struct check_job *job, struct segment *seg, struct check_result *out,
+                        struct error *err)
+{
+    struct reader r = {.seg = seg};
+    seg->first = job->segment->first;
+    snprintf(seg->name, sizeof seg->name, "%s", job->segment->name);
+    int rc = reader_attach(&r, err);
+    if (!rc && r.base.index + 1 != seg->first)
+        rc = error_set(err, E_CORRUPT, "%s: its first entry is %" PRIu64, seg->name,
+                       r.base.index + 1);
+    out->base = r.base;
+    uint64_t from = rc ? 0 : tail_start(&r, job->tail_bytes);
+    if (from >= job->good_first && from <= job->good_last) from = job->good_last + 1;
+    if (!rc) rc = check_records(&r, from, out, err);
+    reader_detach(&r);
+    return rc;
+}
+
 static int check_through_lmdb(const struct check_job *job, bool lock, struct check_result *out,
                               struct error *err)
 {
     const char *path = job->segment->path, *name = job->segment->name;
-    struct segment seg = {.first = job->segment->first};
-    struct reader r = {.seg = &seg};
-    snprintf(seg.name, sizeof seg.name, "%s", name);
+    struct segment seg = {0};
     *out = (struct check_result){0};
     int rc =
         segment_env_open(path, MDB_RDONLY | (lock ? 0 : MDB_NOLOCK), SEGMENT_ROOM, &seg.env, err);
@@ -127,15 +145,19 @@ static int check_through_lmdb(const struct check_job *job, bool lock, struct che
         return error_set(err, E_CORRUPT, "%s: the file is empty", name);
     if (rc == E_IO && !job->at_rest) return check_pages_after_error(job, err);
     if (rc) return error_wrap(err, rc, "%s", name);
-    rc = reader_attach(seg.env, &r, err);
-    if (!rc && r.base.index + 1 != seg.first)
-        rc = error_set(err, E_CORRUPT, "%s: its first entry is %" PRIu64, name, r.base.index + 1);
-    out->base = r.base;
-    uint64_t from = rc ? 0 : tail_start(seg.env, &r, job->tail_bytes);
-    if (from >= job->good_first && from <= job->good_last) from = job->good_last + 1;
-    if (!rc) rc = check_records(&r, from, out, err);
-    if (r.txn) mdb_txn_abort(r.txn);
+    rc = check_opened(job, &seg, out, err);
     mdb_env_close(seg.env);
+    return rc;
+}
+
+static int check_compressed(const struct check_job *job, struct block_file *blocks,
+                            struct check_result *out, struct error *err)
+{
+    struct segment seg = {.blocks = blocks};
+    *out = (struct check_result){0};
+    int rc = check_opened(job, &seg, out, err);
+    if (!rc && job->tail_bytes == UINT64_MAX) rc = block_file_check(blocks, err);
+    block_file_close(blocks);
     return rc;
 }
 
@@ -221,15 +243,31 @@ int store_probe_run(struct store *s, const char *name, probe_fn *fn, const void 
     return a.rc;
 }
 
-int check_segment(struct store *s, const void *ctx, struct check_result *out, struct error *err)
+static int check_file(struct store *s, const struct check_job *job, struct check_result *out,
+                      struct error *err)
 {
-    const struct check_job *job = ctx;
     const struct segment *seg = job->segment;
-    int rc = job->at_rest ? segment_pages_check(seg->path, seg->name, err) : 0;
+    struct block_file *blocks = NULL;
+    int rc = block_file_open(seg->path, seg->name, &blocks, err);
+    if (blocks) return check_compressed(job, blocks, out, err);
+    if (!rc && job->at_rest) rc = segment_pages_check(seg->path, seg->name, err);
     if (rc) return rc;
     rc = check_through_lmdb(job, true, out, err);
     if (rc == E_DENIED && store_is_stopped(s)) rc = check_through_lmdb(job, false, out, err);
     return rc;
+}
+
+/* The check opens the file several times, so it is repeated if a running master has replaced the file meanwhile. */
+int check_segment(struct store *s, const void *ctx, struct check_result *out, struct error *err)
+{
+    const struct check_job *job = ctx;
+    const char *path = job->segment->path;
+    for (;;) {
+        struct stat before, after;
+        bool existed = stat(path, &before) == 0;
+        int rc = check_file(s, job, out, err);
+        if (!rc || !existed || stat(path, &after) || before.st_ino == after.st_ino) return rc;
+    }
 }
 
 int check_agreement(const struct store *s, uint64_t committed, uint64_t term, struct error *err)

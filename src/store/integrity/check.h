@@ -23,7 +23,7 @@ struct check_job {
     bool at_rest; /* The segment is not being written, so its pages can be checked too. */
 };
 
-/* Checks a segment through a separate LMDB environment. It is a probe_fn, and `ctx` is a struct check_job. */
+/* Checks a segment through a separate handle of its file. It is a probe_fn, and `ctx` is a struct check_job. */
 int check_segment(struct store *s, const void *ctx, struct check_result *out, struct error *err);
 /* Returns E_CORRUPT unless the segment `newer`, which starts after `base`, continues exactly where the previous segment
  * ended (`end`). */

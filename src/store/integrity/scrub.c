@@ -144,6 +144,19 @@ static void scrub_leave(struct scrub *c, int rc, const struct error *err)
     c->at = c->end;
 }
 
+/* Verifies every byte of a compressed segment. Reading its records would not do so, because its open handle has the
+ * table and some blocks in memory. */
+static int scrub_blocks(const struct segment *seg, struct error *err)
+{
+    struct block_file *blocks = NULL;
+    int rc = block_file_open(seg->path, seg->name, &blocks, err);
+    if (!rc && !blocks && files_exists(seg->path))
+        rc = error_set(err, E_CORRUPT, "%s: its end is damaged", seg->name);
+    if (blocks) rc = block_file_check(blocks, err);
+    block_file_close(blocks);
+    return rc;
+}
+
 /* Starts on the selected segment and returns the number of bytes read. segment_hold checks the pages, because
  * scrub_choose has set `unchecked`. Only after that check may LMDB read the boundary with the previous segment and the
  * records. */
@@ -155,8 +168,9 @@ static uint64_t scrub_enter(struct scrub *c)
     int rc = segment_hold(c->s, c->first, &seg, &err);
     if (!rc) {
         bytes += segment_size(seg);
+        if (seg->blocks) rc = scrub_blocks(seg, &err);
         segment_release(c->s, seg);
-        rc = c->follows_good ? scrub_joint(c, c->first, &err) : 0;
+        if (!rc && c->follows_good) rc = scrub_joint(c, c->first, &err);
         if (rc == E_GONE) rc = 0; /* The previous segment was dropped. */
     }
     if (!rc) rc = store_cursor_open(c->s, c->first, &c->cursor, &err);

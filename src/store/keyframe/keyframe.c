@@ -15,8 +15,12 @@
 struct keyframe {
     char *path;
     int fd;
-    uint64_t size;
+    uint64_t size, disk_bytes; /* The size without and with compression. */
     struct keyframe_meta meta;
+    char *head; /* A copy of the meta record, into which meta.configuration points. */
+    /* A compressed keyframe has these two handles, and any other has the three LMDB handles. */
+    struct block_file *blocks;
+    struct keyframe_image *image;
     MDB_env *env;
     MDB_txn *txn;       /* Stays open as long as the handle, because the file never changes. */
     MDB_cursor *cursor; /* Lets LMDB find the next record on the page of the previous one. */
@@ -30,40 +34,62 @@ static int keyframe_lmdb(struct keyframe *k, int rc, struct error *err)
                      mdb_strerror(rc));
 }
 
+static int keyframe_map(struct keyframe *k, struct error *err)
+{
+    /* No locking is needed, because a finished keyframe is never modified. */
+    int rc = segment_env_open(k->path, MDB_RDONLY | MDB_NOLOCK, k->size, &k->env, err);
+    if (rc) return rc;
+    rc = mdb_txn_begin(k->env, NULL, MDB_RDONLY, &k->txn);
+    if (!rc) rc = mdb_cursor_open(k->txn, STORE_DBI, &k->cursor);
+    return rc ? keyframe_lmdb(k, rc, err) : 0;
+}
+
+static int keyframe_get(struct keyframe *k, size_t number, struct str *out, struct error *err)
+{
+    if (k->image) return keyframe_image_get(k->image, number, out, err);
+    MDB_val key = {sizeof number, &number}, value;
+    int rc = mdb_cursor_get(k->cursor, &key, &value, MDB_SET);
+    if (rc)
+        return error_set(err, E_CORRUPT, "%s: record %zu: %s", k->path, number, mdb_strerror(rc));
+    *out = (struct str){value.mv_data, value.mv_size};
+    return 0;
+}
+
 static int keyframe_load(struct keyframe *k, struct error *err)
 {
     struct stat st;
+    struct str head = {0};
     k->fd = open(k->path, O_RDONLY | O_CLOEXEC);
     if (k->fd < 0 || fstat(k->fd, &st)) return files_errno(err, "open", k->path);
-    k->size = (uint64_t)st.st_size;
-    int rc = keyframe_file_check(k->path, err);
-    /* No locking is needed, because a finished keyframe is never modified. */
-    if (!rc) rc = segment_env_open(k->path, MDB_RDONLY | MDB_NOLOCK, k->size, &k->env, err);
+    k->disk_bytes = (uint64_t)st.st_size;
+    int rc = keyframe_fd_check(k->fd, k->path, &k->blocks, err);
     if (rc) return rc;
-    rc = mdb_txn_begin(k->env, NULL, MDB_RDONLY, &k->txn);
-    size_t zero = 0;
-    MDB_val key = {sizeof zero, &zero}, value;
-    if (!rc) rc = mdb_cursor_open(k->txn, STORE_DBI, &k->cursor);
-    if (!rc) rc = mdb_cursor_get(k->cursor, &key, &value, MDB_SET);
-    if (rc) return keyframe_lmdb(k, rc, err);
-    if (keyframe_head_decode(value.mv_data, value.mv_size, &k->meta, &k->records_crc))
+    k->size = k->blocks ? block_file_summary(k->blocks)->end_key : k->disk_bytes;
+    rc = k->blocks ? keyframe_image_open(k->blocks, k->path, &k->image, err) : keyframe_map(k, err);
+    if (!rc) rc = keyframe_get(k, 0, &head, err);
+    if (rc) return rc;
+    if (head.n) k->head = mem_copy(head.p, head.n);
+    if (keyframe_head_decode(k->head, head.n, &k->meta, &k->records_crc))
         return error_set(err, E_CORRUPT, "%s: its head is damaged", k->path);
     return 0;
 }
 
+/* LMDB opens the file by its name once more, so the attempt is repeated if the file was replaced in between. */
 int keyframe_open_file(const char *path, struct keyframe **out, struct error *err)
 {
-    struct keyframe *k = mem_new(struct keyframe);
-    k->path = mem_strdup(path);
-    k->next = 1;
-    k->fd = -1;
-    int rc = keyframe_load(k, err);
-    if (rc) {
+    for (;;) {
+        struct keyframe *k = mem_new(struct keyframe);
+        k->path = mem_strdup(path);
+        k->next = 1;
+        int rc = keyframe_load(k, err);
+        if (!rc) {
+            *out = k;
+            return 0;
+        }
+        bool replaced = rc == E_CORRUPT && !store_file_is_at(k->fd, path);
         keyframe_close(k);
-        return rc;
+        if (!replaced) return rc;
     }
-    *out = k;
-    return 0;
 }
 
 int keyframe_open(struct store *s, uint64_t at_most, struct keyframe **out, struct error *err)
@@ -112,14 +138,13 @@ static int keyframe_read_record(void *arg)
     struct error *err = read->err;
     size_t number = k->next;
     uint32_t crc;
-    MDB_val key = {sizeof number, &number}, value;
-    int rc = mdb_cursor_get(k->cursor, &key, &value, MDB_SET);
-    if (rc)
-        return error_set(err, E_CORRUPT, "%s: record %zu: %s", k->path, number, mdb_strerror(rc));
-    if (value.mv_size < sizeof crc || value.mv_size > k->size)
+    struct str value = {0};
+    int rc = keyframe_get(k, number, &value, err);
+    if (rc) return rc;
+    if (value.n < sizeof crc || value.n > k->size)
         return error_set(err, E_CORRUPT, "%s: record %zu: wrong length", k->path, number);
-    memcpy(&crc, value.mv_data, sizeof crc);
-    struct str bytes = {(const char *)value.mv_data + sizeof crc, value.mv_size - sizeof crc};
+    memcpy(&crc, value.p, sizeof crc);
+    struct str bytes = {value.p + sizeof crc, value.n - sizeof crc};
     if (crc != keyframe_record_crc(number, bytes))
         return error_set(err, E_CORRUPT, "%s: record %zu: checksum mismatch", k->path, number);
     k->records_seen = crc32c(k->records_seen, &crc, sizeof crc);
@@ -137,6 +162,7 @@ int keyframe_next(struct keyframe *k, struct str *record, struct error *err)
         return error_set(err, E_CORRUPT, "%s: its records do not match the checksum in its head",
                          k->path);
     }
+    if (k->image) return keyframe_read_record(&read);
     if (map_guard_run(keyframe_read_record, &read, &rc)) return rc;
     return error_set(err, E_CORRUPT, "%s: a page is damaged or cannot be read", k->path);
 }
@@ -147,9 +173,17 @@ void keyframe_close(struct keyframe *k)
     if (k->cursor) mdb_cursor_close(k->cursor);
     if (k->txn) mdb_txn_abort(k->txn);
     if (k->env) mdb_env_close(k->env);
+    keyframe_image_close(k->image);
+    block_file_close(k->blocks);
     if (k->fd >= 0) close(k->fd);
+    mem_free(k->head);
     mem_free(k->path);
     mem_free(k);
+}
+
+uint64_t keyframe_disk_bytes(const struct keyframe *k)
+{
+    return k->disk_bytes;
 }
 
 int keyframe_file_size(struct keyframe *k, uint64_t *out, struct error *err)
@@ -162,6 +196,11 @@ int keyframe_file_size(struct keyframe *k, uint64_t *out, struct error *err)
 int keyframe_file_read(struct keyframe *k, uint64_t offset, void *bytes, size_t n, size_t *out_n,
                        struct error *err)
 {
+    if (k->blocks) {
+        uint64_t rest = offset < k->size ? k->size - offset : 0;
+        *out_n = rest < n ? (size_t)rest : n;
+        return block_file_read(k->blocks, offset, bytes, *out_n, err);
+    }
     size_t have = 0;
     while (have < n) {
         ssize_t got = pread(k->fd, (char *)bytes + have, n - have, (off_t)(offset + have));

@@ -4,6 +4,7 @@
  * followed by a trailer with the CRC32C of the file. The store does not interpret the records, which
  * actors/objects/world/world_image.c writes. A keyframe is written under a temporary name, synced and renamed, so it is
  * either complete or absent. The file never changes afterwards, so it can be sent to another master in byte ranges.
+ * Compression replaces the file, but keyframe_file_size and keyframe_file_read still yield the original bytes.
  *
  * Any thread may use a handle, but only one at a time. */
 #ifndef LOGSHIP_STORE_KEYFRAME_KEYFRAME_H
@@ -44,6 +45,9 @@ const struct keyframe_meta *keyframe_meta(const struct keyframe *k);
 int keyframe_next(struct keyframe *k, struct str *record, struct error *err);
 void keyframe_close(struct keyframe *k);
 
+/* Returns the space that the file takes, which is less than keyframe_file_size if it is compressed. */
+uint64_t keyframe_disk_bytes(const struct keyframe *k);
+
 /* --- Sending and receiving a keyframe as a file --- */
 int keyframe_file_size(struct keyframe *k, uint64_t *out, struct error *err);
 int keyframe_file_read(struct keyframe *k, uint64_t offset, void *bytes, size_t n, size_t *out_n,
@@ -76,13 +80,14 @@ int keyframe_prune(struct store *s, unsigned keep, uint64_t spacing, struct erro
  * from which the log continues. It is cheap, because it reads only the trailers of the files. Returns E_NOTFOUND if the
  * log starts at entry 1 or has no base keyframe. */
 struct keyframe_place {
-    uint64_t revision, index, bytes;
+    uint64_t revision, index;
+    uint64_t bytes; /* The size without compression. */
 };
 int keyframe_find_base(struct store *s, struct keyframe_place *out, struct error *err);
 /* Deletes all keyframes older than `revision`. It deletes the oldest last, so that a crash midway does not change which
  * keyframe is the base. */
 int keyframe_drop_before(struct store *s, uint64_t revision, struct error *err);
-/* Returns the total size of the keyframes up to and including `revision`. */
+/* Returns the total disk space of the keyframes up to and including `revision`. */
 uint64_t keyframe_bytes_up_to(struct store *s, uint64_t revision);
 
 #endif

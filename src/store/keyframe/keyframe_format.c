@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { KEYFRAME_FORMAT = 1, KEYFRAME_CHUNK = 1 << 20 };
+enum { KEYFRAME_FORMAT = 1 };
 static const char keyframe_magic[8] = "keyframe";
 
 static_assert(sizeof(struct keyframe_head) == 128, "no padding: every byte is checked");
@@ -91,37 +91,33 @@ int keyframe_trailer_read(const char *path, struct keyframe_trailer *out, struct
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) return files_errno(err, "open", path);
-    int rc = trailer_get(fd, out, path, err);
+    struct block_summary summary;
+    int rc = block_summary_read(fd, path, &summary, err);
+    if (!rc) memcpy(out, summary.note, sizeof *out);
+    if (rc == E_NOTFOUND) rc = trailer_get(fd, out, path, err);
     close(fd);
     return rc;
 }
 
-static int content_crc(int fd, uint64_t size, uint32_t *out, const char *path, struct error *err)
+int keyframe_fd_check(int fd, const char *path, struct block_file **blocks, struct error *err)
 {
-    mem_auto char *chunk = mem_alloc(KEYFRAME_CHUNK);
+    struct keyframe_trailer t = {0};
     uint32_t crc = 0;
-    for (uint64_t at = 0; at < size;) {
-        size_t want = size - at < KEYFRAME_CHUNK ? (size_t)(size - at) : KEYFRAME_CHUNK;
-        ssize_t n = pread(fd, chunk, want, (off_t)at);
-        if (n < 0 && errno == EINTR) continue;
-        if (n < 0) return files_errno(err, "read", path);
-        if (n == 0) return error_set(err, E_CORRUPT, "%s: the file is too short", path);
-        crc = crc32c(crc, chunk, (size_t)n);
-        at += (uint64_t)n;
-    }
-    *out = crc;
-    return 0;
+    int rc = block_file_attach(fd, path, blocks, err);
+    if (*blocks) return block_file_check(*blocks, err);
+    if (!rc) rc = trailer_get(fd, &t, path, err);
+    if (!rc) rc = block_range_crc(fd, 0, t.size, &crc, path, err);
+    if (!rc && crc != t.content_crc) rc = error_set(err, E_CORRUPT, "%s: checksum mismatch", path);
+    return rc;
 }
 
 int keyframe_file_check(const char *path, struct error *err)
 {
+    struct block_file *blocks = NULL;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) return files_errno(err, "open", path);
-    struct keyframe_trailer t = {0};
-    uint32_t crc = 0;
-    int rc = trailer_get(fd, &t, path, err);
-    if (!rc) rc = content_crc(fd, t.size, &crc, path, err);
-    if (!rc && crc != t.content_crc) rc = error_set(err, E_CORRUPT, "%s: checksum mismatch", path);
+    int rc = keyframe_fd_check(fd, path, &blocks, err);
+    block_file_close(blocks);
     close(fd);
     return rc;
 }
@@ -135,7 +131,7 @@ int keyframe_trailer_add(const char *path, const struct keyframe_meta *meta, str
     memcpy(t.magic, keyframe_magic, sizeof t.magic);
     int rc = fstat(fd, &st) ? files_errno(err, "read the size of", path) : 0;
     t.size = rc ? 0 : (uint64_t)st.st_size;
-    if (!rc) rc = content_crc(fd, t.size, &t.content_crc, path, err);
+    if (!rc) rc = block_range_crc(fd, 0, t.size, &t.content_crc, path, err);
     t.crc = trailer_crc(&t);
     int written = rc ? 0 : files_write_at(fd, &t, sizeof t, t.size);
     if (written) {

@@ -38,6 +38,20 @@ int keyframe_trailer_read(const char *path, struct keyframe_trailer *out, struct
 int keyframe_trailer_add(const char *path, const struct keyframe_meta *meta, struct error *err);
 /* Reads the whole file and compares it with the checksum in its trailer. */
 int keyframe_file_check(const char *path, struct error *err);
+/* Does the same for an open file. If the file is compressed, the caller gets its handle in *blocks and closes it, even
+ * after an error. */
+int keyframe_fd_check(int fd, const char *path, struct block_file **blocks, struct error *err);
+
+/* Compresses or expands a keyframe (keyframe_compress.c). Returns E_TOOBIG if it would hardly shrink. */
+int keyframe_set_compressed(struct store *s, uint64_t revision, bool compressed, struct error *err);
+
+/* Reads the values of a compressed keyframe by their keys (keyframe_image.c). The caller closes the image even if it
+ * cannot be opened. `file` and `name` must outlive it. A value is valid until the next call. */
+struct keyframe_image;
+int keyframe_image_open(struct block_file *file, const char *name, struct keyframe_image **out,
+                        struct error *err);
+int keyframe_image_get(struct keyframe_image *m, uint64_t key, struct str *out, struct error *err);
+void keyframe_image_close(struct keyframe_image *m);
 
 char *keyframe_path(const struct store *s, uint64_t revision);
 char *keyframe_temporary(const struct store *s);

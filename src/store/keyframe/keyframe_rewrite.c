@@ -1,4 +1,5 @@
-/* Rewrites a keyframe with different records, and replaces the old file with the new one. */
+/* Rewrites a keyframe with different records, and replaces the old file with the new one. A compressed keyframe is
+ * compressed again immediately, because an erasure that rewrites many keyframes could otherwise fill the disk. */
 #include "store/keyframe/keyframe_internal.h"
 
 #include <errno.h>
@@ -11,9 +12,11 @@ int keyframe_rewrite(struct store *s, uint64_t revision, keyframe_rewrite_fn *fn
     struct keyframe *k;
     struct keyframe_writer *w = NULL;
     struct str record;
+    struct block_summary summary;
     mem_auto char *path = keyframe_path(s, revision);
     int rc = keyframe_open_file(path, &k, err);
     if (rc) return rc;
+    bool was_compressed = block_summary_of(path, &summary);
     int old = open(path, O_RDWR | O_CLOEXEC);
     if (old < 0) rc = files_errno(err, "open", path);
     if (!rc && store_usage(s).low)
@@ -27,5 +30,6 @@ int keyframe_rewrite(struct store *s, uint64_t revision, keyframe_rewrite_fn *fn
         keyframe_abandon(w);
     if (!rc) store_wipe(old, path);
     if (old >= 0) close(old);
+    if (!rc && was_compressed) keyframe_set_compressed(s, revision, true, NULL);
     return rc;
 }

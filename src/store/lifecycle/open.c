@@ -290,6 +290,8 @@ int store_open(struct store **out, const struct store_options *options, struct e
     pthread_mutex_init(&s->lock, NULL);
     pthread_cond_init(&s->pages_checked, NULL);
     pthread_mutex_init(&s->evidence_lock, NULL);
+    pthread_mutex_init(&s->identity_lock, NULL);
+    pthread_mutex_init(&s->unwiped_lock, NULL);
     list_init(&s->link);
     s->commit_times.scale = s->append_times.scale = &histogram_disk;
     s->dir = mem_strdup(options->dir);
@@ -317,6 +319,8 @@ void store_close(struct store *s)
 {
     if (!s) return;
     segments_close(s);
+    store_wipe_waiting(s);
+    while (s->unwiped_count) close(s->unwiped[--s->unwiped_count]);
     pthread_mutex_lock(&open_lock);
     list_remove(&s->link);
     pthread_mutex_unlock(&open_lock);
@@ -327,6 +331,8 @@ void store_close(struct store *s)
     pthread_mutex_destroy(&s->lock);
     pthread_cond_destroy(&s->pages_checked);
     pthread_mutex_destroy(&s->evidence_lock);
+    pthread_mutex_destroy(&s->identity_lock);
+    pthread_mutex_destroy(&s->unwiped_lock);
     mem_free(s->dir);
     mem_free(s->log_dir);
     mem_free(s->keyframe_dir);

@@ -8,6 +8,20 @@ static bool batch_is_enough(const struct batch *b)
     return b->count >= 64 && b->bytes.len >= 512 << 10;
 }
 
+/* Appends a copy of a record to the batch's bytes. The payload follows the space of a header in either case. */
+static int batch_copy(struct batch *b, struct reader *r, uint64_t index, struct chain_link *l,
+                      struct error *err)
+{
+    l->follows = false;
+    if (!r->compressed) return reader_copy(r, index, &b->bytes, &l->record, &l->previous, err);
+    int rc = compressed_get(r, index, !b->count && !b->unchained, l, err);
+    if (rc) return rc;
+    char *place = buf_reserve(&b->bytes, record_size(&l->record));
+    memcpy(place + sizeof(struct record_header), l->record.payload.p, l->record.payload.n);
+    b->bytes.len += record_size(&l->record);
+    return 0;
+}
+
 int batch_read(struct batch *b, struct reader *r, uint64_t index, size_t bytes, struct error *err)
 {
     int rc = 0;
@@ -15,8 +29,7 @@ int batch_read(struct batch *b, struct reader *r, uint64_t index, size_t bytes, 
     b->count = 0;
     for (; !rc && index <= r->last && b->bytes.len < bytes && !batch_is_enough(b); index++) {
         mem_grow(b->links, b->count, b->cap, 16);
-        struct chain_link *l = &b->links[b->count];
-        rc = reader_copy(r, index, &b->bytes, &l->record, &l->previous, err);
+        rc = batch_copy(b, r, index, &b->links[b->count], err);
         b->count += !rc;
     }
     size_t at = 0;

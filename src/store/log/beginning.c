@@ -73,9 +73,9 @@ static int check_unchanged(struct store *s, struct segment *seg, const struct re
     bool same = !seg->removed && (!end || seg != s->segments[s->count - 1]);
     pthread_mutex_unlock(&s->lock);
     same = same && stat(seg->path, &st) == 0 && st.st_ino == seg->inode;
-    int rc = same && end ? reader_attach(seg->env, &r, err) : 0;
-    if (!rc && r.txn) rc = reader_point(&r, r.last, &now, err);
-    if (r.txn) mdb_txn_abort(r.txn);
+    int rc = same && end ? reader_attach(&r, err) : 0;
+    if (!rc && same && end) rc = reader_point(&r, r.last, &now, err);
+    reader_detach(&r);
     if (rc || (same && (!end || digest_equal(&now.chain, &end->chain)))) return rc;
     return error_set(err, E_BUSY, "%s was written to meanwhile", seg->name);
 }
@@ -127,12 +127,30 @@ int store_drop_before(struct store *s, uint64_t index, struct error *err)
 
 /* --- sizes --- */
 
-/* The file of the newest segment is preallocated, so its size would overstate the data in it. */
-static uint64_t segment_bytes(const struct segment *seg, bool newest)
+static uint64_t segment_file_bytes(const struct segment *seg)
 {
     struct stat st;
-    if (newest && seg->env) return segment_bytes_used(seg);
     return stat(seg->path, &st) ? 0 : (uint64_t)st.st_size;
+}
+
+/* Returns the uncompressed size of a segment. The file of the newest segment is preallocated, so its size would
+ * overstate the data in it. The caller holds the lock. */
+static uint64_t segment_bytes(struct segment *seg, bool newest)
+{
+    struct block_summary summary;
+    if (newest && seg->env) return segment_bytes_used(seg);
+    if (seg->uncompressed_bytes) return seg->uncompressed_bytes;
+    uint64_t bytes = segment_file_bytes(seg);
+    if (!block_file_size_is_possible(bytes) || !block_summary_of(seg->path, &summary)) return bytes;
+    return seg->uncompressed_bytes = summary.uncompressed_bytes;
+}
+
+uint64_t log_newest_bytes(struct store *s)
+{
+    pthread_mutex_lock(&s->lock);
+    uint64_t bytes = s->count ? segment_bytes(s->segments[s->count - 1], true) : 0;
+    pthread_mutex_unlock(&s->lock);
+    return bytes;
 }
 
 uint64_t store_log_bytes(struct store *s)
@@ -149,7 +167,7 @@ static uint64_t bytes_before(struct store *s, const struct segment *seg)
     uint64_t bytes = 0;
     pthread_mutex_lock(&s->lock);
     for (size_t i = 0; i < s->count && s->segments[i]->first < seg->first; i++)
-        bytes += segment_bytes(s->segments[i], false);
+        bytes += segment_file_bytes(s->segments[i]);
     pthread_mutex_unlock(&s->lock);
     return bytes;
 }
@@ -160,14 +178,13 @@ int store_check_drop_space(struct store *s, uint64_t index, uint64_t freed_bytes
     enum { OVERHEAD_BYTES = 64 << 10 };
     struct reader r;
     struct record record;
-    struct digest previous;
     struct store_usage disk = store_usage(s);
     int rc = reader_begin(s, index, &r, err);
     if (rc) return rc;
     uint64_t room = disk.disk_free_bytes + freed_bytes + bytes_before(s, r.seg), rest = 0;
     bool is_tight = disk.disk_bytes && index > r.seg->first && room < r.limit + OVERHEAD_BYTES;
     for (uint64_t i = index; is_tight && !rc && i <= r.last; i++)
-        if (!(rc = reader_get(&r, i, &record, &previous, err))) rest += record_disk_size(&record);
+        if (!(rc = reader_get(&r, i, &record, NULL, err))) rest += record_disk_size(&record);
     if (!rc && is_tight && rest + OVERHEAD_BYTES > room)
         rc = error_set(err, E_FULL, "the disk has no room for a copy of the rest of %s",
                        r.seg->name);
@@ -181,14 +198,13 @@ static int find_in_segment(struct store *s, uint64_t first, double share, uint64
 {
     struct reader r;
     struct record record;
-    struct digest previous;
     double all = 0, gone = 0;
     int rc = reader_begin(s, first, &r, err);
     if (rc) return rc;
-    for (uint64_t i = first; i <= r.last && !(rc = reader_get(&r, i, &record, &previous, err)); i++)
+    for (uint64_t i = first; i <= r.last && !(rc = reader_get(&r, i, &record, NULL, err)); i++)
         all += (double)record_disk_size(&record);
     for (*out = first - 1; !rc && *out < r.last && gone < all * (1 - share);)
-        if (!(rc = reader_get(&r, ++*out, &record, &previous, err)))
+        if (!(rc = reader_get(&r, ++*out, &record, NULL, err)))
             gone += (double)record_disk_size(&record);
     reader_end(&r);
     return rc;

@@ -15,6 +15,8 @@ struct store_cursor {
     uint64_t next;       /* The index at which the next cursor_fill starts. */
     struct digest chain; /* The hash chain value after entry next - 1. */
     bool chain_known;
+    uint64_t
+        damage_end; /* The last entry that is lost together with the one that could not be read. */
     /* Set when cursor_fill finds a gap between two segments. The gap may come from a race with the writer, so it counts
      * as damage only if the next cursor_fill finds it too. */
     bool hole;
@@ -65,7 +67,7 @@ void store_cursor_close(struct store_cursor *c)
 
 void store_cursor_skip(struct store_cursor *c)
 {
-    c->next++;
+    c->next = (c->damage_end > c->next ? c->damage_end : c->next) + 1;
     c->chain_known = false;
 }
 
@@ -99,6 +101,7 @@ static int cursor_take(struct store_cursor *c, struct reader *r, struct error *e
 {
     struct batch *b = &c->batch;
     int rc = batch_read(b, r, c->next, c->stretch, err);
+    c->damage_end = rc == E_CORRUPT && !b->count ? reader_damage_end(r, c->next) : 0;
     if (b->unchained) c->next += b->count;
     for (size_t i = 0; i < b->count && !b->unchained; i++) {
         const struct chain_link *l = &b->links[i];

@@ -6,23 +6,34 @@
 int find_record(struct store *s, uint64_t index, struct record *out, struct error *err)
 {
     struct reader r;
-    struct digest previous;
     int rc = reader_begin(s, index, &r, err);
     if (rc) return rc;
-    rc = reader_get(&r, index, out, &previous, err);
+    rc = reader_get(&r, index, out, NULL, err);
     reader_end(&r);
     out->payload = (struct str){0}; /* The payload is invalid after reader_end. */
     return rc;
 }
 
-/* Finds the first command entry in [index, end], and sets out->index to end + 1 if there is none. A linear scan is
- * enough, because other entry types are rare (about one per leader change), and so are damaged entries. */
-static int find_command(struct store *s, uint64_t index, uint64_t end, struct record *out,
-                        struct error *err)
+/* Finds the first command entry in [*from, high), and sets out->index to at least `high` if there is none. A linear
+ * scan is enough, because other entry types are rare (about one per leader change), and so is damage.
+ *
+ * In a compressed segment, it first tries to move *from to a nearby start of a block within [low, high). A search
+ * therefore decompresses only the block in which it ends. */
+static int find_command(struct store *s, uint64_t *from, uint64_t low, uint64_t high,
+                        struct record *out, struct error *err)
 {
     enum { DAMAGED_MAX = 16 };
-    for (unsigned damaged = 0; index <= end; index++) {
-        int rc = find_record(s, index, out, err);
+    uint64_t index = *from;
+    for (unsigned damaged = 0; index < high; index++) {
+        struct reader r;
+        int rc = reader_begin(s, index, &r, err);
+        if (!rc && r.compressed && index == *from &&
+            compressed_get_label(&r, index, low, high, out))
+            *from = out->index;
+        else if (!rc)
+            rc = reader_get(&r, index, out, NULL, err);
+        if (rc == E_CORRUPT) index = reader_damage_end(&r, index);
+        reader_end(&r);
         if (rc == E_CORRUPT && damaged++ < DAMAGED_MAX) continue;
         if (rc || out->first_revision) return rc;
     }
@@ -61,7 +72,7 @@ static int find_split(struct store *s, uint64_t low, uint64_t high, find_value *
     for (unsigned looks = 0; low < high; looks++) {
         uint64_t at = next_look(low, high, &before, &after, wanted, looks);
         struct record r = {0};
-        int rc = find_command(s, at, high - 1, &r, err);
+        int rc = find_command(s, &at, low, high, &r, err);
         if (rc) return rc;
         struct bound found = {r.index, r.index < high ? value(&r) : 0};
         if (r.index < high && found.value <= wanted) {

@@ -70,10 +70,12 @@ size_t segment_bytes_used(const struct segment *seg)
 }
 
 /* Starts a new segment if the current one has reached `bytes`. The old file is truncated to its used size and is never
- * written again, except by store_rewrite. */
+ * written again, except by store_rewrite. A compressed segment counts as full. It is the newest one only if the empty
+ * segment after it was deleted. */
 static int log_roll(struct store *s, struct segment **seg, size_t bytes, struct error *err)
 {
-    size_t used = segment_bytes_used(*seg);
+    MDB_env *env = (*seg)->env;
+    size_t used = env ? segment_bytes_used(*seg) : SIZE_MAX;
     if (used < bytes || s->bounds.last_index < (*seg)->first) return 0;
     const struct record_base base = {
         .index = s->bounds.last_index, .term = s->bounds.last_term, .chain = s->bounds.chain};
@@ -82,7 +84,7 @@ static int log_roll(struct store *s, struct segment **seg, size_t bytes, struct 
     if (rc) return rc;
     segments_add(s, base.index + 1);
     int fd;
-    if (mdb_env_get_fd((*seg)->env, &fd) == 0 && ftruncate(fd, (off_t)used))
+    if (env && mdb_env_get_fd(env, &fd) == 0 && ftruncate(fd, (off_t)used))
         trace_debug("store", "%s: cannot be shortened", (*seg)->name);
     segment_require_check(s, *seg); /* The segment was empty when its pages were last checked. */
     segment_release(s, *seg);
@@ -146,10 +148,16 @@ int store_append(struct store *s, const struct record *records, size_t n, struct
     if (!rc) clock_steps_note(s, records, n);
     if (!rc) rc = append_commit(s, seg, records, n, err);
     if (rc) s->last_time_known = false;
+    if (!rc) s->appended_bytes += bytes;
     if (!rc) append_clear_dead_readers(s, seg);
     if (seg) segment_release(s, seg);
     histogram_add(&s->append_times, clock_now_us() - began_us);
     return rc;
+}
+
+uint64_t store_appended_bytes(const struct store *s)
+{
+    return s->appended_bytes;
 }
 
 const struct histogram *store_commit_times(const struct store *s)
@@ -196,11 +204,33 @@ static int truncate_records(struct store *s, struct segment *seg, uint64_t from,
     return rc ? log_failed(s, rc, err, seg, "cannot commit") : 0;
 }
 
+/* Returns the index after the newest compressed segment that a truncation at `from` would change or make the newest
+ * segment, or 0 if there is none. The caller holds `names`. */
+static uint64_t truncate_compressed_end(const struct store *s, uint64_t from)
+{
+    struct block_summary summary;
+    for (size_t i = s->count; i-- > 0;) {
+        if (block_summary_of(s->segments[i]->path, &summary)) return summary.end_key;
+        if (s->segments[i]->first < from) break;
+    }
+    return 0;
+}
+
+static int truncate_refuse(uint64_t from, struct error *err)
+{
+    return error_set(err, E_INVALID, "entry %" PRIu64 " is committed and cannot be truncated",
+                     from);
+}
+
 /* Deletes the newest segment first and syncs the directory after each deletion, so that a crash at any point leaves a
- * prefix of the log. */
+ * prefix of the log. A compressed segment cannot be written, so the segment after it is kept even if it becomes empty.
+ * Its entries are committed, although the file `committed` may not say so after a crash. */
 static int truncate_segments(struct store *s, uint64_t from, struct error *err)
 {
-    while (s->count > 1 && s->segments[s->count - 1]->first >= from) {
+    uint64_t kept = truncate_compressed_end(s, from);
+    if (from < kept) return truncate_refuse(from, err);
+    while (s->count > 1 && s->segments[s->count - 1]->first >= from &&
+           s->segments[s->count - 1]->first != kept) {
         store_mark(STORE_MARK_segment_cut);
         /* The previous segment may be written next, so its pages must be checked again: unlike reads, writes are not
          * guarded against damaged pages. */
@@ -230,15 +260,14 @@ int store_truncate(struct store *s, uint64_t from_index, struct error *err)
         return error_set(err, E_GONE,
                          "cannot truncate from %" PRIu64 ", the log begins at %" PRIu64, from_index,
                          first);
-    if (from_index <= store_committed_get(s))
-        return error_set(err, E_INVALID, "entry %" PRIu64 " is committed and cannot be truncated",
-                         from_index);
+    if (from_index <= store_committed_get(s)) return truncate_refuse(from_index, err);
     s->last_time_known = false;
     pthread_mutex_lock(&s->names);
     int rc = truncate_segments(s, from_index, err);
     pthread_mutex_unlock(&s->names);
     struct segment *seg = NULL;
     if (!rc) rc = segment_hold(s, UINT64_MAX, &seg, err);
+    if (!rc && seg->blocks) rc = truncate_refuse(from_index, err);
     if (!rc) rc = space_reserve(s, seg, 64 << 10, err);
     if (!rc) rc = truncate_records(s, seg, from_index, err);
     if (seg) segment_release(s, seg);

@@ -3,11 +3,14 @@
 #ifndef LOGSHIP_STORE_LOG_LOG_INTERNAL_H
 #define LOGSHIP_STORE_LOG_LOG_INTERNAL_H
 
-#include "store/log/record.h"
+#include "store/blocks/block_file.h"
+#include "store/log/record_block.h"
 #include "store/store_internal.h"
 
 enum {
     SEGMENT_OPEN_MAX = 16, /* At most this many idle old segments are kept open. */
+    /* Compressed segments have a separate limit, because an open one costs little. */
+    COMPRESSED_OPEN_MAX = 64,
     /* The address space mapped beyond segment_bytes, so that one append always fits. */
     SEGMENT_ROOM = 1 << 30,
     /* The limit for one store_append, in bytes as counted by record_disk_size. */
@@ -19,6 +22,9 @@ int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out
                      struct error *err);
 int segment_create(struct store *s, const struct record_base *base, const char *suffix,
                    struct error *err);
+/* Creates an LMDB file with the base record and, unless it is NULL, the record `only`. */
+int segment_file_create(struct store *s, const char *path, const struct record_base *base,
+                        const struct chain_link *only, unsigned flags, struct error *err);
 int lmdb_code(int rc);
 /* Converts an LMDB write error to an E_* code. On a full disk, LMDB reports a short write as EIO, which becomes
  * E_FULL. */
@@ -54,6 +60,8 @@ void segment_release_untouched(struct store *s, struct segment *seg);
  * written. */
 void segment_require_check(struct store *s, struct segment *seg);
 void segment_free(struct segment *seg);
+/* Returns E_BUSY if the segment is the newest one, which still grows. */
+int segment_check_sealed(struct store *s, const struct segment *seg, struct error *err);
 /* Gives the caller exclusive access to the segment, so that it can replace the file. It waits until only the caller
  * holds the segment, closes it, and blocks other users until segment_yield. `end` describes the expected last entry.
  * Returns E_BUSY if the segment stays in use for 10 seconds, has been written to or removed, or is the newest one. */
@@ -61,34 +69,57 @@ int segment_seize(struct store *s, struct segment *seg, const struct record_base
                   struct error *err);
 void segment_yield(struct store *s, struct segment *seg);
 
-/* A reader is one short LMDB read transaction on one segment (reader.c). */
+/* A reader is one short read transaction on one segment (reader.c). */
 struct reader {
     struct store *s;
     struct segment *seg;
     MDB_txn *txn;
     int fd; /* The descriptor of the segment's file. */
     size_t page_size;
-    size_t limit; /* The size of the file, which no valid value can exceed. */
+    size_t limit; /* The uncompressed size of the file, which no valid value can exceed. */
     struct record_base base;
     const void *base_in_map; /* The address in LMDB's memory map from which `base` was read. */
     /* The index of the last record that the transaction sees, or base.index if there is none. */
     uint64_t last;
+
+    /* The remaining fields are for a compressed segment, which has no `txn`. */
+    bool compressed;
+    struct block *block;          /* The block of the record that was read last. */
+    struct record_block position; /* The position after that record. */
+    /* The position in the current run up to which the hash chain has been computed, and the value there. */
+    struct record_block hashed;
+    struct digest hashed_chain;
 };
 int reader_begin(struct store *s, uint64_t index, struct reader *r, struct error *err);
-/* Starts a read transaction like reader_begin, but on an environment that the caller has opened. */
-int reader_attach(MDB_env *env, struct reader *r, struct error *err);
+/* Starts a read transaction like reader_begin, but on r->seg, which the caller has opened. The caller ends it with
+ * reader_detach, even after an error. */
+int reader_attach(struct reader *r, struct error *err);
+void reader_detach(struct reader *r);
 /* Reads and verifies a record. Returns E_NOTFOUND if the segment ends before `index`; only the caller can know whether
- * that is a gap or the end of the log. */
+ * that is a gap or the end of the log. The payload is valid until the reader's next call. `previous` may be NULL. */
 int reader_get(struct reader *r, uint64_t index, struct record *out, struct digest *previous,
                struct error *err);
-/* Reads a record like reader_get, but appends a copy of it to `out`. The payload points into `out`, and is valid until
- * `out` grows. */
+/* Reads a record of an uncompressed segment like reader_get, but appends a copy of it to `out`. The payload points into
+ * `out`, and is valid until `out` grows. */
 int reader_copy(struct reader *r, uint64_t index, struct buf *out, struct record *record,
                 struct digest *previous, struct error *err);
 void reader_end(struct reader *r);
 /* Gets the index, term and hash chain value after entry `index`, which may also be the entry just before the
  * segment. */
 int reader_point(struct reader *r, uint64_t index, struct record_base *out, struct error *err);
+
+/* --- reader_compressed.c: the parts of a reader that are specific to compressed segments --- */
+int compressed_attach(struct reader *r, struct error *err);
+/* Reads a record. Unless `needs_previous` is set, it may set out->follows instead of computing out->previous. */
+int compressed_get(struct reader *r, uint64_t index, bool needs_previous, struct chain_link *out,
+                   struct error *err);
+/* Looks for a command entry near `index` and within [low, high) that starts a block, so that its index, first revision
+ * and timestamp are known without decompression. Returns false if there is none. */
+bool compressed_get_label(const struct reader *r, uint64_t index, uint64_t low, uint64_t high,
+                          struct record *out);
+/* Returns the last entry that is lost together with entry `index`, which could not be read. In a compressed segment
+ * that is the last one of its block, and otherwise `index` itself. */
+uint64_t reader_damage_end(const struct reader *r, uint64_t index);
 
 /* A batch holds copies of consecutive records and their hash chain values (batch.c). The caller checks that each record
  * continues the previous one. */
@@ -113,8 +144,20 @@ void store_set_bounds(struct store *s, const struct record_base *last);
 int log_finish_reset(struct store *s, struct error *err);
 /* Returns an upper bound for the space that the record takes in LMDB's pages. */
 size_t record_disk_size(const struct record *r);
-/* Returns the size of the used pages of a segment, which must be open. */
+/* Returns the size of the used pages of an uncompressed segment, which must be open. */
 size_t segment_bytes_used(const struct segment *seg);
+/* Returns the size of the data in the newest segment (beginning.c). */
+uint64_t log_newest_bytes(struct store *s);
+
+/* These functions compress (segment_compress.c) or expand (segment_rewrite.c) the segment that contains entry `index`.
+ * They have the same threading rules and errors as store_rewrite. segment_compress also returns E_BUSY if the segment
+ * has uncommitted entries, and E_TOOBIG if it would hardly shrink. */
+int segment_compress(struct store *s, uint64_t index, struct error *err);
+int segment_expand(struct store *s, uint64_t index, struct error *err);
+/* Durably renames the finished file at `path` over the segment's file, provided that the segment is still sealed and
+ * ends at `end`. On success, *old is a descriptor of the old file, which the caller wipes and closes. */
+int segment_replace(struct store *s, struct segment *seg, const char *path,
+                    const struct record_base *end, int *old, struct error *err);
 
 /* Writes the entries of `seg` from `first` on to a new segment file at `path` (segment_rewrite.c). Sets *end to the
  * index, term and chain value of the last entry. */

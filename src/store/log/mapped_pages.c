@@ -28,7 +28,10 @@ void store_unmap_pages(struct store *s)
 {
     uint64_t from = 0;
     for (struct segment *seg; (seg = segment_hold_touched(s, from));) {
-        unmap_pages_around(atomic_load(&seg->in_map));
+        if (seg->blocks)
+            block_file_drop_cache(seg->blocks);
+        else
+            unmap_pages_around(atomic_load(&seg->in_map));
         from = seg->first + 1;
         segment_release_untouched(s, seg);
     }

@@ -1,4 +1,4 @@
-/* Reads records within one short LMDB transaction. */
+/* Reads records within one short LMDB transaction, or passes the request to reader_compressed.c. */
 #include "store/log/log_internal.h"
 #include "store/log/map_guard.h"
 #include "store/marks.h"
@@ -108,9 +108,10 @@ static int map_read_begin(void *arg)
     return 0;
 }
 
-int reader_attach(MDB_env *env, struct reader *r, struct error *err)
+int reader_attach(struct reader *r, struct error *err)
 {
-    struct map_read m = {.r = r, .err = err, .env = env};
+    if (r->seg->blocks) return compressed_attach(r, err);
+    struct map_read m = {.r = r, .err = err, .env = r->seg->env};
     int rc = reader_guard(map_read_begin, &m);
     if (rc) return rc;
     rc = mdb_cursor_open(r->txn, STORE_DBI, &m.cursor);
@@ -125,7 +126,7 @@ int reader_begin(struct store *s, uint64_t index, struct reader *r, struct error
     *r = (struct reader){.s = s};
     int rc = segment_hold(s, index, &r->seg, err);
     if (rc) return rc;
-    rc = reader_attach(r->seg->env, r, err);
+    rc = reader_attach(r, err);
     if (!rc && r->base.index + 1 != r->seg->first)
         rc = error_set(err, E_CORRUPT, "%s: its first entry is %" PRIu64, r->seg->name,
                        r->base.index + 1);
@@ -136,9 +137,17 @@ int reader_begin(struct store *s, uint64_t index, struct reader *r, struct error
     return rc;
 }
 
-void reader_end(struct reader *r)
+void reader_detach(struct reader *r)
 {
     if (r->txn) mdb_txn_abort(r->txn);
+    block_release(r->block);
+    r->txn = NULL;
+    r->block = NULL;
+}
+
+void reader_end(struct reader *r)
+{
+    reader_detach(r);
     if (r->s && r->seg) segment_release(r->s, r->seg);
     *r = (struct reader){0};
 }
@@ -179,6 +188,14 @@ static int map_read_record(void *arg)
 int reader_get(struct reader *r, uint64_t index, struct record *out, struct digest *previous,
                struct error *err)
 {
+    if (r->compressed) {
+        struct chain_link link = {0};
+        int rc = compressed_get(r, index, previous != NULL, &link, err);
+        if (rc) return rc;
+        *out = link.record;
+        if (previous) *previous = link.previous;
+        return 0;
+    }
     struct map_read m = {.r = r, .err = err, .index = index, .record = out, .previous = previous};
     return reader_guard(map_read_record, &m);
 }

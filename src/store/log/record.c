@@ -14,6 +14,12 @@ static uint32_t record_crc(const struct record_header *h, const void *payload, s
     return crc32c(crc, payload, n);
 }
 
+bool record_fields_equal(const struct record *a, const struct record *b)
+{
+    return a->index == b->index && a->term == b->term && a->type == b->type &&
+           a->first_revision == b->first_revision && a->time_ms == b->time_ms;
+}
+
 void record_encode(const struct record *r, const struct digest *previous, void *place)
 {
     struct record_header h = {
@@ -56,7 +62,7 @@ int record_decode(const void *bytes, size_t n, uint64_t index, struct record *ou
                            .first_revision = h.first_revision,
                            .time_ms = h.time_ms,
                            .payload = {payload, h.length}};
-    *previous = h.previous;
+    if (previous) *previous = h.previous;
     return 0;
 }
 
@@ -86,21 +92,40 @@ struct digest record_chain(const struct digest *previous, const struct record *r
     return digest_of_parts(parts, CHAIN_PARTS);
 }
 
-void record_chains(struct chain_link *links, size_t n)
+enum { AT_ONCE = 64 };
+
+static void chain_together(struct chain_link *const links[], size_t n)
 {
-    enum { AT_ONCE = 64 };
     struct digest_part parts[AT_ONCE][CHAIN_PARTS];
     struct digest_job jobs[AT_ONCE];
     size_t count = 0;
-    for (; n > AT_ONCE; links += AT_ONCE, n -= AT_ONCE) record_chains(links, AT_ONCE);
     for (size_t i = 0; i < n; i++) {
-        struct chain_link *l = &links[i];
+        struct chain_link *l = links[i];
         if (chain_is_given(&l->record, &l->chain)) continue;
         chain_parts(&l->previous, &l->record, parts[count]);
         jobs[count] = (struct digest_job){parts[count], CHAIN_PARTS, &l->chain};
         count++;
     }
     if (count) digest_many(jobs, count);
+}
+
+/* A link that follows another one has to wait for it, so each round hashes one link of each of many runs. */
+void record_chains(struct chain_link *links, size_t n)
+{
+    struct chain_link *round[AT_ONCE];
+    for (size_t next = 0, count = 0; next < n || count;) {
+        for (; next < n && count < AT_ONCE; next++)
+            if (!links[next].follows) round[count++] = &links[next];
+        chain_together(round, count);
+        size_t continued = 0;
+        for (size_t i = 0; i < count; i++) {
+            struct chain_link *after = round[i] + 1;
+            if (after == links + n || !after->follows) continue;
+            after->previous = round[i]->chain;
+            round[continued++] = after;
+        }
+        count = continued;
+    }
 }
 
 static uint32_t base_crc(const struct record_base *base)

@@ -32,6 +32,8 @@ static inline size_t record_size(const struct record *r)
 {
     return sizeof(struct record_header) + r->payload.n;
 }
+/* Returns whether the two records have the same fields, apart from their payloads. */
+bool record_fields_equal(const struct record *a, const struct record *b);
 void record_encode(const struct record *r, const struct digest *previous, void *place);
 /* Decodes a record and verifies everything that does not depend on other records. The payload points into `bytes`. On
  * E_CORRUPT, *what is the reason, worded to follow a prefix such as "entry 7: ". */
@@ -45,9 +47,11 @@ struct chain_link {
     struct record record;
     /* The chain values before and after the record. record_chains sets `chain`. */
     struct digest previous, chain;
+    /* The record has no stored chain value (record_block.h), so record_chains takes `previous` from the link before. */
+    bool follows;
 };
 /* Computes record_chain for `n` links together, which is much faster than one at a time. The caller sets `record` and
- * `previous` in each link. */
+ * either `previous` or `follows` in each link. The first link needs `previous`. */
 void record_chains(struct chain_link *links, size_t n);
 
 void record_base_seal(struct record_base *base);

@@ -69,6 +69,43 @@ int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out
     return 0;
 }
 
+static int segment_put_records(MDB_txn *txn, const struct record_base *base,
+                               const struct chain_link *only)
+{
+    struct record_base sealed = *base;
+    record_base_seal(&sealed);
+    size_t number = 0;
+    MDB_val key = {sizeof number, &number}, value = {sizeof sealed, &sealed};
+    int rc = mdb_put(txn, STORE_DBI, &key, &value, MDB_APPEND);
+    if (rc || !only) return rc;
+    number = only->record.index;
+    value = (MDB_val){record_size(&only->record), NULL};
+    rc = mdb_put(txn, STORE_DBI, &key, &value, MDB_APPEND | MDB_RESERVE);
+    if (!rc) record_encode(&only->record, &only->previous, value.mv_data);
+    return rc;
+}
+
+int segment_file_create(struct store *s, const char *path, const struct record_base *base,
+                        const struct chain_link *only, unsigned flags, struct error *err)
+{
+    MDB_env *env = NULL;
+    MDB_txn *txn = NULL;
+    size_t map = (16 << 20) + (only ? RECORD_MAX : 0);
+    unlink(path);
+    int rc = segment_env_open(path, MDB_NOLOCK | flags, map, &env, err);
+    if (rc) return space_is_exhausted(s->log_dir) ? E_FULL : rc;
+    rc = mdb_txn_begin(env, NULL, 0, &txn);
+    if (!rc) rc = segment_put_records(txn, base, only);
+    if (!rc)
+        rc = mdb_txn_commit(txn);
+    else if (txn)
+        mdb_txn_abort(txn);
+    mdb_env_close(env);
+    if (!rc) return 0;
+    return error_set(err, lmdb_write_code(s->log_dir, rc), "cannot write %s: %s", path,
+                     mdb_strerror(rc));
+}
+
 /* Writes the new segment under a temporary name, so that a file with the final name is always complete. A crash leaves
  * only the temporary file, which the next store_open deletes. */
 int segment_create(struct store *s, const struct record_base *base, const char *suffix,
@@ -76,29 +113,7 @@ int segment_create(struct store *s, const struct record_base *base, const char *
 {
     mem_auto char *path = mem_printf("%s/%020" PRIu64 "%s", s->log_dir, base->index + 1, suffix);
     mem_auto char *temporary = mem_printf("%s/segment.tmp", s->log_dir);
-    unlink(temporary);
-    struct record_base sealed = *base;
-    record_base_seal(&sealed);
-    MDB_env *env = NULL;
-    int rc = segment_env_open(temporary, MDB_NOLOCK | (s->no_sync ? MDB_NOSYNC : 0), 16 << 20, &env,
-                              err);
-    if (!rc) {
-        MDB_txn *txn = NULL;
-        size_t zero = 0;
-        MDB_val key = {sizeof zero, &zero}, value = {sizeof sealed, &sealed};
-        int mrc = mdb_txn_begin(env, NULL, 0, &txn);
-        if (!mrc) mrc = mdb_put(txn, STORE_DBI, &key, &value, MDB_APPEND);
-        if (!mrc)
-            mrc = mdb_txn_commit(txn);
-        else if (txn)
-            mdb_txn_abort(txn);
-        mdb_env_close(env);
-        if (mrc)
-            rc = error_set(err, lmdb_write_code(s->log_dir, mrc), "cannot write %s: %s", path,
-                           mdb_strerror(mrc));
-    } else if (space_is_exhausted(s->log_dir)) {
-        rc = E_FULL;
-    }
+    int rc = segment_file_create(s, temporary, base, NULL, s->no_sync ? MDB_NOSYNC : 0, err);
     if (!rc && rename(temporary, path)) rc = files_errno(err, "rename to", path);
     if (!rc && !s->no_sync) rc = files_sync_dir(s->log_dir, err);
     if (rc) unlink(temporary);

@@ -28,6 +28,35 @@ static int segment_reserve_lock_file(const struct segment *seg, struct error *er
     return rc;
 }
 
+static bool segment_is_open(const struct segment *seg)
+{
+    return seg->env || seg->blocks;
+}
+
+static void segment_close(struct segment *seg)
+{
+    if (seg->env) mdb_env_close(seg->env);
+    block_file_close(seg->blocks);
+    seg->env = NULL;
+    seg->blocks = NULL;
+    atomic_store(&seg->in_map, 0);
+}
+
+static bool segment_is_replaced(const struct segment *seg)
+{
+    struct stat st;
+    return seg->removed || stat(seg->path, &st) || st.st_ino != seg->inode;
+}
+
+/* Completes the opening of a segment. In a read-only store, the master may have replaced the file at any moment. */
+static int segment_opened(struct store *s, struct segment *seg, struct error *err)
+{
+    s->may_trim = true;
+    if (!segment_is_replaced(seg)) return 0;
+    segment_close(seg);
+    return error_set(err, E_NOTFOUND, "%s was removed", seg->name);
+}
+
 static int segment_open(struct store *s, struct segment *seg, struct error *err)
 {
     struct stat st;
@@ -49,14 +78,7 @@ static int segment_open(struct store *s, struct segment *seg, struct error *err)
         mdb_reader_check(seg->env, &dead);
         if (dead) trace_info("store", "%s: %d dead readers removed", seg->name, dead);
     }
-    return 0;
-}
-
-static void segment_close(struct segment *seg)
-{
-    if (seg->env) mdb_env_close(seg->env);
-    seg->env = NULL;
-    atomic_store(&seg->in_map, 0);
+    return segment_opened(s, seg, err);
 }
 
 void segment_free(struct segment *seg)
@@ -81,7 +103,8 @@ static int segment_prepare(struct store *s, struct segment *seg, struct error *e
     seg->waiting++;
     while (seg->checking) pthread_cond_wait(&s->pages_checked, &s->lock);
     seg->waiting--;
-    if (seg->env && !seg->unchecked) return 0;
+    if (seg->blocks) seg->unchecked = false; /* Blocks are verified whenever they are read. */
+    if (segment_is_open(seg) && !seg->unchecked) return 0;
     /* Reads are guarded (map_guard.h) but opening is not, and the file may have been damaged since its check. The meta
      * pages are therefore checked again. */
     if (seg->checked && !seg->unchecked && !segment_metas_check(seg->path, seg->name, NULL))
@@ -89,31 +112,49 @@ static int segment_prepare(struct store *s, struct segment *seg, struct error *e
     bool newest = seg == s->segments[s->count - 1];
     seg->checking = true;
     seg->unchecked = false;
+    struct block_file *blocks = NULL;
+    bool is_mapped = seg->env != NULL;
     pthread_mutex_unlock(&s->lock);
-    int rc = segment_check_pages(s, seg, newest, err);
+    int rc = is_mapped ? 0 : block_file_open(seg->path, seg->name, &blocks, err);
+    if (!rc && !blocks) rc = segment_check_pages(s, seg, newest, err);
     pthread_mutex_lock(&s->lock);
     seg->checking = false;
     pthread_cond_broadcast(&s->pages_checked);
     if (rc) seg->unchecked = true;
-    seg->checked = !rc && !newest;
-    if (rc && seg->removed) return error_set(err, E_NOTFOUND, "%s was removed", seg->name);
+    seg->checked = !rc && !newest && !blocks;
+    seg->blocks = blocks;
+    if (blocks) return segment_opened(s, seg, err);
+    if (rc && (seg->removed || (s->read_only && segment_is_replaced(seg))))
+        return error_set(err, E_NOTFOUND, "%s was removed", seg->name);
     if (!rc && !seg->env) rc = segment_open(s, seg, err);
     return rc;
 }
 
-/* Closes the least recently used old segment without readers when too many are open. */
-static void segments_trim(struct store *s)
+/* Closes the least recently used old segment without readers when more than `most` of its form are open. Returns
+ * whether they are within that limit, even after the busy ones have been released. */
+static bool segments_trim_form(struct store *s, bool compressed, size_t most)
 {
-    size_t open = 0;
+    size_t idle = 0, busy = 0;
     struct segment *oldest = NULL;
     for (size_t i = 0; i + 1 < s->count; i++) {
         struct segment *seg = s->segments[i];
-        if (!seg->env || seg->refs) continue;
-        open++;
+        if (compressed ? !seg->blocks : !seg->env) continue;
+        busy += seg->refs > 0;
+        if (seg->refs) continue;
+        idle++;
         if (!oldest || seg->used < oldest->used) oldest = seg;
+        /* A long scan would otherwise leave a full cache behind in every segment. */
+        if (compressed && seg->used + most < s->clock) block_file_drop_cache(seg->blocks);
     }
-    if (open <= SEGMENT_OPEN_MAX) return;
-    segment_close(oldest);
+    if (oldest && idle > most) segment_close(oldest);
+    return idle + busy <= most;
+}
+
+static void segments_trim(struct store *s)
+{
+    if (!s->may_trim) return;
+    bool mapped_fit = segments_trim_form(s, false, SEGMENT_OPEN_MAX);
+    s->may_trim = !segments_trim_form(s, true, COMPRESSED_OPEN_MAX) || !mapped_fit;
 }
 
 static void segment_unref(struct store *s, struct segment *seg)
@@ -131,11 +172,25 @@ static void segment_unref(struct store *s, struct segment *seg)
     segments_trim(s);
 }
 
-int segment_hold(struct store *s, uint64_t index, struct segment **out, struct error *err)
+/* Returns the number of segments that start at or before `index`. */
+static size_t segments_up_to(const struct store *s, uint64_t index)
+{
+    size_t low = 0, high = s->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (s->segments[middle]->first <= index)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static int segment_hold_known(struct store *s, uint64_t index, struct segment **out,
+                              struct error *err)
 {
     pthread_mutex_lock(&s->lock);
-    size_t at = s->count;
-    while (at > 0 && s->segments[at - 1]->first > index) at--;
+    size_t at = segments_up_to(s, index);
     if (at == 0) {
         uint64_t first = s->count ? s->segments[0]->first : 0;
         pthread_mutex_unlock(&s->lock);
@@ -155,6 +210,16 @@ int segment_hold(struct store *s, uint64_t index, struct segment **out, struct e
     return rc;
 }
 
+/* A read-only store learns only here that the master has compressed or rewritten a segment since the last scan. */
+int segment_hold(struct store *s, uint64_t index, struct segment **out, struct error *err)
+{
+    enum { SCANS = 3 };
+    int rc = segment_hold_known(s, index, out, err);
+    for (int i = 0; rc == E_NOTFOUND && s->read_only && i < SCANS; i++)
+        if (!segments_scan(s, NULL)) rc = segment_hold_known(s, index, out, err);
+    return rc;
+}
+
 void segment_release(struct store *s, struct segment *seg)
 {
     pthread_mutex_lock(&s->lock);
@@ -169,8 +234,8 @@ struct segment *segment_hold_touched(struct store *s, uint64_t from)
     pthread_mutex_lock(&s->lock);
     for (size_t i = 0; !found && i < s->count; i++) {
         struct segment *seg = s->segments[i];
-        if (seg->first < from || !seg->touched || !seg->env || seg->checking || seg->unchecked)
-            continue;
+        if (seg->first < from || !seg->touched || !segment_is_open(seg)) continue;
+        if (seg->checking || seg->unchecked) continue;
         seg->refs++;
         seg->touched = false;
         found = seg;
@@ -207,8 +272,8 @@ int segment_seize(struct store *s, struct segment *seg, const struct record_base
     int rc = segment_wait_alone(s, seg, err);
     bool newest = seg == s->segments[s->count - 1];
     pthread_mutex_unlock(&s->lock);
-    if (!rc) rc = reader_attach(seg->env, &r, err);
-    if (r.txn) mdb_txn_abort(r.txn);
+    if (!rc) rc = reader_attach(&r, err);
+    reader_detach(&r);
     if (!rc && (newest || seg->removed || r.last != end->index))
         rc = error_set(err, E_BUSY, "%s was written to meanwhile", seg->name);
     if (rc) {
@@ -228,8 +293,17 @@ void segment_yield(struct store *s, struct segment *seg)
     if (stat(seg->path, &st) == 0) seg->inode = st.st_ino;
     seg->unchecked = true;
     seg->checked = seg->checking = false;
+    seg->uncompressed_bytes = 0;
     pthread_cond_broadcast(&s->pages_checked);
     pthread_mutex_unlock(&s->lock);
+}
+
+int segment_check_sealed(struct store *s, const struct segment *seg, struct error *err)
+{
+    pthread_mutex_lock(&s->lock);
+    bool newest = seg == s->segments[s->count - 1];
+    pthread_mutex_unlock(&s->lock);
+    return newest ? error_set(err, E_BUSY, "%s still grows", seg->name) : 0;
 }
 
 void segment_require_check(struct store *s, struct segment *seg)

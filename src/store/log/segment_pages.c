@@ -4,17 +4,11 @@
  * are still in use. Before this process maps a segment, this code therefore reads the pages with pread, for which a bad
  * sector is an error and not a signal. It checks both meta pages, the tree of records and the tree of free pages. It
  * verifies all bounds, counts, key orders and references, and that no page is referenced twice. It does not check the
- * records themselves, which have checksums.
- *
- * The data format of LMDB 0.9 is as follows, with sizes in bytes:
- *   page  A 16-byte header: page number (8), unused (2), flags (2), and then either the lower and upper end of
- *         the free space (2 + 2) or the number of overflow pages (4). The 16-bit offsets of the nodes follow.
- *   node  An 8-byte header: data size (4), flags (2), key length (2). In a branch page, the first 6 bytes are a
- *         page number instead. The key and the data follow. */
+ * records themselves, which have checksums. lmdb_format.h describes the pages. */
+#include "store/log/lmdb_format.h"
 #include "store/log/log_internal.h"
 #include "store/marks.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -22,39 +16,11 @@
 #include <unistd.h>
 
 enum {
-    PAGE_HEAD = 16,
-    NODE_HEAD = 8,
-    PAGE_BRANCH = 1,
-    PAGE_LEAF = 2,
-    PAGE_OVERFLOW = 4,
-    PAGE_META = 8,
-    PAGE_DIRTY = 16,
-    NODE_BIG = 1,
-    TREE_INTEGER_KEYS = 8,
-    TREE_FLAGS = 0x3f,
-    DEPTH_MAX = 32,
-    META_BYTES = 152,
-    META_VERSION = 1,
     /* With default settings, Linux reads ahead at most this much per request. */
     ASKED_BYTES = 128 << 10,
     ASKED_AHEAD = 32,
     DENSE_PAGES = 16,
 };
-#define META_MAGIC 0xBEEFC0DEu
-
-struct tree {
-    uint32_t pad;
-    uint16_t flags, depth;
-    uint64_t branches, leaves, overflows, entries, root;
-};
-
-struct meta {
-    uint32_t magic, version;
-    uint64_t address, map_size;
-    struct tree free, main;
-    uint64_t last_page, txn;
-};
-static_assert(sizeof(struct meta) == META_BYTES - PAGE_HEAD, "as on disk");
 
 struct page_walk {
     const char *name;
@@ -81,13 +47,6 @@ struct node {
     uint64_t child, key, size;
     unsigned flags, key_size, room;
 };
-
-static uint64_t get(const unsigned char *p, unsigned bytes)
-{
-    uint64_t value = 0;
-    memcpy(&value, p, bytes);
-    return value;
-}
 
 static int walk_damage(const struct page_walk *w, uint64_t page, const char *what)
 {
@@ -128,10 +87,11 @@ static int page_open(const struct page_walk *w, uint64_t number, const unsigned 
                      struct page *p)
 {
     *p = (struct page){.bytes = bytes,
-                       .flags = (unsigned)get(bytes + 10, 2) & ~(unsigned)PAGE_DIRTY,
-                       .lower = (unsigned)get(bytes + 12, 2),
-                       .upper = (unsigned)get(bytes + 14, 2)};
-    if (get(bytes, 8) != number) return walk_damage(w, number, "has the number of another page");
+                       .flags = (unsigned)page_field(bytes + 10, 2) & ~(unsigned)PAGE_DIRTY,
+                       .lower = (unsigned)page_field(bytes + 12, 2),
+                       .upper = (unsigned)page_field(bytes + 14, 2)};
+    if (page_field(bytes, 8) != number)
+        return walk_damage(w, number, "has the number of another page");
     if (p->flags != PAGE_BRANCH && p->flags != PAGE_LEAF)
         return walk_damage(w, number, "is neither branch nor leaf");
     if (p->lower < PAGE_HEAD || p->lower % 2 || p->lower > p->upper || p->upper > w->page_size)
@@ -143,12 +103,12 @@ static int page_open(const struct page_walk *w, uint64_t number, const unsigned 
 static int node_open(const struct page_walk *w, uint64_t number, const struct page *p, unsigned i,
                      struct node *n)
 {
-    size_t at = get(p->bytes + PAGE_HEAD + (size_t)i * 2, 2);
+    size_t at = page_field(p->bytes + PAGE_HEAD + (size_t)i * 2, 2);
     if (at < p->upper || at % 2 || at + NODE_HEAD > w->page_size)
         return walk_damage(w, number, "a node lies outside the page");
     const unsigned char *b = p->bytes + at;
-    *n = (struct node){.size = get(b, 4), .flags = (unsigned)get(b + 4, 2)};
-    n->key_size = (unsigned)get(b + 6, 2);
+    *n = (struct node){.size = page_field(b, 4), .flags = (unsigned)page_field(b + 4, 2)};
+    n->key_size = (unsigned)page_field(b + 6, 2);
     n->child = n->size | (uint64_t)n->flags << 32;
     bool branch = p->flags == PAGE_BRANCH, big = !branch && n->flags == NODE_BIG;
     if ((!branch && n->flags && !big) || (n->key_size != 8 && !(branch && i == 0 && !n->key_size)))
@@ -156,7 +116,7 @@ static int node_open(const struct page_walk *w, uint64_t number, const struct pa
     uint64_t room = NODE_HEAD + n->key_size + (branch ? 0 : big ? 8 : n->size);
     if (at + room > w->page_size) return walk_damage(w, number, "a node reaches beyond the page");
     n->room = (unsigned)(room + 1) & ~1u;
-    n->key = n->key_size ? get(b + NODE_HEAD, 8) : 0;
+    n->key = n->key_size ? page_field(b + NODE_HEAD, 8) : 0;
     n->data = b + NODE_HEAD + n->key_size;
     return 0;
 }
@@ -169,8 +129,8 @@ static int walk_big(struct page_walk *w, uint64_t page, uint64_t size)
     if (page >= w->pages || pages > w->pages - page) return walk_damage(w, page, "does not exist");
     if (pages <= DENSE_PAGES) walk_ask_ahead(w, page);
     int rc = walk_read(w, page, head, sizeof head);
-    if (!rc &&
-        (get(head, 8) != page || get(head + 10, 2) != PAGE_OVERFLOW || get(head + 12, 4) != pages))
+    if (!rc && (page_field(head, 8) != page || page_field(head + 10, 2) != PAGE_OVERFLOW ||
+                page_field(head + 12, 4) != pages))
         rc = walk_damage(w, page, "is not the first page of a long record");
     for (uint64_t i = 0; !rc && i < pages; i++) rc = walk_take(w, page + i);
     w->count.overflows += pages;
@@ -184,19 +144,19 @@ static int walk_freed(struct page_walk *w, uint64_t number, const struct node *n
     mem_auto unsigned char *copy = NULL;
     const unsigned char *list = n->data;
     if (n->flags == NODE_BIG) {
-        uint64_t first = get(n->data, 8);
+        uint64_t first = page_field(n->data, 8);
         copy = mem_alloc(size + 8);
         ssize_t got = pread(w->fd, copy, size, (off_t)(first * w->page_size + PAGE_HEAD));
         if (got < 0) return files_errno(w->err, "read", w->name);
         if ((uint64_t)got != size) return walk_damage(w, first, "lies beyond the end of the file");
         list = copy;
     }
-    uint64_t count = room ? get(list, 8) : 0;
+    uint64_t count = room ? page_field(list, 8) : 0;
     if (room == 0 || count > room - 1) return walk_damage(w, number, "a list of pages is damaged");
     int rc = 0;
     for (uint64_t i = 1; !rc && i <= count; i++) {
-        uint64_t page = get(list + i * 8, 8);
-        if (i > 1 && page >= get(list + (i - 1) * 8, 8))
+        uint64_t page = page_field(list + i * 8, 8);
+        if (i > 1 && page >= page_field(list + (i - 1) * 8, 8))
             return walk_damage(w, number, "a list of pages is out of order");
         rc = walk_take(w, page);
     }
@@ -209,7 +169,7 @@ static int walk_leaf(struct page_walk *w, uint64_t number, const struct node *n)
     if (n->key == UINT64_MAX) return walk_damage(w, number, "a record's number is damaged");
     w->next_key = n->key + 1;
     w->count.entries++;
-    int rc = n->flags == NODE_BIG ? walk_big(w, get(n->data, 8), n->size) : 0;
+    int rc = n->flags == NODE_BIG ? walk_big(w, page_field(n->data, 8), n->size) : 0;
     return rc || !w->free_list ? rc : walk_freed(w, number, n);
 }
 
@@ -277,9 +237,10 @@ static int walk_metas(struct page_walk *w, struct meta *newest)
         if (rc) return rc;
         memcpy(&m[i], bytes + PAGE_HEAD, sizeof m[i]);
         size_t page_size = m[i].free.pad;
-        bool power = page_size >= 512 && page_size <= 65536 && !(page_size & (page_size - 1));
-        if (get(bytes, 8) != i || !(get(bytes + 10, 2) & PAGE_META) || m[i].magic != META_MAGIC ||
-            m[i].version != META_VERSION || !power || (i && page_size != w->page_size))
+        bool power = page_size_is_valid(page_size);
+        if (page_field(bytes, 8) != i || !(page_field(bytes + 10, 2) & PAGE_META) ||
+            m[i].magic != META_MAGIC || m[i].version != META_VERSION || !power ||
+            (i && page_size != w->page_size))
             return walk_damage(w, i, "the meta page is damaged");
         w->page_size = page_size;
     }

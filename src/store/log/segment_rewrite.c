@@ -1,5 +1,6 @@
 /* Rewrites a segment with different payloads. A complete new file replaces the old one, which is then overwritten with
- * zeros. The same code copies the tail of a segment when the entries before that tail are dropped. */
+ * zeros. The same code copies the tail of a segment when the entries before that tail are dropped, and expands a
+ * compressed segment. */
 #include "store/log/log_internal.h"
 
 #include "base/trace.h"
@@ -119,14 +120,6 @@ static int rewrite_all(struct rewriting *w, struct reader *r, struct error *err)
     return rc ? rc : rewriting_finish(w, err);
 }
 
-static bool same_record(const struct record *old, const struct record *new,
-                        const struct digest *chain, const struct digest *new_chain)
-{
-    return old->index == new->index && old->term == new->term && old->type == new->type &&
-           old->first_revision == new->first_revision &&
-           old->time_ms == new->time_ms &&digest_equal(chain, new_chain);
-}
-
 /* Reads the new file as any reader would, and checks that every record has the same hash chain values as in the old
  * one. */
 static int compare_all(struct rewriting *w, struct reader *r, const char *name, struct error *err)
@@ -139,7 +132,7 @@ static int compare_all(struct rewriting *w, struct reader *r, const char *name, 
     if (!rc) rc = segment_pages_check(w->path, name, err);
     if (!rc) rc = segment_env_open(w->path, MDB_RDONLY | MDB_NOLOCK, SEGMENT_ROOM, &seg.env, err);
     if (rc) return rc;
-    rc = reader_attach(seg.env, &new, err);
+    rc = reader_attach(&new, err);
     bool same = !rc && new.last == r->last &&new.base.index == base.index &&new.base.term ==
                            base.term &&digest_equal(&new.base.chain, &base.chain);
     for (uint64_t i = w->first; !rc && same && i <= r->last; i++) {
@@ -149,9 +142,10 @@ static int compare_all(struct rewriting *w, struct reader *r, const char *name, 
         if (!rc) rc = reader_get(&new, i, &b, &new_before, err);
         if (rc) break;
         struct digest chain = record_chain(&before, &a), new_chain = record_chain(&new_before, &b);
-        same = digest_equal(&before, &new_before) && same_record(&a, &b, &chain, &new_chain);
+        same = digest_equal(&before, &new_before) && record_fields_equal(&a, &b) &&
+               digest_equal(&chain, &new_chain);
     }
-    if (new.txn) mdb_txn_abort(new.txn);
+    reader_detach(&new);
     mdb_env_close(seg.env);
     return rc || same ? rc : error_set(err, E_INVALID, "%s would not be the same log", name);
 }
@@ -162,14 +156,13 @@ static int rewriting_room(const struct rewriting *w, struct reader *r, struct er
 {
     struct store_usage usage = store_usage(w->s);
     struct record record;
-    struct digest previous;
     uint64_t rest = EMPTY_BYTES;
     if (w->fn ? !usage.low && usage.disk_free_bytes > r->limit + ROOM_SPARE
               : usage.disk_free_bytes > r->limit)
         return 0;
     for (uint64_t i = w->first; !w->fn && rest < usage.disk_free_bytes; i++) {
         if (i > r->last) return 0;
-        int rc = reader_get(r, i, &record, &previous, err);
+        int rc = reader_get(r, i, &record, NULL, err);
         if (rc) return rc;
         rest += record_disk_size(&record);
     }
@@ -180,7 +173,7 @@ static int rewriting_run(struct rewriting *w, struct segment *seg, struct error 
 {
     struct reader r = {.seg = seg};
     unlink(w->path);
-    int rc = reader_attach(seg->env, &r, err);
+    int rc = reader_attach(&r, err);
     if (!rc) rc = rewriting_room(w, &r, err);
     size_t map = ((2 * r.limit + SEGMENT_ROOM) >> 16) << 16;
     if (!rc) rc = segment_env_open(w->path, MDB_NOLOCK | MDB_NOSYNC, map, &w->env, err);
@@ -188,69 +181,95 @@ static int rewriting_run(struct rewriting *w, struct segment *seg, struct error 
     if (w->txn) mdb_txn_abort(w->txn);
     if (w->env) mdb_env_close(w->env);
     if (!rc) rc = compare_all(w, &r, "log/rewrite.tmp", err);
-    if (r.txn) mdb_txn_abort(r.txn);
+    reader_detach(&r);
     return rc;
 }
 
-/* The lock file belongs to the old file, so it is deleted. The first reader creates a new one. */
-static int rewriting_replace(struct rewriting *w, const struct segment *seg, struct error *err)
+/* The lock file belongs to the old file, so it is deleted. The first reader creates a new one. The caller holds
+ * `names`, so no truncation can make the segment the newest one between the check and the rename. */
+static int segment_rename_over(struct store *s, const struct segment *seg, const char *path,
+                               struct error *err)
 {
     struct stat st;
     mem_auto char *lock = mem_printf("%s-lock", seg->path);
     if (stat(seg->path, &st) || st.st_ino != seg->inode)
         return error_set(err, E_BUSY, "%s was removed meanwhile", seg->name);
-    int rc = files_remove(lock, err);
-    return !rc && rename(w->path, seg->path) ? files_errno(err, "rename to", seg->path) : rc;
+    int rc = segment_check_sealed(s, seg, err);
+    if (!rc) rc = files_remove(lock, err);
+    return !rc && rename(path, seg->path) ? files_errno(err, "rename to", seg->path) : rc;
 }
 
-static int rewriting_publish(struct rewriting *w, struct segment *seg, struct error *err)
+int segment_replace(struct store *s, struct segment *seg, const char *path,
+                    const struct record_base *end, int *old, struct error *err)
 {
-    int old = open(seg->path, O_RDWR | O_CLOEXEC);
-    int rc = old < 0 ? files_errno(err, "open", seg->name) : 0;
-    if (!rc) rc = segment_seize(w->s, seg, &w->end, err);
+    *old = open(seg->path, O_RDWR | O_CLOEXEC);
+    if (*old < 0) return files_errno(err, "open", seg->name);
+    int rc = segment_seize(s, seg, end, err);
     if (!rc) {
-        pthread_mutex_lock(&w->s->names);
-        rc = rewriting_replace(w, seg, err);
-        pthread_mutex_unlock(&w->s->names);
-        segment_yield(w->s, seg);
+        pthread_mutex_lock(&s->names);
+        rc = segment_rename_over(s, seg, path, err);
+        pthread_mutex_unlock(&s->names);
+        segment_yield(s, seg);
     }
-    if (!rc && !w->s->no_sync) rc = files_sync_dir(w->s->log_dir, err);
-    if (!rc) store_wipe(old, seg->name);
-    if (old >= 0) close(old);
+    if (!rc && !s->no_sync) rc = files_sync_dir(s->log_dir, err);
+    if (rc) close(*old);
     return rc;
-}
-
-static int check_closed(struct store *s, const struct segment *seg, struct error *err)
-{
-    pthread_mutex_lock(&s->lock);
-    bool newest = seg == s->segments[s->count - 1];
-    pthread_mutex_unlock(&s->lock);
-    return newest ? error_set(err, E_BUSY, "%s still grows", seg->name) : 0;
 }
 
 int segment_copy_tail(struct store *s, struct segment *seg, uint64_t first, const char *path,
                       struct record_base *end, struct error *err)
 {
     struct rewriting w = {.s = s, .first = first, .path = path};
-    int rc = check_closed(s, seg, err);
+    int rc = segment_check_sealed(s, seg, err);
     if (!rc) rc = rewriting_run(&w, seg, err);
     *end = w.end;
     return rc;
 }
 
-int store_rewrite(struct store *s, uint64_t index, store_rewrite_fn *fn, void *ctx,
-                  struct error *err)
+/* Replaces the segment with an uncompressed one. Sets *was_compressed if the old one was compressed. */
+static int rewrite_segment(struct store *s, uint64_t index, store_rewrite_fn *fn, void *ctx,
+                           bool *was_compressed, struct error *err)
 {
     struct segment *seg;
-    int rc = segment_hold(s, index, &seg, err);
+    int old = -1, rc = segment_hold(s, index, &seg, err);
     if (rc) return rc;
     mem_auto char *path = mem_printf("%s/rewrite.tmp", s->log_dir);
     struct rewriting w = {.s = s, .fn = fn, .ctx = ctx, .first = seg->first, .path = path};
-    rc = check_closed(s, seg, err);
+    *was_compressed = seg->blocks != NULL;
+    rc = segment_check_sealed(s, seg, err);
     if (!rc) rc = rewriting_run(&w, seg, err);
-    if (!rc) rc = rewriting_publish(&w, seg, err);
-    if (rc) unlink(w.path);
+    if (!rc) rc = segment_replace(s, seg, path, &w.end, &old, err);
+    if (rc) {
+        unlink(path);
+    } else {
+        store_wipe(old, seg->name);
+        close(old);
+    }
     segment_release(s, seg);
     buf_free(&w.payload);
     return rc;
+}
+
+/* The segment is compressed again immediately, because an erasure that rewrites many segments could otherwise fill the
+ * disk. If that fails, the rewrite has still succeeded, and the compressor tries again later. */
+int store_rewrite(struct store *s, uint64_t index, store_rewrite_fn *fn, void *ctx,
+                  struct error *err)
+{
+    bool was_compressed = false;
+    int rc = rewrite_segment(s, index, fn, ctx, &was_compressed, err);
+    if (!rc && was_compressed) segment_compress(s, index, NULL);
+    return rc;
+}
+
+static int keep_payload(void *ctx, const struct record *r, const struct digest *chain,
+                        struct buf *out, struct error *err)
+{
+    (void)ctx, (void)r, (void)chain, (void)out, (void)err;
+    return 0;
+}
+
+int segment_expand(struct store *s, uint64_t index, struct error *err)
+{
+    bool was_compressed;
+    return rewrite_segment(s, index, keep_payload, NULL, &was_compressed, err);
 }

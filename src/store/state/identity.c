@@ -9,7 +9,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { IDENTITY_MAX = 256 };
+enum {
+    IDENTITY_MAX = 256,
+    /* This bit is added to the format while the directory may have compressed files. Versions without compression take
+     * the sum for an unknown format. Unlike the rest of the format, the bit can be removed again. */
+    FORMAT_COMPRESSED = 1 << 16,
+};
 
 struct identity_file {
     struct store_identity identity;
@@ -45,7 +50,8 @@ static int identity_read_format(const char *dir, struct store_identity *out, uin
         file.check != identity_crc(&file.identity))
         return error_set(err, E_CORRUPT, "identity: checksum mismatch");
     *format = file.format;
-    if (*format < STORE_FORMAT_FIRST || *format > LEVEL_NEWEST)
+    uint64_t level = *format & ~(uint64_t)FORMAT_COMPRESSED;
+    if (level < STORE_FORMAT_FIRST || level > LEVEL_NEWEST)
         return error_set(err, E_UNSUPPORTED,
                          "%s was written by a version of logship with another format, and nothing "
                          "was changed: start the newer "
@@ -70,13 +76,39 @@ static int identity_write(struct store *s, const struct store_identity *identity
     return store_replace_file(s, "identity", b.data, b.len, err);
 }
 
-int store_identity_raise_format(struct store *s, uint64_t wanted, struct error *err)
+/* Raises the format to `least`, and then sets and clears the given bits. */
+static int identity_change_format(struct store *s, uint64_t least, uint64_t set, uint64_t clear,
+                                  struct error *err)
 {
     struct store_identity now;
     uint64_t format = 0;
+    pthread_mutex_lock(&s->identity_lock);
     int rc = identity_read_format(s->dir, &now, &format, err);
-    if (rc || format >= wanted) return rc;
-    return identity_write(s, &now, wanted, err);
+    uint64_t bits = format & FORMAT_COMPRESSED, level = format - bits;
+    uint64_t wanted = ((level > least ? level : least) | bits | set) & ~clear;
+    if (!rc && wanted != format) rc = identity_write(s, &now, wanted, err);
+    pthread_mutex_unlock(&s->identity_lock);
+    return rc;
+}
+
+int store_identity_raise_format(struct store *s, uint64_t format, struct error *err)
+{
+    return identity_change_format(s, format, 0, 0, err);
+}
+
+/* The directory is synced even if the mark is there already, because the call that wrote it may have failed to. */
+int identity_set_compressed(struct store *s, bool compressed, struct error *err)
+{
+    uint64_t set = compressed ? FORMAT_COMPRESSED : 0;
+    int rc = identity_change_format(s, 0, set, FORMAT_COMPRESSED - set, err);
+    return rc || s->no_sync ? rc : files_sync_dir(s->dir, err);
+}
+
+bool identity_is_compressed(const struct store *s)
+{
+    struct store_identity now;
+    uint64_t format = 0;
+    return identity_read_format(s->dir, &now, &format, NULL) || (format & FORMAT_COMPRESSED);
 }
 
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err)

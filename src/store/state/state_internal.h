@@ -24,5 +24,9 @@ bool stale_disk_copy_is_intact(const unsigned char *copy);
 
 /* --- identity.c --- */
 int identity_read(const char *dir, struct store_identity *out, struct error *err);
+/* Durably sets or removes the mark which says that the directory may have compressed files. A directory whose identity
+ * cannot be read counts as marked. */
+int identity_set_compressed(struct store *s, bool compressed, struct error *err);
+bool identity_is_compressed(const struct store *s);
 
 #endif

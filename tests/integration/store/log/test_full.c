@@ -3,6 +3,7 @@
 
 #include "base/trace.h"
 #include "skip_all.h"
+#include "store/compression/compressor.h"
 #include "store/lifecycle/committer.h"
 
 #include <sched.h>
@@ -207,6 +208,28 @@ static void a_log_on_a_full_disk_can_be_truncated(void **state)
     scratch_expect(t, 1, 5, 1);
 }
 
+static void a_full_disk_stops_compression_and_expansion_without_loss(void **state)
+{
+    struct scratch *t = *state;
+    const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
+    scratch_open(t);
+    assert_ok(t, store_identity_set(t->store, &identity, &t->err));
+    scratch_append(t, 1, 900, 1, 50);
+    store_committed_set(t->store, 900);
+    struct compressor *c = compressor_new(t->store, 0);
+    assert_ok(t, compressor_compress(c, true, &t->err));
+    scratch_expect(t, 1, 900, 1);
+    disk_fill(t);
+    assert_int_equal(compressor_compress(c, true, &t->err), E_FULL);
+    assert_int_equal(compressor_expand(c, &t->err), E_FULL);
+    assert_int_equal(scratch_count(t, "log", ".tmp"), 0);
+    scratch_expect(t, 1, 900, 1);
+    disk_relieve(t);
+    assert_ok(t, compressor_compress(c, true, &t->err));
+    assert_int_equal(compressor_inventory(c).compressed_files, 2);
+    compressor_free(c);
+}
+
 #define small(name) cmocka_unit_test_setup_teardown(name, small_setup, small_teardown)
 
 int main(void)
@@ -218,6 +241,7 @@ int main(void)
         small(a_keyframe_that_does_not_fit_leaves_nothing),
         small(the_committer_spends_the_ballast_and_then_waits),
         small(a_log_on_a_full_disk_can_be_truncated),
+        small(a_full_disk_stops_compression_and_expansion_without_loss),
     };
     void *probe = NULL;
     trace_level = TRACE_ERROR;

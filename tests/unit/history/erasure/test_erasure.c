@@ -7,6 +7,8 @@
 #include "history/erasure/check.h"
 #include "history/erasure/plan.h"
 #include "history/replay/replay.h"
+#include "store/blocks/block_file.h"
+#include "store/compression/compressor.h"
 
 enum { NAMES = 12, VALUES = 4000 };
 
@@ -237,10 +239,24 @@ static void expect_no_damage(void *ctx, bool damage, const char *line)
 
 static struct buf all_files;
 
+/* A compressed file would hide a value from the search, so its dictionary and blocks are added decompressed. */
+static int read_blocks(const char *path)
+{
+    struct block_file *f;
+    int rc = block_file_open(path, path, &f, NULL);
+    for (size_t i = 0; !rc && f && i <= block_file_find(f, UINT64_MAX); i++) {
+        struct block *b;
+        if (!(rc = block_file_get(f, i, &b, NULL))) buf_append(&all_files, b->bytes, b->size);
+        block_release(b);
+    }
+    block_file_close(f);
+    return rc;
+}
+
 static int read_file(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)st, (void)ftw;
-    return type == FTW_F ? files_read_all(path, &all_files, NULL) : 0;
+    return type == FTW_F && (files_read_all(path, &all_files, NULL) || read_blocks(path));
 }
 
 /* Which values are anywhere in the files, found in one pass. */
@@ -344,10 +360,22 @@ static bool erase(struct fixture *s, unsigned n)
     return !rc;
 }
 
+/* Compresses all that can be compressed, and returns the number of compressed files. */
+static uint64_t compress_files(struct scratch *t)
+{
+    struct compressor *c = compressor_new(t->store, 0);
+    assert_ok(t, store_roll(t->store, &t->err));
+    while (!compressor_compress(c, true, &t->err)) continue;
+    uint64_t count = compressor_inventory(c).compressed_files;
+    compressor_free(c);
+    return count;
+}
+
 static void old_values_go_and_all_else_stays(void **state)
 {
     uint64_t seed = scratch_seed();
     int trials = scratch_trials(6);
+    uint64_t compressed = 0;
     for (int trial = 0; trial < trials; trial++) {
         scratch_teardown(state);
         scratch_setup(state);
@@ -361,6 +389,7 @@ static void old_values_go_and_all_else_stays(void **state)
             if (!round) s->state_count = 0;
             check_states(s);
             struct digest chain = store_bounds(t->store).chain;
+            if (trial % 2) compressed += compress_files(t);
             size_t first = s->erasure_count;
             unsigned n = (unsigned)dice(&s->seed, NAMES);
             if (dice(&s->seed, 2)) erase_some(s, n);
@@ -379,6 +408,7 @@ static void old_values_go_and_all_else_stays(void **state)
         assert_ok(t, erasures_check(t->store, false, expect_no_damage, NULL, &t->err));
         fixture_free(s);
     }
+    assert_true(compressed > 0 || trials < 2);
     buf_free(&all_files);
 }
 
