@@ -22,6 +22,8 @@
 #include "proto/scalar/address.h"
 #include "raft/quorum.h"
 
+struct compression_job;
+struct compression_limits;
 struct core;
 struct erasure_job;
 struct feed_publisher;
@@ -128,7 +130,10 @@ struct core_options {
     size_t piece_bytes, window_bytes, chunk_bytes;
     uint64_t scrub_bytes_s;  /* The scrub rate in bytes per second. 0 disables scrubbing. */
     unsigned scrub_round_ms; /* The pause between two scrub rounds. 0 means five minutes. */
-    uint32_t guards_off;     /* The guards to disable. Only the simulation sets this. */
+    /* When history is compressed (store/compression/schedule.h). If NULL, the files stay as they are. */
+    const struct compression_limits *compression_limits;
+    bool expands_history; /* Compression is turned off, and compressed files are expanded. */
+    uint32_t guards_off;  /* The guards to disable. Only the simulation sets this. */
 };
 
 /* The core's bits in guards_off, in addition to those that the quorum defines. */
@@ -186,7 +191,8 @@ struct core {
     struct scrub_job *scrub;
     struct erasure_job *erasure;
     struct retention_job *retention;
-    /* Whether an erasure, the retention job or make_room is rewriting files. */
+    struct compression_job *compression;
+    /* Whether an erasure, the retention job, compression or make_room is rewriting files. */
     bool rewrites_files;
     /* Replays kept open for clients that may request more (master/queries/history_query.c). */
     struct list idle_replays;

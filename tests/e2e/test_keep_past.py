@@ -15,6 +15,8 @@ LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
 SECRETS = "/api/v1/namespaces/default/secrets"
 MERGE = {"Content-Type": "application/merge-patch+json"}
 MIB = 1 << 20
+# For tests that need a disk to stay full: compression would free space at a time that they do not control.
+UNCOMPRESSED = "--history-compression", "disabled"
 
 
 class KeepPast(unittest.TestCase):
@@ -235,7 +237,7 @@ class KeepPast(unittest.TestCase):
 
     def test_an_erasure_without_room_is_a_concern(self):
         disk = self.small_disk()
-        c = self.start("--keyframe-entries", "100000", masters=1, dir=disk / "cluster")
+        c = self.start("--keyframe-entries", "100000", *UNCOMPRESSED, masters=1, dir=disk / "cluster")
         self.write("POST", MAPS, config_map("settings", v="first-value"))
         self.write("PATCH", MAPS + "/settings", {"data": {"v": "second-value"}})
         for path in self.create_large(14):
@@ -280,7 +282,7 @@ class KeepPast(unittest.TestCase):
 
     def test_deleting_helps_on_a_disk_that_is_nearly_full(self):
         disk = self.small_disk()
-        c = self.start("--keyframe-entries", "100000", masters=1, dir=disk / "cluster")
+        c = self.start("--keyframe-entries", "100000", *UNCOMPRESSED, masters=1, dir=disk / "cluster")
 
         # A drop begins in the reserve. Its copy of the state has no room, until the large objects are gone.
         large = self.create_large(14)
@@ -314,7 +316,7 @@ class KeepPast(unittest.TestCase):
 
     def test_changes_that_are_kept_longer_have_no_room(self):
         disk = self.small_disk()
-        c = self.start("--keyframe-entries", "100000", masters=1, dir=disk / "cluster")
+        c = self.start("--keyframe-entries", "100000", *UNCOMPRESSED, masters=1, dir=disk / "cluster")
         self.write("POST", MAPS, config_map("large"))
         for _ in range(28):
             self.write("PATCH", MAPS + "/large", {"data": {"v": os.urandom(MIB // 4).hex()}})

@@ -118,5 +118,40 @@ class Upgrade(unittest.TestCase):
         c.wait_for_agreement()
 
 
+class CompressedHistory(unittest.TestCase):
+    def test_the_old_version_is_refused_until_the_history_is_expanded(self) -> None:
+        old = packages.earlier_program()
+        c = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "10", masters=1, program=old)
+        self.addCleanup(c.close)
+        for k in range(10):
+            c.create(config_map(f"large{k}", text=f"line {k}\n" * 130000))
+        c.create(config_map("last"))
+        before = c.wait_until_idle()
+
+        def restart(program: str, *options: str) -> None:
+            c.kill("m1", signal.SIGTERM)
+            eventually(lambda: not c.running("m1"))
+            c.program = program
+            c.up(*options)
+
+        def history() -> dict:
+            return c.get("/logship/status")["history"]
+
+        restart(cluster.LOGSHIP)
+        eventually(lambda: 0 < history()["diskBytes"] < history()["uncompressedBytes"] / 8)
+        self.assertIn("The history of m1 is compressed from", c.logship("status", "--dir", c.dir, check=False).stdout)
+        c.logship("verify", "--dir", c.dir)
+        c.program = old
+        self.assertIn("with another format", c.logship("replay", "--dir", c.dir / "m1", "--digest", check=False).stderr)
+
+        restart(cluster.LOGSHIP, "--history-compression", "disabled")
+        eventually(lambda: "history is expanded" in c.process_log("m1"))
+        self.assertFalse(history()["compressed"])
+        c.program = old
+        c.logship("verify", "--dir", c.dir)
+        replayed = c.logship("replay", "--dir", c.dir / "m1", "--until", before["revision"], "--digest").stdout
+        self.assertIn(before["digest"], replayed)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -57,6 +57,12 @@ struct gate_scrub {
     char text[GATE_SCRUB_FINDINGS][GATE_ERROR_TEXT];
 };
 
+/* The size of this master's segments and keyframes. */
+struct gate_history {
+    uint64_t disk_bytes, uncompressed_bytes, compressed_files;
+    bool compressed; /* Versions without compression refuse the data directory. */
+};
+
 /* The status counts all nodes, and gives details of the first few unhealthy ones in name order. */
 enum { GATE_NODES_MAX = 5, GATE_CONDITIONS_MAX = 16 };
 struct gate_condition {
@@ -95,6 +101,7 @@ struct gate_status {
     unsigned member_count;
     struct gate_nodes nodes;
     struct gate_scrub scrub;
+    struct gate_history history;
     /* The reason why this master is not serving clients, or NULL if it is serving. */
     const char *not_serving_reason;
     const char *data_dir;

@@ -61,27 +61,31 @@ static void master_status_answer(struct request *r, struct fetch *f)
     for (struct str rest = buf_str(&lines), line;
          health_problems.count < count && str_split(&rest, '\n', &line);)
         record_list_add(&health_problems, FIELD_TEXT(NULL, line));
-    record_write_json(&json,
-                      RECORD(FIELD_UINT("revision", s->revision), FIELD_UINT("term", s->term),
-                             FIELD_TEXT("leader", s->leader),
-                             FIELD_TEXT("self", s->self[0] ? s->self : o->master),
-                             FIELD_TEXT("role", s->role), OMIT_EMPTY(FIELD_TIME("time", s->now_s)),
-                             FIELD_TEXT("cluster", o->cluster), FIELD_TEXT("digest", digest),
-                             FIELD_UINT("appliedIndex", s->applied_index),
-                             FIELD_UINT("commitIndex", s->commit_index),
-                             FIELD_UINT("keyframeIndex", s->keyframe_index),
-                             FIELD_UINT("lastErasure", s->last_erasure),
-                             FIELD_BOOL("leads", s->leads), FIELD_BOOL("lowSpace", s->low_space),
-                             FIELD_MAP("scrub", FIELD_UINT("rounds", s->scrub.rounds),
-                                       FIELD_UINT("segments", s->scrub.segments),
-                                       FIELD_UINT("keyframes", s->scrub.keyframes),
-                                       FIELD_UINT("damaged", s->scrub.damaged),
-                                       FIELD_LIST("findings", &findings)),
-                             FIELD_LIST("masters", &masters),
-                             FIELD_MAP("nodes", FIELD_UINT("count", s->nodes.count),
-                                       FIELD_UINT("ready", s->nodes.ready)),
-                             FIELD_BOOL("serves", !atomic_load(&o->gate->not_serving)),
-                             FIELD_LIST("concerns", &health_problems)));
+    record_write_json(
+        &json,
+        RECORD(FIELD_UINT("revision", s->revision), FIELD_UINT("term", s->term),
+               FIELD_TEXT("leader", s->leader),
+               FIELD_TEXT("self", s->self[0] ? s->self : o->master), FIELD_TEXT("role", s->role),
+               OMIT_EMPTY(FIELD_TIME("time", s->now_s)), FIELD_TEXT("cluster", o->cluster),
+               FIELD_TEXT("digest", digest), FIELD_UINT("appliedIndex", s->applied_index),
+               FIELD_UINT("commitIndex", s->commit_index),
+               FIELD_UINT("keyframeIndex", s->keyframe_index),
+               FIELD_UINT("lastErasure", s->last_erasure), FIELD_BOOL("leads", s->leads),
+               FIELD_BOOL("lowSpace", s->low_space),
+               FIELD_MAP("scrub", FIELD_UINT("rounds", s->scrub.rounds),
+                         FIELD_UINT("segments", s->scrub.segments),
+                         FIELD_UINT("keyframes", s->scrub.keyframes),
+                         FIELD_UINT("damaged", s->scrub.damaged),
+                         FIELD_LIST("findings", &findings)),
+               FIELD_MAP("history", FIELD_UINT("diskBytes", s->history.disk_bytes),
+                         FIELD_UINT("uncompressedBytes", s->history.uncompressed_bytes),
+                         FIELD_UINT("compressedFiles", s->history.compressed_files),
+                         FIELD_BOOL("compressed", s->history.compressed)),
+               FIELD_LIST("masters", &masters),
+               FIELD_MAP("nodes", FIELD_UINT("count", s->nodes.count),
+                         FIELD_UINT("ready", s->nodes.ready)),
+               FIELD_BOOL("serves", !atomic_load(&o->gate->not_serving)),
+               FIELD_LIST("concerns", &health_problems)));
     reply_json(r, 200, &json);
 }
 

@@ -65,6 +65,9 @@ static const struct passed_option {
      .meanings =
          {"LIST  history retention, as for 'logship master'. Saved for later starts; '' clears it"},
      .setting = "keep-past"},
+    {.name = "history-compression",
+     .meanings = {"MODE  enabled or disabled, as for 'logship master'. Saved for later starts"},
+     .setting = "history-compression"},
     {.name = "audit",
      .meanings =
          {"LIST  activity to record in addition to changes, as for 'logship master'; for example "

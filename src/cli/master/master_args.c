@@ -62,6 +62,12 @@ static bool read_scoring_strategy(const char *verb, const char *text)
     return good;
 }
 
+static bool read_history_compression(const char *verb, const char *text)
+{
+    return read_choice(verb, "history-compression", text, "enabled", "disabled",
+                       &o.core.expands_history);
+}
+
 static bool read_controllers(const char *verb, const char *text)
 {
     buf_auto struct buf known = BUF_INIT;
@@ -287,6 +293,10 @@ static const struct option_row rows[] = {
      .help = "LIST  history retention, identical on all masters: an age, a size, and separate ages "
              "for changes by people and for specific kinds, as in "
              "30d,size=20Gi,people=5y,events=1d (default: keep everything forever)"},
+    {.name = "history-compression",
+     OPTION_READ_BY(read_history_compression),
+     .help = "MODE  enabled (the default): compress old log segments and keyframes; disabled: "
+             "expand them again, so that versions without compression can open the directory"},
     {.name = "kubernetes-version",
      OPTION_READ_BY(read_kubernetes_version),
      .help = "VERSION  version reported to clients: 1.36 (the default) or 1.20; the API is the "

@@ -207,6 +207,17 @@ static void put_health_problems(struct mp status, const struct time_zone *zone, 
     buf_append(out, problems.data, problems.len);
 }
 
+/* Adds a line about the history of the master that was asked, once that master has compressed some of it. */
+static void put_history(struct mp status, struct buf *out)
+{
+    enum { MIB = 1 << 20 };
+    struct str self = mp_str(mp_get(status, "self"));
+    if (!mp_bool(mp_path(status, "history.compressed"), false)) return;
+    buf_printf(out, "The history of %.*s is compressed from %.0fMi to %.0fMi.\n", (int)self.n,
+               self.p, number_at(status, "history.uncompressedBytes") / MIB,
+               number_at(status, "history.diskBytes") / MIB);
+}
+
 void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
                        struct buf *out)
 {
@@ -218,5 +229,6 @@ void status_put_screen(struct mp status, const struct time_zone *zone, bool colo
                       "nodes, disks and certificates.\n");
     else
         buf_printf(out, "\n%lld of %lld nodes are ready.\n", (long long)ready, (long long)nodes);
+    put_history(status, out);
     put_health_problems(status, zone, colours, out);
 }

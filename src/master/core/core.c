@@ -168,6 +168,7 @@ void core_tick(struct core *core)
     scrub_job_tick(core->scrub);
     retention_job_tick(core->retention);
     erasure_job_tick(core->erasure);
+    compression_job_tick(core->compression);
     history_tick(core, core_now_ms(core));
     replayed_states_tick(core, core_now_ms(core));
 }
@@ -225,6 +226,7 @@ int core_open(struct core *core, const struct core_options *options, struct erro
     corrected_clock_init(&core->clock, core->host, !(options->guards_off & GUARD_CLOCK));
     core_open_actors(core);
     core->scrub = scrub_job_new(core);
+    core->compression = compression_job_new(core);
     core->erasure = erasure_job_new(core);
     core->waits_to_found =
         options->server_count > 1 && !options->joins && !(options->guards_off & GUARD_FOUNDING);

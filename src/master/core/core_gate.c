@@ -218,6 +218,7 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     const char *reason = health_not_serving_reason(&core->health_problems);
     if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));
     scrub_job_report(core->scrub, &out->scrub);
+    out->history = compression_job_report(core->compression);
 }
 
 void core_gate_init(struct core_gate *g, struct core *core)

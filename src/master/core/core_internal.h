@@ -105,6 +105,11 @@ struct scrub_job *scrub_job_new(struct core *core);
 void scrub_job_tick(struct scrub_job *job);
 void scrub_job_report(const struct scrub_job *job, struct gate_scrub *out);
 
+/* Creates the job that compresses this master's history on a bulk thread (compression_job.c). */
+struct compression_job *compression_job_new(struct core *core);
+void compression_job_tick(struct compression_job *job);
+struct gate_history compression_job_report(const struct compression_job *job);
+
 /* Creates the job that applies committed erasures to this master's files on a bulk thread (erasure_job.c). */
 struct erasure_job *erasure_job_new(struct core *core);
 /* Checks whether `entry` records an erasure, and if so evicts the affected entries from Raft's memory. Call it after

@@ -67,6 +67,18 @@ static void put_data(const struct core *core, struct buf *out)
                (double)(bytes + store_usage(core->store).disk_free_bytes));
 }
 
+static void put_history(const struct core *core, struct buf *out)
+{
+    struct gate_history h = compression_job_report(core->compression);
+    metric_put(out, "logship_history_disk_bytes", "gauge",
+               "The size of this master's segments and keyframes.", (double)h.disk_bytes);
+    metric_put(out, "logship_history_uncompressed_bytes", "gauge",
+               "The size that they would have without compression.", (double)h.uncompressed_bytes);
+    metric_put(out, "logship_history_compressed_files", "gauge",
+               "The number of segments and keyframes that are compressed.",
+               (double)h.compressed_files);
+}
+
 static void put_writes(const struct core *core, struct buf *out)
 {
     static const char sync[] = "etcd_disk_wal_fsync_duration_seconds",
@@ -83,6 +95,7 @@ void core_metrics_put(struct gate *gate, struct buf *out)
     const struct core *core = container_of(gate, struct core_gate, gate)->core;
     put_quorum(core, out);
     put_data(core, out);
+    put_history(core, out);
     put_writes(core, out);
     struct reviewer *reviewer = core->options.reviewer;
     if (reviewer && reviewer->put_metrics) reviewer->put_metrics(reviewer, out);

@@ -23,6 +23,7 @@
 #include "net/tls/tls.h"
 #include "proto/node/join_token.h"
 #include "raft/transport/peers.h"
+#include "store/compression/schedule.h"
 #include "store/lifecycle/committer.h"
 #include "version.h"
 
@@ -330,6 +331,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.net = peers_net(m->peers);
     core.bulk = &m->bulk;
     core.scrub_bytes_s = SCRUB_BYTES_S;
+    core.compression_limits = &compression_default_limits;
     rc = core_open(&m->core, &core, err);
     if (rc) return rc;
     peers_attach(m->peers, m->core.quorum);

@@ -1,5 +1,7 @@
-/* The profiles disk, replace, members, keyframes and retention. */
+/* The profiles disk, replace, members, keyframes, retention and compression. */
 #include "sim.h"
+
+#include "store/compression/schedule.h"
 
 struct disk_profile {
     const char *name;
@@ -111,11 +113,23 @@ static void profile_retention(struct sim *s)
     s->profile.drift_ppm = 100;
 }
 
-static const struct disk_profile profiles[] = {{"retention", profile_retention},
-                                               {"members", profile_members},
-                                               {"disk", profile_disks},
-                                               {"replace", profile_replace},
-                                               {"keyframes", profile_keyframes}};
+/* Disk faults, replacements, keyframe transfers and retention in turn, while the masters compress their files as early
+ * as possible. In half of the runs they count as quiet, and in the others as busy. */
+static void profile_compression(struct sim *s)
+{
+    static void (*const faults[])(struct sim * s) = {profile_disks, profile_replace,
+                                                     profile_keyframes, profile_retention};
+    static const struct compression_limits limits[] = {
+        {.start_bytes = 128 << 10, .quiet_bytes = 1 << 20, .quiet_ms = 1000, .busy_ms = 2000},
+        {.start_bytes = 64 << 10, .quiet_bytes = 4 << 10, .quiet_ms = 1000, .busy_ms = 2000}};
+    faults[s->seed / 2 % 4](s);
+    s->compression_limits = &limits[s->seed % 2];
+}
+
+static const struct disk_profile profiles[] = {
+    {"compression", profile_compression}, {"retention", profile_retention},
+    {"members", profile_members},         {"disk", profile_disks},
+    {"replace", profile_replace},         {"keyframes", profile_keyframes}};
 
 bool disk_profile_choose(struct sim *s, const char *name)
 {

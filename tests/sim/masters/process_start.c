@@ -43,6 +43,9 @@ static int process_open(struct master_process *proc, struct error *err)
                                 .chunk_bytes = s->chunk_bytes,
                                 .scrub_bytes_s = s->scrub_bytes_s,
                                 .scrub_round_ms = s->scrub_round_ms,
+                                .compression_limits = s->compression_limits,
+                                /* Every fourth start turns compression off. */
+                                .expands_history = proc->incarnation % 4 == 3,
                                 .reviewer = sim_reviewer(proc),
                                 .review_ms = 10000,
                                 .hold_clients = 2, /* there are few */
