@@ -45,6 +45,7 @@ WORKLOADS = """
   - {opcode: barrier}
   - {opcode: stopCollectingMetrics}
   - {opcode: deletePods, namespace: waiting, labelSelector: {role: new}, deletePodsPerSecond: 1000}
+  - {opcode: createPods, count: 1, deletePodsPerSecond: 1000}
   - {opcode: createPods, countParam: $pods, persistentVolumeTemplatePath: volume.yaml,
      persistentVolumeClaimTemplatePath: claim.yaml, collectMetrics: true}
   workloads: [{name: w, params: {pods: 4}, threshold: 1000000000}]

@@ -198,7 +198,10 @@ int run_create_pods(struct run *r, const struct plan_step *step)
     if (rc) api_stop_jobs(&r->api);
     list_remove(&job.link);
     r->current = NULL;
-    return rc || !step->collects ? rc : run_stop_measurement(r, step);
+    if (!rc && step->collects) rc = run_stop_measurement(r, step);
+    /* Kubernetes 1.31 has no deletePods step, and deletes pods in the background with this field instead. */
+    const struct plan_step deletion = {.ns = step->ns, .per_s = step->per_s, .skips_wait = true};
+    return rc || !step->per_s ? rc : run_delete_pods(r, &deletion);
 }
 
 /* --- deletePods --- */

@@ -84,7 +84,7 @@ static const struct setting step_settings[] = {
     STEP_SETTING("templatePath", TEXT, template_path, IN_ANY),
     STEP_SETTING("updatePerSecond", COUNT, per_s, IN_UPDATE),
     STEP_SETTING("subresources", TEXTS, subresources, IN_UPDATE),
-    STEP_SETTING("deletePodsPerSecond", COUNT, per_s, IN_DELETE),
+    STEP_SETTING("deletePodsPerSecond", COUNT, per_s, IN_DELETE | IN_PODS),
     STEP_SETTING("labelSelector", TEXT_MAP, selector, IN_DELETE | IN_BARRIER | IN_START),
     STEP_SETTING("mode", TEXT, mode, IN_CHURN),
     STEP_SETTING("number", COUNT, count, IN_CHURN),
