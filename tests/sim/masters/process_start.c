@@ -6,6 +6,12 @@
 
 #include <unistd.h>
 
+/* With a small window, old entries leave memory during a run, and new leaders have to read them from disk. */
+static size_t window_of_seed(const struct sim *s)
+{
+    return sim_seed_hash(s, "window") % 2 ? 32 * 1024 : 0;
+}
+
 static int process_open(struct master_process *proc, struct error *err)
 {
     struct sim_master *m = proc->m;
@@ -39,7 +45,8 @@ static int process_open(struct master_process *proc, struct error *err)
                                 .image_objects = 5,
                                 .trailing_entries = s->trailing_entries,
                                 .piece_bytes = s->piece_bytes,
-                                .window_bytes = s->window_bytes,
+                                .window_bytes = s->window_bytes || s->scenario ? s->window_bytes
+                                                                               : window_of_seed(s),
                                 .chunk_bytes = s->chunk_bytes,
                                 .scrub_bytes_s = s->scrub_bytes_s,
                                 .scrub_round_ms = s->scrub_round_ms,
