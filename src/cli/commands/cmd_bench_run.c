@@ -140,55 +140,10 @@ static int seconds_of_option(const char *name, const char *text, double *out, st
     return 0;
 }
 
-/* A program without a slash in its name is a file here too, as it is for the other benchmarks. */
-static int check_program(struct suite *s, const char *option, const char **program,
-                         struct error *err)
-{
-    mem_auto char *full = *program ? realpath(*program, NULL) : NULL;
-    if (*program && (!full || access(full, X_OK)))
-        return error_set(err, E_NOTFOUND, "--%s %s: there is no such program", option, *program);
-    if (full) *program = arena_text(s->arena, str_of(full));
-    return 0;
-}
-
-static int add_other_side(struct suite *s, const char *path, struct error *err)
-{
-    struct cluster_choice *first = &s->sides[0], *other = &s->sides[s->side_count++];
-    bool is_elf = false;
-    FILE *f = fopen(path, "rb");
-    if (!f) return error_set(err, E_NOTFOUND, "--against %s: there is no such file", path);
-    /* A kubeconfig may be executable too, for example on a Windows file system. */
-    char magic[4] = {0};
-    if (fread(magic, 1, sizeof magic, f) == sizeof magic)
-        is_elf = !memcmp(magic, "\177ELF", 4) || !memcmp(magic, "#!", 2);
-    fclose(f);
-    *other = (struct cluster_choice){.title = path, .passed = first->passed, .port = first->port};
-    if (is_elf) {
-        other->program = path;
-        return check_program(s, "against", &other->program, err);
-    }
-    other->source = CLUSTER_IN_KUBECONFIG;
-    other->access.kubeconfig = path;
-    /* --context and --processes describe this kubeconfig unless the first side has its own. */
-    if (!first->access.kubeconfig) {
-        other->access.context = first->access.context;
-        other->processes = first->processes;
-        first->access.context = first->processes = NULL;
-    }
-    return 0;
-}
-
 static const char *contradiction(const struct suite *s, const struct suite_arguments *a)
 {
-    const struct cluster_choice *first = &s->sides[0];
-    bool external = first->access.kubeconfig || first->access.context, starts = false;
-    for (size_t i = 0; i < s->side_count; i++) starts |= s->sides[i].source == CLUSTER_NEW_LOGSHIP;
-    if (external && first->dir) return "give either --dir or a kubeconfig, not both";
-    if (first->processes && !external) return "--processes is for the cluster of a kubeconfig";
-    if ((first->program && first->source != CLUSTER_NEW_LOGSHIP) ||
-        (!starts && (first->port || passed_options_get(&first->passed, "scoring-strategy"))))
-        return "--program, --api-port and --scoring-strategy are for clusters that the benchmark "
-               "starts";
+    const char *mistake = cluster_choices_contradiction(s->sides, s->side_count);
+    if (mistake) return mistake;
     if (!a->connections || a->connections > 1000) return "--connections must be from 1 to 1000";
     if (!a->rounds || a->rounds > 1000) return "--rounds must be from 1 to 1000";
     if (s->options.stall_s <= 0) return "--timeout must be positive";
@@ -208,7 +163,9 @@ static int configure_suite(struct suite *s, const struct suite_arguments *a, boo
     if (table)
         s->sides[s->side_count++] =
             (struct cluster_choice){.source = CLUSTER_NEW_KUBERNETES, .title = "Kubernetes"};
-    int rc = a->against ? add_other_side(s, a->against, err) : 0;
+    int rc = a->against ? cluster_choice_against(first, a->against, s->arena,
+                                                 &s->sides[s->side_count++], err)
+                        : 0;
     if (first->dir) first->source = CLUSTER_IN_DIR;
     if (first->access.kubeconfig || first->access.context) first->source = CLUSTER_IN_KUBECONFIG;
     if (!rc && table && a->against && !s->sides[2].program)
@@ -220,7 +177,7 @@ static int configure_suite(struct suite *s, const struct suite_arguments *a, boo
     o->client_kubelet = a->kubelet != NULL;
     for (size_t i = 0; i < s->side_count; i++)
         o->client_kubelet |= s->sides[i].source != CLUSTER_NEW_LOGSHIP;
-    if (!rc) rc = check_program(s, "program", &first->program, err);
+    if (!rc) rc = cluster_choice_check_program(first, "program", s->arena, err);
     if (!rc) rc = seconds_of_option("timeout", a->timeout, &o->stall_s, err);
     if (!rc) rc = seconds_of_option("heartbeat", a->heartbeat, &o->heartbeat_s, err);
     if (!rc) rc = seconds_of_option("time-limit", a->time_limit, &o->limit_s, err);

@@ -2,6 +2,7 @@
 #ifndef LOGSHIP_CLI_BENCH_SERVERS_TEST_CLUSTER_H
 #define LOGSHIP_CLI_BENCH_SERVERS_TEST_CLUSTER_H
 
+#include "base/arena.h"
 #include "cli/access/credentials.h"
 #include "cli/access/session.h"
 #include "cli/bench/bench.h"
@@ -27,6 +28,15 @@ struct cluster_choice {
     /* A cleanup has found that nothing finishes the deletion of namespaces. */
     bool lacks_namespace_controller;
 };
+
+/* Replaces the choice's program, if it has one, with its absolute path in the arena. `option` is used in the error. */
+int cluster_choice_check_program(struct cluster_choice *choice, const char *option,
+                                 struct arena *arena, struct error *err);
+/* Sets *other to the side that `--against PATH` names, and moves the options that describe that side out of `first`. */
+int cluster_choice_against(struct cluster_choice *first, const char *path, struct arena *arena,
+                           struct cluster_choice *other, struct error *err);
+/* Returns a message if the options of these sides contradict each other, and otherwise NULL. */
+const char *cluster_choices_contradiction(const struct cluster_choice *sides, size_t count);
 
 enum { SIMULATORS_MAX = 32 };
 
