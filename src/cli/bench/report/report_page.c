@@ -169,7 +169,7 @@ static void report_put_figure(const struct report_section *s, const struct repor
             if (points.type == MP_ARRAY && points.count >= 2)
                 lines[count++] = (struct plot_line){points, run->color, dashed};
         }
-        if (count == before || run->round > 1 || !run->side.n) continue;
+        if (count == before || run->round > 1 || s->count == 1) continue;
         buf_printf(&legend, "<span class=\"c%u\">■ ", run->color);
         report_put_text(run->side, &legend);
         buf_puts(&legend, "</span>");
