@@ -119,7 +119,7 @@ endif()
 # The counters that guide libFuzzer cost time to compile and to run, so large folders that no fuzzer reaches go without
 # them. Remove a folder from this list when it gets a fuzzer.
 if(LOGSHIP_FUZZ AND LOGSHIP_GROUP_SOURCES)
-  set(unfuzzed actors-admission actors-controllers actors-remote_nodes actors-scheduler actors-system cli-bench
+  set(unfuzzed actors-admission actors-controllers actors-remote_nodes actors-scheduler actors-system
       cli-commands history-diagnosis master-core master-process raft-io raft-quorum raft-snapshot)
   list(JOIN unfuzzed "|" unfuzzed)
   file(STRINGS ${CMAKE_BINARY_DIR}/groups.txt groups REGEX "^(${unfuzzed})-")

@@ -198,6 +198,8 @@ FOLDERS = {
         "bench/servers",
         "bench/run",
         "bench/suite",
+        "bench/arrivals",
+        "bench/replay",
         "past/text",
         "past/ask",
         "past/drift",

@@ -20,6 +20,7 @@ static const char about[] =
     "synced to disk.\n\n"
     "  logship bench run       run workload files in the format of Kubernetes' scheduler_perf\n"
     "  logship bench table     compare this build with the Kubernetes programs on PATH\n"
+    "  logship bench replay    replay the pod arrivals of a CSV trace or of a cluster's log\n"
     "  logship bench schedule  create pods through the API and wait until all are bound\n"
     "  logship bench rollout   replace the pods of a Deployment with a rolling update\n"
     "  logship bench list      list all pods several times, as JSON and as a table\n"
@@ -378,6 +379,7 @@ static int cmd_bench(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "run") == 0) return cmd_bench_run(argc, argv);
     if (argc > 1 && strcmp(argv[1], "table") == 0) return cmd_bench_table(argc, argv);
+    if (argc > 1 && strcmp(argv[1], "replay") == 0) return cmd_bench_replay(argc, argv);
     /* This copy keeps the original order, because parsing reorders argv. */
     char **given = mem_alloc(((size_t)argc + 1) * sizeof *argv);
     memcpy(given, argv, ((size_t)argc + 1) * sizeof *argv);

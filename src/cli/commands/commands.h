@@ -25,6 +25,7 @@ int cmd_masters(int argc, char **argv);
 bool cmd_masters_has_subcommand(const char *verb);
 int cmd_bench_run(int argc, char **argv);    /* Runs `logship bench run`. */
 int cmd_bench_table(int argc, char **argv);  /* Runs `logship bench table`. */
+int cmd_bench_replay(int argc, char **argv); /* Runs `logship bench replay`. */
 int cmd_node_explain(int argc, char **argv); /* Runs `logship node explain`. */
 int cmd_fork_compare(int argc, char **argv); /* Runs `logship fork compare`. */
 int cmd_fork_replay(int argc, char **argv);  /* Runs `logship fork --replay`. */

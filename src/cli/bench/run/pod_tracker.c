@@ -124,6 +124,8 @@ static void tracker_line(void *ctx, struct str line)
     w->failures = 0;
     buf_clear(&w->version);
     http_put_escaped(mp_str(mp_get(metadata, "resourceVersion")), "", &w->version);
+    if (w == &t->pods && t->events->observed)
+        t->events->observed(t->ctx, object, mp_is(type, "DELETED"));
     struct str in = mp_str(mp_get(metadata, "namespace")), name = mp_str(mp_get(metadata, "name"));
     struct tracked_namespace *ns = in.n && name.n ? map_get(&t->namespaces, in.p, in.n) : NULL;
     if (!ns) return;

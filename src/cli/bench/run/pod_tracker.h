@@ -40,6 +40,8 @@ struct pod_goal {
 };
 
 struct tracker_events {
+    /* If this is set, it receives every version of every pod, in any namespace. */
+    void (*observed)(void *ctx, struct mp pod, bool deleted);
     /* Called once for each stage that a pod reaches. `node` is the pod's node if the stage is STAGE_SCHEDULED. */
     void (*reached)(void *ctx, struct tracked_pod *pod, enum pod_stage stage, struct str node);
     void (*appeared)(void *ctx, struct tracked_pod *pod);
