@@ -95,7 +95,8 @@ static void pending_displace(struct scheduler *s, uint64_t order)
 static unsigned evict_victims(struct scheduler *s, const struct pending *preemptor, uint32_t index)
 {
     const struct victims *v = &s->preemption.victims;
-    const struct node_residents on = residents_on(&s->preemption.residents, index);
+    /* Choosing the victims has sorted the residents. */
+    const struct node_residents on = s->preemption.residents.nodes[index];
     istr node = s->placer.nodes.rows[index].name;
     struct resident *gone = mem_alloc((v->count + 1) * sizeof *gone);
     unsigned count = 0;

@@ -78,8 +78,8 @@ uint32_t shortages_add_class(struct shortage_count *c, const struct node_class *
 {
     struct shortage_walk w = {
         .count = c, .needed = space_needed_by(c->pod), .enough = space_enough_for(c->pod)};
-    for (uint8_t i = 0; i <= SPACE_POD_SLOT; i++)
-        if (w.needed.lane[i]) w.lanes[w.lane_count++] = i;
+    for (unsigned i = 0; i <= SPACE_POD_SLOT; i++)
+        if (w.needed.lane[i]) w.lanes[w.lane_count++] = (uint8_t)i;
     list_each(it, &class->buckets)
         shortage_walk_tree(&w, container_of(it, struct node_bucket, link)->root);
     return w.with_space;
