@@ -194,7 +194,8 @@ static void remotes_turn(struct subscriber *s, uint64_t now_ms)
 {
     struct remotes *r = container_of(s, struct remotes, subscriber);
     (void)now_ms;
-    remotes_sync_joined(r);
+    /* Nodes report every pod that they are sent, which would delay the scheduler of a new leader by seconds. */
+    if (!r->world->catch_up.urgent) remotes_sync_joined(r);
     remotes_flush(r);
 }
 

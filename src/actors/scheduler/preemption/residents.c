@@ -122,7 +122,8 @@ static void count_state(struct node_residents *on, const struct resident *one, i
     struct resident_level *level = level_make(on, one->pod->priority);
     level->pods += (uint32_t)sign;
     for (unsigned i = 0; i < RESOURCE_MAX; i++)
-        level->requests.amount[i] += sign * (__int128)one->pod->requests.amount[i];
+        if (one->pod->requests.amount[i])
+            level->requests.amount[i] += sign * (__int128)one->pod->requests.amount[i];
     if (level->pods) return;
     uint32_t i = (uint32_t)(level - on->levels);
     memmove(level, level + 1, (--on->level_count - i) * sizeof *level);
