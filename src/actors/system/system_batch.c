@@ -24,6 +24,15 @@ bool batch_full(const struct system *s)
            s->open.event_count >= s->options.batch_events;
 }
 
+/* Only the time that the client takes between a response and its next write counts as a pause, so that a slow disk does
+ * not make a steady client look idle. */
+static void batch_count_client(struct system *s)
+{
+    struct host *host = s->options.host;
+    if (!s->open_clients++ && host->monotonic_ms(host) - s->client_answered_ms >= SYSTEM_STEADY_MS)
+        s->steady_entries = 0;
+}
+
 void batch_add(struct system *s, struct command *c, const struct decision *d)
 {
     if (c->review) command_review_record_mutators(c);
@@ -36,7 +45,7 @@ void batch_add(struct system *s, struct command *c, const struct decision *d)
     s->open_txn = txn;
     for (unsigned i = 0; i < d->count; i++) entry_event(&s->open, &d->events[i]);
     list_push(&s->open_commands, &c->link);
-    s->open_clients += request_id_is_given(&c->request);
+    if (request_id_is_given(&c->request)) batch_count_client(s);
 }
 
 static void batch_reset(struct system *s)
@@ -59,8 +68,7 @@ static void batch_await_clients(struct system *s, const struct list *answered)
     if (!s->options.hold_clients) return;
     uint64_t now_ms = s->options.host->monotonic_ms(s->options.host);
     if (clients) {
-        bool is_steady = now_ms - s->client_answered_ms < SYSTEM_STEADY_MS;
-        s->steady_entries = is_steady ? s->steady_entries + 1 : 1;
+        s->steady_entries++;
         s->client_answered_ms = now_ms;
     }
     s->awaited_clients = s->open_clients + clients;

@@ -1,5 +1,5 @@
-/* Caches the JSON of the parts that pod bodies share (doc_split.h). Each thread has its own cache, which is cleared when
- * it reaches its size limit. */
+/* Caches the JSON of the parts that pod bodies share (doc_split.h). Each thread has its own cache, which is cleared
+ * when it reaches its size limit. */
 #ifndef LOGSHIP_API_ENCODING_PART_JSON_H
 #define LOGSHIP_API_ENCODING_PART_JSON_H
 
