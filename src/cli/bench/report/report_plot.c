@@ -5,7 +5,7 @@
 #include <math.h>
 
 /* The size of the image and the edges of the plot area, in SVG units. */
-enum { PLOT_WIDTH = 520, PLOT_HEIGHT = 290, PLOT_LEFT = 72, PLOT_RIGHT = 496, PLOT_TOP = 10 };
+enum { PLOT_WIDTH = 520, PLOT_HEIGHT = 290, PLOT_LEFT = 72, PLOT_RIGHT = 486, PLOT_TOP = 10 };
 enum { PLOT_BOTTOM = 244, PLOT_STEPS_MAX = 6 };
 
 /* The ticks of an axis are `low + i * step` for i up to `steps`. On a logarithmic axis, they are powers of ten. */
