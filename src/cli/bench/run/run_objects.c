@@ -127,8 +127,9 @@ void run_create(struct api_task *t, struct buf *object, const char *ns, unsigned
 {
     struct run *r = t->job->owner;
     buf_auto struct buf path = BUF_INIT;
-    if (run_path(r, mp_read_buf(object), ns, (struct str){0}, &path)) return;
-    if (!strstr(path.data, "/namespaces/")) run_label(object);
+    const struct api_resource *resource = known_resource(r, mp_read_buf(object));
+    if (run_path(r, mp_read_buf(object), ns, (struct str){0}, &path) || !resource) return;
+    if (!resource->namespaced) run_label(object);
     struct mp whole = mp_whole(object->data, object->len);
     api_request(t, "POST", tolerance,
                 FIELD_EDIT(NULL, whole,

@@ -51,8 +51,8 @@ static const struct {
     [KUBE_CONTROLLERS] = {.name = "kube-controller-manager",
                           .ready_path = "/healthz",
                           .flags = {COMPONENT_FLAGS,
-                                    "--controllers=deployment,replicaset,statefulset,daemonset,job,"
-                                    "replicationcontroller,endpoint,endpointslice"}},
+                                    "--controllers=deployment,replicaset,statefulset,daemonset,job",
+                                    "--controllers=replicationcontroller,endpoint,endpointslice"}},
 };
 
 int kubernetes_check_programs(bool controllers, struct error *err)

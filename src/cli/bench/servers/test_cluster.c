@@ -10,6 +10,7 @@
 
 #include <fts.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static const char *logship_program(const struct test_cluster *c)
