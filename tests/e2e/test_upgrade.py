@@ -121,7 +121,8 @@ class Upgrade(unittest.TestCase):
 class CompressedHistory(unittest.TestCase):
     def test_the_old_version_is_refused_until_the_history_is_expanded(self) -> None:
         old = packages.earlier_program()
-        c = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "10", masters=1, program=old)
+        # Two masters keep the old version, so that the cluster level cannot be the reason for a refusal.
+        c = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "10", program=old)
         self.addCleanup(c.close)
         for k in range(10):
             c.create(config_map(f"large{k}", text=f"line {k}\n" * 130000))
@@ -135,12 +136,14 @@ class CompressedHistory(unittest.TestCase):
             c.up(*options)
 
         def history() -> dict:
-            return c.get("/logship/status")["history"]
+            return c.get("/logship/status", master=1)["history"]
 
         restart(cluster.LOGSHIP)
         eventually(lambda: 0 < history()["diskBytes"] < history()["uncompressedBytes"] / 8)
-        self.assertIn("The history of m1 is compressed from", c.logship("status", "--dir", c.dir, check=False).stdout)
-        c.logship("verify", "--dir", c.dir)
+        status = c.logship("status", "--kubeconfig", c.kubeconfig, "--server", f"https://127.0.0.1:{c.port}",
+                           check=False)
+        self.assertIn("The history of m1 is compressed from", status.stdout)
+        c.logship("verify", "--dir", c.dir / "m1")
         c.program = old
         self.assertIn("with another format", c.logship("replay", "--dir", c.dir / "m1", "--digest", check=False).stderr)
 
@@ -148,7 +151,7 @@ class CompressedHistory(unittest.TestCase):
         eventually(lambda: "history is expanded" in c.process_log("m1"))
         self.assertFalse(history()["compressed"])
         c.program = old
-        c.logship("verify", "--dir", c.dir)
+        c.logship("verify", "--dir", c.dir / "m1")
         replayed = c.logship("replay", "--dir", c.dir / "m1", "--until", before["revision"], "--digest").stdout
         self.assertIn(before["digest"], replayed)
 
