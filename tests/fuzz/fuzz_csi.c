@@ -20,7 +20,7 @@ static void fuzz_node(struct str bytes)
     struct doc *topology = NULL;
     Csi__NodeInfo *info = csi__node_info__unpack(NULL, bytes.n, (const uint8_t *)bytes.p);
     if (info && csi_driver_from_node(info, &d, &topology, NULL) == 0)
-        assert(mp_valid(topology->bytes, topology->len) && str_is_utf8(str_of(d.node_id)) &&
+        assert(mp_valid(doc_bytes(topology).p, topology->len) && str_is_utf8(str_of(d.node_id)) &&
                d.most_volumes >= 0);
     doc_unref(topology);
     csi_answer_free(info);
