@@ -196,7 +196,7 @@ static struct doc *split_new(struct docs *table, const struct doc *body,
     struct doc *d = mem_zalloc(sizeof *d + split_parts_offset(outline.len) + parts_size);
     *d = (struct doc){.refs = 1, .len = body->len, .part_count = (uint8_t)values->count};
     split_header(d)->outline_len = outline.len;
-    memcpy(d->own + sizeof(struct split_header), outline.data, outline.len);
+    memcpy(d->own + sizeof(struct split_header), str_not_null(outline.data), outline.len);
     memcpy(split_parts(d), parts, parts_size);
     if (atomic_load_explicit(&body->has_digest, memory_order_acquire) == DOC_DIGEST_DONE) {
         d->own_digest = body->own_digest;
