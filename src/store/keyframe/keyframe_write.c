@@ -40,8 +40,7 @@ int keyframe_create(struct store *s, const struct keyframe_meta *meta, struct ke
     w->path = keyframe_temporary(s);
     w->meta = *meta;
     w->meta.record_count = 0;
-    w->configuration = mem_copy(meta->configuration.p ? meta->configuration.p : "",
-                                meta->configuration.n ? meta->configuration.n : 1);
+    w->configuration = mem_copy(meta->configuration.p, meta->configuration.n);
     w->meta.configuration.p = w->configuration;
     unlink(w->path);
     int rc = segment_env_open(w->path, MDB_NOLOCK | MDB_NOSYNC, writer_map, &w->env, err);
