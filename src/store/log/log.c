@@ -70,8 +70,8 @@ size_t segment_bytes_used(const struct segment *seg)
 }
 
 /* Starts a new segment if the current one has reached `bytes`. The old file is truncated to its used size and is never
- * written again, except by store_rewrite. A compressed segment counts as full. It is the newest one only if the empty
- * segment after it was deleted. */
+ * written again, except by store_rewrite. A compressed segment counts as full. The newest segment can be a compressed
+ * one only if the empty segment that followed it has been deleted. */
 static int log_roll(struct store *s, struct segment **seg, size_t bytes, struct error *err)
 {
     MDB_env *env = (*seg)->env;

@@ -1,4 +1,4 @@
-/* The profiles disk, replace, members, keyframes, retention and compression. */
+/* Defines the simulation profiles `disk`, `replace`, `members`, `keyframes`, `retention` and `compression`. */
 #include "sim.h"
 
 #include "store/compression/schedule.h"

@@ -90,7 +90,7 @@ void suite_put_heading(const struct suite *s, struct buf *out)
     buf_puts(out, "  RESULT\n");
 }
 
-/* With several rounds, the row shows the medians. */
+/* Appends the results of one workload, which are medians if it ran for several rounds. */
 static void put_row(const struct suite *s, const struct suite_entry *e, const struct mp *rounds,
                     size_t count, struct buf *out)
 {
