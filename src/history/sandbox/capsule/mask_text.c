@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "history/sandbox/capsule/vocabulary.h"
+#include "proto/object/object.h"
 
 #include <ctype.h>
 
@@ -80,6 +81,19 @@ static size_t take_hash(struct stand_ins *s, struct str text, struct buf *out)
     return n;
 }
 
+/* Keeps a UID whole. Its last group can look like a hash, and masking that would detach an object from its owner. */
+static size_t take_uid(struct stand_ins *s, struct str text, struct buf *out)
+{
+    struct uid uid;
+    size_t n = UID_TEXT - 1;
+    (void)s;
+    if (run_of(text, "-", n) < n || (n < text.n && is_alnum(text.p[n])) ||
+        !uid_parse((struct str){text.p, n}, &uid))
+        return 0;
+    buf_append(out, text.p, n);
+    return n;
+}
+
 /* Like run_of, but also accepts all characters outside ASCII. */
 static size_t international_run_of(struct str text, const char *more, size_t most)
 {
@@ -136,7 +150,7 @@ static size_t take_address(struct stand_ins *s, struct str text, struct buf *out
 static size_t take_any(struct stand_ins *s, struct str all, size_t at, struct buf *out)
 {
     static size_t (*const at_words[])(struct stand_ins *, struct str, struct buf *) = {
-        take_email, stand_in_put_word, take_hash, take_address};
+        take_email, stand_in_put_word, take_uid, take_hash, take_address};
     struct str text = after(all, at);
     size_t n = 0;
     if (at && is_alnum(all.p[at - 1])) return n;

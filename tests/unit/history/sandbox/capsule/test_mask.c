@@ -30,6 +30,8 @@ static void texts(void **state)
         {"10.0.0.0/8 0.0.0.0:80 127.0.0.1 ::1 12:30:45 v1.2.3.4 1.2.3 std::vector", NULL},
         {"web-8flcmjrk6r-htbrc of web-8flcmjrk6r at 2456789245",
          "web-hash-1-htbrc of web-hash-1 at 2456789245"},
+        {"c4c2d10b-01fa-4ad2-98c7-cf7d7b7c858f, not 98c7-cf7d7b7c858f",
+         "c4c2d10b-01fa-4ad2-98c7-cf7d7b7c858f, not 98c7-hash-1"},
         {"jörg@müller.example, “Ünal@corp.example”",
          "person-4@masked.invalid, person-5@masked.invalid”"},
     };
