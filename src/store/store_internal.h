@@ -120,7 +120,10 @@ bool store_file_is_at(int fd, const char *path);
 /* Overwrites an open file with zeros after it has been deleted, unless it has another hard link or another process is
  * still reading it. */
 void store_wipe(int fd, const char *name);
-/* The rules differ only on filesystems that cannot tell whether a file has readers. */
+/* Deletes and overwrites an unfinished copy of a segment or keyframe, if it exists. */
+void store_discard(const char *path);
+/* If the filesystem cannot tell whether a file has readers, WIPE_UNLESS_READ overwrites the file and WIPE_IF_UNREAD
+ * leaves it alone. */
 enum wipe_rule { WIPE_UNLESS_READ, WIPE_IF_UNREAD };
 /* Overwrites a deleted file like store_wipe and closes `fd`, but does not wait for readers. If there are any, a later
  * store_wipe_waiting overwrites the file. */

@@ -69,6 +69,15 @@ void store_wipe(int fd, const char *name)
         write_zeros(fd, size, name);
 }
 
+void store_discard(const char *path)
+{
+    int fd = open(path, O_RDWR | O_CLOEXEC);
+    unlink(path);
+    if (fd < 0) return;
+    store_wipe(fd, path);
+    close(fd);
+}
+
 /* Overwrites and closes the file, unless it has readers. Returns whether it was closed. */
 static bool wipe_try(int fd, enum wipe_rule rule)
 {

@@ -284,7 +284,7 @@ int block_file_get(struct block_file *f, size_t number, struct block **out, stru
     f->spare_context = NULL;
     pthread_mutex_unlock(&f->lock);
 
-    if (!context && !(context = ZSTD_createDCtx())) abort(); /* As in base/mem.h. */
+    if (!context && !(context = ZSTD_createDCtx())) abort(); /* Running out of memory is fatal. */
     int rc = dictionary ? 0 : block_decompress(f, 0, context, NULL, &dictionary, err);
     if (!rc) rc = block_decompress(f, number, context, dictionary, out, err);
 

@@ -84,7 +84,7 @@ static int writer_add_dictionary(struct block_writer *w, struct str samples, str
     if (samples.n) buf_append(&bytes, samples.p, samples.n);
     int rc = block_writer_add(w, (struct block_label){0}, buf_str(&bytes), err);
     w->dictionary = ZSTD_createCDict(bytes.data, bytes.len, w->level);
-    if (!w->dictionary) abort(); /* As in base/mem.h. */
+    if (!w->dictionary) abort(); /* Running out of memory is fatal. */
     return rc;
 }
 

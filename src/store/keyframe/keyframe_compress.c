@@ -14,7 +14,8 @@
  * a keyframe is mostly digests, so higher levels of zstd take longer and gain almost nothing. */
 enum { KEYFRAME_BLOCK_BYTES = 512 << 10, KEYFRAME_ZSTD_LEVEL = 1 };
 
-static_assert(sizeof(struct keyframe_trailer) <= BLOCK_NOTE_BYTES, "the trailer is the note");
+static_assert(sizeof(struct keyframe_trailer) <= BLOCK_NOTE_BYTES,
+              "the trailer must fit into the summary's note");
 
 struct conversion {
     struct store *s;
@@ -128,7 +129,7 @@ int keyframe_set_compressed(struct store *s, uint64_t revision, bool compressed,
     keyframe_close(c.from);
     if (!rc) rc = conversion_publish(&c, old, err);
     if (rc) {
-        unlink(temporary);
+        store_discard(temporary);
         close(old);
         return rc;
     }

@@ -172,20 +172,32 @@ static uint64_t bytes_before(struct store *s, const struct segment *seg)
     return bytes;
 }
 
-int store_check_drop_space(struct store *s, uint64_t index, uint64_t freed_bytes, struct error *err)
+/* Returns whether a drop may write `copy_bytes` as the tail of the reader's segment, after it has freed `freed_bytes`.
+ * The tail of a compressed segment can be larger than everything that is deleted. Such a drop must not leave the disk
+ * low on space, because the master would then reject writes and have too little space to compress the tail again. */
+static bool tail_fits(const struct reader *r, struct store_usage disk, uint64_t freed_bytes,
+                      uint64_t copy_bytes)
 {
     /* LMDB's own pages and the end of the caller's keyframe need this much. */
     enum { OVERHEAD_BYTES = 64 << 10 };
+    uint64_t room = disk.disk_free_bytes + freed_bytes;
+    if (copy_bytes + OVERHEAD_BYTES > room) return false;
+    return !r->compressed || copy_bytes <= freed_bytes + segment_file_bytes(r->seg) ||
+           !store_space_is_low(room - copy_bytes, disk.disk_bytes);
+}
+
+int store_check_drop_space(struct store *s, uint64_t index, uint64_t freed_bytes, struct error *err)
+{
     struct reader r;
     struct record record;
     struct store_usage disk = store_usage(s);
     int rc = reader_begin(s, index, &r, err);
     if (rc) return rc;
-    uint64_t room = disk.disk_free_bytes + freed_bytes + bytes_before(s, r.seg), rest = 0;
-    bool is_tight = disk.disk_bytes && index > r.seg->first && room < r.limit + OVERHEAD_BYTES;
+    uint64_t freed = freed_bytes + bytes_before(s, r.seg), rest = 0;
+    bool is_tight = disk.disk_bytes && index > r.seg->first && !tail_fits(&r, disk, freed, r.limit);
     for (uint64_t i = index; is_tight && !rc && i <= r.last; i++)
         if (!(rc = reader_get(&r, i, &record, NULL, err))) rest += record_disk_size(&record);
-    if (!rc && is_tight && rest + OVERHEAD_BYTES > room)
+    if (!rc && is_tight && !tail_fits(&r, disk, freed, rest))
         rc = error_set(err, E_FULL, "the disk has no room for a copy of the rest of %s",
                        r.seg->name);
     reader_end(&r);

@@ -16,7 +16,8 @@
 /* A query that needs one record decompresses a whole block, so blocks are small. */
 enum { SEGMENT_BLOCK_BYTES = 32 << 10, SEGMENT_ZSTD_LEVEL = 3 };
 
-static_assert(sizeof(struct record_base) == BLOCK_NOTE_BYTES, "the base record is the note");
+static_assert(sizeof(struct record_base) == BLOCK_NOTE_BYTES,
+              "the base record must fill the summary's note");
 static_assert(RECORD_MAX + 2 * SEGMENT_BLOCK_BYTES <= BLOCK_MAX, "every record fits into a block");
 
 /* Collects samples of the payloads at even distances. The dictionary thus holds only values that are in this segment,
@@ -157,7 +158,7 @@ int segment_compress(struct store *s, uint64_t index, struct error *err)
     if (rc) return rc;
     mem_auto char *path = mem_printf("%s/compress.tmp", s->log_dir);
     if (!seg->blocks) rc = compress_held(s, seg, path, err);
-    if (rc) unlink(path);
+    if (rc) store_discard(path);
     segment_release(s, seg);
     return rc;
 }

@@ -150,16 +150,23 @@ static int compare_all(struct rewriting *w, struct reader *r, const char *name, 
     return rc || same ? rc : error_set(err, E_INVALID, "%s would not be the same log", name);
 }
 
-/* Checks that there is space for the new file. A copy of a segment's tail may use the last free space, because it frees
- * more immediately afterwards. */
+/* Returns whether a whole segment can be rewritten without making the disk low on space. The space for an uncompressed
+ * segment is needed only until the original is deleted, but a compressed original gives little of it back. */
+static bool rewrite_fits(const struct reader *r, struct store_usage usage)
+{
+    if (usage.low || usage.disk_free_bytes <= r->limit + ROOM_SPARE) return false;
+    return !r->compressed ||
+           !store_space_is_low(usage.disk_free_bytes - r->limit, usage.disk_bytes);
+}
+
+/* Checks that there is space for the new file. A copy of a segment's tail may use the last free space, because it
+ * completes a drop that store_check_drop_space has allowed and that cannot be undone. */
 static int rewriting_room(const struct rewriting *w, struct reader *r, struct error *err)
 {
     struct store_usage usage = store_usage(w->s);
     struct record record;
     uint64_t rest = EMPTY_BYTES;
-    if (w->fn ? !usage.low && usage.disk_free_bytes > r->limit + ROOM_SPARE
-              : usage.disk_free_bytes > r->limit)
-        return 0;
+    if (w->fn ? rewrite_fits(r, usage) : usage.disk_free_bytes > r->limit) return 0;
     for (uint64_t i = w->first; !w->fn && rest < usage.disk_free_bytes; i++) {
         if (i > r->last) return 0;
         int rc = reader_get(r, i, &record, NULL, err);
@@ -240,7 +247,7 @@ static int rewrite_segment(struct store *s, uint64_t index, store_rewrite_fn *fn
     if (!rc) rc = rewriting_run(&w, seg, err);
     if (!rc) rc = segment_replace(s, seg, path, &w.end, &old, err);
     if (rc) {
-        unlink(path);
+        store_discard(path);
     } else {
         store_wipe(old, seg->name);
         close(old);

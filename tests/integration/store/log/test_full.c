@@ -230,6 +230,47 @@ static void a_full_disk_stops_compression_and_expansion_without_loss(void **stat
     compressor_free(c);
 }
 
+static void disk_leave_free(struct scratch *t, uint64_t bytes)
+{
+    mem_auto char *path = filler(t);
+    disk_relieve(t);
+    int fd = open(path, O_WRONLY | O_CREAT, 0600);
+    assert_int_equal(posix_fallocate(fd, 0, (off_t)(store_usage(t->store).disk_free_bytes - bytes)),
+                     0);
+    close(fd);
+}
+
+/* Deleting a compressed segment frees much less than its uncompressed copy takes. */
+static void copies_of_a_compressed_segment_never_leave_the_disk_low(void **state)
+{
+    enum { LAST = 8000, MIB = 1 << 20, LOW = 20 * MIB };
+    struct scratch *t = *state;
+    const struct store_identity identity = {"5f0e2c0a-0000-4000-8000-000000000001", 1};
+    assert_int_equal(mount("logship-test", t->dir, "tmpfs", MS_REMOUNT, "size=100m"), 0);
+    t->options.segment_bytes = (size_t)16 * MIB;
+    scratch_open(t);
+    assert_ok(t, store_identity_set(t->store, &identity, &t->err));
+    scratch_append(t, 1, LAST, 1, 1000);
+    store_committed_set(t->store, LAST);
+    assert_ok(t, store_roll(t->store, &t->err));
+    struct compressor *c = compressor_new(t->store, 0);
+    assert_ok(t, compressor_compress(c, true, &t->err));
+
+    disk_leave_free(t, LOW + 2 * MIB);
+    assert_int_equal(compressor_expand(c, &t->err), E_FULL);
+    assert_int_equal(store_check_drop_space(t->store, 10, 0, &t->err), E_FULL);
+    assert_ok(t, store_check_drop_space(t->store, LAST - 1000, 0, &t->err));
+    /* A drop that frees more than it writes is allowed even if the disk stays low. */
+    disk_leave_free(t, MIB);
+    assert_ok(t, store_check_drop_space(t->store, 10, (uint64_t)8 * MIB, &t->err));
+
+    disk_relieve(t);
+    assert_ok(t, store_check_drop_space(t->store, 10, 0, &t->err));
+    assert_ok(t, compressor_expand(c, &t->err));
+    compressor_free(c);
+    scratch_expect(t, 1, LAST, 1);
+}
+
 #define small(name) cmocka_unit_test_setup_teardown(name, small_setup, small_teardown)
 
 int main(void)
@@ -242,6 +283,7 @@ int main(void)
         small(the_committer_spends_the_ballast_and_then_waits),
         small(a_log_on_a_full_disk_can_be_truncated),
         small(a_full_disk_stops_compression_and_expansion_without_loss),
+        small(copies_of_a_compressed_segment_never_leave_the_disk_low),
     };
     void *probe = NULL;
     trace_level = TRACE_ERROR;
