@@ -36,8 +36,10 @@ struct compression_job *compression_job_new(struct core *core)
     struct compression_job *job = mem_new(struct compression_job);
     job->core = core;
     job->limits = core->options.compression_limits;
-    if (job->limits)
-        job->compressor = compressor_new(core->store, job->limits->start_bytes / LEAST_SHARE);
+    if (!job->limits) return job;
+    job->compressor = compressor_new(core->store, job->limits->start_bytes / LEAST_SHARE);
+    /* Operators wait for this to become false before a rollback, so it must be right before the first inventory. */
+    job->inventory.marked = compressor_is_marked(job->compressor);
     return job;
 }
 

@@ -14,7 +14,7 @@ struct history_file {
     ino_t inode;
     uint64_t disk_bytes, uncompressed_bytes;
     bool compressed;
-    /* A keyframe is one of the newest, or a segment is the newest or not committed yet. */
+    /* The file is one of the newest keyframes, or a segment that is the newest or has uncommitted entries. */
     bool recent;
 };
 
@@ -120,6 +120,11 @@ static bool is_waiting(const struct compressor *c, const struct history_file *f)
     for (size_t i = 0; i < c->skipped.count; i++)
         if (is_same_file(&c->skipped.items[i], f)) return false;
     return true;
+}
+
+bool compressor_is_marked(const struct compressor *c)
+{
+    return identity_is_compressed(c->s);
 }
 
 struct compression_inventory compressor_inventory(struct compressor *c)

@@ -29,6 +29,8 @@ struct compressor;
 /* Files of less than `least_bytes` are not compressed. */
 struct compressor *compressor_new(struct store *s, uint64_t least_bytes);
 void compressor_free(struct compressor *c);
+/* Returns the `marked` of an inventory, without listing the files. */
+bool compressor_is_marked(const struct compressor *c);
 /* Measures the files. It also overwrites the replaced files whose last reader has finished since the previous call. */
 struct compression_inventory compressor_inventory(struct compressor *c);
 /* Compresses the oldest waiting file. Returns E_NOTFOUND if there is none. A file that is damaged or hardly shrinks
