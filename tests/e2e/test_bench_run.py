@@ -17,6 +17,7 @@ TEMPLATES = {
                  " status: {capacity: {cpu: '4', memory: 8Gi, pods: '110'}}}",
     "pod.yaml": "{apiVersion: v1, kind: Pod, metadata: {name: 'p{{.Index}}', labels: {role: {{.role}} }},"
                 " spec: {terminationGracePeriodSeconds: 0, containers: [{name: c, image: i}]}}",
+    "system.yaml": "{apiVersion: v1, kind: Namespace, metadata: {name: kube-system}}",
     "wrong.yaml": "{metadata: {generateName: p-}, spec: {contaners: []}}",
     "volume.yaml": "{spec: {accessModes: [ReadOnlyMany], capacity: {storage: 1Gi}, csi: {driver: d.example}}}",
     "claim.yaml": "{spec: {accessModes: [ReadOnlyMany], resources: {requests: {storage: 1Gi}}}}",
@@ -31,6 +32,9 @@ WORKLOADS = """
   workloads: *one
 - name: Trespassing
   workloadTemplate: [{opcode: createPods, count: 1, namespace: default, collectMetrics: true}]
+  workloads: *one
+- name: Replacing
+  workloadTemplate: [{opcode: updateAny, templatePath: system.yaml}, {opcode: createPods, collectMetrics: true}]
   workloads: *one
 - name: Steps
   featureGates: {SomeGate: true}
@@ -88,10 +92,11 @@ class BenchRun(unittest.TestCase):
             results = self.run_workloads(1, directory)
         self.assertEqual({name: result["result"] for name, result in results.items()},
                          {"Devices": "unsupported", "Misspelled": "unsupported", "Trespassing": "failed",
-                          "Steps": "misses threshold"}, results)
+                          "Replacing": "failed", "Steps": "misses threshold"}, results)
         self.assertIn("step 1 (createResourceDriver)", results["Devices"]["error"])
         self.assertIn("contaners", results["Misspelled"]["error"])
         self.assertIn("namespace default", results["Trespassing"]["error"])
+        self.assertIn("has not created /api/v1/namespaces/kube-system", results["Replacing"]["error"])
         self.assertEqual(results["Steps"]["not_applied"], ["featureGates SomeGate=true"])
         self.assertEqual([each["pods"] for each in results["Steps"]["measurements"]], [2, 4])
 

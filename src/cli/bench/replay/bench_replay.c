@@ -364,7 +364,7 @@ int bench_replay_run(const struct bench_replay *replay, const struct test_cluste
     if (clean && !replay_create_prerequisites(&r) && !pod_tracker_start(&r.tracker, false))
         replay_send_all(&r);
     *err = r.api.err;
-    r.api.err.code = 0;
+    api_begin_cleanup(&r.api);
     /* Only a Logship cluster is known to have a namespace controller. */
     bool await_namespaces = cluster->choice->source != CLUSTER_IN_DIR;
     if (!temporary && clean) fputs("  deleting the objects of the replay\n", stderr);

@@ -3,14 +3,10 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cli/bench/arrivals/arrival_objects.h"
+#include "cli/bench/run/namespace_removal.h"
 #include "net/http_client/http_client.h"
 
-/* The namespace controllers of Kubernetes and Logship take 5 s to remove an empty namespace. */
-enum {
-    REPLAY_NAMESPACE_CONTROLLER_MS = 8000,
-    REPLAY_CLEANUP_STALL_MS = 120000,
-    REPLAY_POLL_MS = 50
-};
+enum { REPLAY_CLEANUP_STALL_MS = 120000, REPLAY_POLL_MS = 50 };
 
 /* One page of a collection's labeled objects. */
 struct leftovers {
@@ -45,27 +41,14 @@ static int leftovers_list(struct api_client *api, struct leftovers *l)
     return 0;
 }
 
-/* Does the namespace controller's work for the objects that a replay causes in a cluster without controllers. */
-static void leftover_finalize(struct api_task *t, struct str name)
-{
-    static const char *const contents[] = {"events", "serviceaccounts"};
-    if (t->stage < COUNT_OF(contents))
-        api_request(t, "DELETE", TOLERATE_MISSING, FIELD_NONE, "/api/v1/namespaces/%.*s/%s",
-                    STR_ARGS(name), contents[t->stage]);
-    else if (t->stage == COUNT_OF(contents))
-        api_request(t, "PUT", TOLERATE_MISSING | TOLERATE_CONFLICT,
-                    RECORD(FIELD_MAP("metadata", FIELD_TEXT("name", name),
-                                     FIELD_MAP("labels", FIELD_TEXT(ARRIVAL_LABEL, "true")))),
-                    "/api/v1/namespaces/%.*s/finalize", STR_ARGS(name));
-}
-
 static void leftover_next(struct api_task *t)
 {
     const struct leftovers *l = t->job->owner;
     struct mp object = l->items[t->index], metadata = mp_get(object, "metadata");
     struct str name = mp_str(mp_get(metadata, "name"));
     if (leftover_is_terminating(object)) {
-        if (l->finalize && !mp_path(object, "status.conditions").count) leftover_finalize(t, name);
+        if (l->finalize && !mp_path(object, "status.conditions").count)
+            namespace_removal_next(t, name, ARRIVAL_LABEL);
     } else if (!t->stage && strcmp(l->collection, "/api/v1/pods") == 0) {
         api_request(t, "DELETE", TOLERATE_MISSING, FIELD_NONE,
                     "/api/v1/namespaces/%.*s/pods/%.*s?gracePeriodSeconds=0",
@@ -92,7 +75,7 @@ static int leftovers_remove(struct api_client *api, struct leftovers *l, unsigne
                             l->collection, STR_ARGS(name));
         buf_clear(&first);
         buf_append(&first, name.p, name.n);
-        l->finalize |= waited_ms > REPLAY_NAMESPACE_CONTROLLER_MS;
+        l->finalize |= waited_ms > NAMESPACE_CONTROLLER_S * 1000;
         struct api_job job = {
             .next = leftover_next, .owner = l, .count = l->count, .parallel = connections};
         rc = api_job_run(api, &job);

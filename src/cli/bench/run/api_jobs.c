@@ -196,6 +196,12 @@ int api_turn(struct api_client *api)
     return api->err.code;
 }
 
+void api_begin_cleanup(struct api_client *api)
+{
+    api->err.code = 0;
+    if (!api->interrupts) api->interrupts = 1;
+}
+
 void api_job_start(struct api_client *api, struct api_job *job)
 {
     job->api = api;

@@ -74,6 +74,9 @@ void api_close(struct api_client *api);
 int api_fail(struct api_client *api, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Forgets the failure, so that requests can start again. From then on, only a second signal interrupts them. */
+void api_begin_cleanup(struct api_client *api);
+
 /* Starts a job, which must stay in memory until api_job_run or api_stop_jobs has returned. */
 void api_job_start(struct api_client *api, struct api_job *job);
 /* Runs a job to its end. After a failure, it stops all jobs. */

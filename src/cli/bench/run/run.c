@@ -81,8 +81,8 @@ static void run_free(struct run *r)
     pod_tracker_stop(&r->tracker);
     api_close(&r->api);
     pod_tracker_free(&r->tracker);
-    struct pointers *lists[] = {&r->namespaces, &r->created, &r->bound, &r->nodes,
-                                &r->kubelet_pods};
+    struct pointers *lists[] = {&r->namespaces, &r->created, &r->uncertain,
+                                &r->bound,      &r->nodes,   &r->kubelet_pods};
     for (size_t i = 0; i < COUNT_OF(lists); i++) mem_free(lists[i]->items);
     map_free(&r->resources);
     map_free(&r->created_set);
@@ -112,7 +112,7 @@ void run_workload(const struct loaded_workload *w, const struct run_options *opt
     for (struct mp_iter it = mp_items(record_list_end(&warnings)); mp_iter_next(&it);)
         run_note(&r, "the server warned: %.*s", STR_ARGS(it.value.s));
     record_list_free(&warnings);
-    r.api.err.code = 0;
+    api_begin_cleanup(&r.api);
     if (!cluster->temporary && run_cleanup(&r)) {
         run_note(&r,
                  "the cleanup failed (%s); the remaining namespaces, nodes and other objects have "

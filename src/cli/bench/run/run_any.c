@@ -59,6 +59,13 @@ int run_create_any(struct run *r, const struct plan_step *step)
     return rc ? rc : api_job_run(&r->api, &job);
 }
 
+static bool may_replace(struct run *r, const struct buf *object, struct str name,
+                        const struct buf *path)
+{
+    return r->cluster->temporary || map_get(&r->created_set, path->data, path->len) ||
+           (is_kind(object, "Namespace") && run_namespace(r, name));
+}
+
 /* Replaces the object, and then its status if the template has one. */
 static void update_any_next(struct api_task *t)
 {
@@ -69,8 +76,9 @@ static void update_any_next(struct api_task *t)
     if (t->stage && mp_get(mp_read_buf(&object), "status").type != MP_MAP) return;
     struct str name = mp_str(mp_path(mp_read_buf(&object), "metadata.name"));
     if (run_path(r, mp_read_buf(&object), step->ns, name, &path)) return;
-    if (!strstr(path.data, "/namespaces/")) {
-        if (!r->cluster->temporary && !map_get(&r->created_set, path.data, path.len)) {
+    /* run_path has found the kind, so this sends no request. */
+    if (!run_discover(r, mp_read_buf(&object))->namespaced) {
+        if (!may_replace(r, &object, name, &path)) {
             api_fail(&r->api, E_DENIED, "the workload has not created %s, so it may not replace it",
                      path.data);
             return;

@@ -2,8 +2,9 @@
  * controller manager, so nothing here relies on somebody else to finish a deletion. */
 #include "cli/bench/run/run_internal.h"
 
-/* The namespace controller of Kubernetes starts its work 5 s after a deletion. */
-static const double NAMESPACE_CONTROLLER_S = 8, CLEANUP_POLL_S = 0.02;
+#include "cli/bench/run/namespace_removal.h"
+
+static const double CLEANUP_POLL_S = 0.02;
 
 static void delete_and_release(struct api_task *t, const char *path)
 {
@@ -28,6 +29,19 @@ static void remove_object_next(struct api_task *t)
 {
     const struct run *r = t->job->owner;
     delete_and_release(t, r->created.items[r->created.count - 1 - t->index]);
+}
+
+/* Adds an object whose creation had no clear outcome to those that are deleted, provided that it has the benchmark's
+ * label. Without the label, it belongs to somebody else. */
+static void check_uncertain_next(struct api_task *t)
+{
+    struct run *r = t->job->owner;
+    char *path = r->uncertain.items[t->index];
+    if (!t->stage)
+        api_request(t, "GET", TOLERATE_MISSING, FIELD_NONE, "%s", path);
+    else if (t->status == 200 && t->response.len &&
+             strstr(t->response.data, "\"" BENCH_LABEL "\":"))
+        pointers_add(&r->created, path);
 }
 
 static int run_in_parallel(struct run *r, void (*next)(struct api_task *), const void *subject,
@@ -85,21 +99,11 @@ static void poll_namespace_next(struct api_task *t)
         ns->removed || (t->response.len && strstr(t->response.data, "\"conditions\":["));
 }
 
-/* Does the namespace controller's work for the objects that a cluster without controllers can have in the namespace. */
 static void finalize_namespace_next(struct api_task *t)
 {
-    static const char *const collections[] = {"events", "serviceaccounts"};
     const struct run *r = t->job->owner;
     const struct tracked_namespace *ns = r->namespaces.items[t->index];
-    if (ns->removed || ns->present) return;
-    if (t->stage < COUNT_OF(collections))
-        api_request(t, "DELETE", TOLERATE_MISSING, FIELD_NONE, "/api/v1/namespaces/%s/%s", ns->name,
-                    collections[t->stage]);
-    else if (t->stage == COUNT_OF(collections))
-        api_request(t, "PUT", TOLERATE_MISSING | TOLERATE_CONFLICT,
-                    RECORD(FIELD_MAP("metadata", FIELD_TEXT("name", ns->name),
-                                     FIELD_MAP("labels", FIELD_TEXT(BENCH_LABEL, "true")))),
-                    "/api/v1/namespaces/%s/finalize", ns->name);
+    if (!ns->removed && !ns->present) namespace_removal_next(t, str_of(ns->name), BENCH_LABEL);
 }
 
 static int await_namespace_removal(struct run *r)
@@ -134,6 +138,7 @@ int run_cleanup(struct run *r)
     /* The namespaces are deleted first, so that no controller can replace the pods. */
     int rc = run_in_parallel(r, delete_namespace_next, NULL, r->created_namespaces);
     if (!rc) rc = remove_pods_of_run(r);
+    if (!rc) rc = run_in_parallel(r, check_uncertain_next, NULL, r->uncertain.count);
     if (!rc) rc = run_in_parallel(r, remove_object_next, NULL, r->created.count);
     return rc ? rc : await_namespace_removal(r);
 }

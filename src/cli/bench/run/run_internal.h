@@ -52,8 +52,10 @@ struct run {
     /* The paths of the created objects other than pods and namespaces, in order and as a set. */
     struct pointers created;
     struct map created_set;
-    size_t
-        created_namespaces; /* The number of leading `namespaces` that the run may have created. */
+    /* The paths of cluster-scoped objects that the run may or may not have created. */
+    struct pointers uncertain;
+    /* The number of leading `namespaces` that the run may have created. */
+    size_t created_namespaces;
     /* The createPods step that is running, how many of its pods the watch has shown, and those that are bound. */
     const struct plan_step *current;
     size_t seen;

@@ -95,6 +95,7 @@ int run_expand(struct run *r, const struct plan_step *step, const struct step_te
         buf_clear(&object);
         mp_put(&object, it.value);
         workload_adapt_pod(&object, r->adaptation, classes);
+        if (r->adaptation.confined) workload_reserve_node(&object);
         record_list_add(&adapted, FIELD_VALUE(NULL, &object));
     }
     record_write(out, FIELD_LIST(NULL, &adapted));
@@ -142,7 +143,8 @@ void run_record_creation(struct api_task *t)
 {
     struct run *r = t->job->owner;
     const char *query = t->stage ? strstr(t->path.data, "?fieldValidation") : NULL;
-    /* A conflict after a retry is the trace of an earlier attempt. Any other rejection has created nothing. */
+    /* A conflict after a retry may come from an earlier attempt or from somebody else's object. Any other rejection has
+     * created nothing. */
     if (!query || (t->status / 100 == 4 && (t->status != 409 || !t->retries))) return;
     buf_auto struct buf path = BUF_INIT;
     buf_append(&path, t->path.data, (size_t)(query - t->path.data));
@@ -151,6 +153,11 @@ void run_record_creation(struct api_task *t)
     http_put_escaped(buf_str(&t->name), ":", &path);
     if (!t->name.len || map_get(&r->created_set, path.data, path.len)) return;
     char *kept = arena_text(r->arena, buf_str(&path));
+    /* Everything in the workload's namespaces belongs to the run. */
+    if (t->status != 201 && !strstr(t->path.data, "/namespaces/")) {
+        pointers_add(&r->uncertain, kept);
+        return;
+    }
     pointers_add(&r->created, kept);
     map_put(&r->created_set, kept, path.len, kept);
 }

@@ -99,7 +99,8 @@ static void create_volume_part(struct api_task *t, size_t which)
             workload_object_set(&object, FIELD_TEXT("spec.awsElasticBlockStore.volumeID", id));
         }
     }
-    /* Like scheduler_perf, two steps in one namespace share the volumes with the same index. */
+    /* As in scheduler_perf, two steps in one namespace share the volumes with the same index. That works only on a
+     * temporary cluster, because elsewhere an existing volume may belong to somebody else. */
     run_create(t, &object, step->ns,
                which == TEMPLATE_CLAIM || r->cluster->temporary ? TOLERATE_CONFLICT : 0);
 }

@@ -99,13 +99,17 @@ static int create_namespaces(struct run *r)
 static int check_other_nodes(struct run *r)
 {
     buf_auto struct buf list = BUF_INIT;
-    if (r->cluster->temporary || !r->workload->creates_nodes) return 0;
+    if (r->cluster->temporary) return 0;
+    if (!r->workload->creates_nodes) {
+        run_note(r, "the workload creates no nodes, so its pods use those of the cluster");
+        return 0;
+    }
     int status = api_call(&r->api, "GET", "/api/v1/nodes?limit=1", FIELD_NONE, &list);
     if (status < 0) return status;
     r->adaptation.confined = status != 200 || mp_get(mp_read_buf(&list), "items").count;
     if (r->adaptation.confined)
-        run_note(r, "the cluster has nodes of its own, so a node selector keeps the pods on those "
-                    "of the workload");
+        run_note(r, "the cluster has nodes of its own, so a node selector and a taint keep the "
+                    "workload's pods and the cluster's pods apart");
     return 0;
 }
 

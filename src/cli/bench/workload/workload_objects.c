@@ -145,6 +145,15 @@ void workload_object_name(struct mp object, uint64_t serial, struct buf *out)
         buf_putc(out, "0123456789abcdefghijklmnopqrstuvwxyz"[digits % BASE]);
 }
 
+/* Appends the benchmark's taint, or its toleration, to the list at a dotted path. */
+static void add_bench_taint(struct buf *object, const char *path)
+{
+    struct mp others = mp_path(mp_read_buf(object), path);
+    workload_object_set(object, FIELD_ARRAY(path, FIELD_ITEMS_OF(others),
+                                            RECORD(FIELD_TEXT("key", BENCH_LABEL),
+                                                   FIELD_TEXT("effect", "NoSchedule"))));
+}
+
 /* --- pods --- */
 
 static void name_priority_class(struct buf *spec, struct buf *priority_class)
@@ -172,7 +181,10 @@ void workload_adapt_pod(struct buf *object, struct pod_adaptation how, struct bu
     buf_auto struct buf spec = BUF_INIT;
     mp_put(&spec, original);
     name_priority_class(&spec, priority_class);
-    if (how.confined) workload_object_set_entry(&spec, "nodeSelector", BENCH_LABEL, STR("true"));
+    if (how.confined) {
+        workload_object_set_entry(&spec, "nodeSelector", BENCH_LABEL, STR("true"));
+        add_bench_taint(&spec, "tolerations");
+    }
     if (how.updated && is_pod) {
         workload_object_set(&spec, FIELD_BOOL("automountServiceAccountToken", false));
         if (!mp_str(mp_get(original, "serviceAccountName")).n)
@@ -209,6 +221,11 @@ void workload_adapt_node(struct buf *node, const struct plan_step *step, uint64_
                    FIELD_IF(mp_get(status, "conditions").type != MP_ARRAY,
                             FIELD_ARRAY("conditions", RECORD(FIELD_TEXT("type", "Ready"),
                                                              FIELD_TEXT("status", "True"))))));
+}
+
+void workload_reserve_node(struct buf *object)
+{
+    if (mp_is(mp_get(mp_read_buf(object), "kind"), "Node")) add_bench_taint(object, "spec.taints");
 }
 
 void workload_csi_node(const struct plan_step *step, struct str name, struct buf *out)

@@ -37,6 +37,8 @@ void workload_adapt_pod(struct buf *object, struct pod_adaptation how, struct bu
 /* Gives a Node its hostname label, its Ready condition and the effects of the step's prepare strategy. */
 void workload_adapt_node(struct buf *node, const struct plan_step *step, uint64_t index,
                          struct str name);
+/* Taints the object if it is a Node, so that only confined pods are scheduled to it. */
+void workload_reserve_node(struct buf *object);
 /* Appends the CSINode of a step with a nodeAllocatableStrategy. */
 void workload_csi_node(const struct plan_step *step, struct str name, struct buf *out);
 
