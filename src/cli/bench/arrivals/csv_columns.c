@@ -126,7 +126,8 @@ static csv_parser *const csv_parsers[CSV_FIELDS] = {
     [CSV_PRIORITY] = csv_parse_priority, [CSV_MAX_PODS] = csv_parse_whole,
     [CSV_COUNT] = csv_parse_whole};
 
-/* Writes the form in which a header is compared with the spellings, such as " cpumilli " for "CPU requests (milli)". */
+/* Writes the form in which a header is compared with the spellings, such as " cpumilli " for "CPU requests (milli)".
+ * A percent sign stays, so that a utilization is not mistaken for an amount. */
 static void header_key(struct str header, char out[HEADER_KEY_MAX])
 {
     static const char *const fillers[] = {"requested", "requests", "request", "allocatable",
@@ -134,7 +135,7 @@ static void header_key(struct str header, char out[HEADER_KEY_MAX])
     size_t n = 0;
     out[n++] = ' ';
     for (size_t i = 0; i < header.n && n < HEADER_KEY_MAX - 2; i++)
-        if (isalnum((unsigned char)header.p[i]))
+        if (isalnum((unsigned char)header.p[i]) || header.p[i] == '%')
             out[n++] = (char)tolower((unsigned char)header.p[i]);
     out[n++] = ' ';
     out[n] = 0;

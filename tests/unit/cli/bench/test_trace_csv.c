@@ -53,6 +53,7 @@ static void a_refusal_names_the_place_and_the_fix(void **state)
         {"", .message = "t.csv: the file is empty"},
         {"cpu\n", .message = "no row follows"},
         {"a,b\n1,2\n", .message = "--column cpu=HEADER"},
+        {"CPU %,b\n1,2\n", .message = "--column cpu=HEADER"},
         {"cpu,cores\n1,2\n", .message = "'cpu' and 'cores' mean the same"},
         {"cpu\n1\n", "cpu=load", "no column 'load'"},
         {"cpu\n1\n", "disk=cpu", "one of these meanings: name cpu"},
