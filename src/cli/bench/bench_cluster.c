@@ -4,11 +4,13 @@
 #include "base/mem.h"
 #include "cli/access/credentials.h"
 #include "cli/access/session.h"
+#include "cli/bench/bench_directory.h"
 #include "cli/bench/bench_nodes.h"
 #include "cli/cluster/cluster_status.h"
 #include "cli/cluster/processes.h"
 #include "cli/options/options.h"
 #include "net/http_client/http_client.h"
+#include "node/host/paths.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -214,19 +216,18 @@ int bench_on_cluster(const struct bench_request *b, bench_load_fn *load, void *r
     struct error err = {0};
     if (bench_is_external(b))
         return drive_foreign(b, load, results, &err) ? cli_fail("bench", &err) : 0;
-    char own[] = "/tmp/logship-bench-XXXXXX";
-    const char *dir = b->dir ? b->dir : mkdtemp(own);
+    mem_auto char *own = NULL;
+    if (!b->dir && bench_directory_create(&own, &err)) return cli_fail("bench", &err);
+    const char *dir = b->dir ? b->dir : own;
     int rc = b->dir ? 0 : bench_up(b, dir, &err);
     if (!rc) rc = bench_drive(b, dir, load, results, &err);
     if (!b->dir) {
         const char *down[] = {"logship", "down", "--dir", dir, NULL};
         run_logship(b, down);
-        if (!rc) {
-            mem_auto char *clean = mem_printf("rm -rf '%s'", dir);
-            rc = system(clean) ? 0 : rc;
-        } else {
+        if (rc)
             fprintf(stderr, "the files and logs of the cluster are kept in %s\n", dir);
-        }
+        else
+            path_remove_tree(dir);
     }
     return rc ? cli_fail("bench", &err) : 0;
 }

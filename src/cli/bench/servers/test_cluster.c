@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "cli/bench/bench_directory.h"
 #include "cli/bench/servers/children.h"
 #include "cli/cluster/cluster_start.h"
 #include "cli/cluster/cluster_status.h"
@@ -93,9 +94,8 @@ int test_cluster_open(struct test_cluster *c, struct cluster_choice *choice, boo
     if (choice->source == CLUSTER_IN_DIR) return connect_to_dir(c, choice->dir, err);
     if (choice->source == CLUSTER_IN_KUBECONFIG)
         return connect_to_kubeconfig(c, &choice->access, err);
-    char dir[sizeof c->dir] = "/tmp/logship-bench-XXXXXX";
-    if (!mkdtemp(dir)) return files_errno(err, "create", dir);
-    memcpy(c->dir, dir, sizeof dir);
+    int rc = bench_directory_create(&c->dir, err);
+    if (rc) return rc;
     c->temporary = true;
     return choice->source == CLUSTER_NEW_LOGSHIP ? start_logship(c, err)
                                                  : start_kubernetes(c, controllers, err);
@@ -127,6 +127,7 @@ void test_cluster_close(struct test_cluster *c)
     if (c->files) kubeconfig_free(c->files);
     mem_free(c->target.address);
     mem_free(c->logship.path);
+    mem_free(c->dir);
 }
 
 bool test_cluster_can_simulate(const struct test_cluster *c)

@@ -44,7 +44,7 @@ struct test_cluster {
     struct cluster_choice *choice;
     struct bench_target target;
     bool temporary; /* The cluster exists only for this run. */
-    char dir[32];   /* The temporary directory, or "". */
+    char *dir;      /* The temporary directory, or NULL. */
     struct cluster_dir logship;
     struct kubernetes kubernetes;
     struct kubeconfig *files;

@@ -287,7 +287,7 @@ void suite_put_markdown(const struct suite *s, const char *caption, struct buf *
             put_markdown_text(str_of(s->sides[i].title), out);
             buf_printf(out, ", %s |", markdown_metrics[m].title);
         }
-        buf_puts(out, " Ratio |");
+        buf_puts(out, s->side_count > 2 ? " Ratio to Kubernetes |" : " Ratio |");
     }
     buf_puts(out, " Pods measured |\n|---|");
     for (size_t i = 0; i <= COUNT_OF(markdown_metrics) * (s->side_count + 1); i++)

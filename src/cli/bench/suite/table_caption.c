@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/text_file.h"
+#include "cli/bench/bench_directory.h"
 #include "cli/bench/servers/children.h"
 
 #include <sys/utsname.h>
@@ -48,7 +49,10 @@ void table_caption(const struct suite *s, unsigned rounds, struct buf *out)
         rounds, rounds == 1 ? "" : "s", s->options.connections);
     put_machine(out);
     for (size_t i = 0; i < s->side_count; i++) put_side(&s->sides[i], out);
-    buf_puts(out, " All sync their writes to disk. CPU time is the total of all server processes. "
+    buf_puts(out, bench_directory_is_in_memory()
+                      ? " The data is in memory (tmpfs), so syncs cost nothing."
+                      : " All sync their writes to disk.");
+    buf_puts(out, " CPU time is the total of all server processes. "
                   "Where pods must serve, the client acts as the kubelet on every side.");
     if (s->options.limit_s > 0)
         buf_printf(
