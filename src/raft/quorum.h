@@ -133,7 +133,7 @@ int quorum_hello_check(struct quorum *q, uint64_t from, struct str bytes, bool a
 void quorum_tick(struct quorum *q); /* Call this every heartbeat_ms. */
 /* Call this at the end of every iteration of the event loop. A new commit index normally reaches the followers with the
  * next entry. Unless `entry_follows` says that one is about to be proposed, the index is sent now, so that reads and
- * watches on followers need not wait for a tick. */
+ * watches on followers need not wait for a tick. A follower that has a read waiting gets it now in any case. */
 void quorum_turn_ends(struct quorum *q, bool entry_follows);
 /* Handles a frame received from slot `from`. */
 void quorum_deliver(struct quorum *q, uint64_t from, const void *bytes, size_t n);

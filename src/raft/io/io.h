@@ -23,7 +23,8 @@ int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_mess
             raft_io_send_cb cb);
 
 /* --- io_payloads.c --- */
-/* Frees the payloads that are no longer needed in memory. It must be called at the start of an event. */
+/* Frees the payloads that are no longer needed in memory. It must be called before an event enters libraft, because
+ * libraft holds the addresses of payloads during a call. */
 void io_release_payloads(struct quorum *q);
 struct loaded_entries {
     struct raft_entry *items;

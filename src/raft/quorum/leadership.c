@@ -130,7 +130,10 @@ void leadership_note_commit(struct quorum *q)
 
 void quorum_turn_ends(struct quorum *q, bool entry_follows)
 {
-    if (entry_follows || q->proposal.active || q->closing || !q->started || !is_leader(q)) return;
-    for (unsigned i = 0; i < q->options.server_count; i++)
-        if (i != q->self) leadership_send_commit(q, &q->peers[i]);
+    if (q->proposal.active || q->closing || !q->started || !is_leader(q)) return;
+    for (unsigned i = 0; i < q->options.server_count; i++) {
+        struct peer *p = &q->peers[i];
+        if (i != q->self && (!entry_follows || p->sent_commit < p->read_index))
+            leadership_send_commit(q, p);
+    }
 }

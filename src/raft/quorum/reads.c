@@ -17,13 +17,15 @@ void reads_init(struct quorum *q)
 
 static void reads_answer(struct quorum *q, const struct read *read, int status)
 {
-    const struct peer *to = peer_find(q, read->asker);
+    struct peer *to = peer_find(q, read->asker);
     struct wire w = {.type = WIRE_ANSWER};
     w.read.incarnation = read->asker_incarnation;
     w.read.nonce = read->asker_nonce;
     w.read.status = status;
     w.read.index = read->index;
-    if (to) peer_send(q, to, &w);
+    if (!to) return;
+    if (!status) to->read_index = read->index;
+    peer_send(q, to, &w);
 }
 
 /* Completes and frees a read that is no longer in any of the quorum's lists. */

@@ -37,7 +37,7 @@ void keyframes_renew(struct quorum *q)
 {
     if (!q->renew) {
         mark(q, MARK_keyframe_renewed);
-        trace_warn("quorum", "no keyframe can be read for a follower: writing a new one");
+        trace_warn("quorum", "a follower needs data that cannot be read: writing a new keyframe");
     }
     q->renew = true;
     if (!keyframes_may_begin(q) || q->renewing || !is_ready(q)) return;

@@ -66,6 +66,8 @@ struct peer {
     bool up, lost;
     uint64_t heard_ms;    /* When the peer last sent AppendEntries or a keyframe offer. */
     uint64_t sent_commit; /* The highest commit index that this leader has sent to the peer. */
+    /* The read index that this leader last gave to the peer, which serves its reads once it knows that commit. */
+    uint64_t read_index;
     struct rate_limit warnings; /* Limits the log messages about bad frames from the peer. */
     /* libraft's send requests (struct send_op) that are waiting for the socket. */
     struct list sends;

@@ -111,7 +111,8 @@ static inline bool cluster_step(struct cluster *c, uint64_t until)
     if (e->at > c->world.now) c->world.now = e->at;
     e->run(e);
     for (unsigned i = 0; i < c->count; i++)
-        if (c->masters[i].q && !c->masters[i].paused) quorum_turn_ends(c->masters[i].q, false);
+        if (c->masters[i].q && !c->masters[i].paused)
+            quorum_turn_ends(c->masters[i].q, c->entry_follows);
     return true;
 }
 

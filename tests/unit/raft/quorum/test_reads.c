@@ -27,11 +27,11 @@ static int read_at(struct cluster *c, struct master *m, uint64_t within_ms)
     return status;
 }
 
-static void any_master_serves_what_was_acknowledged(void **state)
+static void read_after_each_write(bool entry_follows)
 {
-    (void)state;
     struct cluster c;
     cluster_open(&c, 3, 31);
+    c.entry_follows = entry_follows;
     cluster_start(&c);
     cluster_elect(&c, 5000);
     for (unsigned round = 0; round < 20; round++) {
@@ -43,6 +43,18 @@ static void any_master_serves_what_was_acknowledged(void **state)
         assert_int_equal(m->state.count, round + 1);
     }
     cluster_close(&c);
+}
+
+static void any_master_serves_what_was_acknowledged(void **state)
+{
+    (void)state;
+    read_after_each_write(false);
+}
+
+static void reads_do_not_wait_for_an_entry_that_the_leader_holds_back(void **state)
+{
+    (void)state;
+    read_after_each_write(true);
 }
 
 static void many_reads_share_a_round(void **state)
@@ -194,6 +206,7 @@ int main(void)
     trace_level = TRACE_ERROR + 1;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_master_serves_what_was_acknowledged),
+        cmocka_unit_test(reads_do_not_wait_for_an_entry_that_the_leader_holds_back),
         cmocka_unit_test(many_reads_share_a_round),
         cmocka_unit_test(a_leader_that_lost_its_quorum_serves_nothing),
         cmocka_unit_test(a_leader_that_was_stopped_serves_no_stale_reads),
