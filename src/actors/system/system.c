@@ -213,6 +213,8 @@ static void system_route(struct system *s, struct command *c)
     } else {
         list_push(&a->mailbox, &c->link);
         a->waiting++;
+        /* The client cannot join a batch that is held for it, because it waits for a write that may be in there. */
+        if (request_id_is_given(&c->request)) s->held_until_ms = 0;
     }
 }
 

@@ -30,7 +30,7 @@ struct system;
 enum { SYSTEM_HOLD_MS = 2 };
 /* Clients write steadily once SYSTEM_STEADY_ENTRIES of their entries have followed each other within SYSTEM_STEADY_MS,
  * as when kubectl creates the objects of a long manifest one by one. The controllers' writes then wait up to that long
- * for the next client write and share its entry, which saves most of the disk syncs. The client's write never waits. */
+ * for the next client write and share its entry, which saves most of the disk syncs. A client's write ends the wait. */
 enum { SYSTEM_STEADY_ENTRIES = 8, SYSTEM_STEADY_MS = 20 };
 
 struct system_options {

@@ -63,6 +63,21 @@ static void controllers_share_the_entries_of_a_steady_client(void **state)
     fixture_close(s);
 }
 
+static void a_client_does_not_wait_behind_a_held_write_to_its_object(void **state)
+{
+    (void)state;
+    static const char shared[] = "{'metadata':{'name':'shared'}}";
+    struct fixture *s = open_holding();
+    for (int i = 0; i < SYSTEM_STEADY_ENTRIES; i++) send(s, 1);
+    system_send(s->system, fixture_command(COMMAND_CREATE, kind_configmap, shared));
+    assert_int_equal(send(s, 0), 0);
+    struct command *c = fixture_command(COMMAND_CREATE, kind_configmap, shared);
+    fixture_random(&s->host, &c->request, sizeof c->request);
+    system_send(s->system, c);
+    assert_int_equal(send(s, 0), 1);
+    fixture_close(s);
+}
+
 static void the_wait_ends_when_all_are_back(void **state)
 {
     (void)state;
@@ -104,6 +119,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lone_client_never_waits),
         cmocka_unit_test(controllers_share_the_entries_of_a_steady_client),
+        cmocka_unit_test(a_client_does_not_wait_behind_a_held_write_to_its_object),
         cmocka_unit_test(the_wait_ends_when_all_are_back),
         cmocka_unit_test(the_wait_ends_in_time_and_does_not_repeat),
         cmocka_unit_test(a_new_leader_does_not_wait),
