@@ -7,17 +7,29 @@
 #include <stdlib.h>
 #include <string.h>
 
+static unsigned reasons_rarest(const struct reasons *r)
+{
+    unsigned rarest = 0;
+    for (unsigned i = 1; i < r->n; i++)
+        if (r->count[i] < r->count[rarest]) rarest = i;
+    return rarest;
+}
+
 void reasons_add_nodes(struct reasons *r, uint32_t nodes, const char *text)
 {
     unsigned i = 0;
     while (i < r->n && strcmp(r->text[i], text) != 0) i++;
-    if (i == REASONS_MAX || !nodes) return;
-    if (i == r->n) {
-        snprintf(r->text[i], sizeof r->text[i], "%s", text);
-        r->count[i] = 0;
-        r->n++;
+    if (!nodes) return;
+    if (i < r->n) {
+        r->count[i] += nodes;
+        return;
     }
-    r->count[i] += nodes;
+    if (i < REASONS_MAX)
+        r->n++;
+    else if (nodes == 1 || r->count[i = reasons_rarest(r)] >= nodes)
+        return;
+    snprintf(r->text[i], sizeof r->text[i], "%s", text);
+    r->count[i] = nodes;
 }
 
 void reasons_add(struct reasons *r, const char *format, ...)

@@ -8,8 +8,8 @@
 
 enum { REASONS_MAX = 32, REASON_TEXT = 400 };
 
-/* The distinct reasons and the number of nodes for each. Reasons beyond REASONS_MAX are dropped. A zeroed struct is
- * empty. */
+/* The distinct reasons and the number of nodes for each. Once there are REASONS_MAX, a new reason replaces the rarest
+ * one if it applies to more nodes, and is dropped otherwise. A zeroed struct is empty. */
 struct reasons {
     char text[REASONS_MAX][REASON_TEXT];
     uint32_t count[REASONS_MAX];
