@@ -263,3 +263,8 @@ size_t scheduler_pending(const struct scheduler *s)
 {
     return s->queue.by_uid.count;
 }
+
+void scheduler_sweep(struct scheduler *s, size_t slots)
+{
+    pod_views_sweep(&s->placer.views, slots);
+}

@@ -23,6 +23,9 @@ struct scheduler *scheduler_start(struct system *s, enum scoring_strategy strate
 /* Frees the scheduler. Call it only when all commands have been answered (system_is_idle), and before world_free. */
 void scheduler_free(struct scheduler *s);
 size_t scheduler_pending(const struct scheduler *s);
+/* Checks the next `slots` slots of the table of pod views, and frees those of pods that are gone. The scheduler does
+ * that slowly by itself, but a view may hold values that have been erased. */
+void scheduler_sweep(struct scheduler *s, size_t slots);
 /* Appends the scheduler's metrics, using the same names as Kubernetes (base/metric_text.h). */
 void scheduler_put_metrics(const struct scheduler *s, struct buf *out);
 

@@ -4,6 +4,7 @@
 #include "master/core/core_internal.h"
 
 #include "actors/admission/admission.h"
+#include "actors/scheduler/scheduler.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "base/wipe.h"
@@ -92,6 +93,7 @@ static void sweep_memory(struct erasure_job *job)
 {
     if (core_now_ms(job->core) >= job->sweep_until_ms) return;
     docs_sweep(&job->core->world->docs, SWEPT_A_TICK);
+    if (job->core->scheduler) scheduler_sweep(job->core->scheduler, SWEPT_A_TICK);
 }
 
 /* --- files --- */
