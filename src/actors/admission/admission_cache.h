@@ -16,7 +16,7 @@ struct admission_cache {
     struct map namespaces; /* Maps a namespace to its results for reduced bodies (pod_input.h). */
     size_t count;
     /* The results for whole bodies, found by their address. A controller sends the same document for all pods of a
-     * template, and these need not even be reduced. */
+     * template, so a match by address avoids reducing and hashing it. */
     struct recent_admission {
         istr ns;
         struct doc *given;

@@ -36,7 +36,7 @@ struct creation {
     /* The object's managedFields, if they are already known, which is the case after an apply or mutating admission. */
     struct buf managed;
     bool is_admitted; /* `doc` has been through the mutating phase. */
-    /* If a pod's spec is in the known_specs cache, this holds it and `doc` does not. */
+    /* The cached result for the pod's spec. If it is set, the spec has been removed from `doc`. */
     struct known_spec known;
     struct digest spec_key;
     bool may_keep_spec; /* The spec is not in the cache, and nothing so far prevents adding it. */

@@ -66,8 +66,8 @@ bool check_is_in(const struct check_scope *at, const char *type);
 /* Returns metadata.name of the root object. It takes constant time, so it can be called for each item of a list. */
 struct str check_object_name(const struct check_scope *at);
 
-/* Returns the metadata of the root object. A rule within a pod's spec must read the metadata only with this function,
- * because otherwise its verdict is reused for other pods with the same spec (validate_new_pod). */
+/* Returns the metadata of the root object. A rule within a pod's spec must read the metadata with this function and not
+ * with check_object_name, or its verdict is reused for other pods with the same spec (validate_new_pod). */
 struct mp check_root_metadata(struct checker *c);
 
 /* Applies the rules of `type` to a value that the walk does not visit as that type. Errors are reported under `sub`. */

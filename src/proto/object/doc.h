@@ -86,7 +86,7 @@ static inline void doc_cleanup(struct doc **d)
 }
 #define doc_auto __attribute__((cleanup(doc_cleanup)))
 
-const char *doc_joined_bytes(const struct doc *d);
+const char *doc_joined_bytes(const struct doc *d); /* This is the slow path of doc_bytes. */
 
 /* Returns the document's content.
  *

@@ -100,7 +100,6 @@ static struct endpoint endpoint_of(const struct object *pod, bool in_any_state)
 {
     bool serving = pod_is_ready(pod), terminating = pod->deleted_s != 0;
     return (struct endpoint){.pod = pod,
-
                              .ready = in_any_state || (serving && !terminating),
                              .serving = serving,
                              .terminating = terminating};

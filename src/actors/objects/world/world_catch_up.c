@@ -53,8 +53,8 @@ static void deliver(struct world *w, struct object *const *pods, size_t count)
     }
 }
 
-/* Prefetches the statuses of a batch. Returns how many further pods the batch counts as, because the scheduler takes
- * much longer for a pod whose body it has not parsed yet. */
+/* Prefetches the statuses of a batch. Returns the extra cost, in pods, to deduct from the turn's budget, because the
+ * scheduler must parse each body that has no view yet. */
 static unsigned batch_prepare(const struct world *w, struct object *const *pods, size_t count)
 {
     enum { PODS_PER_NEW_BODY = 4 };

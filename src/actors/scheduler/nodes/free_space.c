@@ -1,7 +1,8 @@
 #include "actors/scheduler/nodes/free_space.h"
 
-/* The first combined lane is for 2^18 bytes per millicore, which is about 256 MiB per CPU. Each further lane doubles
- * that ratio. */
+/* A combined lane holds the memory that is usable by pods with one ratio of memory to CPU: the smaller of the free
+ * memory and the free CPU times that ratio. The first ratio is 2^18 bytes per millicore, which is about 256 MiB per
+ * CPU, and each further lane doubles it. */
 enum { FRACTION_BITS = 9, FIRST_RATIO_BITS = 18 };
 
 /* Returns 0 for no amount, and otherwise approximately 1 + log2(amount) as a fixed-point number. A larger amount never

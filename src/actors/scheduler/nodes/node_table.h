@@ -65,7 +65,8 @@ void node_table_clear(struct node_table *t);
 /* Adds or updates a node. Returns false if nothing that matters for scheduling has changed. */
 bool node_table_put(struct node_table *t, struct object *node);
 void node_table_drop(struct node_table *t, istr name);
-/* Returns the index of the node's row, and creates the row if necessary. A new row must then get a pod. */
+/* Returns the index of the node's row, and creates the row if necessary. The caller must give a new row a Node
+ * object or a pod, because an empty row would never be freed. */
 uint32_t node_table_make(struct node_table *t, istr name);
 /* Adds a pod to its node's usage. Set `is_first`, which saves a search, only if no pod there has this view. */
 void node_table_add_pod(struct node_table *t, uint32_t index, const struct pod_view *pod,

@@ -30,7 +30,8 @@ struct pod_view {
     struct mp selector;    /* spec.nodeSelector. */
     struct mp affinity;    /* spec.affinity.nodeAffinity. */
     struct mp tolerations; /* spec.tolerations. */
-    uint64_t filter;       /* A digest of the last three fields, which is never 0. */
+    /* A hash of `selector`, `affinity` and `tolerations`. It is never 0, which marks an empty cache slot. */
+    uint64_t filter;
     struct node_keys node_keys;
     /* The only node that the node affinity can match, or NULL if the affinity does not name one. */
     istr only_node;

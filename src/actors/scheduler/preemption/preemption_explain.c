@@ -62,8 +62,8 @@ static void reasons_of_node(const struct victim_question *q, uint32_t node)
     const struct node_table *t = &e->placer->nodes;
     const struct node_residents on = residents_on(&e->residents, node);
     struct demands *d = q->demands;
-    if (d)
-        demands_refresh(d); /* reasons_of_rest leaves them as they would be without the victims. */
+    /* reasons_of_rest may have left the demands as they would be without the previous node's victims. */
+    if (d) demands_refresh(d);
     if ((pod->volumes && pod->volumes->problem) || !fit_allowed(&t->rows[node], pod) ||
         node_is_too_small(t, &t->rows[node], pod) ||
         (d && obstacle_survives_eviction(demands_obstacle(d, node))))

@@ -52,8 +52,8 @@ struct shared_ranking *shared_rankings_get(struct shared_rankings *all,
                                            enum scoring_strategy strategy, struct str keys,
                                            uint32_t otherwise)
 {
-    /* Building a ranking takes several passes' worth of time. Replacing another one must therefore be paid for many
-     * times over, or pods with more combinations of keys than the cache holds would keep rebuilding them. */
+    /* Building a ranking costs several passes over the nodes. A full cache therefore replaces one only after this many
+     * passes without it, so that many combinations of keys do not cause constant rebuilding. */
     enum { PASSES_TO_REPLACE = 16 };
     struct shared_ranking *r = shared_rankings_find(all, keys);
     if (r) {
