@@ -172,8 +172,8 @@ static int proxy_start(const char *dir, struct error *err)
     if (!program) return E_NOTFOUND;
     if (haproxy_run(EXEC(program, "-W", "-D", "-f", config, "-p", pid), dir, err))
         return error_wrap(err, E_IO, "HAProxy does not start");
-    /* The next call would start a second HAProxy if the pid were not written yet. This does not wait for a live process,
-     * because an HAProxy that has already exited again should be replaced without delay. */
+    /* The next call would start a second HAProxy if the pid were not written yet. This does not wait for a live
+     * process, because an HAProxy that has already exited again should be replaced without delay. */
     for (int i = 0; i < TRIES && proxy_starts(dir); i++) poll(NULL, 0, WAIT_MS);
     return 0;
 }
