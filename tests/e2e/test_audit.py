@@ -192,7 +192,7 @@ class Audit(ClusterTest):
         self.policy.write_text(POLICY.replace("Metadata", "Metdata"))
         concerns = eventually(lambda: [text for text in self.cluster.status(3)["concerns"] if "audit policy" in text])
         self.assertIn("rules[2].level: 'Metdata' is no level", concerns[0])
-        advised(self.cluster, "CORRECT_AUDIT_POLICY")
+        advised(self.cluster, "CORRECT_FILE")
         self.assertEqual(level(), "Request")
         self.policy.write_text(POLICY)
         eventually(lambda: level() == "RequestResponse")

@@ -2,97 +2,38 @@
 #include "api/audit/audit_policy_internal.h"
 
 #include "base/mem.h"
+#include "proto/codec/config_fields.h"
 #include "proto/codec/yaml.h"
 
 #include <stdio.h>
 
-enum field_type { FIELD_TEXT, FIELD_TEXTS, FIELD_FLAG, FIELD_ITEMS, FIELD_ANY };
-
-struct field {
-    const char *name;
-    enum field_type type;
+static const struct config_field policy_fields[] = {
+    {.name = "apiVersion", .type = CONFIG_TEXT},
+    {.name = "kind", .type = CONFIG_TEXT},
+    {.name = "metadata", .type = CONFIG_ANY},
+    {.name = "rules", .type = CONFIG_ITEMS},
+    {.name = "omitStages", .type = CONFIG_TEXTS},
+    {.name = "omitManagedFields", .type = CONFIG_FLAG},
+    {.name = NULL, .type = CONFIG_ANY},
 };
-
-static const struct field policy_fields[] = {
-    {.name = "apiVersion", .type = FIELD_TEXT},  {.name = "kind", .type = FIELD_TEXT},
-    {.name = "metadata", .type = FIELD_ANY},     {.name = "rules", .type = FIELD_ITEMS},
-    {.name = "omitStages", .type = FIELD_TEXTS}, {.name = "omitManagedFields", .type = FIELD_FLAG},
-    {.name = NULL, .type = FIELD_ANY},
+static const struct config_field rule_fields[] = {
+    {.name = "level", .type = CONFIG_TEXT},
+    {.name = "users", .type = CONFIG_TEXTS},
+    {.name = "userGroups", .type = CONFIG_TEXTS},
+    {.name = "verbs", .type = CONFIG_TEXTS},
+    {.name = "resources", .type = CONFIG_ITEMS},
+    {.name = "namespaces", .type = CONFIG_TEXTS},
+    {.name = "nonResourceURLs", .type = CONFIG_TEXTS},
+    {.name = "omitStages", .type = CONFIG_TEXTS},
+    {.name = "omitManagedFields", .type = CONFIG_FLAG},
+    {.name = NULL, .type = CONFIG_ANY},
 };
-static const struct field rule_fields[] = {
-    {.name = "level", .type = FIELD_TEXT},
-    {.name = "users", .type = FIELD_TEXTS},
-    {.name = "userGroups", .type = FIELD_TEXTS},
-    {.name = "verbs", .type = FIELD_TEXTS},
-    {.name = "resources", .type = FIELD_ITEMS},
-    {.name = "namespaces", .type = FIELD_TEXTS},
-    {.name = "nonResourceURLs", .type = FIELD_TEXTS},
-    {.name = "omitStages", .type = FIELD_TEXTS},
-    {.name = "omitManagedFields", .type = FIELD_FLAG},
-    {.name = NULL, .type = FIELD_ANY},
+static const struct config_field resource_fields[] = {
+    {.name = "group", .type = CONFIG_TEXT},
+    {.name = "resources", .type = CONFIG_TEXTS},
+    {.name = "resourceNames", .type = CONFIG_TEXTS},
+    {.name = NULL, .type = CONFIG_ANY},
 };
-static const struct field resource_fields[] = {
-    {.name = "group", .type = FIELD_TEXT},
-    {.name = "resources", .type = FIELD_TEXTS},
-    {.name = "resourceNames", .type = FIELD_TEXTS},
-    {.name = NULL, .type = FIELD_ANY},
-};
-
-/* Reports an unknown field. `where` is the path of the enclosing map followed by a dot, or "" at the top level. */
-static int refuse_unknown(const char *where, struct str name, const struct field *fields,
-                          struct error *err)
-{
-    buf_auto struct buf known = BUF_INIT;
-    for (const struct field *f = fields; f->name; f++)
-        buf_printf(&known, "%s%s", f == fields ? "" : ", ", f->name);
-    return error_set(err, E_INVALID, "%s%.*s: there is no such field; there are %s", where,
-                     (int)(name.n < 64 ? name.n : 64), name.p, known.data);
-}
-
-static int check_texts(struct mp list, const char *where, const char *name, struct error *err)
-{
-    unsigned i = 0;
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it); i++)
-        if (it.value.type != MP_STR)
-            return error_set(err, E_INVALID, "%s%s[%u]: must be a text; put it in quotes", where,
-                             name, i);
-    return 0;
-}
-
-static int check_value(const struct field *f, struct mp v, const char *where, struct error *err)
-{
-    static const char *const wanted[] = {[FIELD_TEXT] = "a text",
-                                         [FIELD_TEXTS] = "a list of texts",
-                                         [FIELD_FLAG] = "true or false",
-                                         [FIELD_ITEMS] = "a list",
-                                         [FIELD_ANY] = ""};
-    static const enum mp_type types[] = {[FIELD_TEXT] = MP_STR,
-                                         [FIELD_TEXTS] = MP_ARRAY,
-                                         [FIELD_FLAG] = MP_BOOL,
-                                         [FIELD_ITEMS] = MP_ARRAY,
-                                         [FIELD_ANY] = MP_END};
-    if (v.type == MP_NIL || f->type == FIELD_ANY) return 0;
-    if (v.type != types[f->type])
-        return error_set(err, E_INVALID, "%s%s: must be %s", where, f->name, wanted[f->type]);
-    return f->type == FIELD_TEXTS ? check_texts(v, where, f->name, err) : 0;
-}
-
-static int check_fields(struct mp map, const struct field *fields, const char *where,
-                        struct error *err)
-{
-    if (map.type != MP_MAP)
-        return error_set(err, E_INVALID, "%.*s%s must have fields, such as %s",
-                         (int)strlen(where) - (*where != 0), where, *where ? "" : "the policy",
-                         fields->name);
-    for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
-        const struct field *f = fields;
-        while (f->name && !str_is(it.key, f->name)) f++;
-        if (!f->name) return refuse_unknown(where, it.key, fields, err);
-        int rc = check_value(f, it.value, where, err);
-        if (rc) return rc;
-    }
-    return 0;
-}
 
 static int read_stages(struct mp list, const char *where, unsigned *out, struct error *err)
 {
@@ -135,7 +76,7 @@ static int check_resources(struct mp resources, const char *where, struct error 
     for (struct mp_iter it = mp_items(resources); mp_iter_next(&it); i++) {
         char at[64];
         snprintf(at, sizeof at, "%sresources[%u].", where, i);
-        int rc = check_fields(it.value, resource_fields, at, err);
+        int rc = config_check_fields(it.value, resource_fields, at, err);
         if (rc) return rc;
         struct str group = mp_str(mp_get(it.value, "group"));
         if (group.n && memchr(group.p, '/', group.n))
@@ -169,7 +110,7 @@ static int read_rule(struct mp rule, unsigned number, const struct audit_verdict
 {
     char where[32];
     snprintf(where, sizeof where, "rules[%u].", number);
-    int rc = check_fields(rule, rule_fields, where, err);
+    int rc = config_check_fields(rule, rule_fields, where, err);
     if (rc) return rc;
     *out = (struct audit_rule){
         .users = list_of(rule, "users"),
@@ -196,7 +137,7 @@ static int read_rule(struct mp rule, unsigned number, const struct audit_verdict
 
 static int read_policy(struct audit_policy *p, struct mp policy, struct error *err)
 {
-    int rc = check_fields(policy, policy_fields, "", err);
+    int rc = config_check_fields(policy, policy_fields, "", err);
     if (rc) return rc;
     if (!mp_is(mp_get(policy, "apiVersion"), "audit.k8s.io/v1") ||
         !mp_is(mp_get(policy, "kind"), "Policy"))

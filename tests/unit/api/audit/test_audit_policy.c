@@ -137,7 +137,7 @@ static void a_mistake_is_named_with_its_place(void **state)
     static const struct {
         const char *text, *error;
     } wrong[] = {
-        {"", "the policy must have fields"},
+        {"", "the file must have fields"},
         {"rules: [{level: Metadata}]", "apiVersion: audit.k8s.io/v1"},
         {"apiVersion: audit.k8s.io/v1beta1\nkind: Policy\nrules: [{level: None}]", "must begin"},
         {POLICY, "rules: there is none"},
