@@ -3,6 +3,7 @@
 #define LOGSHIP_CLI_ACCESS_SESSION_H
 
 #include "cli/access/access.h"
+#include "net/http_client/server_url.h"
 
 struct session;
 
@@ -70,13 +71,5 @@ int session_refusal(const struct session *s, const struct session_answer *a, con
 bool session_lacks_path(const struct session_answer *a);
 void session_answer_free(struct session_answer *a);
 #define session_answer_auto __attribute__((cleanup(session_answer_free)))
-
-/* The parts of a server URL such as "https://host:6443/prefix". server_url_parse does no I/O. */
-struct server_url {
-    bool secure;
-    char address[300]; /* The server's address, as host:port. */
-    char prefix[512];  /* The prefix for all request paths, without a trailing slash. */
-};
-int server_url_parse(const char *text, struct server_url *out, struct error *err);
 
 #endif

@@ -1,6 +1,7 @@
-#include "cli/access/session.h"
+#include "net/http_client/server_url.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <strings.h>
 
 int server_url_parse(const char *text, struct server_url *out, struct error *err)
@@ -26,4 +27,16 @@ int server_url_parse(const char *text, struct server_url *out, struct error *err
         return error_set(err, E_TOOBIG, "the server's URL is too long");
     snprintf(out->prefix, sizeof out->prefix, "%.*s", (int)prefix, rest + host);
     return 0;
+}
+
+const char *server_url_target(const char *text)
+{
+    const char *scheme_end = strstr(text, "://"), *host = scheme_end ? scheme_end + 3 : text;
+    return host + strcspn(host, "/?#");
+}
+
+bool server_url_is_plain(const char *text)
+{
+    while (*text > ' ' && *text < 0x7f) text++;
+    return !*text;
 }

@@ -1,0 +1,21 @@
+/* Splits the URL of an HTTP server into what a client needs. This code does no I/O. */
+#ifndef LOGSHIP_NET_HTTP_CLIENT_SERVER_URL_H
+#define LOGSHIP_NET_HTTP_CLIENT_SERVER_URL_H
+
+#include "base/error.h"
+
+#include <stdbool.h>
+
+/* The parts of a server URL such as "https://host:6443/prefix". */
+struct server_url {
+    bool secure;
+    char address[300]; /* The server's address, as host:port. */
+    char prefix[512];  /* The prefix for all request paths, without a trailing slash. */
+};
+int server_url_parse(const char *text, struct server_url *out, struct error *err);
+/* Returns what follows the host in the URL, exactly as it is written: the path, the query and the fragment. */
+const char *server_url_target(const char *text);
+/* Returns whether the URL has only printable ASCII characters other than spaces, as a request line requires. */
+bool server_url_is_plain(const char *text);
+
+#endif
