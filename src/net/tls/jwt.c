@@ -1,6 +1,7 @@
 #include "net/tls/jwt.h"
 
 #include "base/mem.h"
+#include "net/tls/base64url.h"
 #include "net/tls/key_list.h"
 #include "net/tls/pem.h"
 #include "net/tls/tls_internal.h"
@@ -15,14 +16,12 @@
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 #include <pthread.h>
-#include <sodium.h>
 #include <unistd.h>
 
 enum {
     KEY_BITS = 2048,
     SIGNATURE_MAX = 1024,
     TOKEN_MAX = 16384,
-    BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING,
 };
 
 struct jwt_pair {
@@ -41,22 +40,6 @@ struct jwt_key {
 /* One lock protects all keys, because the only writer is jwt_key_reload, which runs a few times in the life of a
  * cluster. */
 static pthread_rwlock_t jwt_lock = PTHREAD_RWLOCK_INITIALIZER;
-
-static void base64url_encode(const void *bytes, size_t n, struct buf *out)
-{
-    size_t size = sodium_base64_encoded_len(n, BASE64);
-    sodium_bin2base64(buf_reserve(out, size), size, bytes, n, BASE64);
-    out->len += size - 1;
-}
-
-static bool base64url_decode(struct str text, struct buf *out)
-{
-    size_t n;
-    unsigned char *to = (unsigned char *)buf_reserve(out, text.n + 1);
-    if (sodium_base642bin(to, text.n + 1, text.p, text.n, NULL, &n, NULL, BASE64)) return false;
-    out->len += n;
-    return true;
-}
 
 int jwt_key_make(const char *file, struct error *err)
 {
