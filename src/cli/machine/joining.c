@@ -123,7 +123,7 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
     const char *cluster = master_setup_option(m, "--cluster");
     struct master_data data = j->as_master ? master_setup_data(m) : (struct master_data){0};
     int rc = load_key(m, &own, err);
-    if (!rc) rc = csr_make(&own, user, NODE_GROUP, &request, err);
+    if (!rc) rc = csr_make(&own, user, (const char *const[]){NODE_GROUP, NULL}, &request, err);
     if (rc) return rc;
     if (t)
         buf_printf(&token, "%s.%s.%s.%s", t->master ? "master" : "node", t->id, t->secret,

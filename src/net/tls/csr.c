@@ -133,11 +133,11 @@ int csr_read(struct str pem, struct csr **out, struct error *err)
     return 0;
 }
 
-int csr_make(const struct key_list *holder, const char *common_name, const char *organization,
-             struct buf *pem, struct error *err)
+int csr_make(const struct key_list *holder, const char *common_name,
+             const char *const *organizations, struct buf *pem, struct error *err)
 {
     X509_REQ *request = X509_REQ_new();
-    X509_NAME *name = pki_name_new(common_name, (const char *const[]){organization, NULL});
+    X509_NAME *name = pki_name_new(common_name, organizations);
     BIO *memory = BIO_new(BIO_s_mem());
     char *text;
     bool good = name && holder->key_count && X509_REQ_set_subject_name(request, name) &&

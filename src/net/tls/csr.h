@@ -23,9 +23,10 @@ int csr_read(struct str pem, struct csr **out, struct error *err);
 int csr_verify(struct str pem, struct error *err);
 void csr_free(struct csr *c);
 const struct csr_info *csr_info(const struct csr *c);
-/* Appends a PEM CSR for this subject, signed with the first key of `holder`. */
-int csr_make(const struct key_list *holder, const char *common_name, const char *organization,
-             struct buf *pem, struct error *err);
+/* Appends a PEM CSR for this subject, signed with the first key of `holder`. `organizations` is NULL-terminated or
+ * NULL. */
+int csr_make(const struct key_list *holder, const char *common_name,
+             const char *const *organizations, struct buf *pem, struct error *err);
 
 /* A CA certificate with its private key. It is immutable, so any thread may use it. */
 struct csr_ca;

@@ -40,7 +40,7 @@ static int identity_renew(struct node_identity *i, const char *address, struct t
     int rc = key_list_load(&trusted, i->files.ca, err);
     if (!rc) rc = key_list_load(&own, i->files.certificate, err);
     if (rc || !authority_needs_reissue(&trusted, &own, clock_wall_s())) return rc;
-    rc = csr_make(&own, user, NODE_GROUP, &request, err);
+    rc = csr_make(&own, user, (const char *const[]){NODE_GROUP, NULL}, &request, err);
     record_write_json(&json, RECORD(FIELD_TEXT("request", &request), FIELD_BOOL("node", true)));
     if (!rc)
         rc = join_call(address, tls, JOIN_PATH, buf_str(&json), IDENTITY_CALL_MS, &answer, err);
