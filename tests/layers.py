@@ -121,6 +121,7 @@ FOLDERS = {
         "audit",
         "server",
         "auth/credentials",
+        "auth/oidc",
         "auth/roles",
         "auth/nodes",
         "auth",

@@ -20,6 +20,7 @@
 #include "api/write/equal_pods.h"
 #include "api/write/known_specs.h"
 
+#include "api/auth/oidc/oidc.h"
 #include "api/webhooks/converter.h"
 #include "base/mem.h"
 #include "base/wipe.h"
@@ -34,6 +35,7 @@ static void api_tick(uv_timer_t *timer)
     watch_hub_tick(a->watches, now);
     network_feed_tick(a->network, now);
     authorizer_tick(a->authorizer);
+    oidc_tick(a->oidc);
     access_events_tick(a->access_events, now);
     snapshots_expire(a->snapshots, now);
     past_tick(a, now);
@@ -82,6 +84,7 @@ int api_start(struct api **out, const struct api_options *options, struct error 
         return rc;
     }
     randombytes_buf(a->id, sizeof a->id);
+    a->oidc = oidc_new(a);
     a->callers = caller_cache_new();
     a->equal_pods = equal_pods_new();
     a->known_specs = known_specs_new();
@@ -150,6 +153,8 @@ void api_stop(struct api *a, void (*stopped)(void *arg), void *arg)
     a->stopping = true;
     a->stopped = stopped;
     a->stopped_arg = arg;
+    oidc_close(a->oidc);
+    a->oidc = NULL;
     watch_hub_close(a->watches);
     a->parts_running = 4 + (a->backends != NULL) + (a->converter != NULL);
     if (a->converter) converter_close(a->converter, api_server_stopped, a);

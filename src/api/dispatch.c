@@ -3,8 +3,8 @@
 #include "api/aggregation/aggregation.h"
 #include "api/auth/access_events.h"
 #include "api/auth/authorize.h"
+#include "api/auth/bearer.h"
 #include "api/auth/caller.h"
-#include "api/auth/credentials/account_token.h"
 #include "api/auth/credentials/auth.h"
 #include "api/auth/credentials/websocket_token.h"
 #include "api/auth/endpoints/handlers.h"
@@ -291,6 +291,7 @@ static void dispatch_to_master(struct request *r)
 static char *dispatch_credential(const struct account_user *account)
 {
     if (account->is_node) return mem_strdup("NodeToken");
+    if (account->info) return mem_printf("OIDC=%.*s", STR_ARGS(account->issuer));
     struct str id = account->secret.n ? account->secret : account->token;
     return mem_printf("%s=%.*s", account->secret.n ? "Secret" : "JTI", STR_ARGS(id));
 }
@@ -319,8 +320,7 @@ static void dispatch_refuse_stranger(struct request *r)
     reply_error(r, 401, NULL, "Unauthorized");
 }
 
-/* Continues after authentication. `account` is the service account or node whose token the client presented, or
- * NULL. */
+/* Continues after authentication. `account` is the user whose signed token the client presented, or NULL. */
 static void dispatch_authenticated(struct request *r, const struct account_user *account)
 {
     if (account) {
@@ -329,7 +329,11 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
     }
     if (account && (r->route.connect.n || !str_is(http_method(r->x), "GET")))
         user_info_put(r, r->user, account, (struct str){0}, &r->account);
-    r->is_account = account && !account->is_node;
+    if (account && account->info) {
+        r->oidc_user = doc_ref(account->info);
+        r->masters = mp_list_has(doc_path(account->info, "groups"), STR("system:masters"));
+    }
+    r->is_account = account && !account->is_node && !account->info;
     r->is_node = account && account->is_node;
     dispatch_audit(r, account, false);
     if (!r->user)
@@ -344,15 +348,26 @@ static void dispatch_authenticated(struct request *r, const struct account_user 
         past_enter(r);
 }
 
+/* Returns whether the request is served at once, without authenticating a token. */
+static bool dispatch_is_open(struct request *r)
+{
+    const struct plain_path *plain = r->plain;
+    if (!plain || (!plain->open && !plain->grantable)) return false;
+    bool allows_anonymous = oidc_allows_anonymous(r->api->oidc, str_of(r->path));
+    if (plain->open) return !plain->closable || r->user || allows_anonymous;
+    return allows_anonymous && !r->user && !http_header(r->x, "Authorization").n &&
+           authorize_anonymous_path(r);
+}
+
 static void dispatch(struct request *r)
 {
-    if (r->plain && r->plain->open) {
+    if (dispatch_is_open(r)) {
         dispatch_audit(r, NULL, true);
         plain_path_handler(r->api, r->plain)(r);
         return;
     }
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
-    if (r->user || !account_identify(r, token, (struct mp){0}, dispatch_authenticated))
+    if (r->user || !bearer_identify(r, token, (struct mp){0}, dispatch_authenticated))
         dispatch_authenticated(r, NULL);
 }
 
@@ -372,8 +387,7 @@ int dispatch_admit(void *ctx, struct http_exchange *x)
     bool masters;
     if (!a->options.tls ||
         auth_user(a->auth, http_peer(x), authorization, gate_wall_s(a->options.gate), &masters) ||
-        account_token_is_signed(a, auth_bearer_token(authorization)) ||
-        dispatch_takes_any_body(a, x))
+        bearer_admits_body(a, x) || dispatch_takes_any_body(a, x))
         return 0;
     /* The request is freed together with the exchange. */
     dispatch_audit(request_new(a, x), NULL, false);

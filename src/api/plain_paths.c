@@ -16,21 +16,21 @@
     .by_master = MASTER_QUESTION, .question = (which), .reads_past = true, .by_namespace = true
 
 const struct plain_path plain_paths[] = {
-    {.path = "/version", .serve = health_version, .open = true},
-    {.path = "/healthz", .serve = health_live, .open = true},
-    {.path = "/livez", .serve = health_live, .open = true},
-    {.path = "/readyz", .serve = health_ready, .open = true},
+    {.path = "/version", .serve = health_version, .open = true, .closable = true},
+    {.path = "/healthz", .serve = health_live, .open = true, .closable = true},
+    {.path = "/livez", .serve = health_live, .open = true, .closable = true},
+    {.path = "/readyz", .serve = health_ready, .open = true, .closable = true},
     /* These prefixes serve a single check, such as /readyz/etcd. */
-    {.path = "/healthz/", .serve = health_ready, .open = true},
-    {.path = "/livez/", .serve = health_ready, .open = true},
-    {.path = "/readyz/", .serve = health_ready, .open = true},
+    {.path = "/healthz/", .serve = health_ready, .open = true, .closable = true},
+    {.path = "/livez/", .serve = health_ready, .open = true, .closable = true},
+    {.path = "/readyz/", .serve = health_ready, .open = true, .closable = true},
     {.path = "/", .serve = serve_root},
     {.path = "/openapi/v2", .serve = merged_openapi_v2},
     {.path = "/openapi/v3", .serve = merged_openapi_v3},
     {.path = "/openapi/v3/", .serve = merged_openapi_v3_document},
     {.path = "/metrics", .serve = serve_metrics},
-    {.path = "/.well-known/openid-configuration", .serve = openid_configuration},
-    {.path = "/openid/v1/jwks", .serve = openid_keys},
+    {.path = "/.well-known/openid-configuration", .serve = openid_configuration, .grantable = true},
+    {.path = "/openid/v1/jwks", .serve = openid_keys, .grantable = true},
 
     {.path = "/logship/ui", .serve = serve_page, .open = true},
     {.path = "/logship/ui/", .serve = serve_page, .open = true},

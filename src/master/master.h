@@ -13,6 +13,7 @@
 
 #include "api/api.h"
 #include "master/audit_options.h"
+#include "master/authentication_options.h"
 #include "master/core.h"
 
 struct master_options {
@@ -21,7 +22,8 @@ struct master_options {
     struct core_options core;
     struct api_options api;
     struct audit_options audit_log; /* The options for the Kubernetes audit log. */
-    const char *dir;                /* The master's data directory. */
+    struct authentication_options authentication;
+    const char *dir; /* The master's data directory. */
     const char *node_address;
     unsigned edges;            /* The number of edge threads. 0 means 1. */
     unsigned history_query_ms; /* The search time of a history query, or 0 for the default. */

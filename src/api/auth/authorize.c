@@ -9,6 +9,7 @@
 #include "kube/crd/definition.h"
 #include "kube/selector/field_selector.h"
 #include "proto/node/local_path.h"
+#include "proto/record/record.h"
 
 #include <ctype.h>
 
@@ -241,6 +242,18 @@ bool authorize_path_is_denied(struct request *r)
     char word[METHOD_TEXT];
     struct rbac_access a = access_of_path(r, word);
     return authorize_is_denied(r, &a);
+}
+
+bool authorize_anonymous_path(struct request *r)
+{
+    char word[METHOD_TEXT];
+    buf_auto struct buf groups = BUF_INIT;
+    struct rbac_access a = access_of_path(r, word);
+    record_write(&groups, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, "system:unauthenticated")));
+    const struct rbac_user anonymous = {.name = STR("system:anonymous"),
+                                        .groups = mp_read_buf(&groups)};
+    return r->api->authorizer &&
+           authorizer_decide(r->api->authorizer, &anonymous, &a, NULL) == ACCESS_ALLOWED;
 }
 
 static struct str unknown_verb(struct request *r, bool named)

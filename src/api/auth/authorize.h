@@ -31,6 +31,8 @@ bool authorize_path_or_advise(struct request *r, const char *advice);
 /* These return whether authorize and authorize_path would respond with 403. They never send a response. */
 bool authorize_is_denied(struct request *r, const struct rbac_access *a);
 bool authorize_path_is_denied(struct request *r);
+/* Returns whether a role gives unauthenticated clients access to the request's path. It never sends a response. */
+bool authorize_anonymous_path(struct request *r);
 /* Authorizes a request for a resource that is not served, so that only clients that could use the resource learn that
  * it does not exist. */
 bool authorize_unknown(struct request *r);

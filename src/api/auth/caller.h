@@ -14,8 +14,8 @@ void caller_cache_free(struct caller_cache *c);
 
 /* Builds the caller record for the request's commands and stores it in r->client. */
 void caller_record(struct request *r, struct str verb);
-/* Starts the request's audit event. Call it before impersonation is applied. `account` is the service account or node
- * whose token the client presented, or NULL. `open` means that the path needs no authentication. */
+/* Starts the request's audit event. Call it before impersonation is applied. `account` is the user whose signed
+ * token the client presented, or NULL. `open` means that the path needs no authentication. */
 void caller_audit(struct request *r, const struct account_user *account,
                   const struct rbac_access *access, bool open);
 

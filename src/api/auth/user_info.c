@@ -22,19 +22,6 @@ static uint32_t put_groups(struct request *r, const struct account_user *account
     return 1;
 }
 
-/* Adds the group system:authenticated. As in Kubernetes, it is not added if the user's name or groups already state
- * whether the user is authenticated. */
-static void add_authenticated(istr name, struct record_list *groups)
-{
-    struct mp_cursor c = {groups->items.data, groups->items.len
-                                                  ? groups->items.data + groups->items.len
-                                                  : groups->items.data};
-    if (str_is(istr_str(name), "system:anonymous")) return;
-    for (struct mp group; groups->count && mp_next(&c, &group);)
-        if (mp_is(group, "system:authenticated") || mp_is(group, "system:unauthenticated")) return;
-    record_list_add(groups, FIELD_TEXT(NULL, "system:authenticated"));
-}
-
 static struct str uid_of(struct request *r, struct str token)
 {
     const struct tls_peer *peer = http_peer(r->x);
@@ -49,8 +36,12 @@ void user_info_put(struct request *r, istr name, const struct account_user *acco
 {
     buf_auto struct buf id = BUF_INIT;
     record_list_auto struct record_list groups = {0};
+    if (account && account->info) {
+        mp_put(out, doc_root(account->info));
+        return;
+    }
     groups.count = put_groups(r, account, token, &groups.items);
-    add_authenticated(name, &groups);
+    auth_add_authenticated(istr_str(name), &groups);
     struct str uid = account ? account->uid : uid_of(r, token);
     if (account && account->token.n) buf_printf(&id, "JTI=%.*s", STR_ARGS(account->token));
     struct record_field extra =
@@ -70,11 +61,15 @@ void user_put_groups(struct request *r, struct buf *out)
 {
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
     record_list_auto struct record_list groups = {0};
+    if (r->oidc_user && !r->impersonates) {
+        mp_put(out, doc_path(r->oidc_user, "groups"));
+        return;
+    }
     if (r->impersonates || r->is_account) {
         groups.count = impersonate_put_groups(r, istr_str(r->user), &groups.items);
     } else {
         groups.count = put_groups(r, r->is_node ? &a_node : NULL, token, &groups.items);
-        add_authenticated(r->user, &groups);
+        auth_add_authenticated(istr_str(r->user), &groups);
     }
     record_write(out, FIELD_LIST(NULL, &groups));
 }
@@ -84,6 +79,8 @@ void user_info_put_requester(struct request *r, struct buf *out)
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
     if (r->impersonates || r->is_account)
         impersonate_put_user(r, out);
+    else if (r->oidc_user)
+        mp_put(out, doc_root(r->oidc_user));
     else
         user_info_put(r, r->user, r->is_node ? &a_node : NULL, token, out);
 }

@@ -4,13 +4,10 @@
 #define LOGSHIP_API_AUTH_USER_INFO_H
 
 #include "api/auth/credentials/account_token.h"
+#include "api/auth/credentials/auth.h"
 
-/* The key in "extra" that identifies the credential. */
-#define USER_CREDENTIAL_ID "authentication.kubernetes.io/credential-id"
-
-/* Appends the UserInfo of the user that was authenticated as `name`. The credential is a service account or node token
- * if `account` is set, a token from the tokens file if `token` is not empty, and otherwise the request's client
- * certificate. */
+/* Appends the UserInfo of the user that was authenticated as `name`. The credential is a signed token if `account` is
+ * set, a token from the tokens file if `token` is not empty, and otherwise the request's client certificate. */
 void user_info_put(struct request *r, istr name, const struct account_user *account,
                    struct str token, struct buf *out);
 /* Appends an array of the groups of the request's effective user, which may be an impersonated one. */

@@ -119,7 +119,10 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_join.Mistakes.test_a_restore_needs_the_right_key_and_stopped_masters */
     [ADVICE_PUT_KEY_BACK] = "Put back your copy, or that of another master",
     /* test_audit.Audit.test_a_changed_policy_is_used_without_a_restart */
-    [ADVICE_CORRECT_AUDIT_POLICY] = "Correct the file: it is read again within seconds",
+    [ADVICE_CORRECT_FILE] = "Correct the file: it is read again within seconds",
+    /* test_logins.Logins.test_an_outage_of_the_provider */
+    [ADVICE_REACH_ISSUER] =
+        "Check the provider, the network path to it, and its URL and CA in the configuration",
     /* test_audit.Audit.test_a_full_disk_is_told_and_stops_nobody */
     [ADVICE_REPAIR_AUDIT_FILE] =
         "Make room for the file of --audit-log-path, and make sure that it can be written",

@@ -17,6 +17,7 @@ struct known_specs;
 struct flows;
 struct http_server;
 struct network_feed;
+struct oidc;
 struct openapi_cache;
 struct request;
 struct request_metrics;
@@ -27,6 +28,7 @@ struct api {
     struct api_options options;
     struct http_server *server;
     struct auth *auth;
+    struct oidc *oidc; /* This is NULL if no provider is configured, or the instance has stopped. */
     struct authorizer *authorizer; /* If this is NULL, every client is allowed everything. */
     struct watch_hub *watches;
     struct network_feed *network; /* The network streams of nodes. */

@@ -11,6 +11,7 @@ struct flow_limits;
 struct gate;
 struct inbox;
 struct jwt_key;
+struct oidc_shared;
 struct request;
 struct request_metrics;
 struct seal_keys;
@@ -56,6 +57,8 @@ struct api_options {
     struct audit_trail *audit_trail;
     /* A CSV file with lines of the form token,user,uid,"group1,group2", or NULL. */
     const char *tokens_file;
+    /* The OpenID Connect configuration that all instances of a master share, or NULL. */
+    struct oidc_shared *oidc;
     const char *cluster; /* The cluster's ID. */
     const char *master;  /* This master's name. */
     /* The keys that encrypt Secrets. If this is NULL, Secrets are not decrypted. */

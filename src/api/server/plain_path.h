@@ -36,6 +36,10 @@ struct plain_path {
     /* The parameters that the history query accepts, each with a space before and after it. */
     const char *params;
     bool open; /* Unauthenticated clients may use the path too. */
+    /* An AuthenticationConfiguration can close this `open` path to unauthenticated clients. */
+    bool closable;
+    /* Unauthenticated clients may use the path if a role that is bound to them allows it. */
+    bool grantable;
     /* The path itself needs no permission, because the handler shows only objects that the client may list. */
     bool checks_permissions;
     /* Unauthenticated clients of an `open` path may send a small request body. */

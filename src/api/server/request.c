@@ -131,6 +131,7 @@ void request_unref(struct request *r)
     buf_free(&r->repeated);
     buf_free(&r->account);
     doc_unref(r->requester);
+    doc_unref(r->oidc_user);
     if (r->api->live) replayed_state_leave(r->api);
     mem_free(r->path);
     mem_free(r);

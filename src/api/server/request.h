@@ -39,9 +39,11 @@ struct request {
     istr own_user;   /* If `impersonates` is set, the user that was authenticated. */
     /* If `impersonates` is set, the authenticated user's groups as a msgpack array. */
     struct buf own_groups;
-    /* Identifies the service account token or node token that was used. It is NULL for other credentials. */
+    /* The UserInfo of a client that authenticated with OpenID Connect, or NULL. */
+    struct doc *oidc_user;
+    /* Identifies the signed token that was used. It is NULL for other credentials. */
     char *credential;
-    /* The UserInfo of a service account token or node token. It is empty for a GET, unless that opens a connection. */
+    /* The UserInfo of a signed token. It is empty for a GET, unless that opens a connection. */
     struct buf account;
     struct request_id id; /* The ID that the client receives in the Audit-Id header. */
     /* The number of commands sent so far, which gives each command a distinct ID. */

@@ -163,6 +163,9 @@ static int choose_user(struct kubeconfig *k, struct kube_access *out, struct err
     if (!from) return no_entry(k, "users", "user", out->user, err);
     out->token.file = path_in(k, from, text_of(k, mp_get(u, "tokenFile")));
     const char *token = text_of(k, mp_get(u, "token"));
+    /* kubectl stores the ID token in the kubeconfig whenever it refreshes it. */
+    if (!token && mp_is(mp_path(u, "auth-provider.name"), "oidc"))
+        token = text_of(k, mp_path(u, "auth-provider.config.id-token"));
     if (token && !out->token.file) out->token.text = str_of(token);
     out->username = text_of(k, mp_get(u, "username"));
     out->password = text_of(k, mp_get(u, "password"));

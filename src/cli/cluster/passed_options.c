@@ -6,6 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* Declares an option that only `logship up` takes, and that is saved under its own name. */
+#define SAVED_BY_UP(option, placeholder)                                                           \
+    .name = (option), .setting = (option),                                                         \
+    .meanings = {placeholder "  as for 'logship master'. Saved for later starts; '' clears it"}
+
 static const struct passed_option {
     const char *name;
     /* The --help text for each command, or NULL if that command does not accept the option. */
@@ -83,6 +88,18 @@ static const struct passed_option {
                   "starts; '' clears it"},
      .setting = "audit-webhook",
      .is_file = true},
+    {SAVED_BY_UP("authentication-config", "FILE"), .is_file = true},
+    {SAVED_BY_UP("oidc-issuer-url", "URL")},
+    {SAVED_BY_UP("oidc-client-id", "ID")},
+    {SAVED_BY_UP("oidc-ca-file", "FILE"), .is_file = true},
+    {SAVED_BY_UP("oidc-username-claim", "CLAIM")},
+    {SAVED_BY_UP("oidc-username-prefix", "TEXT")},
+    {SAVED_BY_UP("oidc-groups-claim", "CLAIM")},
+    {SAVED_BY_UP("oidc-groups-prefix", "TEXT")},
+    {SAVED_BY_UP("oidc-signing-algs", "LIST")},
+    {SAVED_BY_UP("service-account-issuer", "URL")},
+    {SAVED_BY_UP("service-account-jwks-uri", "URL")},
+    {SAVED_BY_UP("api-audiences", "LIST")},
 };
 enum { COUNT = COUNT_OF(table) };
 _Static_assert((int)COUNT <= PASSED_OPTIONS_MAX, "struct passed_options has room for each");

@@ -16,6 +16,7 @@
 #include "cli/cluster/ports.h"
 #include "cli/cluster/processes.h"
 #include "cli/master/audit_args.h"
+#include "cli/master/authentication_args.h"
 #include "cli/master/master_args.h"
 #include "node/node.h"
 
@@ -199,11 +200,30 @@ static int up_run(struct up_args *w, struct cluster_dir *d, struct error *err)
     return rc;
 }
 
+static const char *up_option_value(const void *options, const char *name)
+{
+    return passed_options_get(options, name);
+}
+
+/* Checks the given authentication options together with the saved ones, because masters will start with both. */
+static bool up_authentication_is_valid(const struct up_args *w)
+{
+    struct cluster_dir existing;
+    struct error err = {0};
+    struct passed_options merged = {0};
+    if (!cluster_dir_open(&existing, w->dir, NULL, &err)) merged = existing.settings.kept;
+    mem_free(existing.path);
+    passed_options_save(&merged, &w->passed, true);
+    return authentication_args_check("up", up_option_value, &merged);
+}
+
 /* Prints an error message if the arguments are invalid. */
 static bool up_args_are_valid(const struct up_args *w)
 {
     const struct cluster_settings wanted = settings_new(&w->given);
-    if (!audit_policy_is_valid("up", passed_options_get(&w->passed, "audit-policy-file")))
+
+    if (!audit_policy_is_valid("up", passed_options_get(&w->passed, "audit-policy-file")) ||
+        !up_authentication_is_valid(w))
         return false;
     if (wanted.nodes > UINT_MAX || wanted.sim_nodes > UINT_MAX) {
         fputs("logship up: --nodes and --sim-nodes can be at most 4294967295\n", stderr);

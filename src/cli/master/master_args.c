@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "cli/master/audit_args.h"
+#include "cli/master/authentication_args.h"
 #include "history/retention/policy.h"
 #include "master/master.h"
 #include "proto/object/legacy_behavior.h"
@@ -197,6 +198,7 @@ static const struct option_row rows[] = {
     {.name = "tokens",
      OPTION_IN(o.api.tokens_file),
      .help = "FILE  API tokens, one per line: token,user,uid,\"groups\""},
+    {.name = "", .type = OPTION_ROWS, .value = &authentication_rows, .help = ""},
     {.name = "authorization",
      OPTION_READ_BY(read_authorization),
      .help = "MODE  rbac (the default): role-based access control; open: allow every API client to "
@@ -386,6 +388,7 @@ static const char *const *shared_options(void)
         const char *value = option_text(options_find(master_rows, str_of(names[i])));
         if (value) arg_list_add(&shared, mem_printf("--%s", names[i]), value);
     }
+    authentication_args_put_shared(&shared);
     return shared.words.items;
 }
 
@@ -394,7 +397,8 @@ bool master_args_complete(void)
     if (!key_options_are_valid()) return false;
     o.shared = shared_options();
     o.learns_addresses = o.manages_keys && !w.api_addresses.count;
-    if (!id_is_valid() || !read_pod_ranges() || !audit_args_read(&w.audit, &o.audit_log))
+    if (!id_is_valid() || !read_pod_ranges() || !audit_args_read(&w.audit, &o.audit_log) ||
+        !authentication_args_read("master", &o.authentication))
         return false;
     if (w.debug) trace_level = TRACE_DEBUG;
     struct quorum_server *servers = mem_zalloc(w.peers.count * sizeof *servers);

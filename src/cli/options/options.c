@@ -41,8 +41,12 @@ static void options_help(const char *verb, const char *about, const struct optio
 
 const struct option_row *options_find(struct option_rows rows, struct str name)
 {
-    for (size_t i = 0; i < rows.count; i++)
-        if (str_is(name, rows.items[i].name)) return &rows.items[i];
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct option_row *row = &rows.items[i];
+        if (row->type == OPTION_ROWS)
+            row = options_find(*(const struct option_rows *)row->value, name);
+        if (row && str_is(name, row->name)) return row;
+    }
     return NULL;
 }
 
@@ -74,8 +78,18 @@ static const char *options_store(const struct option_row *row, const char *value
     return NULL;
 }
 
+static const char *option_list_text(const struct option_list *list)
+{
+    struct buf text = BUF_INIT;
+    if (list->count < 2) return list->count ? list->items[0] : NULL;
+    for (size_t i = 0; i < list->count; i++)
+        buf_printf(&text, "%s%s", i ? "," : "", list->items[i]);
+    return buf_detach(&text);
+}
+
 const char *option_text(const struct option_row *row)
 {
+    if (row->type == OPTION_LIST) return option_list_text(row->value);
     if (row->type == OPTION_TEXT) return *(const char **)row->value;
     if (row->type == OPTION_READER) return ((const struct option_reader *)row->value)->text;
     assert(row->type == OPTION_NUMBER || row->type == OPTION_UNSIGNED);

@@ -62,8 +62,8 @@ struct option_rows {
 void option_list_add(struct option_list *list, const char *item);
 /* Returns the row with this name, or NULL if there is none. */
 const struct option_row *options_find(struct option_rows rows, struct str name);
-/* Returns the value of a text or number option as it would be written on a command line, or NULL if it was not given or
- * is 0. The result stays valid until the program exits. */
+/* Returns the value of an option as it would be written on a command line, or NULL if it was not given or is 0. The
+ * values of a repeated option are joined with commas. The result stays valid until the program exits. */
 const char *option_text(const struct option_row *row);
 
 /* The command line for another process. Its strings must stay valid until this program exits. */

@@ -45,6 +45,8 @@ enum health_problem {
     /* This master is the leader and some nodes have not connected to it yet. */
     HEALTH_AWAITED_NODES,
     HEALTH_WEBHOOKS, /* Webhooks or aggregated APIs are failing. */
+    /* The authentication configuration is invalid, or the keys of an issuer cannot be fetched. */
+    HEALTH_AUTHENTICATION,
     HEALTH_COUNT
 };
 

@@ -58,6 +58,7 @@ static int edge_open_api(struct edge *e)
     options.tls = e->m->api_tls;
     options.reuse_port = e->m->edge_count > 1;
     options.audit_trail = master_audit_trail(e->m->audit);
+    options.oidc = e->m->authentication.shared;
     options.cluster = o->core.cluster;
     options.master = o->core.name;
     options.seal_key = &e->m->keys.seal;

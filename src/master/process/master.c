@@ -79,6 +79,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     keyring_tick(&m->keys);
     certificate_files_tick(&m->certificates, &m->core);
     master_audit_tick(m->audit, &m->core);
+    authentication_watch_tick(&m->authentication, &m->core);
     extension_watch_tick(&m->extensions, &m->core);
     if (!m->core.stopping) reach_watch_tick(&m->reach, &m->core);
     directory_format_tick(&m->directory_format, &m->core);
@@ -363,6 +364,7 @@ static int loop_open(struct master *m, struct error *err)
     if (!rc) rc = loop_open_tls(m, err);
     if (!rc) rc = loop_open_extensions(m, err);
     if (!rc) rc = master_audit_open(&m->audit, &m->options.audit_log, err);
+    if (!rc) rc = authentication_watch_open(&m->authentication, &m->options.authentication, err);
     if (!rc) rc = loop_open_store(m, err);
     if (rc) return rc;
     rc = loop_open_core(m, err);

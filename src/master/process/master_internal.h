@@ -6,6 +6,7 @@
 #include "master/core.h"
 #include "master/keys/keyring.h"
 #include "master/master.h"
+#include "master/process/authentication_watch.h"
 #include "master/process/certificate_files.h"
 #include "master/process/certificate_issuer.h"
 #include "master/process/data_size.h"
@@ -41,6 +42,7 @@ struct master {
     struct room_job room;
     struct extension_watch extensions;
     struct reach_watch reach;
+    struct authentication_watch authentication;
     struct directory_format directory_format;
     struct store *store;
     struct disk *disk;

@@ -45,9 +45,10 @@ static void put_bound(const struct account_claims *c, struct str user, struct bu
     const char *bound = NULL;
     for (size_t i = 0; i < BINDABLE; i++)
         if (c->bound == *bindable[i].kind) bound = bindable[i].claim;
-    struct record_field audiences = c->audiences.count
-                                        ? FIELD_VALUE("aud", c->audiences)
-                                        : FIELD_ARRAY("aud", FIELD_TEXT(NULL, ACCOUNT_ISSUER));
+    buf_auto struct buf our_audiences = BUF_INIT;
+    account_put_our_audience(&our_audiences);
+    struct record_field audiences =
+        FIELD_VALUE("aud", c->audiences.count ? c->audiences : mp_read_buf(&our_audiences));
     struct record_field ours = FIELD_MAP(
         "kubernetes.io", FIELD_TEXT("namespace", c->ns),
         FIELD_IF(c->bound == kind_pod && c->node.n, REFERENCE("node", c->node, c->node_uid)),
@@ -56,7 +57,7 @@ static void put_bound(const struct account_claims *c, struct str user, struct bu
         OMIT_EMPTY(FIELD_INT("warnafter", c->warn_after_s)));
     record_write(out,
                  RECORD(audiences, FIELD_INT("exp", c->expires_s), FIELD_INT("iat", c->issued_s),
-                        FIELD_TEXT("iss", ACCOUNT_ISSUER), FIELD_TEXT("jti", c->id), ours,
+                        FIELD_TEXT("iss", account_issuer()), FIELD_TEXT("jti", c->id), ours,
                         FIELD_INT("nbf", c->issued_s), FIELD_TEXT("sub", user)));
 }
 
@@ -113,34 +114,20 @@ bool account_claims_read(struct str json, struct buf *memory, struct account_cla
     struct mp root = mp_read_buf(memory);
     if (mp_is(mp_get(root, "iss"), LEGACY_ISSUER))
         read_legacy(root, out);
-    else if (mp_is(mp_get(root, "iss"), ACCOUNT_ISSUER))
+    else if (account_issuer_is_ours(mp_str(mp_get(root, "iss"))))
         read_bound(root, out);
     return out->ns.n && out->name.n && out->uid.n && (out->secret.n || out->expires_s);
-}
-
-static bool audience_among(struct mp list, struct str one)
-{
-    if (!list.count) return str_is(one, ACCOUNT_ISSUER);
-    return mp_list_has(list, one);
-}
-
-bool account_audience_is_ours(struct mp wanted)
-{
-    return audience_among(wanted, STR(ACCOUNT_ISSUER));
-}
-
-void account_put_our_audience(struct buf *out)
-{
-    record_write(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, ACCOUNT_ISSUER)));
 }
 
 uint32_t account_claims_audiences(const struct account_claims *c, struct mp wanted, struct buf *out)
 {
     record_list_auto struct record_list list = {0};
-    if (!c->audiences.count && account_audience_is_ours(wanted))
-        record_list_add(&list, FIELD_TEXT(NULL, ACCOUNT_ISSUER));
-    for (struct mp_iter it = mp_items(c->audiences); mp_iter_next(&it);)
-        if (audience_among(wanted, mp_str(it.value)))
+    buf_auto struct buf ours = BUF_INIT;
+    if (!c->audiences.count) account_put_our_audience(&ours);
+    for (struct mp_iter it = mp_items(c->audiences.count ? c->audiences : mp_read_buf(&ours));
+         mp_iter_next(&it);)
+        if (wanted.count ? mp_list_has(wanted, mp_str(it.value))
+                         : account_audience_denotes_us(mp_str(it.value)))
             record_list_add(&list, FIELD_VALUE(NULL, it.value));
     record_write(out, FIELD_LIST(NULL, &list));
     return list.count;

@@ -7,10 +7,8 @@
 #define LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_CLAIMS_H
 
 #include "actors/objects/world/world.h"
+#include "api/auth/credentials/account_issuer.h"
 #include "base/buf.h"
-
-/* The issuer of bound tokens. It is also the audience that denotes this API server. */
-#define ACCOUNT_ISSUER "https://kubernetes.default.svc.cluster.local"
 
 struct account_claims {
     struct str ns, name, uid;
@@ -41,10 +39,6 @@ bool account_claims_read(struct str json, struct buf *memory, struct account_cla
  * list means this API server, which is also the audience of every legacy token. */
 uint32_t account_claims_audiences(const struct account_claims *c, struct mp wanted,
                                   struct buf *out);
-/* Returns whether the list is empty or contains this API server's audience. */
-bool account_audience_is_ours(struct mp wanted);
-/* Appends an array that contains only this API server's audience. */
-void account_put_our_audience(struct buf *out);
 /* Returns whether the claims are valid in this state at this time. Audiences are not checked. */
 bool account_claims_are_valid(const struct account_claims *c, struct world *w, int64_t now_s);
 /* Appends the user name, which has the form "system:serviceaccount:ns:name". */

@@ -78,7 +78,7 @@ static bool identification_read(struct identification *i, struct str json, struc
     i->claims = (struct account_claims){0};
     i->is_node = node_claims_read(json, &i->memory, &i->node);
     i->audience_matches = account_audience_is_ours(audiences);
-    account_put_our_audience(&i->audiences);
+    account_put_wanted_audience(audiences, &i->audiences);
     return i->is_node;
 }
 

@@ -18,6 +18,10 @@ struct account_user {
     /* `token` is the ID of a bound token, and `secret` names the Secret that stores a legacy token. */
     struct str token, secret;
     struct mp audiences; /* The requested audiences that the token is valid for. */
+    /* For the ID token of an OpenID Connect provider, these are its issuer and the whole UserInfo. Of the other fields,
+     * only `name` and `audiences` are then set. */
+    struct str issuer;
+    struct doc *info;
 };
 /* Receives the authenticated user, which is valid only during the call. `user` is NULL if the account or the token is
  * no longer valid, or if the token matches none of the requested audiences. */

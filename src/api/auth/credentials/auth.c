@@ -7,6 +7,7 @@
 #include "net/tls/tls.h"
 #include "proto/codec/mp.h"
 #include "proto/node/join_token.h"
+#include "proto/record/record.h"
 
 #include <sodium.h>
 #include <strings.h>
@@ -171,4 +172,15 @@ istr auth_user(const struct auth *a, const struct tls_peer *peer, struct str aut
     const struct auth_token *found = token.n ? auth_find(a, token) : NULL;
     *masters = found && found->masters;
     return found ? found->user : NULL;
+}
+
+void auth_add_authenticated(struct str name, struct record_list *groups)
+{
+    struct mp_cursor c = {groups->items.data, groups->items.len
+                                                  ? groups->items.data + groups->items.len
+                                                  : groups->items.data};
+    if (str_is(name, "system:anonymous")) return;
+    for (struct mp group; groups->count && mp_next(&c, &group);)
+        if (mp_is(group, "system:authenticated") || mp_is(group, "system:unauthenticated")) return;
+    record_list_add(groups, FIELD_TEXT(NULL, "system:authenticated"));
 }

@@ -7,7 +7,11 @@
 #include "base/error.h"
 #include "base/str.h"
 
+/* The key in the "extra" of a UserInfo that identifies the credential. */
+#define USER_CREDENTIAL_ID "authentication.kubernetes.io/credential-id"
+
 struct auth;
+struct record_list;
 struct tls_peer;
 
 /* Loads the tokens file, whose lines have the format in token_line.h. The uid and groups are optional. If `tokens_file`
@@ -35,5 +39,8 @@ unsigned auth_token_line(const struct auth *a, struct str token);
 /* These two functions append the groups as msgpack strings and return their number. */
 uint32_t auth_put_token_groups(const struct auth *a, struct str token, struct buf *out);
 uint32_t auth_put_peer_groups(const struct tls_peer *peer, struct buf *out);
+/* Adds the group system:authenticated. As in Kubernetes, it is not added if the user's name or groups already state
+ * whether the user is authenticated. */
+void auth_add_authenticated(struct str name, struct record_list *groups);
 
 #endif

@@ -1,6 +1,6 @@
 /* Serves OpenID Connect discovery, which publishes the issuer and public key of service account tokens for programs
  * that verify those tokens themselves. */
-#include "api/auth/credentials/account_claims.h"
+#include "api/auth/credentials/account_issuer.h"
 #include "api/auth/endpoints/handlers.h"
 #include "api/server/reply.h"
 #include "net/tls/jwt.h"
@@ -20,10 +20,13 @@ void openid_configuration(struct request *r)
         return;
     }
     struct str host = request_host(r);
-    buf_printf(&keys, "https://%.*s/openid/v1/jwks", STR_ARGS(host));
+    if (account_issuer_jwks_uri())
+        buf_puts(&keys, account_issuer_jwks_uri());
+    else
+        buf_printf(&keys, "https://%.*s/openid/v1/jwks", STR_ARGS(host));
     record_write_json(
         &json,
-        RECORD(FIELD_TEXT("issuer", ACCOUNT_ISSUER), FIELD_TEXT("jwks_uri", &keys),
+        RECORD(FIELD_TEXT("issuer", account_issuer()), FIELD_TEXT("jwks_uri", &keys),
                FIELD_ARRAY("response_types_supported", FIELD_TEXT(NULL, "id_token")),
                FIELD_ARRAY("subject_types_supported", FIELD_TEXT(NULL, "public")),
                FIELD_ARRAY("id_token_signing_alg_values_supported", FIELD_TEXT(NULL, "RS256"))));

@@ -3,6 +3,7 @@
 #include "api/auth/endpoints/review.h"
 
 #include "api/admission/admit.h"
+#include "api/auth/bearer.h"
 #include "api/auth/credentials/account_claims.h"
 #include "api/auth/credentials/auth.h"
 #include "api/auth/endpoints/handlers.h"
@@ -49,7 +50,7 @@ static void answer_user(struct request *r, istr name, const struct account_user 
     struct str token = mp_str(mp_path(mp_read_buf(&v->doc), "spec.token"));
     buf_auto struct buf status = BUF_INIT, user = BUF_INIT, ours = BUF_INIT;
     if (name) {
-        account_put_our_audience(&ours);
+        account_put_wanted_audience(mp_get(review_spec(r), "audiences"), &ours);
         user_info_put(r, name, account, token, &user);
         record_write(&status, RECORD(FIELD_BOOL("authenticated", true),
                                      FIELD_VALUE("audiences",
@@ -73,7 +74,7 @@ static void answer_token(struct request *r)
     struct mp spec = mp_get(mp_read_buf(&v->doc), "spec");
     struct mp audiences = mp_get(spec, "audiences");
     struct str token = mp_str(mp_get(spec, "token"));
-    if (account_identify(r, token, audiences, answer_account)) return;
+    if (bearer_identify(r, token, audiences, answer_account)) return;
     bool known = token.n && account_audience_is_ours(audiences);
     answer_user(r, known ? auth_token_user(r->api->auth, token) : NULL, NULL);
 }
@@ -95,7 +96,7 @@ static void answer_self_as(struct request *r, const struct account_user *account
 static void answer_self(struct request *r)
 {
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));
-    if (r->impersonates || !account_identify(r, token, (struct mp){0}, answer_self_as))
+    if (r->impersonates || !bearer_identify(r, token, (struct mp){0}, answer_self_as))
         answer_self_as(r, NULL);
 }
 

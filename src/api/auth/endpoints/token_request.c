@@ -217,7 +217,9 @@ static void token_complete(struct request *r, struct mp doc, bool is_mutated)
     struct token_request *t = r->state;
     struct buf complete = BUF_INIT;
     struct mp spec = mp_get(doc, "spec");
-    struct record_field ours = FIELD_ARRAY("audiences", FIELD_TEXT(NULL, ACCOUNT_ISSUER));
+    buf_auto struct buf audiences = BUF_INIT;
+    account_put_our_audience(&audiences);
+    struct record_field ours = FIELD_VALUE("audiences", &audiences);
     struct record_field metadata = FIELD_EDIT(
         "metadata", mp_get(doc, "metadata"), FIELD_TEXT("namespace", r->route.ns),
         FIELD_IF(is_mutated, FIELD_TEXT("name", r->route.name)),

@@ -46,6 +46,11 @@ OBJECT(namespace_status, FIELD("conditions", conditions), FIELD("phase", text));
 OBJECT(namespace_object, FIELD("metadata", metadata), FIELD("spec", namespace_spec),
        FIELD("status", namespace_status));
 
+const struct cel_type *expression_user_type(void)
+{
+    return &user_info;
+}
+
 /* --- compiling --- */
 
 bool expression_is_stored(const struct expression_options *terms, struct str text_of)

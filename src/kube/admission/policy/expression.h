@@ -55,4 +55,7 @@ void expression_values(struct cel_run *run, const struct policy_input *in,
 int expression_evaluate(struct cel_run *run, const struct cel_program *p, struct str text,
                         const struct cel_value *values, struct cel_value *out, struct buf *wrong);
 
+/* Returns the type of a UserInfo, such as request.userInfo. */
+const struct cel_type *expression_user_type(void);
+
 #endif

@@ -1,0 +1,25 @@
+/* Authenticates the bearer tokens that are signed instead of being listed in the tokens file: those of service accounts
+ * and nodes, and those of OpenID Connect providers. */
+#ifndef LOGSHIP_API_AUTH_BEARER_H
+#define LOGSHIP_API_AUTH_BEARER_H
+
+#include "api/auth/credentials/auth.h"
+#include "api/auth/oidc/oidc.h"
+
+/* Starts authenticating the token, and calls `then` now or later. Returns false, without calling `then`, if no known
+ * issuer has signed the token. `audiences` must live as long as the request, and the token as long as its exchange. */
+static inline bool bearer_identify(struct request *r, struct str token, struct mp audiences,
+                                   account_then_fn *then)
+{
+    return account_identify(r, token, audiences, then) || oidc_identify(r, token, audiences, then);
+}
+
+/* Returns whether the request's token is good enough for the server to read its body. */
+static inline bool bearer_admits_body(struct api *a, struct http_exchange *x)
+{
+    struct str token = auth_bearer_token(http_header(x, "Authorization"));
+    return account_token_is_signed(a, token) ||
+           oidc_admits_body(a->oidc, token, http_header(x, "Content-Length"));
+}
+
+#endif

@@ -1,0 +1,32 @@
+/* The issuer of service account tokens, and the audiences that denote this API server. They are settings of the whole
+ * process. The default issuer is always accepted, as issuer and as audience, so that old tokens stay valid. */
+#ifndef LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_ISSUER_H
+#define LOGSHIP_API_AUTH_CREDENTIALS_ACCOUNT_ISSUER_H
+
+#include "base/buf.h"
+#include "proto/codec/mp.h"
+
+#define ACCOUNT_ISSUER_DEFAULT "https://kubernetes.default.svc.cluster.local"
+
+/* The lists are msgpack arrays of strings. Each field may be empty, which selects its default. */
+struct account_issuer_settings {
+    struct mp issuers;    /* The first one is written into new tokens. */
+    struct mp audiences;  /* These default to the issuers. */
+    const char *jwks_uri; /* The URL of the keys in the discovery document. */
+};
+/* Changes the settings. It must be called before any thread uses them, and their memory must stay valid. */
+void account_issuer_configure(const struct account_issuer_settings *settings);
+
+struct str account_issuer(void);
+const char *account_issuer_jwks_uri(void); /* Returns NULL if none is set. */
+bool account_issuer_is_ours(struct str issuer);
+
+/* Returns whether the list is empty or contains one of this API server's audiences. */
+bool account_audience_is_ours(struct mp wanted);
+bool account_audience_denotes_us(struct str audience);
+/* Appends an array of this API server's audiences. */
+void account_put_our_audience(struct buf *out);
+/* Appends an array of those `wanted` audiences that denote this API server, or of all of them if `wanted` is empty. */
+void account_put_wanted_audience(struct mp wanted, struct buf *out);
+
+#endif

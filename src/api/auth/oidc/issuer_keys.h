@@ -1,0 +1,45 @@
+/* Fetches the signing keys of one OpenID Connect issuer, and keeps them current. The last keys stay in use while the
+ * issuer is unreachable, so that its outage locks out nobody who has a token. Everything runs on one event loop. */
+#ifndef LOGSHIP_API_AUTH_OIDC_ISSUER_KEYS_H
+#define LOGSHIP_API_AUTH_OIDC_ISSUER_KEYS_H
+
+#include "api/auth/oidc/authentication_config.h"
+#include "base/list.h"
+#include "net/tls/jwks.h"
+
+struct issuer_keys;
+struct uv_loop_s;
+
+/* Starts fetching the keys. The authenticator's settings are copied. */
+struct issuer_keys *issuer_keys_new(struct uv_loop_s *loop, const struct jwt_authenticator *a);
+/* Resumes all waiters. The memory is freed once a running request has ended. */
+void issuer_keys_close(struct issuer_keys *k);
+/* Returns whether the authenticator gets its keys from the same place. */
+bool issuer_keys_are_for(const struct issuer_keys *k, const struct jwt_authenticator *a);
+/* Uses the keys of `old` until the first fetch succeeds, if both belong to the same issuer. A mistake in a changed
+ * configuration then locks out nobody. */
+void issuer_keys_inherit(struct issuer_keys *k, const struct issuer_keys *old);
+/* Starts a fetch if one is due. Call it once a second. */
+void issuer_keys_tick(struct issuer_keys *k);
+
+/* Returns the keys, or NULL if no fetch has succeeded yet. */
+const struct jwks *issuer_keys_get(const struct issuer_keys *k);
+/* Returns a number that increases whenever the issuer publishes other keys. */
+uint64_t issuer_keys_version(const struct issuer_keys *k);
+/* Returns why the last fetch failed, or NULL if it did not. */
+const char *issuer_keys_problem(const struct issuer_keys *k);
+
+/* Asks for a fetch like issuer_keys_await, without waiting for it. */
+void issuer_keys_want(struct issuer_keys *k);
+
+struct key_waiter {
+    struct list link;
+    size_t bytes; /* The memory that the waiting request holds. */
+    void (*resume)(struct key_waiter *w);
+};
+/* Calls w->resume after the end of a fetch that starts later than this call, whether it succeeds or not. Returns false
+ * instead if too many requests are waiting. Anybody can send tokens with unknown keys, so these fetches start at most
+ * once a second. */
+bool issuer_keys_await(struct issuer_keys *k, struct key_waiter *w);
+
+#endif

@@ -1,0 +1,25 @@
+/* What a master and its API threads exchange about OpenID Connect: the current configuration in one direction, and the
+ * problems with issuers in the other. Any thread may call these functions. */
+#ifndef LOGSHIP_API_AUTH_OIDC_OIDC_SHARED_H
+#define LOGSHIP_API_AUTH_OIDC_OIDC_SHARED_H
+
+#include "api/auth/oidc/authentication_config.h"
+
+struct oidc_shared;
+
+/* `algorithms` is the set of accepted signature algorithms (jws_algorithm_bit). */
+struct oidc_shared *oidc_shared_new(unsigned algorithms);
+void oidc_shared_free(struct oidc_shared *s);
+unsigned oidc_shared_algorithms(const struct oidc_shared *s);
+
+/* Replaces the configuration, and takes over the caller's reference. */
+void oidc_shared_set_config(struct oidc_shared *s, struct authentication_config *config);
+/* Returns a new reference to the configuration. */
+struct authentication_config *oidc_shared_config(struct oidc_shared *s);
+
+/* Stores the problems of an API thread, as lines from advice_put_problem. All threads talk to the same issuers, so only
+ * the problems of the first `reporter` that calls this function are kept. */
+void oidc_shared_set_problems(struct oidc_shared *s, const void *reporter, struct str lines);
+void oidc_shared_put_problems(struct oidc_shared *s, struct buf *lines);
+
+#endif
