@@ -15,7 +15,7 @@ extern const struct verb verb_up, verb_down, verb_status, verb_master, verb_node
     verb_log, verb_past, verb_ui, verb_backup, verb_restore, verb_fork, verb_replay, verb_verify,
     verb_bench, verb_preflight;
 
-extern const struct verb verb_init, verb_join, verb_token, verb_keys, verb_move;
+extern const struct verb verb_init, verb_join, verb_token, verb_keys, verb_kubeconfig, verb_move;
 extern const struct verb verb_capsule, verb_mcp;
 
 int cmd_master_replace(int argc, char **argv); /* Runs `logship master replace`. */
