@@ -10,6 +10,8 @@ from cluster import Cluster, eventually
 from doc_examples import PAGES, TOP, manifests
 
 FOLDERS = ("/tmp/logship-demo",)  # of the cluster that these commands start
+# These examples are configuration files of the masters, not objects of the API.
+MASTER_FILES = ("apiVersion: audit.k8s.io/", "apiVersion: apiserver.config.k8s.io/")
 # A namespace of its own for everything: the ports are free, and nothing outlives the test.
 SANDBOX = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 PREPARE = "; ".join(["set -euo pipefail", "ip link set lo up",
@@ -72,8 +74,7 @@ class Manifests(unittest.TestCase):
         for page in PAGES:
             examples = manifests(page)
             self.assertEqual("".join(examples).count("apiVersion: "), page.read_text().count("apiVersion: "), page)
-            # The audit policy is a file of the masters, and no object of the API.
-            objects = "---\n".join(text for text in examples if not text.startswith("apiVersion: audit.k8s.io/"))
+            objects = "---\n".join(text for text in examples if not text.startswith(MASTER_FILES))
             if objects:
                 done = cluster.kubectl("create", "--dry-run=server", "-o", "name", "-f", "-", stdin=objects)
                 self.assertEqual((len(done.stdout.split()), done.stderr),

@@ -1,0 +1,256 @@
+"""OpenID Connect, the issuer of service account tokens, and `logship kubeconfig`."""
+import base64
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+import unittest
+import urllib.request
+
+import yaml
+
+from advice import advised, until_well
+from cluster import LOGSHIP, Cluster, config_map, eventually
+from identity_provider import CURVES, Key, Provider, encode
+
+RBAC = "rbac.authorization.k8s.io"
+AUTHENTICATION = "/apis/authentication.k8s.io/v1"
+MAPS = "/api/v1/namespaces/default/configmaps"
+ISSUER, DEFAULT_ISSUER = "https://cluster.example:6443", "https://kubernetes.default.svc.cluster.local"
+
+
+def binding(name, role, group):
+    return {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRoleBinding", "metadata": {"name": name},
+            "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": role},
+            "subjects": [{"kind": "Group", "name": group}]}
+
+
+def claims_of(token):
+    return json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
+
+
+class WithProvider(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="logship-e2e-"))
+        cls.addClassCleanup(shutil.rmtree, cls.folder)
+        cls.provider = Provider(cls.folder, Key("first"), *(Key(name, name) for name in CURVES))
+        cls.addClassCleanup(cls.provider.close)
+        cls.cluster = Cluster("--nodes", "0", *cls.options(), masters=1)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.tls = cls.cluster.anonymous()
+
+    def send(self, token, method, path, body=None, **headers):
+        """Returns the status, the body and the warning of a request without a certificate."""
+        connection = self.cluster.connect(tls=self.tls, timeout=60)
+        self.addCleanup(connection.close)
+        connection.request(method, path, body and json.dumps(body), {
+            "Content-Type": "application/json", **({"Authorization": f"Bearer {token}"} if token else {}), **headers})
+        response = connection.getresponse()
+        return response.status, yaml.safe_load(response.read()), response.getheader("Warning", "")
+
+    def who(self, token):
+        """Returns the UserInfo, or the warning if the token is rejected."""
+        status, body, warning = self.send(token, "POST", f"{AUTHENTICATION}/selfsubjectreviews", {"metadata": {}})
+        self.assertIn(status, (201, 401))
+        return body["status"]["userInfo"] if status == 201 else warning
+
+    def account_token(self, *audiences):
+        status, body = self.cluster.call("POST", "/api/v1/namespaces/default/serviceaccounts/default/token",
+                                         {"spec": {"audiences": audiences}})
+        self.assertEqual(status, 201, body)
+        return body["status"]["token"]
+
+
+class Logins(WithProvider):
+    @classmethod
+    def options(cls):
+        cls.file = cls.folder / "authentication.yaml"
+        cls.configure()
+        return "--authentication-config", cls.file
+
+    @classmethod
+    def configure(cls, prefix="sso:", **more):
+        header = {"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AuthenticationConfiguration"}
+        text = yaml.safe_dump({**header, "jwt": [{
+            "issuer": {"url": cls.provider.url, "audiences": ["cluster"],
+                       "certificateAuthority": cls.provider.ca_file.read_text()},
+            "claimValidationRules": [{"expression": "!has(claims.blocked)", "message": "ask the help desk"}],
+            "claimMappings": {"username": {"claim": "email", "prefix": ""}, "uid": {"claim": "sub"},
+                              "groups": {"claim": "groups", "prefix": prefix}}}], **more})
+        (cls.folder / "new").write_text(text, encoding="utf-16", newline="\r\n")
+        os.replace(cls.folder / "new", cls.file)
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.cluster.create(binding("dev", "edit", "sso:dev"), None)
+
+    def test_a_person_works_with_the_roles_of_a_group_and_history_names_them(self):
+        token = self.provider.token(jti="t1")
+        ann = {"username": "ann@corp.example", "uid": "4711", "groups": ["sso:dev", "system:authenticated"],
+               "extra": {"authentication.kubernetes.io/credential-id": ["JTI=t1"]}}
+        self.assertEqual(self.who(token), ann)
+        eventually(lambda: self.send(token, "POST", MAPS, config_map("anns"))[0] == 201)
+        self.assertEqual(self.send(token, "GET", "/api/v1/nodes")[0], 403)
+        self.assertEqual(self.send(token, "GET", MAPS, **{"Impersonate-User": "kubernetes-admin"})[0], 403)
+        self.assertEqual(self.send(self.provider.token(groups=[]), "GET", MAPS)[0], 403)
+        told = self.cluster.logship("past", "changes", "cm/anns", "--kubeconfig", self.cluster.kubeconfig).stdout
+        self.assertIn("ann@corp.example", told)
+        for audiences, user in ([], ann), ([DEFAULT_ISSUER], ann), (["cluster"], {}):
+            _, review = self.cluster.call("POST", f"{AUTHENTICATION}/tokenreviews",
+                                          {"spec": {"token": token, "audiences": audiences}})
+            self.assertEqual(review["status"]["user"], user)
+
+    def test_every_algorithm(self):
+        rsa, *curves = self.provider.keys[:4]
+        tokens = [rsa.sign(self.provider.claims(), alg=kind + bits) for kind in ("RS", "PS")
+                  for bits in ("256", "384", "512")]
+        for token in tokens + [key.sign(self.provider.claims(), kid="") for key in curves]:
+            self.assertEqual(self.who(token)["username"], "ann@corp.example")
+
+    def test_a_rejected_token_is_told_why(self):
+        p = self.provider
+        header, claims, signature = p.token().split(".")
+        for token, why in (
+                (p.token(exp=1000), "it expired at 1970-01-01T00:16:40Z"), (p.token(aud="wiki"), "another client ID"),
+                (p.token(blocked=1), "ask the help desk"), (p.token(email_verified=False), "has not verified"),
+                (f"{encode({'alg': 'none'})}.{claims}.", "is not signed with"),
+                (f"{encode({'alg': 'HS256'})}.{claims}.{signature}", "is not signed with"),
+                (p.keys[0].sign(p.claims(), crit=["b64"]), "demands extensions"),
+                (f"{header}.{encode(p.claims(email='root'))}.{signature}", "none of its issuer's current keys")):
+            self.assertIn(why, self.who(token))
+        self.assertEqual(self.who(p.token(iss="https://elsewhere.example")), "")
+
+    def test_a_new_key_works_at_once_and_a_withdrawn_one_stops(self):
+        keys = Key("old", "ES256"), Key("new", "ES256")
+        old_token, token = (key.sign(self.provider.claims()) for key in keys)
+        for key, signed in zip(keys, (old_token, token)):
+            self.provider.keys[4:] = [key]
+            self.assertEqual(self.who(signed)["uid"], "4711")
+        self.assertIn("none of its issuer's current keys", self.who(old_token))
+
+        self.addCleanup(setattr, self.provider, "keys", self.provider.keys)
+        self.provider.keys = []
+        self.who(old_token)  # Its unknown key makes the master fetch the empty set.
+        self.assertIsInstance(self.who(token), str)
+
+    def test_an_outage_of_the_provider(self):
+        self.assertEqual(self.who(self.provider.token())["uid"], "4711")
+        self.provider.down = True
+        self.addCleanup(setattr, self.provider, "down", False)
+        self.assertIn("cannot get its issuer's keys", self.who(Key("x", "ES256").sign(self.provider.claims())))
+        advised(self.cluster, "REACH_ISSUER", "cannot update the keys .*HTTP status 503")
+        self.assertEqual(self.who(self.provider.token(sub="other"))["uid"], "other")
+
+        self.cluster.kill("m1", signal.SIGTERM)
+        self.cluster.up()
+        advised(self.cluster, "REACH_ISSUER", "rejects all tokens")
+        self.provider.down = False
+        self.assertEqual(self.who(self.provider.token())["uid"], "4711")
+        until_well(self.cluster)
+
+    def test_a_changed_file_is_applied_unless_it_is_invalid(self):
+        token = self.provider.token()
+        self.addCleanup(lambda: eventually(lambda: "sso:dev" in self.who(token)["groups"]))
+        self.addCleanup(self.configure)
+        self.assertEqual([self.send(None, "GET", path)[0] for path in ("/livez", "/version")], [200, 200])
+        self.configure("new:", anonymous={"enabled": True, "conditions": [{"path": "/livez"}]})
+        eventually(lambda: "new:dev" in self.who(token)["groups"])
+        self.assertEqual([self.send(None, "GET", path)[0] for path in ("/livez", "/version")], [200, 401])
+        self.assertEqual(self.send(token, "GET", "/version")[0], 200)
+        self.configure("bad:", jwtt=[])
+        advised(self.cluster, "CORRECT_FILE", "jwtt: there is no such field")
+        self.assertIn("new:dev", self.who(token)["groups"])
+
+    def make_kubeconfig(self, *args, check=True):
+        return self.cluster.logship("kubeconfig", "--kubeconfig", self.cluster.kubeconfig, *args, check=check)
+
+    def test_a_kubeconfig_with_a_certificate(self):
+        path, name = self.folder / "bob.conf", 'Bob "B": #1/ü'
+        made = self.make_kubeconfig(name, "--role", "view", "-n", "default", "--group", "a", "--group", "b",
+                                    "--out", path)
+        self.assertEqual(path.stat().st_mode & 0o777, 0o600)
+        user = json.loads(self.cluster.kubectl("--kubeconfig", path, "auth", "whoami", "-o", "json").stdout)
+        self.assertEqual(user["status"]["userInfo"]["username"], name)
+        self.assertEqual(user["status"]["userInfo"]["groups"], ["a", "b", "system:authenticated"])
+
+        def may(*words):
+            return self.cluster.kubectl("--kubeconfig", path, "auth", "can-i", *words, check=False).returncode == 0
+        eventually(lambda: may("list", "pods"))
+        self.assertFalse(may("list", "pods", "-n", "kube-system"))
+        self.cluster.kubectl(*made.stderr.split("To take it back: kubectl ")[1].splitlines()[0].split())
+        eventually(lambda: not may("list", "pods"))
+        for args, why in ((("--out", path), "nothing is overwritten"), (("--role", "veiw"), "no 'veiw' among"),
+                          (("--group", "system:masters"), "--role cluster-admin"), (("--ttl", "1s"), "from 10m")):
+            self.assertIn(why, self.make_kubeconfig("eve", *args, check=False).stderr)
+
+    def test_a_kubeconfig_that_logs_in_also_opens_the_web_ui(self):
+        path, plugin = self.folder / "staff.conf", self.folder / "kubectl-oidc_login"
+        self.make_kubeconfig("staff", "--oidc-issuer-url", self.provider.url, "--oidc-client-id", "cluster",
+                             "--oidc-extra-scope", "email", "--out", path)
+        self.assertNotIn("client-key", path.read_text())
+        credential = {"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential",
+                      "status": {"token": self.provider.token()}}
+        plugin.write_text(f"#!/bin/sh\necho \"$@\" >{self.folder}/args\necho '{json.dumps(credential)}'\n")
+        plugin.chmod(0o755)
+        ui = subprocess.Popen([LOGSHIP, "ui", "--no-browser", "--kubeconfig", path], stdout=subprocess.PIPE, text=True,
+                              env={**os.environ, "PATH": f"{self.folder}:{os.environ['PATH']}"})
+        self.addCleanup(lambda: (ui.kill(), ui.communicate()))
+        page, secret = ui.stdout.readline().strip().split("/logship/ui/#token=")
+        request = urllib.request.Request(page + MAPS, headers={"Authorization": f"Bearer {secret}"})
+        self.assertEqual(eventually(lambda: json.load(urllib.request.urlopen(request)))["kind"], "ConfigMapList")
+        self.assertEqual((self.folder / "args").read_text().split(), [
+            "get-token", f"--oidc-issuer-url={self.provider.url}", "--oidc-client-id=cluster",
+            "--oidc-extra-scope=email"])
+
+
+class Options(WithProvider):
+    @classmethod
+    def options(cls):
+        return ("--oidc-issuer-url", cls.provider.url, "--oidc-client-id", "cluster", "--oidc-ca-file",
+                cls.provider.ca_file, "--oidc-groups-claim", "groups")
+
+    def test_the_defaults_are_those_of_kubernetes(self):
+        self.assertEqual(self.who(self.provider.token()),
+                         {"username": f"{self.provider.url}#4711", "groups": ["dev", "system:authenticated"]})
+        elliptic = self.provider.keys[1].sign(self.provider.claims())
+        self.assertIn("ES256 is not in --oidc-signing-algs", self.who(elliptic))
+
+    def test_wrong_options_are_refused(self):
+        url = "--oidc-issuer-url", "https://id.example"
+        for args, why in ((url, "needs --oidc-client-id"), (("--oidc-client-id", "c"), "needs --oidc-issuer-url"),
+                          ((*url, "--authentication-config", "f"), "excludes --oidc-issuer-url"),
+                          ((*url, "--oidc-signing-algs", "RS256,HS256"), "'HS256' is none of"),
+                          (("--service-account-issuer", "cluster"), "begins with https://")):
+            self.assertIn(why, self.cluster.logship("up", "--dir", self.folder / "never", *args, check=False).stderr)
+        self.assertFalse((self.folder / "never" / "cluster").exists())
+        saved = self.cluster.logship("up", "--dir", self.cluster.dir, "--detach", "--oidc-issuer-url", "", check=False)
+        self.assertIn("needs --oidc-issuer-url", saved.stderr)
+
+    def test_another_issuer_keeps_old_tokens_valid_and_can_be_published(self):
+        old = self.account_token()
+        self.cluster.kill("m1", signal.SIGTERM)
+        self.cluster.up("--service-account-issuer", ISSUER)
+        new = self.account_token()
+        self.assertEqual([(claims_of(token)["iss"], claims_of(token)["aud"]) for token in (old, new)],
+                         [(DEFAULT_ISSUER, [DEFAULT_ISSUER]), (ISSUER, [ISSUER])])
+        for token in old, new:
+            self.assertEqual(eventually(lambda: self.who(token))["username"], "system:serviceaccount:default:default")
+        self.assertEqual(self.who(self.account_token("vault")), "")
+
+        paths = "/.well-known/openid-configuration", "/openid/v1/jwks", "/api"
+        self.assertEqual([self.send(None, "GET", path)[0] for path in paths], [401, 401, 401])
+        self.cluster.create(binding("open", "system:service-account-issuer-discovery", "system:unauthenticated"), None)
+        eventually(lambda: [self.send(None, "GET", path)[0] for path in paths], equals=[200, 200, 401])
+        self.assertEqual(self.send(None, "GET", paths[0])[1]["issuer"], ISSUER)
+        self.assertEqual(self.send("wrong", "GET", paths[0])[0], 401)
+
+
+del WithProvider
+
+if __name__ == "__main__":
+    unittest.main()
