@@ -6,7 +6,7 @@
 #include "proto/scalar/timefmt.h"
 
 /* A token is accepted this long before its "nbf" claim, because the provider's clock may be ahead. */
-enum { NOT_BEFORE_LEEWAY_S = 5 * 60 };
+enum { NOT_BEFORE_LEEWAY_S = 60 };
 
 /* The state of mapping one token. The lists hold the strings of the finished fields. */
 struct mapper {
@@ -17,13 +17,18 @@ struct mapper {
     struct record_list groups, extra;
 };
 
-/* Returns the time in a claim, or 0 if it is not a number. The result always fits into a formatted time. */
+/* Returns the time in a claim, 0 if there is none, or -1 if it is not a number. Some providers write the number as a
+ * string. The result always fits into a formatted time. */
 static int64_t claim_seconds(struct mp claims, const char *name)
 {
     static const double latest = 253402300799;
     struct mp value = mp_get(claims, name);
-    double seconds = value.type == MP_DOUBLE ? value.d : (double)mp_i64(value, 0);
-    return seconds > 0 ? (int64_t)(seconds < latest ? seconds : latest) : 0;
+    uint64_t digits = 0;
+    if (value.type == MP_END || value.type == MP_NIL) return 0;
+    double seconds = value.type == MP_DOUBLE ? value.d : (double)mp_i64(value, -1);
+    if (value.type == MP_STR && str_to_u64(value.s, &digits)) seconds = (double)digits;
+    if (seconds < 0) return -1;
+    return (int64_t)(seconds < latest ? seconds : latest);
 }
 
 int64_t claims_expiry(struct mp claims)
@@ -35,7 +40,8 @@ static int check_lifetime(struct mp claims, int64_t now_s, struct error *err)
 {
     char text[TIME_TEXT];
     int64_t expires_s = claims_expiry(claims), begins_s = claim_seconds(claims, "nbf");
-    if (!expires_s) return error_set(err, E_DENIED, "it has no expiry time (exp)");
+    if (expires_s <= 0) return error_set(err, E_DENIED, "it has no expiry time (exp)");
+    if (begins_s < 0) return error_set(err, E_DENIED, "its start time (nbf) is not a time");
     if (now_s <= expires_s && now_s + NOT_BEFORE_LEEWAY_S >= begins_s) return 0;
     time_format_s(now_s > expires_s ? expires_s : begins_s, text);
     if (now_s > expires_s) return error_set(err, E_DENIED, "it expired at %s; log in again", text);
