@@ -24,10 +24,13 @@ void reasons_add_nodes(struct reasons *r, uint32_t nodes, const char *text)
         r->count[i] += nodes;
         return;
     }
-    if (i < REASONS_MAX)
+    if (i < REASONS_MAX) {
         r->n++;
-    else if (nodes == 1 || r->count[i = reasons_rarest(r)] >= nodes)
-        return;
+    } else {
+        if (nodes == 1) return; /* No reason is rarer than that, so the search can be skipped. */
+        i = reasons_rarest(r);
+        if (r->count[i] >= nodes) return;
+    }
     snprintf(r->text[i], sizeof r->text[i], "%s", text);
     r->count[i] = nodes;
 }
