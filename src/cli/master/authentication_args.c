@@ -249,7 +249,8 @@ void authentication_args_put_shared(struct arg_list *out)
 {
     for (size_t i = 0; i < COUNT_OF(authentication_table); i++) {
         const struct option_row *row = &authentication_table[i];
-        if (str_starts(str_of(row->help), "FILE") || !is_set(option_text(row))) continue;
+        bool names_file = row->value == &given.file || row->value == &given.ca_file;
+        if (names_file || !is_set(option_text(row))) continue;
         const char *name = mem_printf("--%s", row->name);
         const struct option_list *list = row->type == OPTION_LIST ? row->value : NULL;
         if (!list) arg_list_add(out, name, option_text(row));
