@@ -5,6 +5,7 @@
 #include "api/auth/authorizer.h"
 #include "api/auth/caller.h"
 #include "api/auth/credentials/auth.h"
+#include "api/auth/oidc/oidc.h"
 #include "api/discovery/openapi_cache.h"
 #include "api/dispatch.h"
 #include "api/network/network_feed.h"
@@ -20,7 +21,6 @@
 #include "api/write/equal_pods.h"
 #include "api/write/known_specs.h"
 
-#include "api/auth/oidc/oidc.h"
 #include "api/webhooks/converter.h"
 #include "base/mem.h"
 #include "base/wipe.h"

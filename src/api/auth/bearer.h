@@ -1,5 +1,5 @@
-/* Authenticates the bearer tokens that are signed instead of being listed in the tokens file: those of service accounts
- * and nodes, and those of OpenID Connect providers. */
+/* Authenticates signed bearer tokens: service account tokens, node tokens and OpenID Connect ID tokens. The static
+ * tokens of the --tokens file are handled in credentials/auth.h. */
 #ifndef LOGSHIP_API_AUTH_BEARER_H
 #define LOGSHIP_API_AUTH_BEARER_H
 

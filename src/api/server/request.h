@@ -41,7 +41,8 @@ struct request {
     struct buf own_groups;
     /* The UserInfo of a client that authenticated with OpenID Connect, or NULL. */
     struct doc *oidc_user;
-    /* Identifies the signed token that was used. It is NULL for other credentials. */
+    /* The credential ID that history records for a service account, node or OpenID Connect token, such as "JTI=...".
+     * It is NULL for other credentials. */
     char *credential;
     /* The UserInfo of a signed token. It is empty for a GET, unless that opens a connection. */
     struct buf account;

@@ -221,7 +221,6 @@ static bool up_authentication_is_valid(const struct up_args *w)
 static bool up_args_are_valid(const struct up_args *w)
 {
     const struct cluster_settings wanted = settings_new(&w->given);
-
     if (!audit_policy_is_valid("up", passed_options_get(&w->passed, "audit-policy-file")) ||
         !up_authentication_is_valid(w))
         return false;

@@ -74,7 +74,7 @@ static int section_refuse(const struct section *s, const char *field, const char
     return error_set(s->err, E_INVALID, "%s%s: %s", s->path, field, why);
 }
 
-/* Opens a nested map, which counts as empty if it is missing. */
+/* Makes a section of a nested map, and checks its field names and types. A missing map is treated as empty. */
 static int section_open(const struct section *parent, const char *name, struct mp map,
                         const struct config_field *fields, struct section *out)
 {

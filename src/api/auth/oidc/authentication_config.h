@@ -10,7 +10,8 @@
 
 enum { JWT_AUTHENTICATORS_MAX = 64 };
 
-/* One entry of claimMappings. At most one of `claim` and `expression` is set. */
+/* Describes how one attribute of the user is derived from a token (an entry of claimMappings): either from the claim
+ * named `claim`, or from `expression`. Neither is set if the attribute is not mapped. */
 struct claim_mapping {
     struct str claim, prefix;
     struct claim_expression expression;

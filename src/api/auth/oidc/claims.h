@@ -5,7 +5,7 @@
 
 #include "api/auth/oidc/authentication_config.h"
 
-/* Returns the last second in which the token is valid, or 0 if it does not say. */
+/* Returns the last second of the token's lifetime, or a number below 1 if it has no valid expiry time. */
 int64_t claims_expiry(struct mp claims);
 /* Checks the token's lifetime, its audience and the authenticator's rules, and appends the UserInfo to `out`. On
  * failure, it appends nothing, and the message says what is wrong with the token. */

@@ -1,5 +1,6 @@
 /* Fetches the signing keys of one OpenID Connect issuer, and keeps them current. The last keys stay in use while the
- * issuer is unreachable, so that its outage locks out nobody who has a token. Everything runs on one event loop. */
+ * issuer is unreachable, so that valid tokens keep working during an outage. All functions must be called on the
+ * thread of the event loop. */
 #ifndef LOGSHIP_API_AUTH_OIDC_ISSUER_KEYS_H
 #define LOGSHIP_API_AUTH_OIDC_ISSUER_KEYS_H
 

@@ -260,7 +260,8 @@ bool oidc_identify(struct request *r, struct str token, struct mp audiences, acc
 {
     struct oidc *o = r->api->oidc;
     struct verification v;
-    /* As in Kubernetes, an ID token counts only for this API server, whatever audiences it has itself. */
+    /* As in Kubernetes, an ID token authenticates only to this API server. A TokenReview for other audiences fails,
+     * even if the token's "aud" claim lists them. */
     if (!account_audience_is_ours(audiences)) return false;
     oidc_verify(o, token, &v);
     if (v.err.code == E_NOTFOUND) return false;

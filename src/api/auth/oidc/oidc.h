@@ -19,8 +19,8 @@ void oidc_tick(struct oidc *o);
  * explained in a warning. */
 bool oidc_identify(struct request *r, struct str token, struct mp audiences, account_then_fn *then);
 /* Returns whether the server should read the body of a request with this token and this Content-Length header. Anybody
- * can forge a token that names a configured issuer, so unless it is valid, that gets only a small body read. This is
- * enough for most requests to wait for a new key, or to be told why they are rejected. */
+ * can forge a token that names a configured issuer, so only a small body is read if the token cannot be verified. This
+ * is enough for most requests to wait for a new key, or to be told why they are rejected. */
 bool oidc_admits_body(struct oidc *o, struct str token, struct str content_length);
 /* Returns whether the configuration lets clients without credentials use this path. */
 bool oidc_allows_anonymous(const struct oidc *o, struct str path);

@@ -1,5 +1,5 @@
-/* What a master and its API threads exchange about OpenID Connect: the current configuration in one direction, and the
- * problems with issuers in the other. Any thread may call these functions. */
+/* Holds the OpenID Connect state that a master's threads share. The core thread publishes the current configuration,
+ * and the API threads report their problems with issuers. Any thread may call these functions. */
 #ifndef LOGSHIP_API_AUTH_OIDC_OIDC_SHARED_H
 #define LOGSHIP_API_AUTH_OIDC_OIDC_SHARED_H
 
