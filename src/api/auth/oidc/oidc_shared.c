@@ -20,14 +20,6 @@ struct oidc_shared *oidc_shared_new(unsigned algorithms)
     return s;
 }
 
-void oidc_shared_free(struct oidc_shared *s)
-{
-    authentication_config_unref(s->config);
-    buf_free(&s->problems);
-    pthread_mutex_destroy(&s->lock);
-    mem_free(s);
-}
-
 unsigned oidc_shared_algorithms(const struct oidc_shared *s)
 {
     return s->algorithms;

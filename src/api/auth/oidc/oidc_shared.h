@@ -7,9 +7,10 @@
 
 struct oidc_shared;
 
-/* `algorithms` is the set of accepted signature algorithms (jws_algorithm_bit). */
+/* `algorithms` is the set of accepted signature algorithms (jws_algorithm_bit). The result lives until the process
+ * exits. */
 struct oidc_shared *oidc_shared_new(unsigned algorithms);
-void oidc_shared_free(struct oidc_shared *s);
+
 unsigned oidc_shared_algorithms(const struct oidc_shared *s);
 
 /* Replaces the configuration, and takes over the caller's reference. */
