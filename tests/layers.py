@@ -71,6 +71,7 @@ FOLDERS = {
         "http_server",
         "http_client",
         "http_forward",
+        "s3",
     ],
 
     "actors": [

@@ -46,6 +46,11 @@ struct http_fetcher *http_fetcher_new(const char *address, struct tls_config *tl
     return fetcher;
 }
 
+void http_fetcher_set_host(struct http_fetcher *fetcher, struct str host)
+{
+    if (fetcher->client) http_client_set_host(fetcher->client, host);
+}
+
 void http_fetcher_free(struct http_fetcher *fetcher)
 {
     if (fetcher && fetcher->client) {

@@ -1,0 +1,34 @@
+/* A blocking client for one S3 bucket. It uses only the four operations that every S3-compatible server has:
+ * PutObject, GetObject, DeleteObject and ListObjectsV2. Any thread may use a client, but only one at a time. */
+#ifndef LOGSHIP_NET_S3_S3_CLIENT_H
+#define LOGSHIP_NET_S3_S3_CLIENT_H
+
+#include "base/error.h"
+#include "base/str.h"
+
+struct buf;
+
+/* The client copies these settings. */
+struct s3_settings {
+    struct str endpoint; /* The server's URL, such as https://s3.eu-west-1.amazonaws.com. */
+    struct str region, bucket, access_key, secret_key, session_token;
+    struct str ca;     /* The trusted CAs in PEM. If it is empty, the system's CAs are used. */
+    bool virtual_host; /* The bucket is named in the host name instead of the path. */
+};
+
+struct s3_client;
+/* Checks the settings, but does not contact the server yet. */
+int s3_open(struct s3_client **out, const struct s3_settings *settings, struct error *err);
+void s3_close(struct s3_client *s); /* `s` may be NULL. */
+
+int s3_put(struct s3_client *s, const char *key, struct str bytes, struct error *err);
+/* Replaces the contents of `out` with the object. Returns E_NOTFOUND if the bucket exists but the object does not. */
+int s3_get(struct s3_client *s, const char *key, struct buf *out, struct error *err);
+/* Deleting an object that does not exist is not an error. */
+int s3_delete(struct s3_client *s, const char *key, struct error *err);
+/* Calls `each` for the objects and folders directly below `prefix`, which is empty or ends with a slash. The names have
+ * neither the prefix nor a trailing slash. */
+int s3_list(struct s3_client *s, const char *prefix, void (*each)(void *ctx, struct str name),
+            void *ctx, struct error *err);
+
+#endif
