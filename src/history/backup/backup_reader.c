@@ -68,6 +68,16 @@ int backup_reader_open(struct backup_reader **out, struct store *s, const struct
     return rc;
 }
 
+const struct backup_info *backup_reader_info(const struct backup_reader *r)
+{
+    return &r->info;
+}
+
+const struct keyframe_meta *backup_reader_start(const struct backup_reader *r)
+{
+    return r->keyframe ? keyframe_meta(r->keyframe) : NULL;
+}
+
 static int reader_chunk(struct backup_reader *r, struct buf *out, struct error *err)
 {
     mem_auto char *bytes = mem_alloc(PIECE_BYTES);

@@ -17,6 +17,7 @@
 enum { BACKUP_FRAME_MAX = 16 << 20 };
 
 struct backup_reader;
+struct keyframe_meta;
 /* Opens a reader. `info` holds what the caller knows about the backup. info->index is the last entry to read and must
  * be committed. The reader looks up that entry's term and hash chain itself, except if the index belongs to a keyframe
  * beyond the end of the log, as on a follower that received the keyframe first. In that case, the caller must supply
@@ -26,6 +27,10 @@ struct backup_reader;
  * revision on. If `since` is 0, it starts as early as possible. */
 int backup_reader_open(struct backup_reader **out, struct store *s, const struct backup_info *info,
                        uint64_t since, struct error *err);
+/* Returns the complete description of the backup. */
+const struct backup_info *backup_reader_info(const struct backup_reader *r);
+/* Returns the state with which the backup starts, or NULL if it has the whole log. Call it before the first frame. */
+const struct keyframe_meta *backup_reader_start(const struct backup_reader *r);
 /* Appends the next frame to `out`. Keyframes and entries are split into frames of roughly 256 KiB. Returns E_NOTFOUND
  * after the last frame. */
 int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *err);

@@ -203,6 +203,30 @@ int backup_writer_write(struct backup_writer *w, const void *bytes, size_t n, st
     return rc;
 }
 
+int backup_writer_add_records(struct backup_writer *w, const struct record *records, size_t count,
+                              struct error *err)
+{
+    if (!w->begun || w->keyframe || records->index != store_bounds(w->store).last_index + 1)
+        return error_set(err, E_CORRUPT, "entry %" PRIu64 " came out of order", records->index);
+    int rc = writer_check_space(w, err);
+    for (size_t i = 0; !rc && i < count; i++) rc = writer_note(w, &records[i], err);
+    return rc ? rc : store_append(w->store, records, count, err);
+}
+
+int backup_writer_end_here(struct backup_writer *w, uint64_t last_master, struct error *err)
+{
+    if (!w->begun) return error_set(err, E_CORRUPT, "the backup was cut short");
+    const struct log_bounds bounds = store_bounds(w->store);
+    if (last_master > w->info.last_master) w->info.last_master = last_master;
+    if (bounds.last_index == w->info.index) return 0;
+    bool has_new_term = bounds.last_term > w->info.term;
+    w->info.index = bounds.last_index;
+    w->info.term = bounds.last_term;
+    w->info.chain = bounds.chain;
+    w->info.state = (struct digest){0};
+    return has_new_term ? store_hard_state_set(w->store, w->info.term, 0, err) : 0;
+}
+
 /* Writes the backup's description and renames the directory to its final name. */
 static int writer_publish(struct backup_writer *w, struct error *err)
 {

@@ -7,6 +7,7 @@
 #include "history/backup/backup_reader.h"
 #include "history/backup/earlier_runs.h"
 #include "history/backup/revision_bound.h"
+#include "history/backup/schedule_secret.h"
 #include "raft/wire/wire.h"
 
 #include <assert.h>
@@ -89,23 +90,46 @@ static int restore_replace(struct restore *r, unsigned slot, struct error *err)
     return rc;
 }
 
+/* Appends and folds an entry whose events start after the skipped revisions. */
+static int restore_add_entry(struct restore *r, struct entry_writer *writer, struct error *err)
+{
+    struct backup_writer *w = r->first;
+    buf_auto struct buf entry = BUF_INIT;
+    entry_finish(writer, r->options.now_ms, r->result.revision + 1, &entry);
+    entry_free(writer);
+    struct record record = {.type = RAFT_COMMAND,
+                            .first_revision = r->result.revision + 1,
+                            .time_ms = r->options.now_ms,
+                            .payload = {entry.data, entry.len}};
+    int rc = restore_append(r, &record, err);
+    if (rc) return rc;
+    store_committed_set(w->store, record.index);
+    return replay_step(w->replay, 0, err);
+}
+
 static int restore_skip_revisions(struct restore *r, struct error *err)
 {
     struct entry_writer writer;
-    buf_auto struct buf entry = BUF_INIT;
     const struct revision_sample backup = {r->result.info.revision, r->result.info.time_ms};
     r->result.revision = revision_bound(backup, r->options.now_ms);
     if (r->result.revision < r->earlier.revision) r->result.revision = r->earlier.revision;
     entry_begin(&writer);
     /* Older versions would otherwise mistake the gap for corruption. */
     writer.format = feature_level(FEATURE_REVISION_GAPS);
-    entry_finish(&writer, r->options.now_ms, r->result.revision + 1, &entry);
-    entry_free(&writer);
-    struct record record = {.type = RAFT_COMMAND,
-                            .first_revision = r->result.revision + 1,
-                            .time_ms = r->options.now_ms,
-                            .payload = {entry.data, entry.len}};
-    return restore_append(r, &record, err);
+    return restore_add_entry(r, &writer, err);
+}
+
+static int restore_pause_backups(struct restore *r, struct error *err)
+{
+    struct world *world = replay_world(r->first->replay);
+    const struct object *secret = schedule_secret_find(world);
+    struct entry_writer writer;
+    r->result.paused_backups = secret != NULL;
+    if (!secret) return 0;
+    entry_begin(&writer);
+    writer.format = world->format;
+    schedule_secret_put_pause(secret, &writer);
+    return restore_add_entry(r, &writer, err);
 }
 
 /* Starts the restored cluster's history: sets a new term, appends the entries that replace every master and skip
@@ -119,9 +143,7 @@ static int restore_found_quorum(struct restore *r, struct error *err)
     int rc = store_hard_state_set(w->store, term, 0, err);
     for (unsigned k = 1; !rc && k <= r->result.masters; k++) rc = restore_replace(r, k, err);
     if (!rc) rc = restore_skip_revisions(r, err);
-    if (rc) return rc;
-    store_committed_set(w->store, store_bounds(w->store).last_index);
-    rc = replay_step(w->replay, 0, err);
+    if (!rc) rc = restore_pause_backups(r, err);
     return rc ? rc : backup_writer_save_state(w, err);
 }
 
@@ -189,9 +211,28 @@ static int restore_ask_caller(const struct restore *r, struct error *err)
     return rc;
 }
 
+/* A state before the end of the original log can have objects whose content was erased later. */
+static int restore_check_erased(struct world *w, struct error *err)
+{
+    for (unsigned k = 0; k < w->kind_count; k++) {
+        const struct kind *kind = w->kinds[k].objects ? kind_at(k) : NULL;
+        for (struct actor *a = kind ? world_first(w, kind, NULL) : NULL; a;
+             a = world_next(a, NULL)) {
+            const struct doc *status = status_doc(a->object->status);
+            if (a->object->body->stored || (status && status->stored))
+                return error_set(err, E_GONE,
+                                 "the content that %s %.*s had at that time was erased later; "
+                                 "restore a later state, or use a backup from before the erasure",
+                                 kind->kind, STR_ARGS(object_name(a->object)));
+        }
+    }
+    return 0;
+}
+
 static int restore_write(struct restore *r, const struct backup_source *from, struct error *err)
 {
     int rc = restore_copy(r, from, err);
+    if (!rc) rc = restore_check_erased(replay_world(r->first->replay), err);
     if (!rc && r->options.check) rc = restore_ask_caller(r, err);
     if (!rc && r->options.alone) rc = backup_writer_keep_one_master(r->first, err);
     if (!rc) rc = restore_choose_ids(r, err);

@@ -7,6 +7,7 @@
  *     IDs, and the lost masters can never rejoin, even if they come back.
  *   - An entry without events, which skips every revision that the lost cluster could have issued since the
  *     backup, including after other restores (revision_bound.h, proto/log/event.h).
+ *   - If the cluster has scheduled backups, an entry that pauses them (schedule_secret.h).
  *
  * The cluster's ID is preserved, and so are the UIDs of all objects. */
 #ifndef LOGSHIP_HISTORY_BACKUP_RESTORE_H
@@ -26,6 +27,7 @@ struct restore_preview {
 struct restore_result {
     struct backup_info info; /* The description of the data that was restored. */
     uint64_t revision;       /* The new cluster continues after this revision. */
+    bool paused_backups;     /* The cluster has scheduled backups. */
     unsigned masters;
     uint64_t ids[STORE_PEERS_MAX]; /* The IDs of the new masters, indexed by member slot - 1. */
 };
@@ -49,6 +51,8 @@ struct restore_options {
  * nothing is overwritten. */
 int restore_masters(const struct backup_source *from, const struct restore_options *options,
                     struct restore_result *out, struct error *err);
+#define RESTORE_PAUSED_NOTE                                                                        \
+    "scheduled backups are paused; unless this is a rehearsal, run 'logship backup resume'"
 /* Warns on stderr if the clock is behind the last restored change, in which case revisions may repeat. */
 void restore_check_clock(const struct restore_result *result, int64_t now_ms);
 
