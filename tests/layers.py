@@ -166,6 +166,7 @@ FOLDERS = {
         "erasure",
         "retention",
         "backup",
+        "archive",
         "sandbox/fork",
         "sandbox/capsule",
         "sandbox/trial",

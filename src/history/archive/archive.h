@@ -1,0 +1,44 @@
+/* An archive is a location (location.h) that holds a cluster's scheduled backups, together with their key. Each backup
+ * is a folder of encrypted files (envelope.h):
+ *
+ *   NAME/full/N           The frames of a backup_reader, in parts of about 8 MiB that are numbered from 0.
+ *   NAME/keys/INDEX-TIME  The cluster's keys and options (key_bundle.h). A new file is added when they change.
+ *   NAME/manifest         Describes the parts (inventory.h). It is written last, and makes the backup complete.
+ *   NAME/log/SPAN         The log entries that followed, until the next backup was complete (archive_names.h).
+ *   NAME/verified         The result of the last verification.
+ *
+ * Only `verified` is ever replaced. A backup needs no file of another one, so erased values disappear from the archive
+ * when the older backups expire. The calls block. Any thread may use an archive, but only one at a time. */
+#ifndef LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_H
+#define LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_H
+
+#include "history/archive/envelope.h"
+#include "history/archive/location.h"
+
+#include <stdatomic.h>
+
+struct archive {
+    struct location *location;
+    struct envelope_key key;
+    /* The passphrase from which archive_get derives the key of each file. If it is empty, only `key` is used. */
+    struct str passphrase;
+    bool has_derived; /* `key` was derived from `passphrase`. */
+    /* Once any thread sets this flag, archive_put and archive_get return E_CLOSED. The pointer may be NULL. */
+    const atomic_bool *canceled;
+};
+
+/* Encrypts and stores a file of a backup. */
+int archive_put(struct archive *a, const char *backup, const char *file, struct str content,
+                struct error *err);
+/* Replaces the contents of `out` with the decrypted file. It fails like location_get and envelope_open. */
+int archive_get(struct archive *a, const char *backup, const char *file, struct buf *out,
+                struct error *err);
+/* Lists one of a backup's folders, such as "log". */
+int archive_list(struct archive *a, const char *backup, const char *folder, struct name_list *out,
+                 struct error *err);
+/* Deletes a backup. If it is interrupted, the remains count as an incomplete backup. */
+int archive_delete(struct archive *a, const char *backup, struct error *err);
+/* Checks that files can be written, read, listed and deleted, and that no other cluster has backups here. */
+int archive_probe(struct archive *a, const char *cluster, struct error *err);
+
+#endif

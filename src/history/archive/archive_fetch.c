@@ -1,0 +1,179 @@
+#include "history/archive/archive_fetch.h"
+
+#include "base/mem.h"
+#include "history/archive/key_bundle.h"
+#include "history/backup/backup_folder.h"
+#include "history/backup/backup_writer.h"
+#include "proto/record/record.h"
+#include "proto/scalar/timefmt.h"
+
+#include <inttypes.h>
+
+#define FETCH_CHOOSE "'logship backup list' shows all backups, and --backup NAME selects one"
+
+static bool fetch_same_history(const struct archived_backup *a, const struct archived_backup *b)
+{
+    return a && b && a->has_manifest && b->has_manifest && a->state != BACKUP_DAMAGED &&
+           a->manifest.schedule_id == b->manifest.schedule_id;
+}
+
+static bool fetch_starts_within(const struct archived_backup *b, struct archive_limit limit)
+{
+    int64_t time_ms = b->has_manifest ? b->manifest.info.time_ms : b->name.time_ms;
+    return archive_limit_includes(limit, b->name.revision, time_ms);
+}
+
+static bool fetch_reaches_back(const struct archived_backup *b, struct archive_limit limit)
+{
+    return archive_limit_includes(limit, b->manifest.first_revision, b->manifest.first_ms);
+}
+
+/* The last complete backup that starts within the limit, and its neighbors. Each may be NULL. */
+struct fetch_candidates {
+    struct archived_backup *before, *best, *after;
+};
+
+static int fetch_find_candidates(const struct inventory *c, struct archive_limit limit,
+                                 struct fetch_candidates *out, struct error *err)
+{
+    const struct archived_backup *first = NULL;
+    for (struct archived_backup *b = c->backups; b < c->backups + c->count; b++) {
+        if (b->state == BACKUP_INCOMPLETE) continue;
+        if (first && !backup_name_is_of(&b->name, first->name.cluster))
+            return error_set(err, E_CONFLICT,
+                             "there are backups of several clusters; " FETCH_CHOOSE);
+        if (!first) first = b;
+        if (fetch_starts_within(b, limit))
+            *out = (struct fetch_candidates){.before = out->best, .best = b};
+        else if (!out->after)
+            out->after = b;
+    }
+    return first ? 0 : error_set(err, E_NOTFOUND, "there is no complete backup");
+}
+
+static int fetch_choose(struct archive *a, const struct inventory *c, struct archive_limit limit,
+                        struct archived_backup **out, struct error *err)
+{
+    struct fetch_candidates found = {0};
+    int rc = fetch_find_candidates(c, limit, &found, err);
+    *out = found.best ? found.best : found.after;
+    if (rc || !found.best || !found.best->has_manifest) return rc;
+    rc = inventory_load_log(a, found.best, NULL, err);
+    if (rc || !archive_limit_includes(limit, found.best->end.revision, found.best->end.time_ms))
+        return rc;
+    /* The log ends before the limit. The history in the next backup fills the gap, and while a backup was being taken,
+     * the log was still copied into the previous one. */
+    if (fetch_same_history(found.after, found.best) && fetch_reaches_back(found.after, limit)) {
+        *out = found.after;
+    } else if (fetch_same_history(found.before, found.best)) {
+        rc = inventory_load_log(a, found.before, NULL, err);
+        if (found.before->end.revision > found.best->end.revision) *out = found.before;
+    }
+    return rc;
+}
+
+struct fetch_sink {
+    struct archive_sink sink;
+    struct backup_writer *writer;
+};
+
+static int fetch_frame(struct archive_sink *sink, struct str frame, struct error *err)
+{
+    struct backup_writer *w = container_of(sink, struct fetch_sink, sink)->writer;
+    return backup_writer_write(w, frame.p, frame.n, err);
+}
+
+static int fetch_records(struct archive_sink *sink, const struct record *records, size_t count,
+                         struct error *err)
+{
+    struct backup_writer *w = container_of(sink, struct fetch_sink, sink)->writer;
+    return backup_writer_add_records(w, records, count, err);
+}
+
+static int fetch_explain_damage(const struct archive_progress *progress, struct error *err)
+{
+    const struct error cause = *err;
+    char time[TIME_TEXT];
+    if (!progress->in_log) return error_set(err, E_CORRUPT, "%.200s; " FETCH_CHOOSE, cause.text);
+    time_format_s(progress->end.time_ms / 1000, time);
+    return error_set(err, E_CORRUPT,
+                     "%.200s; the changes up to %s are intact, and --at %" PRIu64 " restores them",
+                     cause.text, time, progress->end.revision);
+}
+
+static int fetch_write(struct archive *a, struct archived_backup *b, const struct fetch_options *o,
+                       uint64_t last_master, struct fetch_result *out, struct error *err)
+{
+    struct fetch_sink sink = {.sink = {fetch_frame, fetch_records}};
+    struct archive_progress progress = {0};
+    int rc = backup_writer_open(&sink.writer, o->to, err);
+    if (rc) return rc;
+    rc = archive_read(a, b, o->limit, &sink.sink, &progress, err);
+    if (rc == E_CORRUPT) rc = fetch_explain_damage(&progress, err);
+    if (!rc && !progress.end.revision)
+        rc = error_set(err, E_GONE, "the cluster did not exist yet at --at");
+    if (!rc) rc = backup_writer_end_here(sink.writer, last_master, err);
+    if (rc) {
+        backup_writer_abandon(sink.writer);
+        return rc;
+    }
+    out->reached_limit = progress.reached_limit;
+    return backup_writer_finish(sink.writer, &out->info, err);
+}
+
+/* Returns the newest backup of the same cluster that is readable and not known to be damaged, or else `b`. */
+static const struct archived_backup *fetch_newest(const struct inventory *c,
+                                                  const struct archived_backup *b)
+{
+    const struct archived_backup *newest = &c->backups[c->count - 1];
+    while (newest != b && (!newest->has_manifest || newest->state == BACKUP_DAMAGED ||
+                           !backup_name_is_of(&newest->name, b->name.cluster)))
+        newest--;
+    return newest;
+}
+
+static int fetch_keys(struct archive *a, const struct archived_backup *b,
+                      const struct archived_backup *newest, struct buf *out, struct error *err)
+{
+    buf_auto struct buf own = BUF_INIT, later = BUF_INIT;
+    int rc = key_bundles_get(a, b->name.text, &own, err);
+    if (!rc && newest != b) rc = key_bundles_get(a, newest->name.text, &later, err);
+    /* Damage in a later backup must not prevent the restore of this one. */
+    if (rc && (!own.len || rc != E_CORRUPT)) return rc;
+    record_write(
+        out, FIELD_ARRAY(NULL, FIELD_IF(later.len, FIELD_ITEMS_OF(&later)), FIELD_ITEMS_OF(&own)));
+    return 0;
+}
+
+static int fetch_backup(struct archive *a, const struct inventory *c, struct archived_backup *b,
+                        const struct fetch_options *o, struct fetch_result *out, struct error *err)
+{
+    if (b->state == BACKUP_INCOMPLETE)
+        return error_set(err, E_CORRUPT, "it is incomplete; " FETCH_CHOOSE);
+    if (!b->has_manifest)
+        return error_set(err, E_DENIED, "%.200s; " FETCH_CHOOSE, b->verification.problem);
+    if (!fetch_reaches_back(b, o->limit))
+        return error_set(err, E_GONE, "its history begins later than --at; " FETCH_CHOOSE);
+    const struct archived_backup *newest = fetch_newest(c, b);
+    out->backup = b->name;
+    int rc = fetch_write(a, b, o, newest->manifest.info.last_master, out, err);
+    if (rc) return rc;
+    rc = fetch_keys(a, b, newest, &out->bundles, err);
+    if (rc) (void)folder_discard(o->to, NULL);
+    return rc;
+}
+
+int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch_result *out,
+                  struct error *err)
+{
+    inventory_auto struct inventory c = {0};
+    struct archived_backup *b = NULL;
+    *out = (struct fetch_result){0};
+    int rc = inventory_load(&c, a, NULL, err);
+    if (!rc && !o->backup) rc = fetch_choose(a, &c, o->limit, &b, err);
+    if (!rc && !b && !(b = inventory_find(&c, o->backup)))
+        rc = error_set(err, E_NOTFOUND, "there is no backup %.100s; " FETCH_CHOOSE, o->backup);
+    if (rc) return error_wrap(err, rc, "%s", location_url(a->location));
+    rc = fetch_backup(a, &c, b, o, out, err);
+    return rc ? error_wrap(err, rc, "backup %s", b->name.text) : 0;
+}

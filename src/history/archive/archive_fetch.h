@@ -1,0 +1,26 @@
+/* Turns the backups in an archive into an ordinary backup directory (history/backup) that ends at a chosen point in
+ * time. */
+#ifndef LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_FETCH_H
+#define LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_FETCH_H
+
+#include "history/archive/archive_read.h"
+
+struct fetch_options {
+    const char *to; /* The directory to create. */
+    const char *
+        backup; /* The name of the backup to use, or NULL to choose the one that covers the limit. */
+    struct archive_limit limit;
+};
+
+struct fetch_result {
+    struct backup_name backup;
+    struct backup_info info;
+    bool reached_limit; /* If false, the copy of the log ends before the limit. */
+    /* A msgpack array of key bundles (key_bundle.h), the newest first. It starts with those of the newest readable
+     * backup, because nodes and clients already use the newest keys. The caller frees it, even on failure. */
+    struct buf bundles;
+};
+int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch_result *out,
+                  struct error *err);
+
+#endif

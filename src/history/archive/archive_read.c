@@ -1,0 +1,165 @@
+#include "history/archive/archive_read.h"
+
+#include "base/mem.h"
+#include "proto/log/event.h"
+#include "raft/wire/wire.h"
+#include "store/log/record.h"
+
+#include <endian.h>
+#include <inttypes.h>
+#include <raft.h>
+
+struct archive_reading {
+    struct archive *archive;
+    struct archived_backup *backup;
+    struct archive_limit limit;
+    struct archive_sink *sink;
+    struct archive_progress progress;
+    bool has_description;
+    struct digest
+        chain; /* The hash chain value at progress.end, once the log files are being read. */
+};
+
+/* The manifest has been read with the same key, so a file that is missing or has another key is damage. */
+static int read_file_of_backup(struct archive *a, const char *backup, const char *file,
+                               struct buf *out, struct error *err)
+{
+    int rc = archive_get(a, backup, file, out, err);
+    return rc == E_NOTFOUND || rc == E_DENIED ? E_CORRUPT : rc;
+}
+
+int log_file_get(struct archive *a, const char *backup, const struct log_span *span,
+                 struct log_file *out, struct error *err)
+{
+    char name[ARCHIVE_NAME_TEXT];
+    log_span_format(span, name);
+    mem_auto char *file = mem_printf("log/%s", name);
+    int rc = read_file_of_backup(a, backup, file, &out->content, err);
+    if (rc) return rc;
+    struct mp root = mp_read_buf(&out->content), chain = mp_at(root, 0);
+    out->records = mp_at(root, 1);
+    if (chain.type != MP_BIN || chain.s.n != sizeof out->chain || out->records.type != MP_ARRAY ||
+        out->records.count != span->end.index - span->first + 1)
+        return error_set(err, E_CORRUPT, "%s does not hold the entries that its name says", file);
+    memcpy(&out->chain, chain.s.p, sizeof out->chain);
+    return 0;
+}
+
+int log_point_advance(struct log_point *p, const struct record *r, struct error *err)
+{
+    struct entry_head head;
+    p->index = r->index;
+    if (r->type != RAFT_COMMAND) return 0;
+    int rc = entry_peek(r->payload, &head, err);
+    if (rc) return rc;
+    p->revision = head.first_revision + head.event_count - 1;
+    p->time_ms = head.time_ms;
+    return 0;
+}
+
+/* Passes on the encoded records, of which the first has the index `first`, except those that the sink has already. */
+static int read_records(struct archive_reading *r, struct mp list, uint64_t first,
+                        struct error *err)
+{
+    mem_auto struct record *records = NULL;
+    struct log_point end = r->progress.end;
+    struct mp_iter it = mp_items(list);
+    size_t count = 0, cap = 0;
+    for (uint64_t index = first; index - first < list.count; index++) {
+        struct log_point next = end;
+        mem_grow(records, count, cap, 256);
+        if (!wire_record_next(&it, &records[count]))
+            return error_set(err, E_CORRUPT, "entry %" PRIu64 " is malformed", index);
+        records[count].index = index;
+        if (r->progress.in_log && index <= end.index) continue;
+        int rc = log_point_advance(&next, &records[count], err);
+        if (rc) return rc;
+        r->progress.reached_limit = !archive_limit_includes(r->limit, next.revision, next.time_ms);
+        if (r->progress.reached_limit) break;
+        if (r->progress.in_log) r->chain = record_chain(&r->chain, &records[count]);
+        end = next;
+        count++;
+    }
+    int rc = count ? r->sink->records(r->sink, records, count, err) : 0;
+    if (!rc) r->progress.end = end;
+    return rc;
+}
+
+static int read_frame(struct archive_reading *r, struct str frame, struct error *err)
+{
+    struct wire w = {0};
+    const struct str payload = {frame.p + sizeof(uint32_t), frame.n - sizeof(uint32_t)};
+    if (r->has_description && wire_read(payload, &w, err)) return E_CORRUPT;
+    r->has_description = true;
+    return w.type == WIRE_RECORDS ? read_records(r, w.log.records, w.log.after + 1, err)
+                                  : r->sink->frame(r->sink, frame, err);
+}
+
+static int read_part(struct archive_reading *r, uint64_t number, struct error *err)
+{
+    mem_auto char *file = mem_printf(ARCHIVE_PART, number);
+    buf_auto struct buf part = BUF_INIT;
+    int rc = read_file_of_backup(r->archive, r->backup->name.text, file, &part, err);
+    for (size_t at = 0; !rc && at < part.len && !r->progress.reached_limit;) {
+        uint32_t length = 0;
+        if (part.len - at >= sizeof length) memcpy(&length, part.data + at, sizeof length);
+        size_t size = sizeof length + (size_t)le32toh(length);
+        if (size > part.len - at) return error_set(err, E_CORRUPT, "%s ends within a frame", file);
+        rc = read_frame(r, (struct str){part.data + at, size}, err);
+        at += size;
+    }
+    return rc;
+}
+
+static int read_log_file(struct archive_reading *r, const struct log_span *span, struct error *err)
+{
+    struct log_file file = {0};
+    int rc = log_file_get(r->archive, r->backup->name.text, span, &file, err);
+    if (!rc) rc = read_records(r, file.records, span->first, err);
+    if (!rc && !r->progress.reached_limit && !digest_equal(&r->chain, &file.chain))
+        rc = error_set(err, E_CORRUPT, "the entries from %" PRIu64 " on are of another history",
+                       span->first);
+    buf_free(&file.content);
+    return rc;
+}
+
+/* A limit that names the last revision before damage must not need the damaged file. */
+static bool read_is_finished(struct archive_reading *r)
+{
+    if (r->progress.end.revision == r->limit.revision) r->progress.reached_limit = true;
+    return r->progress.reached_limit;
+}
+
+static int read_log(struct archive_reading *r, struct error *err)
+{
+    const struct backup_info *info = &r->backup->manifest.info;
+    struct log_files files = {0};
+    r->progress = (struct archive_progress){.end = {info->index, info->revision, info->time_ms},
+                                            .in_log = true};
+    r->chain = info->chain;
+    int rc = inventory_load_log(r->archive, r->backup, &files, err);
+    for (size_t i = 0; !rc && i < files.count && !read_is_finished(r); i++)
+        rc = read_log_file(r, &files.spans[i], err);
+    if (!rc && !read_is_finished(r) && files.has_gap)
+        rc = error_set(err, E_CORRUPT, "the log file after entry %" PRIu64 " is missing",
+                       r->progress.end.index);
+    mem_free(files.spans);
+    return rc;
+}
+
+int archive_read(struct archive *a, struct archived_backup *b, struct archive_limit limit,
+                 struct archive_sink *sink, struct archive_progress *out, struct error *err)
+{
+    struct archive_reading r = {
+        .archive = a,
+        .backup = b,
+        .limit = limit,
+        .sink = sink,
+        .progress.end = {0, b->manifest.first_revision, b->manifest.first_ms}};
+    int rc = 0;
+    for (uint64_t i = 0; !rc && i < b->manifest.parts && !r.progress.reached_limit; i++)
+        rc = read_part(&r, i, err);
+    if (!rc && !r.progress.reached_limit) rc = read_log(&r, err);
+    *out = r.progress;
+    return rc;
+}

@@ -1,0 +1,14 @@
+/* Describes the backups in an archive for people and scripts. */
+#ifndef LOGSHIP_HISTORY_ARCHIVE_LISTING_H
+#define LOGSHIP_HISTORY_ARCHIVE_LISTING_H
+
+#include "history/archive/inventory.h"
+#include "proto/record/record.h"
+
+/* Adds a map for each backup, the oldest first. It has "name", "time", "revision" and "state", and where they are known
+ * also "bytes" (before compression), "untilTime" and "untilRevision" (the last change in its log), "verified" and
+ * "problem". */
+int listing_collect(struct archive *a, struct inventory *c, struct record_list *out,
+                    struct error *err);
+
+#endif

@@ -1,0 +1,92 @@
+#include "history/archive/location_directory.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/text_file.h"
+#include "history/archive/location.h"
+#include "store/store.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+static int directory_check_root(const char *root, struct error *err)
+{
+    DIR *d = opendir(root);
+    if (d) return closedir(d), 0;
+    if (errno == ENOENT)
+        return error_set(err, E_IO, "the directory %s does not exist: mount or create it", root);
+    files_errno(err, "open", root);
+    return error_wrap(err, E_IO, "the backup directory is unusable");
+}
+
+/* The directory may share its disk with a master, which stops creating objects when space is low. */
+static int directory_check_space(const char *root, size_t bytes, struct error *err)
+{
+    struct statvfs disk;
+    if (statvfs(root, &disk) || !disk.f_blocks) return 0;
+    uint64_t free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    uint64_t left = free_bytes > bytes ? free_bytes - bytes : 0;
+    if (!store_space_is_low(left, (uint64_t)disk.f_blocks * disk.f_frsize)) return 0;
+    return error_set(err, E_FULL, "the disk of %s is nearly full", root);
+}
+
+static int directory_make_parents(const char *root, const char *name, struct error *err)
+{
+    int rc = 0;
+    for (const char *slash = strchr(name, '/'); !rc && slash; slash = strchr(slash + 1, '/')) {
+        mem_auto char *path = mem_printf("%s/%.*s", root, (int)(slash - name), name);
+        mem_auto char *parent = mem_printf("%s/..", path);
+        if (files_exists(path)) continue;
+        rc = files_make_dir(path, err);
+        if (!rc) rc = files_sync_dir(parent, err);
+    }
+    return rc;
+}
+
+int directory_put(const char *root, const char *name, struct str bytes, struct error *err)
+{
+    mem_auto char *path = mem_printf("%s/%s", root, name);
+    int rc = directory_check_root(root, err);
+    if (!rc) rc = directory_check_space(root, bytes.n, err);
+    if (!rc) rc = directory_make_parents(root, name, err);
+    return rc ? rc : files_replace(path, bytes.p, bytes.n, 0600, true, err);
+}
+
+int directory_get(const char *root, const char *name, struct buf *out, struct error *err)
+{
+    mem_auto char *path = mem_printf("%s/%s", root, name);
+    buf_clear(out);
+    int rc = text_file_read_bytes(path, LOCATION_FILE_MAX, out, err);
+    if (rc == E_TOOBIG) return error_wrap(err, E_CORRUPT, "this is no file of a backup");
+    if (rc == E_NOTFOUND) return directory_check_root(root, err) ? E_IO : rc;
+    return rc ? error_wrap(err, E_IO, "the backup directory is unusable") : 0;
+}
+
+/* Folders disappear with their last file, as they do in S3. */
+int directory_remove(const char *root, const char *name, struct error *err)
+{
+    mem_auto char *path = mem_printf("%s/%s", root, name);
+    int rc = rmdir(path) ? files_remove(path, err) : 0;
+    for (char *slash; !rc && (slash = strrchr(path + strlen(root) + 1, '/'));) {
+        *slash = '\0';
+        if (rmdir(path)) break;
+    }
+    return rc;
+}
+
+int directory_list(const char *root, const char *folder, void (*each)(void *ctx, struct str name),
+                   void *ctx, struct error *err)
+{
+    mem_auto char *path = mem_printf("%s/%s", root, folder);
+    DIR *d = opendir(path);
+    if (!d && errno == ENOENT) return directory_check_root(root, err);
+    if (!d) return files_errno(err, "list", path);
+    const struct dirent *entry;
+    while (errno = 0, entry = readdir(d))
+        if (entry->d_name[0] != '.') each(ctx, str_of(entry->d_name));
+    int rc = errno ? files_errno(err, "list", path) : 0;
+    closedir(d);
+    return rc;
+}

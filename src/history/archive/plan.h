@@ -1,0 +1,25 @@
+/* Decides from the inventory when to take, verify and delete backups. This code does no I/O. */
+#ifndef LOGSHIP_HISTORY_ARCHIVE_PLAN_H
+#define LOGSHIP_HISTORY_ARCHIVE_PLAN_H
+
+#include "history/archive/inventory.h"
+#include "history/archive/schedule.h"
+
+/* Returns the backup to which the log is copied, or NULL if the newest complete backup is not fit for that. */
+struct archived_backup *plan_current(const struct inventory *c, const struct backup_schedule *s);
+/* Returns the newest backup in this state, or NULL. */
+struct archived_backup *plan_newest(const struct inventory *c, enum backup_state state);
+
+/* Returns whether to take a backup now. `wanted_revision` is the revision at which the schedule was last written, which
+ * is how a backup is requested. */
+bool plan_backup_is_due(const struct inventory *c, const struct backup_schedule *s,
+                        uint64_t wanted_revision, int64_t now_ms);
+/* Returns the backup to verify now, or NULL. A backup is verified when it is new, daily while its log grows, when its
+ * log is finished, and then weekly. */
+struct archived_backup *plan_verification(const struct inventory *c, int64_t now_ms);
+/* Returns how many of the oldest backups have expired. The newest verified backup and all later ones never do. */
+size_t plan_expired(const struct inventory *c, const struct backup_schedule *s, int64_t now_ms);
+/* Returns whether a last verified backup of this time is too old. `verified_ms` is 0 if there is none. */
+bool plan_is_too_old(const struct backup_schedule *s, int64_t verified_ms, int64_t now_ms);
+
+#endif
