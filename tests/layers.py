@@ -186,6 +186,7 @@ FOLDERS = {
         "endpoints",
         "keys",
         "join",
+        "backups",
         "process",
     ],
 
@@ -213,6 +214,7 @@ FOLDERS = {
         "past",
         "mcp",
         "status",
+        "backup",
         "machine",
         "ui",
         "fork",

@@ -48,6 +48,7 @@ const struct plain_path plain_paths[] = {
      .by_master = MASTER_BACKUP,
      .reads_past = true,
      .refuses_with_message = true},
+    {.path = "/logship/backups", .by_master = MASTER_SCHEDULED_BACKUPS},
     {.path = "/logship/head", .by_master = MASTER_HEAD, .refuses_with_message = true},
     {.path = "/logship/masters", .by_master = MASTER_MASTERS, .refuses_with_message = true},
     {.path = "/logship/keys", .by_master = MASTER_KEYS},

@@ -42,6 +42,8 @@ struct master_options {
     const char *admin_kubeconfig;
     /* A NULL-terminated list of the options that a joining master inherits. */
     const char *const *shared;
+    /* A NULL-terminated list of the options that scheduled backups contain (history/archive/key_bundle.h). */
+    const char *const *backed_up;
 };
 
 enum { MASTER_REMOVED = 1 };

@@ -5,6 +5,7 @@
 #ifndef LOGSHIP_ACTORS_SYSTEM_GATE_STATUS_H
 #define LOGSHIP_ACTORS_SYSTEM_GATE_STATUS_H
 
+#include "actors/system/backup_status.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/str.h"
@@ -102,6 +103,7 @@ struct gate_status {
     struct gate_nodes nodes;
     struct gate_scrub scrub;
     struct gate_history history;
+    struct backup_status backups;
     /* The reason why this master is not serving clients, or NULL if it is serving. */
     const char *not_serving_reason;
     const char *data_dir;

@@ -56,6 +56,20 @@ static const char *const texts[ADVICE_COUNT] = {
                           "the running cluster",
     /* test_mistakes.Keys.test_another_seal_key_neither_hides_nor_empties_secrets */
     [ADVICE_USE_SEAL_KEY] = "Start this master with the key file of {}; no Secret was lost",
+    /* test_scheduled_backups.Directory.test_a_location_that_fails */
+    [ADVICE_REPAIR_BACKUPS] = "The leader keeps trying. Repair the location, or choose another one "
+                              "with 'logship backup schedule'",
+    /* test_scheduled_backups.Directory.test_a_backup_that_is_too_old */
+    [ADVICE_BACK_UP_NOW] = "Run 'logship backup now', which says why if it fails",
+    /* test_scheduled_backups.Directory.test_a_damaged_backup */
+    [ADVICE_DELETE_BACKUP] = "Find out what changed its files. Once 'logship backup list' shows a "
+                             "later verified one, run 'logship backup delete {}'",
+    /* test_scheduled_backups.Bucket.test_a_restore_needs_only_the_bucket_and_the_passphrase */
+    [ADVICE_RESUME_BACKUPS] = "If it replaces the original cluster, run 'logship backup resume'. "
+                              "If it is a rehearsal, run 'logship backup unschedule'",
+    /* test_scheduled_backups.Directory.test_only_administrators_reach_the_schedule */
+    [ADVICE_SCHEDULE_BACKUPS] =
+        "Run 'logship backup schedule' again, or 'logship backup unschedule'",
     /* test_mistakes.Keys.test_another_account_key */
     [ADVICE_USE_ACCOUNT_KEY] = "Start all masters with the same key file",
     /* test_status.Masters.test_a_master_whose_build_computes_another_state */

@@ -27,6 +27,7 @@ typedef void request_handler(struct request *r);
 enum master_handler {
     MASTER_LOG = 1,
     MASTER_BACKUP,
+    MASTER_SCHEDULED_BACKUPS,
     MASTER_HEAD,
     MASTER_MASTERS,
     MASTER_TIMELINE,

@@ -46,17 +46,32 @@ static void add_member(struct record_list *masters, const struct gate_member *m)
             OMIT_EMPTY(FIELD_TEXT("apiAddress", m->api_address))));
 }
 
+static void write_backups(const struct gate_status *s, struct buf *out)
+{
+    const struct backup_status *b = &s->backups;
+    const char *state = b->state == BACKUPS_SCHEDULED ? "Scheduled"
+                        : b->state == BACKUPS_PAUSED  ? "Paused"
+                                                      : "None";
+    record_write(out, RECORD(FIELD_TEXT("state", state),
+                             OMIT_EMPTY(FIELD_TIME_MS("verifiedTime", b->verified_ms)),
+                             OMIT_EMPTY(FIELD_UINT("verifiedRevision", b->verified_revision)),
+                             OMIT_EMPTY(FIELD_TIME_MS("logCopiedTime", b->copied_ms)),
+                             OMIT_EMPTY(FIELD_UINT("failedRevision", b->failed_revision)),
+                             FIELD_BOOL("expected", s->manages_keys)));
+}
+
 static void master_status_answer(struct request *r, struct fetch *f)
 {
     const struct gate_status *s = f->status;
     const struct api_options *o = &r->api->options;
     char digest[DIGEST_HEX];
-    buf_auto struct buf json = BUF_INIT, lines = BUF_INIT;
+    buf_auto struct buf json = BUF_INIT, lines = BUF_INIT, backups = BUF_INIT;
     record_list_auto struct record_list findings = {0}, masters = {0}, health_problems = {0};
     digest_hex(&s->digest, digest);
     for (unsigned i = 0; i < s->scrub.damaged && i < GATE_SCRUB_FINDINGS; i++)
         record_list_add(&findings, FIELD_TEXT(NULL, s->scrub.text[i]));
     for (unsigned i = 0; i < s->member_count; i++) add_member(&masters, &s->members[i]);
+    write_backups(s, &backups);
     unsigned count = cluster_health_put(s, &lines);
     for (struct str rest = buf_str(&lines), line;
          health_problems.count < count && str_split(&rest, '\n', &line);)
@@ -81,7 +96,7 @@ static void master_status_answer(struct request *r, struct fetch *f)
                          FIELD_UINT("uncompressedBytes", s->history.uncompressed_bytes),
                          FIELD_UINT("compressedFiles", s->history.compressed_files),
                          FIELD_BOOL("compressed", s->history.compressed)),
-               FIELD_LIST("masters", &masters),
+               FIELD_VALUE("backups", &backups), FIELD_LIST("masters", &masters),
                FIELD_MAP("nodes", FIELD_UINT("count", s->nodes.count),
                          FIELD_UINT("ready", s->nodes.ready)),
                FIELD_BOOL("serves", !atomic_load(&o->gate->not_serving)),

@@ -33,7 +33,26 @@ static const char about[] =
     "  logship backup --server https://192.0.2.1:6443 --ca ca.crt --cert admin.crt \\\n"
     "                 --key admin.key --to /mnt/monday\n\n"
     "Secrets stay encrypted. Keep the cluster's keys in a safe place in addition to the backup:\n"
-    "without seal.key, no Secret can be decrypted.";
+    "without seal.key, no Secret can be decrypted.\n\n"
+    "Scheduled backups are encrypted, contain the keys, and can be restored to any second. These\n"
+    "subcommands manage them, and each has its own --help:\n\n"
+    "  schedule     make the masters back up to a directory or S3\n"
+    "  list         list the backups\n"
+    "  now          take a backup now\n"
+    "  verify       check backups and your passphrase, without a cluster\n"
+    "  fetch        download a backup for 'logship log' and 'replay'\n"
+    "  delete       delete a backup before it expires\n"
+    "  resume       continue the backups after a restore\n"
+    "  unschedule   stop taking backups";
+
+static const struct verb backup_subcommands[] = {{.name = "schedule", .run = cmd_backup_schedule},
+                                                 {.name = "list", .run = cmd_backup_list},
+                                                 {.name = "now", .run = cmd_backup_action},
+                                                 {.name = "verify", .run = cmd_backup_verify},
+                                                 {.name = "fetch", .run = cmd_backup_fetch},
+                                                 {.name = "delete", .run = cmd_backup_action},
+                                                 {.name = "resume", .run = cmd_backup_action},
+                                                 {.name = "unschedule", .run = cmd_backup_action}};
 
 struct backup_args {
     const char *dir, *server, *ca, *cert, *key, *to, *since, *kubeconfig, *context;
@@ -138,6 +157,9 @@ static int backup_run(const struct backup_args *w, struct error *err)
     char since[24], time[TIME_TEXT], digest[DIGEST_HEX];
     snprintf(since, sizeof since, "%" PRId64, INT64_MAX);
     const char *start = w->no_history ? since : w->since;
+    if (strncmp(w->to, "s3://", strlen("s3://")) == 0)
+        return error_set(err, E_INVALID,
+                         "--to must be a directory here; 'logship backup schedule' writes to S3");
     int rc = backup_writer_open(&to, w->to, err);
     if (rc) return rc;
     if (w->kubeconfig || w->context || (!w->server && !w->dir))
@@ -170,7 +192,7 @@ static void backup_find_master(struct backup_args *w)
     if (!w->key) w->key = master_setup_option(&m, "--key");
 }
 
-static int cmd_backup(int argc, char **argv)
+static int backup_once(int argc, char **argv)
 {
     struct backup_args w = {0};
     const struct option_row rows[] = {
@@ -218,6 +240,15 @@ static int cmd_backup(int argc, char **argv)
     return backup_run(&w, &err) ? cli_fail("backup", &err) : 0;
 }
 
+static int cmd_backup(int argc, char **argv)
+{
+    for (size_t i = 0; argc > 1 && i < COUNT_OF(backup_subcommands); i++)
+        if (strcmp(argv[1], backup_subcommands[i].name) == 0)
+            return backup_subcommands[i].run(argc - 1, argv + 1);
+    return backup_once(argc, argv);
+}
+
 const struct verb verb_backup = {.name = "backup",
-                                 .summary = "Create a consistent, verified backup of a cluster",
+                                 .summary =
+                                     "Back up a cluster once, or schedule continuous backups",
                                  .run = cmd_backup};

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "cli/cluster/cluster_create.h"
 #include "cli/machine/joining.h"
+#include "cli/machine/master_fetch.h"
 #include "cli/machine/master_restore.h"
 #include "cli/machine/master_setup.h"
 #include "cli/machine/range_check.h"
@@ -33,7 +34,9 @@ static const char about[] =
     "                               'logship init' cluster; run it on each master in turn\n"
     "  logship init --restore PATH  recover after losing most masters: make this machine the\n"
     "                               only master, using a backup or its own data directory,\n"
-    "                               and the keys in " MACHINE_CONFIG_DIR "\n\n"
+    "                               and the keys in " MACHINE_CONFIG_DIR "\n"
+    "  logship init --restore s3://backups/prod --passphrase-file FILE [--at TIME]\n"
+    "                               the same from scheduled backups, which contain the keys\n\n"
     "To try Logship with a whole cluster on one machine, use 'logship up' instead.";
 
 struct init_args {
@@ -41,6 +44,7 @@ struct init_args {
     const char *pod_ranges, *service_ranges, *legacy_behavior, *backup;
     unsigned masters;
     bool adopts;
+    struct fetch_args fetch;
 };
 
 /* Returns the first file in `dir` that matches the glob pattern, or NULL if none does. */
@@ -129,7 +133,10 @@ static int init_found(struct init_args *w, struct error *err)
     if (!rc) rc = files_replace(machine_file(m, UNFINISHED), "", 0, 0600, true, err);
     if (!rc) rc = master_setup_make_keys(m, err);
     if (!rc) rc = init_start(w, err);
-    if (!rc) printf("Keep a copy of %s in a safe place: backups have no keys.\n", m->config_dir);
+    if (!rc)
+        printf("Set up backups with 'logship backup schedule'. Until then, keep a copy of %s in a "
+               "safe place.\n",
+               m->config_dir);
     return rc ? rc : files_remove(machine_file(m, UNFINISHED), err);
 }
 
@@ -193,14 +200,16 @@ static int init_restore(struct init_args *w, struct error *err)
     struct machine *m = &w->machine;
     struct restore_result restored;
     char when[TIME_TEXT];
+    int rc = master_fetch_backup(m, &w->fetch, &w->backup, err);
     init_set_options(w);
-    int rc = machine_find_address(m, NULL, err);
+    if (!rc) rc = machine_find_address(m, NULL, err);
     if (!rc)
         rc = init_check_keys(m, "Put your copy of a master's " MACHINE_CONFIG_DIR " there", err);
     if (!rc) rc = range_check(m, RANGE_CHECK_MEMBER, err);
     if (!rc) rc = master_setup_check_ports(m, err);
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = master_restore_data(m, w->backup, &restored, err);
+    master_fetch_discard(m);
     if (!rc) rc = service_stop(m, &m->master, err);
     if (rc) return rc;
     time_format_ms(restored.info.time_ms, when);
@@ -208,6 +217,7 @@ static int init_restore(struct init_args *w, struct error *err)
            when);
     printf("  keep earlier masters stopped until they join again: a majority of them would be a "
            "second cluster\n");
+    if (restored.paused_backups) puts("  " RESTORE_PAUSED_NOTE);
     m->no_node = m->no_node || (m->master.exists && !m->node.exists);
     if (options_file_get(&m->node.options, "--address"))
         options_file_set(&m->node.options, "--address", m->address);
@@ -240,13 +250,18 @@ static int cmd_init(int argc, char **argv)
          .help = "take over the manually configured master on this machine"},
         {.name = "restore",
          OPTION_IN(w.backup),
-         .help = "PATH  restore from this backup or master data directory"},
+         .help = "PATH  restore from this backup, location of scheduled backups, or master data "
+                 "directory"},
+        FETCH_OPTIONS(w.fetch),
     };
     int rc = OPTIONS_PARSE("init", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
     const struct machine *m = &w.machine;
     if (w.masters > MASTERS_MOST)
         rc = error_set(&err, E_INVALID, "a cluster has at most %d masters", MASTERS_MOST);
+    if (!w.backup && fetch_args_are_given(&w.fetch))
+        rc = error_set(&err, E_INVALID,
+                       "--at, --backup, --passphrase-file and the --s3 options need --restore");
     if (w.adopts &&
         (w.backup || w.legacy_behavior || w.masters || w.pod_ranges || w.service_ranges ||
          m->api_port || m->no_node || m->name || m->node_words.count))

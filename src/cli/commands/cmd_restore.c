@@ -5,9 +5,12 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/real_host.h"
+#include "cli/backup/fetch_args.h"
+#include "cli/backup/restored_keys.h"
 #include "cli/cluster/cluster_create.h"
 #include "cli/cluster/cluster_key.h"
 #include "cli/cluster/processes.h"
+#include "history/backup/backup_folder.h"
 #include "history/backup/restore.h"
 #include "proto/scalar/timefmt.h"
 
@@ -26,12 +29,19 @@ static const char about[] =
     "For masters on separate machines, --dir is a new directory that receives the data of all\n"
     "new masters, such as m4, m5 and m6. Move each one to its machine, and start\n"
     "'logship master' there with the new --id and the previous master's other options.\n\n"
+    "--from can also be the location of scheduled backups. The cluster's keys are then written to\n"
+    "the subdirectory 'keys' of a new --dir:\n\n"
+    "  logship restore --from s3://backups/prod --passphrase-file passphrase --at 14:05:09 \\\n"
+    "      --dir /tmp/restored\n\n"
     "The restored cluster continues at a higher revision than the lost cluster could have\n"
     "reached. Clients that saw later changes get '410 Gone' and relist. Masters of the lost\n"
     "quorum are rejected.";
 
 struct restore_args {
     const char *from, *dir;
+    struct fetch_args fetch;
+    const char *fetched; /* The directory into which scheduled backups were fetched, or NULL. */
+    struct buf bundles;  /* The keys that came with them. */
 };
 
 /* Opens a cluster that `logship up` created, and fails if one of its masters is running. Returns E_NOTFOUND if `dir` is
@@ -118,13 +128,15 @@ static int restore_adopt(struct cluster_dir *d, const struct restore_result *r, 
     return rc ? rc : cluster_dir_save(d, err);
 }
 
-static void restore_say(const struct backup_source *from, const struct restore_result *r)
+static void restore_say(const char *source, const struct backup_source *from,
+                        const struct restore_result *r)
 {
     char time[TIME_TEXT];
     time_format_ms(r->info.time_ms, time);
     printf("restored cluster %s from %s\n"
            "  it has all changes up to revision %" PRIu64 " of %s, and goes on after %" PRIu64 "\n",
-           r->info.cluster, from->dir, r->info.revision, time, r->revision);
+           r->info.cluster, source, r->info.revision, time, r->revision);
+    if (r->paused_backups) puts("  " RESTORE_PAUSED_NOTE);
     if (from->is_backup) return;
     if (from->masters * 2 > r->masters)
         printf("  if the files of these %u masters are of one moment, no acknowledged change is "
@@ -148,6 +160,7 @@ static void restore_say_next(const struct restore_args *w, const struct restore_
     for (unsigned k = 1; k <= r->masters; k++)
         printf("  %s/m%" PRIu64 "  replaces master %u:  --id %" PRIu64 " --cluster %s\n", w->dir,
                r->ids[k - 1], k, r->ids[k - 1], r->info.cluster);
+    if (w->fetched) printf("  %s/keys  has the cluster's keys, and the masters' options\n", w->dir);
 }
 
 /* Adds advice to an error about damaged data. If the source is not a backup, the most likely cause is that its files
@@ -174,7 +187,7 @@ static int restore_run(const struct restore_args *w, struct error *err)
     int rc = restore_open_cluster(w->dir, &d, err);
     bool local = rc == 0;
     if (rc && rc != E_NOTFOUND) return rc;
-    rc = backup_source_open(&from, w->from, err);
+    rc = backup_source_open(&from, w->fetched ? w->fetched : w->from, err);
     if (rc == E_LOCKED)
         return error_wrap(err, rc,
                           "'logship backup' copies a running cluster; this needs files "
@@ -185,12 +198,30 @@ static int restore_run(const struct restore_args *w, struct error *err)
     struct restore_options options = {.into = w->dir, .now_ms = host.wall_ms(&host)};
     if (local) options.masters = cluster_master_count(&d);
     if (local) options.last_master = restore_last_master(&d);
+    mem_auto char *keys = mem_printf("%s/keys", w->dir);
+    if (!local && w->fetched) rc = restored_keys_export(mp_read_buf(&w->bundles), keys, err);
     if (!rc) rc = restore_masters(&from, &options, &result, err);
     if (!rc && local) rc = restore_adopt(&d, &result, err);
     if (!rc) restore_check_clock(&result, options.now_ms);
-    if (!rc) restore_say(&from, &result);
+    if (!rc) restore_say(w->fetched ? w->from : from.dir, &from, &result);
     if (!rc) restore_say_next(w, &result, local);
     backup_source_close(&from);
+    return rc;
+}
+
+static int restore_from_location(struct restore_args *w, struct error *err)
+{
+    mem_auto char *dir = mem_printf("%s/fetched-backup", w->dir);
+    struct fetch_result fetched = {0};
+    int rc = files_make_dirs(w->dir, err);
+    if (!rc) rc = folder_discard(dir, err);
+    if (!rc) rc = fetch_args_run(&w->fetch, w->from, dir, &fetched, err);
+    w->fetched = dir;
+    w->bundles = fetched.bundles;
+    if (!rc) rc = restore_run(w, err);
+    (void)folder_discard(dir, NULL); /* The next restore removes any leftovers. */
+    buf_free(&w->bundles);
+    w->fetched = NULL;
     return rc;
 }
 
@@ -200,17 +231,22 @@ static int cmd_restore(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "from",
          OPTION_IN(w.from),
-         .help = "PATH  a backup, or the data directory of a stopped master",
+         .help = "PATH  a backup, the location of scheduled backups, or the data directory of a "
+                 "stopped master",
          .required = true},
         {.name = "dir",
          OPTION_IN(w.dir),
          .help = "DIR  directory to write the new masters' data to",
          .required = true},
+        FETCH_OPTIONS(w.fetch),
     };
     int rc = OPTIONS_PARSE("restore", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
     struct error err = {0};
-    return restore_run(&w, &err) ? cli_fail("restore", &err) : 0;
+    bool is_location;
+    rc = fetch_args_detect(&w.fetch, w.from, &is_location, &err);
+    if (!rc) rc = is_location ? restore_from_location(&w, &err) : restore_run(&w, &err);
+    return rc ? cli_fail("restore", &err) : 0;
 }
 
 const struct verb verb_restore = {

@@ -23,11 +23,17 @@ int cmd_master_replace(int argc, char **argv); /* Runs `logship master replace`.
 int cmd_masters(int argc, char **argv);
 /* Returns whether cmd_masters implements this subcommand of `logship master`. */
 bool cmd_masters_has_subcommand(const char *verb);
-int cmd_bench_run(int argc, char **argv);    /* Runs `logship bench run`. */
-int cmd_bench_table(int argc, char **argv);  /* Runs `logship bench table`. */
-int cmd_bench_replay(int argc, char **argv); /* Runs `logship bench replay`. */
-int cmd_node_explain(int argc, char **argv); /* Runs `logship node explain`. */
-int cmd_fork_compare(int argc, char **argv); /* Runs `logship fork compare`. */
-int cmd_fork_replay(int argc, char **argv);  /* Runs `logship fork --replay`. */
+int cmd_backup_schedule(int argc, char **argv); /* Runs `logship backup schedule`. */
+/* Runs `logship backup now`, `resume`, `delete` or `unschedule`. */
+int cmd_backup_action(int argc, char **argv);
+int cmd_backup_list(int argc, char **argv);   /* Runs `logship backup list`. */
+int cmd_backup_verify(int argc, char **argv); /* Runs `logship backup verify`. */
+int cmd_backup_fetch(int argc, char **argv);  /* Runs `logship backup fetch`. */
+int cmd_bench_run(int argc, char **argv);     /* Runs `logship bench run`. */
+int cmd_bench_table(int argc, char **argv);   /* Runs `logship bench table`. */
+int cmd_bench_replay(int argc, char **argv);  /* Runs `logship bench replay`. */
+int cmd_node_explain(int argc, char **argv);  /* Runs `logship node explain`. */
+int cmd_fork_compare(int argc, char **argv);  /* Runs `logship fork compare`. */
+int cmd_fork_replay(int argc, char **argv);   /* Runs `logship fork --replay`. */
 
 #endif

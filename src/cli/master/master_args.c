@@ -7,6 +7,7 @@
 #include "base/trace.h"
 #include "cli/master/audit_args.h"
 #include "cli/master/authentication_args.h"
+#include "cli/master/backed_up_args.h"
 #include "history/retention/policy.h"
 #include "master/master.h"
 #include "proto/object/legacy_behavior.h"
@@ -396,6 +397,7 @@ bool master_args_complete(void)
 {
     if (!key_options_are_valid()) return false;
     o.shared = shared_options();
+    o.backed_up = backed_up_args(master_rows, o.shared);
     o.learns_addresses = o.manages_keys && !w.api_addresses.count;
     if (!id_is_valid() || !read_pod_ranges() || !audit_args_read(&w.audit, &o.audit_log) ||
         !authentication_args_read("master", &o.authentication))

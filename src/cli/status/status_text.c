@@ -218,6 +218,35 @@ static void put_history(struct mp status, struct buf *out)
                number_at(status, "history.diskBytes") / MIB);
 }
 
+static void put_age_of(struct mp status, const char *path, struct buf *out)
+{
+    int64_t age_s =
+        time_parse_s(mp_str(mp_get(status, "time"))) - time_parse_s(mp_str(mp_path(status, path)));
+    time_put_age(age_s > 0 ? age_s : 0, out);
+}
+
+/* A cluster without scheduled backups has no problem to report, because it may be backed up by other means. */
+static void put_backups(struct mp status, struct buf *out)
+{
+    struct mp backups = mp_get(status, "backups");
+    if (mp_is(mp_get(backups, "state"), "None") && mp_bool(mp_get(backups, "expected"), false))
+        buf_puts(out, "No backups are scheduled; 'logship backup schedule' sets them up.\n");
+    if (!mp_is(mp_get(backups, "state"), "Scheduled")) return;
+    if (mp_get(backups, "verifiedTime").type == MP_END) {
+        buf_puts(out, "No verified backup is known yet.\n");
+        return;
+    }
+    buf_puts(out, "The last verified backup is ");
+    put_age_of(status, "backups.verifiedTime", out);
+    buf_puts(out, " old");
+    if (mp_get(backups, "logCopiedTime").type != MP_END) {
+        buf_puts(out, ", and the log was last copied ");
+        put_age_of(status, "backups.logCopiedTime", out);
+        buf_puts(out, " ago");
+    }
+    buf_puts(out, ".\n");
+}
+
 void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
                        struct buf *out)
 {
@@ -230,5 +259,6 @@ void status_put_screen(struct mp status, const struct time_zone *zone, bool colo
     else
         buf_printf(out, "\n%lld of %lld nodes are ready.\n", (long long)ready, (long long)nodes);
     put_history(status, out);
+    put_backups(status, out);
     put_health_problems(status, zone, colours, out);
 }

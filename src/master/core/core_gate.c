@@ -217,6 +217,7 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     core_gate_nodes(core, q.leader_id, out);
     const char *reason = health_not_serving_reason(&core->health_problems);
     if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));
+    out->backups = core->members.own.backups;
     scrub_job_report(core->scrub, &out->scrub);
     out->history = compression_job_report(core->compression);
 }

@@ -79,6 +79,17 @@ static void put_history(const struct core *core, struct buf *out)
                (double)h.compressed_files);
 }
 
+static void put_backups(const struct core *core, struct buf *out)
+{
+    const struct backup_status *s = &core->members.own.backups;
+    if (s->state != BACKUPS_SCHEDULED && s->state != BACKUPS_PAUSED) return;
+    metric_put(out, "logship_backup_last_verified_timestamp_seconds", "gauge",
+               "When the last verified backup was taken, or 0.", (double)s->verified_ms / 1000);
+    metric_put(out, "logship_backup_log_copied_timestamp_seconds", "gauge",
+               "The time up to which the log is copied to the backups, or 0.",
+               (double)s->copied_ms / 1000);
+}
+
 static void put_writes(const struct core *core, struct buf *out)
 {
     static const char sync[] = "etcd_disk_wal_fsync_duration_seconds",
@@ -96,6 +107,7 @@ void core_metrics_put(struct gate *gate, struct buf *out)
     put_quorum(core, out);
     put_data(core, out);
     put_history(core, out);
+    put_backups(core, out);
     put_writes(core, out);
     struct reviewer *reviewer = core->options.reviewer;
     if (reviewer && reviewer->put_metrics) reviewer->put_metrics(reviewer, out);

@@ -116,23 +116,29 @@ static void backup_read_on(struct backup_request *r)
     uv_queue_work(r->edge->loop, &r->work, backup_work, backup_work_done);
 }
 
+struct backup_info backup_describe_core(struct core *core)
+{
+    const struct world *world = core->world;
+    struct backup_info info = {.revision = world->revision,
+                               .time_ms = world->time_ms,
+                               .index = world->index,
+                               .state = world->digest,
+                               .seal_key = core->members.own.seal_key};
+    memcpy(info.cluster, world->cluster, sizeof info.cluster);
+    for (unsigned slot = 1; slot <= quorum_slots(core->quorum); slot++) {
+        uint64_t member = quorum_member(core->quorum, slot);
+        if (member > info.last_master) info.last_master = member;
+    }
+    return info;
+}
+
 /* Runs on the core thread in a linearizable read. The state includes every acknowledged write at this point, so the
  * backup ends at its revision. */
 static void backup_on_core(struct gate_query *query, struct system *system)
 {
     struct backup_request *r = container_of(query, struct backup_request, query);
-    struct core *core = r->edge->core;
-    const struct world *world = system_world(system);
-    r->info = (struct backup_info){.revision = world->revision,
-                                   .time_ms = world->time_ms,
-                                   .index = world->index,
-                                   .state = world->digest,
-                                   .seal_key = core->members.own.seal_key};
-    memcpy(r->info.cluster, world->cluster, sizeof r->info.cluster);
-    for (unsigned slot = 1; slot <= quorum_slots(core->quorum); slot++) {
-        uint64_t member = quorum_member(core->quorum, slot);
-        if (member > r->info.last_master) r->info.last_master = member;
-    }
+    (void)system;
+    r->info = backup_describe_core(r->edge->core);
 }
 
 static void backup_placed(struct gate_query *query, int status)

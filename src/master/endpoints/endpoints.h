@@ -5,6 +5,7 @@
 
 #include "api/plain_paths.h"
 #include "api/server/request.h"
+#include "history/backup/backup_info.h"
 
 struct viewer;
 
@@ -32,6 +33,8 @@ static inline const struct endpoints *endpoints_of(const struct request *r)
 request_handler backup_endpoint_serve, erase_endpoint_serve, head_endpoint_serve,
     log_endpoint_serve, masters_endpoint_serve, past_endpoint_serve, timeline_endpoint_serve;
 request_handler capsule_endpoint_serve;
+/* Describes the current state for backup_reader_open. Call it only on the core thread. */
+struct backup_info backup_describe_core(struct core *core);
 /* Serves /logship/log on a bare HTTP exchange, without an API server. Takes ownership of `viewer`. */
 void log_endpoint_stream(const struct endpoints *e, struct http_exchange *x, struct viewer *viewer);
 

@@ -1,6 +1,8 @@
 #include "master/keys/key_change.h"
 
 #include "base/trace.h"
+#include "history/archive/schedule.h"
+#include "history/backup/schedule_secret.h"
 
 #include <openssl/evp.h>
 #include <sodium.h>
@@ -166,6 +168,14 @@ size_t key_change_old_secrets(struct keyring *k, void (*each)(void *ctx, const s
     return count;
 }
 
+static bool schedule_needs_old_key(struct keyring *k)
+{
+    struct object *secret = schedule_secret_find(k->core->world);
+    struct doc *body = secret ? schedule_reencrypt(secret, &k->seal) : NULL;
+    doc_unref(body);
+    return body != NULL;
+}
+
 int key_change_retire(struct keyring *k, enum key_kind kind, struct error *err)
 {
     const struct members *m = &k->core->members;
@@ -179,5 +189,7 @@ int key_change_retire(struct keyring *k, enum key_kind kind, struct error *err)
                          core_member_name(k->core, slot), key_kind_names[kind]);
     size_t old = kind == KEYS_SEAL ? key_change_old_secrets(k, NULL, NULL) : 0;
     if (old) return error_set(err, E_BUSY, "%zu Secrets are still sealed with an old key", old);
+    if (kind == KEYS_SEAL && schedule_needs_old_key(k))
+        return error_set(err, E_BUSY, "the backup schedule is still encrypted with an old key");
     return key_edit_make(k, kind, &(struct key_edit){.step = STEP_RETIRE}, err);
 }

@@ -63,6 +63,24 @@ int seal_key_save(const char *file, const struct seal_file *f, struct error *err
     return files_update(file, buf_str(&text), 0600, err);
 }
 
+/* Stores the decoded text in `text`, and returns whether the file is a list. */
+static bool seal_is_list(struct str bytes, struct buf *text)
+{
+    buf_append(text, bytes.p, bytes.n);
+    text_decode(text);
+    return bytes.n > SEAL_KEY_BYTES && str_starts(buf_str(text), SEAL_LIST_HEAD);
+}
+
+int seal_key_parse(struct str bytes, struct seal_file *out, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (seal_is_list(bytes, &text)) return seal_list_parse(buf_str(&text), out, err);
+    if (bytes.n < SEAL_KEY_BYTES) return error_set(err, E_INVALID, "the key is too short");
+    *out = (struct seal_file){.keys.count = 1};
+    memcpy(out->keys.keys[0], bytes.p, SEAL_KEY_BYTES);
+    return 0;
+}
+
 int seal_key_read(const char *file, bool in_use, struct seal_file *out, struct error *err)
 {
     char bytes[4096];
@@ -70,9 +88,7 @@ int seal_key_read(const char *file, bool in_use, struct seal_file *out, struct e
     int rc = files_read(file, bytes, sizeof bytes, &n, err);
     if (rc) return error_wrap(err, rc, "--seal-key");
     buf_auto struct buf text = BUF_INIT;
-    buf_append(&text, bytes, n);
-    text_decode(&text);
-    if (n > SEAL_KEY_BYTES && str_starts(buf_str(&text), SEAL_LIST_HEAD)) {
+    if (seal_is_list((struct str){bytes, n}, &text)) {
         rc = seal_list_parse(buf_str(&text), out, err);
         return rc ? error_wrap(err, rc, "--seal-key %s", file) : 0;
     }
@@ -93,7 +109,5 @@ int seal_key_read(const char *file, bool in_use, struct seal_file *out, struct e
                    "--seal-key %s has more than %d bytes; only the first are the key, as when this "
                    "cluster was made. 'head -c %d %s > FILE' makes a file of the right size",
                    file, SEAL_KEY_BYTES, SEAL_KEY_BYTES, file);
-    *out = (struct seal_file){.keys.count = 1};
-    memcpy(out->keys.keys[0], bytes, SEAL_KEY_BYTES);
-    return 0;
+    return seal_key_parse((struct str){bytes, n}, out, err);
 }

@@ -47,6 +47,7 @@ enum health_problem {
     HEALTH_WEBHOOKS, /* Webhooks or aggregated APIs are failing. */
     /* The authentication configuration is invalid, or the keys of an issuer cannot be fetched. */
     HEALTH_AUTHENTICATION,
+    HEALTH_BACKUPS, /* Scheduled backups fail, are damaged, too old or paused. */
     HEALTH_COUNT
 };
 

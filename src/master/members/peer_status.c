@@ -49,6 +49,11 @@ static const struct record_layout peer_status_layout = LAYOUT_MAP(peer_status,
     MEMBER(peer_status, keep_past, "keepPast"),
     MEMBER(peer_status, announced[FEATURE_SHARED_ERASURES], "erasesShared"),
     MEMBER(peer_status, audit, "audit"),
+    MEMBER(peer_status, backups.state, "backups", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(peer_status, backups.verified_ms, "backupTime", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(peer_status, backups.verified_revision, "backupRevision", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(peer_status, backups.copied_ms, "backupCopied", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(peer_status, backups.failed_revision, "backupFailed", .empty = RECORD_EMPTY_OMITTED),
     MEMBER(peer_status, host, "host", .empty = RECORD_EMPTY_OMITTED),
     MEMBER(peer_status, awaited_nodes, "awaitedNodes", .empty = RECORD_EMPTY_OMITTED));
 // clang-format on

@@ -7,6 +7,7 @@
 #ifndef LOGSHIP_MASTER_MEMBERS_PEER_STATUS_H
 #define LOGSHIP_MASTER_MEMBERS_PEER_STATUS_H
 
+#include "actors/system/backup_status.h"
 #include "base/buf.h"
 #include "base/digest.h"
 #include "base/fingerprint.h"
@@ -56,6 +57,7 @@ struct peer_status {
     char host[PEER_HOST_MAX];       /* The host name of the sender's machine. */
     /* On the leader, the number of nodes that are stored as Ready but that it has not heard from yet. */
     uint64_t awaited_nodes;
+    struct backup_status backups;
 };
 
 /* Returns whether the version that the sender runs has the feature. */

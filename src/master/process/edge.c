@@ -7,6 +7,7 @@
 #include "base/rate_limit.h"
 #include "base/trace.h"
 #include "master/audit/master_audit.h"
+#include "master/backups/backups_endpoint.h"
 #include "master/endpoints/endpoints.h"
 #include "master/join/join_endpoint.h"
 #include "master/keys/keys_endpoint.h"
@@ -71,6 +72,7 @@ static int edge_open_api(struct edge *e)
         (struct endpoints){&e->m->core,  e->m->store, e->m->past,  &e->loop,           &e->inbox,
                            options.gate, &e->m->keys, &e->joining, o->history_query_ms};
     endpoints_attach(&e->endpoints, &options);
+    options.master_handlers[MASTER_SCHEDULED_BACKUPS] = backups_endpoint_serve;
     if (o->manages_keys) {
         e->joining = rate_limit_full(JOINS_PER_SECOND, JOINS_BURST);
         options.master_handlers[MASTER_KEYS] = keys_endpoint_serve;

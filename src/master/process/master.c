@@ -85,6 +85,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     directory_format_tick(&m->directory_format, &m->core);
     data_size_tick(&m->data_size, &m->bulk);
     room_job_tick(&m->room, &m->bulk);
+    backup_job_tick(&m->backups, &m->core);
     spare_memory_tick(&m->spare_memory, &m->bulk, m->host.monotonic_ms(&m->host));
 }
 
@@ -318,6 +319,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;
     core.peer_status = loop_info(m);
     core.peer_status.audit = o->api.audit;
+    core.peer_status.backups.state = BACKUPS_NONE;
     core.reviewer = m->reviewer;
     core.api_caller = review_thread_caller(m->reviewer);
     core.opens_secret = seal_can_decrypt;
@@ -373,6 +375,7 @@ static int loop_open(struct master *m, struct error *err)
     m->data_size = (struct data_size){.core = &m->core, .dir = m->options.dir};
     m->reach.loop = m->loop;
     m->room.core = &m->core;
+    m->backups.keys = &m->keys;
     m->spare_memory.store = m->store;
     unsigned beat = m->options.core.heartbeat_ms ? m->options.core.heartbeat_ms : 100;
     uv_timer_start(&m->heartbeat, loop_heartbeat, beat, beat);

@@ -3,6 +3,7 @@
 #ifndef LOGSHIP_MASTER_PROCESS_MASTER_INTERNAL_H
 #define LOGSHIP_MASTER_PROCESS_MASTER_INTERNAL_H
 
+#include "master/backups/backup_job.h"
 #include "master/core.h"
 #include "master/keys/keyring.h"
 #include "master/master.h"
@@ -40,6 +41,7 @@ struct master {
     struct spare_memory spare_memory;
     struct data_size data_size;
     struct room_job room;
+    struct backup_job backups;
     struct extension_watch extensions;
     struct reach_watch reach;
     struct authentication_watch authentication;

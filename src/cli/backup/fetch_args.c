@@ -1,0 +1,82 @@
+#include "cli/backup/fetch_args.h"
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "cli/past/text/local_time.h"
+#include "history/archive/location_directory.h"
+#include "proto/scalar/moment.h"
+#include "proto/scalar/time_zone.h"
+#include "proto/scalar/timefmt.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+bool fetch_args_are_given(const struct fetch_args *f)
+{
+    return f->at || f->backup || archive_args_are_given(&f->archive);
+}
+
+static void fetch_note_backup(void *found, struct str name)
+{
+    mem_auto char *text = mem_strndup(name.p, name.n);
+    struct backup_name parsed;
+    if (backup_name_parse(text, &parsed)) *(bool *)found = true;
+}
+
+int fetch_args_detect(const struct fetch_args *f, const char *source, bool *out, struct error *err)
+{
+    mem_auto char *manifest = mem_printf("%s/manifest", source);
+    *out = strstr(source, "://") != NULL;
+    if (!*out) (void)directory_list(source, "", fetch_note_backup, out, NULL);
+    if (!*out && files_exists(manifest))
+        return error_set(err, E_INVALID,
+                         "%s is one of several scheduled backups: name the directory above it, and "
+                         "select this one with --backup",
+                         source);
+    if (*out || !fetch_args_are_given(f)) return 0;
+    return error_set(err, E_INVALID,
+                     "%s holds no scheduled backups, and --at, --backup, --passphrase-file and the "
+                     "--s3 options apply only to those",
+                     source);
+}
+
+static int fetch_read_limit(const char *text, struct archive_limit *out, struct error *err)
+{
+    struct moment moment;
+    *out = ARCHIVE_NO_LIMIT;
+    if (!text) return 0;
+    struct time_zone *zone = local_zone();
+    int rc = parse_local_moment(zone, clock_wall_ms(), text, &moment, err);
+    time_zone_free(zone);
+    if (rc) return error_wrap(err, rc, "--at");
+    if (!moment.is_revision && moment.first_ms > clock_wall_ms())
+        return error_set(err, E_INVALID, "--at %s is in the future; check its time zone", text);
+    if (moment.is_revision)
+        out->revision = moment.revision;
+    else
+        out->time_ms = moment.last_ms;
+    return 0;
+}
+
+int fetch_args_run(const struct fetch_args *f, const char *source, const char *to,
+                   struct fetch_result *out, struct error *err)
+{
+    archive_access_auto struct archive_access access = {0};
+    struct fetch_options options = {.to = to, .backup = f->backup};
+    char time[TIME_TEXT];
+    *out = (struct fetch_result){0};
+    int rc = fetch_read_limit(f->at, &options.limit, err);
+    if (!rc) rc = archive_access_open(&access, source, &f->archive, err);
+    if (!rc) rc = archive_fetch(&access.archive, &options, out, err);
+    if (rc) return rc;
+    time_format_ms(out->info.time_ms, time);
+    printf("fetched the backup %s and its log up to revision %" PRIu64 " of %s\n", out->backup.text,
+           out->info.revision, time);
+    if (f->at && !out->reached_limit)
+        fprintf(stderr,
+                "warning: the copy of the log ends there, before --at %s. If the cluster changed "
+                "in between, those changes were not copied\n",
+                f->at);
+    return 0;
+}

@@ -1,0 +1,63 @@
+#include "cli/backup/restored_keys.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "history/archive/key_bundle.h"
+#include "master/backups/bundled_seal_keys.h"
+
+static int restored_install_seal_key(struct mp bundles, const char *file, bool is_member,
+                                     struct error *err)
+{
+    struct seal_file merged = {0}, bundled = {0};
+    int rc = files_exists(file) ? seal_key_read(file, true, &merged, err) : 0;
+    if (!rc) rc = bundled_seal_keys_add(bundles, &bundled, err);
+    if (rc) return rc;
+    bool is_related = is_member || !merged.keys.count;
+    unsigned before = merged.keys.count;
+    for (unsigned i = 0; i < merged.keys.count; i++)
+        for (unsigned k = 0; k < bundled.keys.count; k++)
+            is_related |= memcmp(merged.keys.keys[i], bundled.keys.keys[k], SEAL_KEY_BYTES) == 0;
+    if (!is_related)
+        return error_set(err, E_CONFLICT,
+                         "%s is the key of another cluster; move that directory away first", file);
+    rc = bundled_seal_keys_add(bundles, &merged, err);
+    return rc || merged.keys.count == before ? rc : seal_key_save(file, &merged, err);
+}
+
+int restored_keys_install(struct mp bundles, const struct restored_keys *where,
+                          struct option_list *options, struct error *err)
+{
+    const struct mp newest = mp_at(bundles, 0);
+    int rc = 0;
+    for (const struct bundled_file *f = bundled_files; !rc && f->option; f++) {
+        const struct str content = key_bundle_file(newest, f->option);
+        if (!content.p) continue;
+        const char *path = where->existing ? where->existing(where->ctx, f->option) : NULL;
+        mem_auto char *usual = mem_printf("%s/%s", where->dir, f->name);
+        if (!path) path = usual;
+        /* The seal key is the first file, so nothing has been written if it is another cluster's. */
+        if (f == bundled_files)
+            rc = restored_install_seal_key(bundles, path, where->is_member, err);
+        else if (!files_exists(path))
+            rc = files_update(path, content, f->mode, err);
+        option_list_add(options, f->option);
+        option_list_add(options, istr_of(path));
+    }
+    for (struct mp_iter it = mp_items(mp_get(newest, "options")); mp_iter_next(&it);)
+        option_list_add(options, istr_get(mp_str(it.value)));
+    return rc;
+}
+
+int restored_keys_export(struct mp bundles, const char *dir, struct error *err)
+{
+    struct option_list options = {0};
+    buf_auto struct buf text = BUF_INIT;
+    mem_auto char *file = mem_printf("%s/options", dir);
+    int rc = files_make_dir(dir, err);
+    if (!rc)
+        rc = restored_keys_install(bundles, &(struct restored_keys){.dir = dir}, &options, err);
+    for (size_t i = 0; i < options.count; i++)
+        buf_printf(&text, "%s%c", options.items[i], i % 2 ? '\n' : '=');
+    mem_free((void *)options.items);
+    return rc ? rc : files_update(file, buf_str(&text), 0600, err);
+}

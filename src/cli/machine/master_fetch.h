@@ -1,0 +1,16 @@
+/* Prepares `logship init --restore` from scheduled backups, on a machine that may have nothing of the cluster. */
+#ifndef LOGSHIP_CLI_MACHINE_MASTER_FETCH_H
+#define LOGSHIP_CLI_MACHINE_MASTER_FETCH_H
+
+#include "cli/backup/fetch_args.h"
+#include "cli/machine/machine.h"
+
+/* If *source is the location of scheduled backups, downloads the chosen state into the machine's data directory and
+ * points *source to it. It also writes the keys and sets the master's options that the machine lacks. Otherwise it
+ * only checks the options. */
+int master_fetch_backup(struct machine *m, const struct fetch_args *args, const char **source,
+                        struct error *err);
+/* Removes the downloaded backup, if there is one. */
+void master_fetch_discard(const struct machine *m);
+
+#endif

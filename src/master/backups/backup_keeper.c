@@ -1,0 +1,203 @@
+/* The thread of a backup run that takes, verifies and deletes backups, as history/archive/plan.h decides. */
+#include "master/backups/backup_run_internal.h"
+
+#include "base/clock.h"
+#include "base/trace.h"
+#include "history/archive/archive_verify.h"
+#include "history/archive/key_bundle.h"
+#include "history/archive/plan.h"
+#include "history/archive/upload.h"
+#include "master/backups/bundled_seal_keys.h"
+
+#include <stdio.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+enum {
+    KEEPER_NICENESS = 10,
+    KEEPER_POLL_MS = 250,
+    KEEPER_BACKOFF_MAX_MS = 30 * 1000,
+    /* An upload is abandoned after about five minutes of failures, because it keeps old files of the store open. */
+    KEEPER_PART_ATTEMPTS = 16,
+    /* The archive is listed again this often, to notice backups that someone else has deleted. */
+    KEEPER_RELOAD_MS = 3600 * 1000,
+};
+
+struct keeper {
+    struct backup_run *run;
+    struct archive *archive;
+    struct inventory inventory;
+    uint64_t reload_ms;     /* When the inventory must be loaded again. */
+    uint64_t look_again_ms; /* When to check whether the reported damaged backup still exists. */
+};
+
+static uint64_t keeper_backoff_ms(unsigned failures)
+{
+    enum { DOUBLINGS_MAX = 8 };
+    uint64_t ms = (uint64_t)KEEPER_POLL_MS << (failures < DOUBLINGS_MAX ? failures : DOUBLINGS_MAX);
+    return ms < KEEPER_BACKOFF_MAX_MS ? ms : KEEPER_BACKOFF_MAX_MS;
+}
+
+/* Tells the core thread and the copier what the inventory says. */
+static void keeper_publish(struct keeper *k)
+{
+    static const struct archived_backup none;
+    struct backup_run *run = k->run;
+    const struct archived_backup *current = plan_current(&k->inventory, &run->schedule),
+                                 *verified = plan_newest(&k->inventory, BACKUP_VERIFIED),
+                                 *damaged = plan_newest(&k->inventory, BACKUP_DAMAGED);
+    if (!current) current = &none;
+    if (!damaged) damaged = &none;
+    pthread_mutex_lock(&run->lock);
+    run->report.knows_archive = true;
+    run->report.verified = verified ? verified->name : none.name;
+    run->report.damaged = damaged->name;
+    memcpy(run->report.damage.text, damaged->verification.problem, sizeof run->report.damage.text);
+    if (strcmp(run->current.name.text, current->name.text) != 0) run->copier_wakeups++;
+    run->current = *current;
+    pthread_cond_broadcast(&run->changed);
+    pthread_mutex_unlock(&run->lock);
+}
+
+static int keeper_load(struct keeper *k, const char *cluster, struct error *err)
+{
+    int rc = inventory_load(&k->inventory, k->archive, cluster, err);
+    if (rc) return error_wrap(err, rc, "cannot list the backups");
+    k->reload_ms = clock_now_ms() + KEEPER_RELOAD_MS;
+    keeper_publish(k);
+    return 0;
+}
+
+/* The advice for a damaged backup is to delete it, and the report should then end soon. */
+static bool keeper_damaged_is_gone(struct keeper *k)
+{
+    const struct archived_backup *damaged = plan_newest(&k->inventory, BACKUP_DAMAGED);
+    buf_auto struct buf manifest = BUF_INIT;
+    if (!damaged || clock_now_ms() < k->look_again_ms) return false;
+    k->look_again_ms = clock_now_ms() + (uint64_t)k->run->schedule.log_interval_ms;
+    return archive_get(k->archive, damaged->name.text, "manifest", &manifest, NULL) == E_NOTFOUND;
+}
+
+static bool keeper_retry_part(void *ctx, unsigned failures, const struct error *cause)
+{
+    struct backup_run *run = ctx;
+    struct error err = *cause;
+    error_wrap(&err, E_IO, "cannot store a backup");
+    backup_run_note(run, &run->report.keeper_failure, E_IO, &err);
+    return failures < KEEPER_PART_ATTEMPTS &&
+           backup_run_pause(run, keeper_backoff_ms(failures), NULL);
+}
+
+/* Even without history, a backup reaches back to the end of the previous one's log, so that no second is missing. */
+static uint64_t keeper_history_start(struct backup_run *run)
+{
+    pthread_mutex_lock(&run->lock);
+    uint64_t copied = run->copied_revision ? run->copied_revision : run->current.end.revision;
+    pthread_mutex_unlock(&run->lock);
+    return run->schedule.has_history ? 0 : copied ? copied : UINT64_MAX;
+}
+
+static int keeper_take(struct keeper *k, const struct backup_info *state, struct error *err)
+{
+    struct backup_run *run = k->run;
+    buf_auto struct buf bundle = BUF_INIT;
+    /* The remains of failed attempts may be what fills the location. Failing to delete them must not prevent a backup,
+     * and is reported once they have expired. */
+    for (size_t i = 0; i < k->inventory.count; i++)
+        if (k->inventory.backups[i].state == BACKUP_INCOMPLETE)
+            (void)archive_delete(k->archive, k->inventory.backups[i].name.text, NULL);
+    /* A leader can fold an entry that only the other masters have written yet. */
+    while (backup_run_last_entry(run) < state->index)
+        if (!backup_run_pause(run, KEEPER_POLL_MS, NULL)) return E_CLOSED;
+    int rc = key_bundle_collect(run->options.backed_up, &bundle, err);
+    const struct upload_options options = {.store = run->options.store,
+                                           .info = *state,
+                                           .key_bundle = buf_str(&bundle),
+                                           .schedule_id = run->schedule.id,
+                                           .since = keeper_history_start(run),
+                                           .now_ms = backup_run_now_ms(run),
+                                           .retry = keeper_retry_part,
+                                           .ctx = run};
+    if (!rc) rc = upload_backup(k->archive, &options, err);
+    if (rc) return error_wrap(err, rc, "cannot store a backup");
+    backup_run_note(run, &run->report.keeper_failure, 0, NULL);
+    return keeper_load(k, state->cluster, err);
+}
+
+static int keeper_verify(struct keeper *k, struct archived_backup *b, struct error *err)
+{
+    const struct verify_options options = {k->run->options.scratch, bundled_seal_keys_check};
+    struct verification result = {.time_ms = backup_run_now_ms(k->run)};
+    int rc = archive_verify(k->archive, b, &options, err);
+    if (rc == E_CORRUPT) memcpy(result.problem, err->text, sizeof result.problem);
+    if (!rc) trace_info("backup", "%s is verified", b->name.text);
+    if (!rc || rc == E_CORRUPT) rc = inventory_put_verification(k->archive, b, &result, err);
+    if (rc) return error_wrap(err, rc, "cannot verify %s", b->name.text);
+    keeper_publish(k);
+    return 0;
+}
+
+static int keeper_prune(struct keeper *k, const char *cluster, struct error *err)
+{
+    size_t expired = plan_expired(&k->inventory, &k->run->schedule, backup_run_now_ms(k->run));
+    if (!expired) return 0;
+    /* The inventory may be an hour old, and the backups that are kept must still exist. */
+    int rc = keeper_load(k, cluster, err);
+    expired = plan_expired(&k->inventory, &k->run->schedule, backup_run_now_ms(k->run));
+    for (size_t i = 0; !rc && i < expired; i++) {
+        const char *name = k->inventory.backups[i].name.text;
+        if ((rc = archive_delete(k->archive, name, err)))
+            return error_wrap(err, rc, "cannot delete the expired backup %s", name);
+        trace_info("backup", "%s has expired and is deleted", name);
+    }
+    return rc ? rc : keeper_load(k, cluster, err);
+}
+
+static int keeper_step(struct keeper *k, struct error *err)
+{
+    struct backup_run *run = k->run;
+    pthread_mutex_lock(&run->lock);
+    const struct backup_info state = run->state;
+    const struct backup_name dead_end = run->dead_end;
+    pthread_mutex_unlock(&run->lock);
+    bool is_stale = clock_now_ms() >= k->reload_ms || keeper_damaged_is_gone(k);
+    int rc = is_stale ? keeper_load(k, state.cluster, err) : 0;
+    if (rc) return rc;
+    /* A new backup would sort before such a one, and be taken over and over again. */
+    const struct archived_backup *last =
+        k->inventory.count ? &k->inventory.backups[k->inventory.count - 1] : NULL;
+    if (last && last->state != BACKUP_INCOMPLETE && last->name.revision > state.revision)
+        return error_set(err, E_CONFLICT,
+                         "%s is ahead of this cluster, so another copy of the cluster writes to "
+                         "the same location",
+                         last->name.text);
+    const struct archived_backup *current = plan_current(&k->inventory, &run->schedule);
+    if ((current && strcmp(current->name.text, dead_end.text) == 0) ||
+        plan_backup_is_due(&k->inventory, &run->schedule, run->options.revision,
+                           backup_run_now_ms(run)))
+        rc = keeper_take(k, &state, err);
+    struct archived_backup *unchecked =
+        rc ? NULL : plan_verification(&k->inventory, backup_run_now_ms(run));
+    if (unchecked) rc = keeper_verify(k, unchecked, err);
+    return rc ? rc : keeper_prune(k, state.cluster, err);
+}
+
+void backup_keeper_run(struct backup_run *run, struct archive *a)
+{
+    struct keeper k = {.run = run, .archive = a};
+    unsigned failures = 0;
+    uint64_t pause_ms;
+    pthread_setname_np(pthread_self(), "logship-backup");
+    setpriority(PRIO_PROCESS, (id_t)gettid(), KEEPER_NICENESS);
+    do {
+        struct error err = {0};
+        uint64_t began_ms = clock_now_ms();
+        int rc = keeper_step(&k, &err);
+        backup_run_note(run, &run->report.keeper_failure, rc, &err);
+        failures = rc ? failures + 1 : 0;
+        if (rc) k.reload_ms = 0;
+        /* Long work that keeps failing takes at most half of the time. */
+        pause_ms = keeper_backoff_ms(failures) + (failures > 1 ? clock_now_ms() - began_ms : 0);
+    } while (backup_run_pause(run, pause_ms, NULL));
+    inventory_free(&k.inventory);
+}

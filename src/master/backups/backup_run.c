@@ -1,0 +1,114 @@
+#include "master/backups/backup_run_internal.h"
+
+#include "actors/system/gate.h"
+#include "base/mem.h"
+#include "base/wipe.h"
+#include "master/backups/detached_thread.h"
+#include "store/store.h"
+
+#include <errno.h>
+
+static void run_release(struct backup_run *run)
+{
+    if (atomic_fetch_sub(&run->refs, 1) != 1) return;
+    schedule_free(&run->schedule);
+    pthread_cond_destroy(&run->changed);
+    pthread_mutex_destroy(&run->lock);
+    mem_free(run);
+}
+
+bool backup_run_pause(struct backup_run *run, uint64_t ms, unsigned *wakeups)
+{
+    const struct timespec deadline = clock_deadline(ms);
+    wipe_stack();
+    pthread_mutex_lock(&run->lock);
+    while (!run->stopped && (!wakeups || *wakeups == run->copier_wakeups))
+        if (pthread_cond_clockwait(&run->changed, &run->lock, CLOCK_MONOTONIC, &deadline) ==
+            ETIMEDOUT)
+            break;
+    if (wakeups) *wakeups = run->copier_wakeups;
+    pthread_mutex_unlock(&run->lock);
+    return !run->stopped;
+}
+
+void backup_run_note(struct backup_run *run, struct error *failure, int rc, const struct error *err)
+{
+    pthread_mutex_lock(&run->lock);
+    if (rc) *failure = *err;
+    failure->code = rc;
+    pthread_mutex_unlock(&run->lock);
+}
+
+uint64_t backup_run_last_entry(const struct backup_run *run)
+{
+    uint64_t committed = store_committed_get(run->options.store);
+    uint64_t stored = store_bounds(run->options.store).last_index;
+    return committed < stored ? committed : stored;
+}
+
+int64_t backup_run_now_ms(const struct backup_run *run)
+{
+    return gate_wall_ms(run->options.gate);
+}
+
+static void run_thread(struct backup_run *run, void (*body)(struct backup_run *, struct archive *))
+{
+    enum { RETRY_MS = 10 * 1000 };
+    struct archive a = {.key = run->schedule.key, .canceled = &run->stopped};
+    struct error err = {0};
+    int rc;
+    do {
+        rc = location_open(&a.location, &run->schedule.location, &err);
+        if (rc) backup_run_note(run, &run->report.keeper_failure, rc, &err);
+    } while (rc && backup_run_pause(run, RETRY_MS, NULL));
+    if (!rc) body(run, &a);
+    location_close(a.location);
+    wipe_stack();
+    run_release(run);
+}
+
+static void *run_keeper_thread(void *run)
+{
+    run_thread(run, backup_keeper_run);
+    return NULL;
+}
+
+static void *run_copier_thread(void *run)
+{
+    run_thread(run, log_copier_run);
+    return NULL;
+}
+
+struct backup_run *backup_run_start(const struct backup_run_options *o, struct backup_schedule *s,
+                                    const struct backup_info *state)
+{
+    struct backup_run *run = mem_new(struct backup_run);
+    run->options = *o;
+    run->schedule = *s;
+    *s = (struct backup_schedule){0};
+    run->state = *state;
+    run->refs = 3; /* The caller and each thread hold a reference. */
+    pthread_mutex_init(&run->lock, NULL);
+    pthread_cond_init(&run->changed, NULL);
+    detached_thread_start(run_keeper_thread, run);
+    detached_thread_start(run_copier_thread, run);
+    return run;
+}
+
+struct backup_report backup_run_update(struct backup_run *run, const struct backup_info *state)
+{
+    pthread_mutex_lock(&run->lock);
+    run->state = *state;
+    const struct backup_report report = run->report;
+    pthread_mutex_unlock(&run->lock);
+    return report;
+}
+
+void backup_run_stop(struct backup_run *run)
+{
+    pthread_mutex_lock(&run->lock);
+    run->stopped = true;
+    pthread_cond_broadcast(&run->changed);
+    pthread_mutex_unlock(&run->lock);
+    run_release(run);
+}

@@ -1,0 +1,45 @@
+/* Carries out one backup schedule while this master leads. A run has two threads of its own, so that a slow or
+ * unreachable location never delays the master, and a long upload never delays the copy of the log:
+ *
+ *   - The keeper (backup_keeper.c) takes, verifies and deletes backups.
+ *   - The copier (log_copier.c) copies new log entries and changed keys into the current backup.
+ *
+ * A run keeps nothing on the master's disk. It finds out from the archive where the previous leader stopped. The
+ * functions in this file are for the core thread, and never wait for the location. */
+#ifndef LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_H
+#define LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_H
+
+#include "history/archive/inventory.h"
+#include "history/archive/schedule.h"
+
+struct gate;
+struct store;
+
+struct backup_run_options {
+    struct store *store;
+    struct gate *gate;            /* The source of the cluster's clock. */
+    const char *scratch;          /* The directory in which backups are verified. */
+    const char *const *backed_up; /* The words for key_bundle_collect. */
+    /* The revision at which the schedule was written. The run takes a backup unless one has reached that revision. */
+    uint64_t revision;
+};
+
+struct backup_report {
+    bool knows_archive; /* The archive has been listed, so the next three fields are valid. */
+    struct backup_name verified,
+        damaged; /* The newest backup in each state. The text is "" if there is none. */
+    struct error damage;
+    int64_t copied_ms; /* The last time up to which the log is known to be copied, or 0. */
+    struct error keeper_failure, copier_failure; /* The code is 0 unless the last attempt failed. */
+};
+
+struct backup_run;
+/* Starts a run, which takes over the schedule. `state` describes the master's current state. */
+struct backup_run *backup_run_start(const struct backup_run_options *o, struct backup_schedule *s,
+                                    const struct backup_info *state);
+/* Tells the run the master's current state, and returns its report. */
+struct backup_report backup_run_update(struct backup_run *run, const struct backup_info *state);
+/* Ends the run. Its threads finish their current request in the background, and then free it. */
+void backup_run_stop(struct backup_run *run);
+
+#endif

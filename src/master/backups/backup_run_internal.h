@@ -1,0 +1,40 @@
+/* The state that the threads of a backup run (backup_run.h) share. */
+#ifndef LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_INTERNAL_H
+#define LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_INTERNAL_H
+
+#include "master/backups/backup_run.h"
+
+#include <pthread.h>
+
+struct backup_run {
+    struct backup_run_options options;
+    struct backup_schedule schedule;
+    atomic_bool stopped;
+    atomic_uint refs;
+    pthread_mutex_t lock; /* The lock protects the remaining fields. */
+    pthread_cond_t changed;
+    struct backup_info state;
+    struct backup_report report;
+    struct archived_backup
+        current; /* The backup that the copier should extend. Its name is "" if there is none. */
+    struct backup_name
+        dead_end; /* A backup that the copier cannot extend, so that the keeper must take another. */
+    uint64_t copied_revision; /* The end of the copied log, or 0 until the copier has found it. */
+    unsigned copier_wakeups;  /* The keeper increments this to end the copier's pause. */
+};
+
+/* Waits for this long, or until the run is stopped or *wakeups changes. `wakeups` may be NULL, and otherwise holds the
+ * last value of copier_wakeups that the caller has seen. Returns false if the run is stopped. */
+bool backup_run_pause(struct backup_run *run, uint64_t ms, unsigned *wakeups);
+/* Stores the result of a thread's last attempt in one of the report's failures. */
+void backup_run_note(struct backup_run *run, struct error *failure, int rc,
+                     const struct error *err);
+/* Returns the last entry that is both committed and on this master's disk. */
+uint64_t backup_run_last_entry(const struct backup_run *run);
+int64_t backup_run_now_ms(const struct backup_run *run);
+
+/* The bodies of the two threads. Each returns when the run is stopped. */
+void backup_keeper_run(struct backup_run *run, struct archive *a);
+void log_copier_run(struct backup_run *run, struct archive *a);
+
+#endif

@@ -1,0 +1,20 @@
+/* /logship/backups manages scheduled backups for `logship backup`. It is restricted to the group system:masters, and
+ * its handler runs on an edge thread.
+ *
+ *   GET                  Returns the schedule without its credentials, and the backups (history/archive/listing.h).
+ *   PUT                  Tries the location, and stores the schedule in the body (history/archive/schedule.h).
+ *   POST ?action=now     Requests a backup.
+ *   POST ?action=resume  Resumes a schedule that a restore has paused.
+ *   DELETE               Removes the schedule, but no backup.
+ *   DELETE ?name=NAME    Deletes a backup other than the current one.
+ *
+ * PUT and POST return {"revision": N}. The request is fulfilled when /logship/status shows a verified backup of at
+ * least that revision. */
+#ifndef LOGSHIP_MASTER_BACKUPS_BACKUPS_ENDPOINT_H
+#define LOGSHIP_MASTER_BACKUPS_BACKUPS_ENDPOINT_H
+
+struct request;
+
+void backups_endpoint_serve(struct request *r);
+
+#endif

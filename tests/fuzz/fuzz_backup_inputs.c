@@ -1,0 +1,75 @@
+/* Input: anything that scheduled backups read from outside, which is a response of S3, a file's name, an encrypted file,
+ * a schedule, a credentials file and a passphrase. Each reader gets the same bytes. */
+#include "base/mem.h"
+#include "cli/backup/archive_args.h"
+#include "cli/backup/aws_profile.h"
+#include "history/archive/archive_names.h"
+#include "history/archive/schedule.h"
+#include "net/s3/s3_xml.h"
+
+#include <assert.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void read_response(struct str input)
+{
+    buf_auto struct buf text = BUF_INIT;
+    for (struct str rest = input, item; s3_xml_next(&rest, "Contents", &item);) {
+        assert(item.p >= input.p && item.p + item.n <= rest.p);
+        s3_xml_text(item, "Key", &text);
+    }
+    assert(text.len <= input.n);
+}
+
+static void read_name(struct str input)
+{
+    mem_auto char *text = mem_strndup(input.p, input.n);
+    struct backup_name name;
+    struct log_span span;
+    if (backup_name_parse(text, &name)) assert(strcmp(name.text, text) == 0 && !strchr(text, '/'));
+    if (log_span_parse(text, &span)) assert(span.first <= span.end.index);
+}
+
+/* No input decrypts, but every input survives encryption, and only under its own name. */
+static void read_envelope(struct str input)
+{
+    static const struct envelope_key key = {.bytes = {1}};
+    buf_auto struct buf sealed = BUF_INIT, opened = BUF_INIT;
+    assert(envelope_open(&key, "name", input, &opened, NULL) != 0);
+    envelope_seal(&key, "name", input, &sealed);
+    assert(envelope_open(&key, "other", buf_str(&sealed), &opened, NULL) == E_CORRUPT);
+    assert(envelope_open(&key, "name", buf_str(&sealed), &opened, NULL) == 0);
+    assert(str_eq(buf_str(&opened), input));
+}
+
+static void read_schedule(struct str input)
+{
+    schedule_auto struct backup_schedule first = {0}, second = {0};
+    buf_auto struct buf written = BUF_INIT;
+    struct error err = {0};
+    if (schedule_read(input, &first, &err)) return;
+    schedule_write(&first, &written);
+    assert(schedule_read(buf_str(&written), &second, &err) == 0);
+}
+
+static void read_credentials(struct str input)
+{
+    struct s3_settings settings = {0};
+    buf_auto struct buf passphrase = BUF_INIT;
+    if (!aws_profile_read(input, "default", &settings, NULL))
+        assert(settings.access_key.n &&
+               settings.secret_key.p + settings.secret_key.n <= input.p + input.n);
+    passphrase_normalize(input, &passphrase);
+    assert(passphrase.len <= 2 * input.n);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    const struct str input = {(const char *)data, size};
+    read_response(input);
+    read_name(input);
+    read_envelope(input);
+    read_schedule(input);
+    read_credentials(input);
+    return 0;
+}
