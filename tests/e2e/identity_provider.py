@@ -54,11 +54,11 @@ class Key:
 class Provider:
     """Publishes `keys`, or responds with 503 while `down` is set. Its key set is behind a redirect and has a query."""
 
-    def __init__(self, folder, *keys):
+    def __init__(self, folder, *keys, host="127.0.0.1"):
         self.keys, self.down = list(keys), False
         self.ca_file, key_file = folder / "provider.crt", folder / "provider.key"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", "/CN=provider", "-addext", "subjectAltName=IP:127.0.0.1", "-days", "2",
+                        "-subj", "/CN=provider", "-addext", f"subjectAltName=IP:{host}", "-days", "2",
                         "-keyout", key_file, "-out", self.ca_file], check=True, capture_output=True)
         provider = self
 
@@ -79,7 +79,7 @@ class Provider:
         context.load_cert_chain(self.ca_file, key_file)
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
-        self.origin = f"https://127.0.0.1:{self.server.server_port}"
+        self.origin = f"https://{host}:{self.server.server_port}"
         self.url = f"{self.origin}/realm/"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 

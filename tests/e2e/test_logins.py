@@ -8,12 +8,14 @@ import signal
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 import urllib.request
 
 import yaml
 
 from advice import advised, until_well
 from cluster import LOGSHIP, Cluster, config_map, eventually
+from connect_proxy import ConnectProxy
 from identity_provider import CURVES, Key, Provider, encode
 
 RBAC = "rbac.authorization.k8s.io"
@@ -251,6 +253,22 @@ class Options(WithProvider):
 
 
 del WithProvider
+
+class Proxy(unittest.TestCase):
+    def test_masters_reach_the_provider_through_a_proxy_or_else_directly(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="logship-e2e-")))
+        # Loopback is exempt from proxies, but this address is not, and leads to this machine too.
+        provider, proxy = Provider(folder, Key("only", "ES256"), host="0.0.0.0"), ConnectProxy(self.addCleanup)
+        self.addCleanup(provider.close)
+        for url, uses_proxy in (proxy.url.replace("ann", "bob"), False), (proxy.url, True):
+            with unittest.mock.patch.dict(os.environ, HTTPS_PROXY=url, NO_PROXY="example.com"):
+                c = Cluster("--nodes", "0", "--oidc-issuer-url", provider.url, "--oidc-client-id", "cluster",
+                            "--oidc-ca-file", provider.ca_file, "--oidc-signing-algs", "ES256", masters=1)
+            self.addCleanup(c.close)
+            review = {"spec": {"token": provider.token()}}
+            eventually(lambda: c.call("POST", f"{AUTHENTICATION}/tokenreviews", review)[1]["status"]["user"])
+            self.assertEqual((proxy.tunnels > 0, "status 407" in c.process_log("m1")), (uses_proxy, not uses_proxy))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -1,10 +1,11 @@
 /* Input: anything that scheduled backups read from outside, which is a response of S3, a file's name, an encrypted file,
- * a schedule, a credentials file and a passphrase. Each reader gets the same bytes. */
+ * a schedule, a credentials file, a passphrase and the proxy variables. Each reader gets the same bytes. */
 #include "base/mem.h"
 #include "cli/backup/archive_args.h"
 #include "cli/backup/aws_profile.h"
 #include "history/archive/archive_names.h"
 #include "history/archive/schedule.h"
+#include "net/http_client/http_proxy.h"
 #include "net/s3/s3_xml.h"
 
 #include <assert.h>
@@ -63,6 +64,16 @@ static void read_credentials(struct str input)
     assert(passphrase.len <= 2 * input.n);
 }
 
+static void read_proxy(struct str input)
+{
+    struct http_proxy proxy = {0};
+    if (!http_proxy_parse(&proxy, input, NULL)) assert(server_url_is_plain(proxy.url.address));
+    http_proxy_free(&proxy);
+    assert(http_proxy_exempts(input, "localhost:1"));
+    (void)http_proxy_exempts(input, "s3.example.com:443");
+    (void)http_proxy_exempts(input, "[2001:db8::1]:443");
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct str input = {(const char *)data, size};
@@ -71,5 +82,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     read_envelope(input);
     read_schedule(input);
     read_credentials(input);
+    read_proxy(input);
     return 0;
 }

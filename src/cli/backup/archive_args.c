@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "cli/backup/aws_profile.h"
+#include "net/http_client/http_proxy.h"
 
 #include <unistd.h>
 
@@ -11,7 +12,8 @@ enum { PASSPHRASE_FILE_MAX = 64 << 10 };
 
 static bool args_name_s3(const struct archive_args *a)
 {
-    return a->endpoint || a->region || a->ca_file || a->credentials_file || a->addressing;
+    return a->endpoint || a->region || a->ca_file || a->credentials_file || a->addressing ||
+           a->proxy;
 }
 
 bool archive_args_are_given(const struct archive_args *a)
@@ -81,6 +83,15 @@ static int args_find_credentials(struct archive_access *access, const char *file
     return rc ? error_wrap(err, rc, "%s", file) : 0;
 }
 
+static const char *args_find_proxy(const char *given, const char *endpoint)
+{
+    struct server_url url;
+    if (given) return strcmp(given, "none") == 0 ? NULL : given;
+    return server_url_parse(endpoint, &url, NULL) || !url.secure
+               ? NULL
+               : http_proxy_from_environment(url.address);
+}
+
 static int args_find_s3(struct archive_access *access, const struct archive_args *a,
                         struct error *err)
 {
@@ -100,6 +111,7 @@ static int args_find_s3(struct archive_access *access, const struct archive_args
                    str_starts(s3->region, "cn-") ? ".cn" : "");
     s3->endpoint = buf_str(&access->endpoint);
     s3->ca = buf_str(&access->ca);
+    s3->proxy = str_of(args_find_proxy(a->proxy, access->endpoint.data));
     /* Amazon's wildcard certificate does not cover a bucket name with dots. */
     s3->virtual_host = a->addressing ? strcmp(a->addressing, "virtual") == 0
                                      : !endpoint && bucket[strcspn(bucket, "./")] != '.';

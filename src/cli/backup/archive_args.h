@@ -7,7 +7,8 @@
 #include "history/archive/archive.h"
 
 struct archive_args {
-    const char *passphrase_file, *endpoint, *region, *ca_file, *credentials_file, *addressing;
+    const char *passphrase_file, *endpoint, *region, *ca_file, *credentials_file, *addressing,
+        *proxy;
 };
 
 #define ARCHIVE_OPTIONS(a)                                                                         \
@@ -24,6 +25,10 @@ struct archive_args {
          OPTION_IN((a).credentials_file),                                                          \
          .help = "FILE  AWS credentials file (default: $AWS_ACCESS_KEY_ID and "                    \
                  "$AWS_SECRET_ACCESS_KEY, then ~/.aws/credentials)"},                              \
+        {.name = "s3-proxy",                                                                       \
+         OPTION_IN((a).proxy),                                                                     \
+         .help = "URL  HTTP proxy for S3, or none (default: $HTTPS_PROXY, unless $NO_PROXY "       \
+                 "exempts the server)"},                                                           \
         {.name = "s3-ca",                                                                          \
          OPTION_IN((a).ca_file),                                                                   \
          .help = "FILE  CA certificates of the S3 server (default: $AWS_CA_BUNDLE, or else the "   \

@@ -79,8 +79,9 @@ int http_fetch(const char *address, struct tls_config *tls, const char *method, 
  * polls a server needs only one TLS handshake. `tls` must outlive the fetcher. */
 struct http_fetcher;
 struct http_fetcher *http_fetcher_new(const char *address, struct tls_config *tls);
-void http_fetcher_set_host(struct http_fetcher *fetcher,
-                           struct str host);          /* See http_client_set_host. */
+/* These two functions work like those of a client. */
+void http_fetcher_set_host(struct http_fetcher *fetcher, struct str host);
+void http_fetcher_set_dialer(struct http_fetcher *fetcher, const struct http_dialer *dialer);
 void http_fetcher_free(struct http_fetcher *fetcher); /* The argument may be NULL. */
 int http_fetcher_call(struct http_fetcher *fetcher, const char *method, const char *target,
                       const char *headers, const void *body, size_t n, unsigned timeout_ms,

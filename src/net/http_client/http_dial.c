@@ -15,6 +15,9 @@ struct http_dial {
     struct conn *inner;
     struct buf early;    /* Ciphertext that the client sent before a route was open. */
     struct conn *direct; /* The direct connection that is being opened, or NULL. */
+    /* The CONNECT request that is to be sent over `direct`, and then the response to it. */
+    struct buf proxy_text;
+    unsigned proxy_ms;
     struct http_client *other;
     struct http_call *call; /* The upgrade request to the intermediate server, or NULL. */
     struct http_dial_result result;
@@ -36,6 +39,7 @@ static void dial_free(struct http_dial *d)
 {
     mem_free(d->address);
     buf_free(&d->early);
+    buf_free(&d->proxy_text);
     mem_free(d);
 }
 
@@ -105,6 +109,57 @@ static void direct_on_closed(struct conn *c, const struct error *reason)
     dial_settle(d);
 }
 
+static void proxy_on_open(struct conn *c)
+{
+    struct http_dial *d = conn_owner(c);
+    conn_set_deadline(c, d->proxy_ms);
+    conn_write(c, d->proxy_text.data, d->proxy_text.len);
+    buf_clear(&d->proxy_text);
+}
+
+static void proxy_on_timeout(struct conn *c)
+{
+    conn_abort(c, E_TIMEOUT, "no response to CONNECT");
+}
+
+/* Only the status line matters. A successful response has no body, and any other ends the connection. */
+static void proxy_on_data(struct conn *c, const char *bytes, size_t n)
+{
+    enum { HEAD_MAX = 32 << 10, STATUS_AT = sizeof "HTTP/1.1 " - 1 };
+    struct http_dial *d = conn_owner(c);
+    struct buf *text = &d->proxy_text;
+    buf_append(text, bytes, n);
+    const char *end = memmem(text->data, text->len, "\r\n\r\n", 4);
+    if (!end && text->len < HEAD_MAX) return;
+    if (!end || !str_starts(buf_str(text), "HTTP/1.") || end < text->data + STATUS_AT + 3) {
+        conn_abort(c, E_INVALID, "the response to CONNECT is not HTTP");
+    } else if (text->data[STATUS_AT] != '2') {
+        long status = strtol(text->data + STATUS_AT, NULL, 10);
+        conn_abort(c, E_DENIED, "CONNECT is refused with status %ld%s", status,
+                   status == 407 ? "; check the user and password in the proxy's URL" : "");
+    } else {
+        end += 4;
+        conn_set_deadline(c, 0);
+        d->direct = NULL;
+        dial_join(d, c, (struct str){end, (size_t)(text->data + text->len - end)});
+        dial_settle(d);
+    }
+}
+
+static void dial_proxy(struct http_dial *d, const struct http_route *way, unsigned ms)
+{
+    static const struct conn_events events = {.open = proxy_on_open,
+                                              .data = proxy_on_data,
+                                              .timeout = proxy_on_timeout,
+                                              .closed = direct_on_closed};
+    buf_clear(&d->proxy_text);
+    buf_printf(&d->proxy_text, "CONNECT %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", d->address, d->address,
+               way->proxy_headers);
+    d->proxy_ms = ms;
+    d->direct = conn_connect(
+        d->loop, &(struct conn_target){.address = way->address, .handshake_ms = ms}, &events, d);
+}
+
 static void other_on_status(struct http_call *c, int status, struct str type)
 {
     (void)type;
@@ -164,6 +219,10 @@ void http_dial_try(struct http_dial *d, const struct http_route *way,
     d->then = then;
     d->arg = arg;
     d->result = (struct http_dial_result){.open = false};
+    if (way->proxy_headers) {
+        dial_proxy(d, way, ms);
+        return;
+    }
     if (way->through) {
         dial_through(d, way, ms);
         return;

@@ -51,6 +51,11 @@ void http_fetcher_set_host(struct http_fetcher *fetcher, struct str host)
     if (fetcher->client) http_client_set_host(fetcher->client, host);
 }
 
+void http_fetcher_set_dialer(struct http_fetcher *fetcher, const struct http_dialer *dialer)
+{
+    if (fetcher->client) http_client_set_dialer(fetcher->client, dialer);
+}
+
 void http_fetcher_free(struct http_fetcher *fetcher)
 {
     if (fetcher && fetcher->client) {

@@ -1,6 +1,10 @@
 #include "net/http_client/server_url.h"
 
+#include "proto/codec/base64.h"
+
+#include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -39,4 +43,19 @@ bool server_url_is_plain(const char *text)
 {
     while (*text > ' ' && *text < 0x7f) text++;
     return !*text;
+}
+
+void server_url_put_login(const char *header, struct str login, struct buf *headers)
+{
+    buf_auto struct buf plain = BUF_INIT;
+    for (size_t i = 0; i < login.n; i++) {
+        const char *c = login.p + i;
+        bool escaped = *c == '%' && i + 2 < login.n && isxdigit(c[1]) && isxdigit(c[2]);
+        buf_putc(&plain, (char)(escaped ? strtol((char[]){c[1], c[2], 0}, NULL, 16) : *c));
+        if (escaped) i += 2;
+    }
+    if (!memchr(login.p, ':', login.n)) buf_putc(&plain, ':');
+    buf_printf(headers, "%s: Basic ", header);
+    base64_encode(buf_str(&plain), headers);
+    buf_puts(headers, "\r\n");
 }

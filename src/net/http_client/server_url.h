@@ -2,6 +2,7 @@
 #ifndef LOGSHIP_NET_HTTP_CLIENT_SERVER_URL_H
 #define LOGSHIP_NET_HTTP_CLIENT_SERVER_URL_H
 
+#include "base/buf.h"
 #include "base/error.h"
 
 #include <stdbool.h>
@@ -17,5 +18,7 @@ int server_url_parse(const char *text, struct server_url *out, struct error *err
 const char *server_url_target(const char *text);
 /* Returns whether the URL has only printable ASCII characters other than spaces, as a request line requires. */
 bool server_url_is_plain(const char *text);
+/* Appends a header line for Basic authentication. `login` is the percent-encoded USER:PASSWORD from a URL. */
+void server_url_put_login(const char *header, struct str login, struct buf *headers);
 
 #endif

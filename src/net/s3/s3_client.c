@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "net/http_client/http_client.h"
-#include "net/http_client/server_url.h"
+#include "net/http_client/http_proxy.h"
 #include "net/s3/s3_sign.h"
 #include "net/s3/s3_xml.h"
 
@@ -23,6 +23,7 @@ struct s3_client {
     char *bucket_path; /* The start of every request path, without a trailing slash. */
     struct tls_config *tls;
     struct http_fetcher *fetcher;
+    struct http_proxy proxy;
 };
 
 static char *s3_copy(struct str text)
@@ -50,6 +51,15 @@ static int s3_check_settings(const struct s3_settings *s, struct error *err)
                              words[i].name);
     }
     return 0;
+}
+
+static int s3_use_proxy(struct s3_client *s, struct str url, struct error *err)
+{
+    if (!url.n) return 0;
+    if (!s->tls) return error_set(err, E_INVALID, "a proxy works only with an https endpoint");
+    int rc = http_proxy_parse(&s->proxy, url, err);
+    if (!rc) http_fetcher_set_dialer(s->fetcher, &s->proxy.dialer);
+    return rc;
 }
 
 int s3_open(struct s3_client **out, const struct s3_settings *settings, struct error *err)
@@ -82,8 +92,12 @@ int s3_open(struct s3_client **out, const struct s3_settings *settings, struct e
     /* Reverse proxies remove a default port from the Host header, which would invalidate the signature. */
     if (str_ends(str_of(s->host), url.secure ? ":443" : ":80")) *strrchr(s->host, ':') = '\0';
     http_fetcher_set_host(s->fetcher, str_of(s->host));
-    *out = s;
-    return 0;
+    rc = s3_use_proxy(s, settings->proxy, err);
+    if (rc)
+        s3_close(s);
+    else
+        *out = s;
+    return rc;
 }
 
 void s3_close(struct s3_client *s)
@@ -91,6 +105,7 @@ void s3_close(struct s3_client *s)
     if (!s) return;
     http_fetcher_free(s->fetcher);
     tls_config_free(s->tls);
+    http_proxy_free(&s->proxy);
     char *const texts[] = {s->host,       s->region,        s->access_key,
                            s->secret_key, s->session_token, s->bucket_path};
     for (size_t i = 0; i < COUNT_OF(texts); i++) mem_free(texts[i]);

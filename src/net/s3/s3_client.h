@@ -13,6 +13,7 @@ struct s3_settings {
     struct str endpoint; /* The server's URL, such as https://s3.eu-west-1.amazonaws.com. */
     struct str region, bucket, access_key, secret_key, session_token;
     struct str ca;     /* The trusted CAs in PEM. If it is empty, the system's CAs are used. */
+    struct str proxy;  /* The URL of an HTTP proxy for an https endpoint, or empty. */
     bool virtual_host; /* The bucket is named in the host name instead of the path. */
 };
 

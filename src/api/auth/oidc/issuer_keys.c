@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "net/http_client/http_client.h"
-#include "net/http_client/server_url.h"
+#include "net/http_client/http_proxy.h"
 #include "proto/codec/json.h"
 #include "version.h"
 
@@ -37,6 +37,7 @@ struct issuer_keys {
     /* The remaining fields describe the running request. There is none if `client` is NULL. */
     struct http_client *client;
     struct http_call *call;
+    struct http_proxy proxy;
     char *url, *location;
     bool discovered; /* The request is for the keys, and no longer for the discovery document. */
     unsigned redirects;
@@ -47,6 +48,7 @@ struct issuer_keys {
 
 static void keys_free(struct issuer_keys *k)
 {
+    http_proxy_free(&k->proxy);
     mem_free(k->issuer);
     mem_free(k->discovery_url);
     mem_free(k->ca);
@@ -186,6 +188,19 @@ static void fetch_on_done(struct http_call *c, const struct error *outcome)
     if (!k->client) fetch_end(k, &err);
 }
 
+/* Older versions ignored HTTPS_PROXY, so a provider that only a direct connection reaches must keep working. */
+static void fetch_use_proxy(struct issuer_keys *k, const char *address)
+{
+    const char *url = http_proxy_from_environment(address);
+    struct error err = {0};
+    if (!url) return;
+    k->proxy.is_optional = true;
+    if (http_proxy_parse(&k->proxy, str_of(url), &err))
+        trace_warn("oidc", "HTTPS_PROXY is not used: %s", err.text);
+    else
+        http_client_set_dialer(k->client, &k->proxy.dialer);
+}
+
 static int fetch_request(struct issuer_keys *k, struct str url, struct error *err)
 {
     static const struct http_call_events events = {
@@ -204,6 +219,7 @@ static int fetch_request(struct issuer_keys *k, struct str url, struct error *er
     k->canceled.code = 0;
     buf_clear(&k->response);
     k->client = http_client_new(k->loop, parts.address, k->tls);
+    fetch_use_proxy(k, parts.address);
     /* Providers select their tenant by the Host header, and some do not expect the default port in it. */
     const char *host = text + strlen("https://");
     http_client_set_host(k->client, (struct str){host, (size_t)(target - host)});

@@ -3,27 +3,9 @@
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "net/http_client/http_client.h"
-#include "proto/codec/base64.h"
 #include "version.h"
 
-#include <ctype.h>
-
 enum { POST_MS = 15 * 1000 };
-
-static void receiver_put_login(struct str login, struct buf *headers)
-{
-    buf_auto struct buf plain = BUF_INIT;
-    for (size_t i = 0; i < login.n; i++) {
-        const char *c = login.p + i;
-        bool escaped = *c == '%' && i + 2 < login.n && isxdigit(c[1]) && isxdigit(c[2]);
-        buf_putc(&plain, (char)(escaped ? strtol((char[]){c[1], c[2], 0}, NULL, 16) : *c));
-        if (escaped) i += 2;
-    }
-    if (!memchr(login.p, ':', login.n)) buf_putc(&plain, ':');
-    buf_puts(headers, "Authorization: Basic ");
-    base64_encode(buf_str(&plain), headers);
-    buf_puts(headers, "\r\n");
-}
 
 int receiver_parse(struct str url, struct notice_receiver *out, struct error *err)
 {
@@ -43,7 +25,9 @@ int receiver_parse(struct str url, struct notice_receiver *out, struct error *er
     buf_printf(&out->target, "%s%.*s", *path == '/' ? "" : "/", (int)strcspn(path, "#"), path);
     buf_puts(&out->headers,
              "Content-Type: application/json\r\nUser-Agent: kubectl-past/" LOGSHIP_VERSION "\r\n");
-    if (at) receiver_put_login((struct str){start, (size_t)(at - start)}, &out->headers);
+    if (at)
+        server_url_put_login("Authorization", (struct str){start, (size_t)(at - start)},
+                             &out->headers);
     return 0;
 }
 
