@@ -45,6 +45,12 @@ find_package(Threads REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft)
+# Each version has its own defects and private fields, so a version is added only after it has been studied and simulated.
+if(NOT RAFT_VERSION MATCHES "^0\\.(15\\.0|22\\.1)$")
+  message(FATAL_ERROR "Found libraft ${RAFT_VERSION}, but Logship is only known to be safe with 0.15.0 (Debian 12) and "
+                      "0.22.1 (Debian 13). Build on one of those systems, or point PKG_CONFIG_PATH to one of those "
+                      "versions. docs/internals/libraft.md explains why.")
+endif()
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl)

@@ -255,6 +255,7 @@ FOLDERS = {
 
     "raft": [
         ".",
+        "adapter",
         "wire",
         "state",
         "guards",

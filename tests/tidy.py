@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Checks the sources for limits on size, banned calls, records that are written by hand, comments or docs that name
-missing files, and tables in the docs that leave something out. layers.py checks the order of the modules."""
+"""Checks the sources for limits on size, banned calls, uses of a library outside its adapter, records that are written
+by hand, comments or docs that name missing files, and tables in the docs that leave something out. layers.py checks the
+order of the modules."""
 import fnmatch
 import pathlib
 import re
@@ -20,13 +21,18 @@ BANNED = {
     r"\bsprintf\(": "snprintf or buf_printf",
     r"\bmalloc\(": "mem_alloc (base/mem.h)",
     r"\bcalloc\(": "mem_zalloc (base/mem.h)",
-    r"\b(gettimeofday|clock_gettime|time)\(": "base/clock.h",
+    r"(?<!->)\b(gettimeofday|clock_gettime|time)\(": "base/clock.h",
     r"\b(TODO|FIXME|XXX)\b": "an issue, with its reason",
 }
 # These go by the clock of the majority of the masters.
 ONE_CLOCK = ("src/api/", "src/master/endpoints/")
 OWN_CLOCK = re.compile(r"\bclock_wall_|CLOCK_REALTIME|\breal_host\(|\breplay_moment\(")
 ALLOWED = {"src/base/mem.c", "src/base/clock.h"}
+CONFINED = {  # what only one directory may use, because it differs between versions or systems
+    "src/raft/adapter/": re.compile(r"\bstruct raft(_progress|_log|_trail|_event|_update)?\b|\bRAFT_VERSION_|"
+                                    r'"raft/adapter/(?!libraft\.h)'),
+    "src/net/http1/": re.compile(r"<(llhttp|http_parser)\.h>"),
+}
 BY_HAND = "src/proto/record/by_hand.tsv"
 HAND_WRITING = {
     "msgpack": re.compile(r"mp_(put_map|put_array|begin)\("),
@@ -103,6 +109,14 @@ def check_hand_writing(report):
                 report("src/" + path, line, f"write {form} from a table (record.h), or give the reason in {BY_HAND}")
 
 
+def check_confined(report):
+    for file in sorted(file for top in ("src", "tests", "bench") for file in TOP.glob(f"{top}/**/*.[ch]")):
+        path, text = str(file.relative_to(TOP)), file.read_text()
+        for directory, pattern in CONFINED.items():
+            if not path.startswith(directory) and (found := pattern.search(text)):
+                report(path, text.count("\n", 0, found.start()) + 1, f"only {directory} may use {found[0]}")
+
+
 def check_advice(report):
     """Each piece of advice names tests that wait for it."""
     table = "src/api/server/advice.c"
@@ -144,6 +158,7 @@ def main():
     check_file_names(report)
     check_tables(report)
     check_advice(report)
+    check_confined(report)
     check_hand_writing(report)
     print("\n".join(failures) if failures else "tidy.py: no violations")
     return 1 if failures else 0

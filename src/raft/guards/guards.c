@@ -1,6 +1,6 @@
 #include "raft/guards/guards.h"
 
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 static bool guard_on(const struct quorum *q, unsigned number)
 {
@@ -19,8 +19,8 @@ bool guard_rule_is_enabled(const struct quorum *q, uint32_t rule)
 bool guard_s1_delays_acks(struct quorum *q)
 {
     if (!guard_on(q, 1) || !is_leader(q)) return false;
-    bool durable = q->barrier_term == q->raft.current_term && q->barrier_index != 0 &&
-                   q->raft.last_stored >= q->barrier_index;
+    bool durable = q->barrier_term == libraft_current_term(q->raft) && q->barrier_index != 0 &&
+                   libraft_stored_index(q->raft) >= q->barrier_index;
     if (!durable) mark(q, MARK_S1_held);
     return !durable;
 }
@@ -33,9 +33,10 @@ bool guard_s1_delays_acks(struct quorum *q)
  * last entry in memory, and that rejection looks like an acknowledgment if the message started at index 0. */
 void guard_s2_clamp(struct quorum *q, struct raft_append_entries_result *result)
 {
-    if (!guard_on(q, 2) || result->rejected != 0 || q->accepted.term != q->raft.current_term)
+    if (!guard_on(q, 2) || result->rejected != 0 ||
+        q->accepted.term != libraft_current_term(q->raft))
         return;
-    uint64_t stored = q->raft.last_stored;
+    uint64_t stored = libraft_stored_index(q->raft);
     uint64_t limit = q->accepted.match < stored ? q->accepted.match : stored;
     if (result->last_log_index <= limit) return;
     result->last_log_index = limit;
@@ -46,7 +47,8 @@ void guard_s2_clamp(struct quorum *q, struct raft_append_entries_result *result)
  * to the new leader. Entries that were verified in another term must not be acknowledged in this one. */
 void guard_s3_other_term(struct quorum *q, struct raft_append_entries_result *result)
 {
-    if (!guard_on(q, 3) || result->rejected != 0 || q->accepted.term == q->raft.current_term)
+    if (!guard_on(q, 3) || result->rejected != 0 ||
+        q->accepted.term == libraft_current_term(q->raft))
         return;
     if (result->last_log_index == 0) return;
     result->last_log_index = 0;
@@ -66,10 +68,10 @@ bool guard_s4_withholds_tick(struct quorum *q)
 /* S4, second part. A vote request must name the last entry on disk, not the last one in memory. */
 void guard_s4_request_vote(struct quorum *q, struct raft_request_vote *vote)
 {
-    uint64_t stored = q->raft.last_stored;
+    uint64_t stored = libraft_stored_index(q->raft);
     if (!guard_on(q, 4) || vote->last_log_index <= stored) return;
     vote->last_log_index = stored;
-    vote->last_log_term = stored ? libraft_term(q, stored) : 0;
+    vote->last_log_term = stored ? libraft_term(q->raft, stored) : 0;
     mark(q, MARK_S4_vote_rewritten);
 }
 
@@ -89,15 +91,14 @@ bool guard_s5_second_vote(struct quorum *q, uint64_t candidate)
  * Neither can happen in a cluster that has always had a single master. */
 void guard_s9_new_term(struct quorum *q)
 {
-    struct raft *r = &q->raft;
+    uint64_t term = libraft_current_term(q->raft) + 1;
     struct error err;
-    bool alone = libraft_voters(q) == 1 && libraft_is_voter(q, q->options.id);
-    bool had_others = q->history.count || r->voted_for == q->options.id;
+    bool alone = libraft_voters(q->raft) == 1 && libraft_is_voter(q->raft, q->options.id);
+    bool had_others = q->history.count || libraft_vote(q->raft) == q->options.id;
     if (!alone || !had_others || is_leader(q) || !guard_rule_is_enabled(q, GUARD_S9)) return;
-    if (store_hard_state_set(q->options.disk->store, r->current_term + 1, q->options.id, &err))
+    if (store_hard_state_set(q->options.disk->store, term, q->options.id, &err))
         trace_fatal("quorum", "cannot store a new term: %s", err.text);
-    r->current_term++;
-    r->voted_for = q->options.id;
+    libraft_set_hard_state(q->raft, term, q->options.id);
     mark(q, MARK_S9_new_term);
 }
 
@@ -105,10 +106,10 @@ void guard_s9_new_term(struct quorum *q)
  * storing one shows the next start that such a list may exist. */
 int guard_s9_first_list(struct quorum *q, struct error *err)
 {
-    struct raft *r = &q->raft;
-    if (r->voted_for || libraft_voters(q) != 1) return 0;
-    int rc = store_hard_state_set(q->options.disk->store, r->current_term, q->options.id, err);
-    if (!rc) r->voted_for = q->options.id;
+    uint64_t term = libraft_current_term(q->raft);
+    if (libraft_vote(q->raft) || libraft_voters(q->raft) != 1) return 0;
+    int rc = store_hard_state_set(q->options.disk->store, term, q->options.id, err);
+    if (!rc) libraft_set_hard_state(q->raft, term, q->options.id);
     return rc;
 }
 
@@ -117,9 +118,9 @@ int guard_s9_first_list(struct quorum *q, struct error *err)
  * so no leader is ever elected. */
 void guard_l1_hidden_term(struct quorum *q, struct raft_request_vote_result *result)
 {
-    bool refused = result->pre_vote == raft_tribool_true && !result->vote_granted;
-    if (!refused || q->raft.current_term <= result->term) return;
-    result->term = q->raft.current_term;
+    bool refused = libraft_is_pre_vote_result(result) && !result->vote_granted;
+    if (!refused || libraft_current_term(q->raft) <= result->term) return;
+    result->term = libraft_current_term(q->raft);
     mark(q, MARK_L1_term_told);
 }
 
@@ -137,7 +138,7 @@ void guard_s6_clamp(struct quorum *q, struct raft_append_entries *args)
  * snapshot. In fact the entries conflict, and because the snapshot's entries are committed, the follower's are not. */
 bool guard_s7_conflict(struct quorum *q, uint64_t index, uint64_t term)
 {
-    uint64_t local = libraft_term(q, index);
+    uint64_t local = libraft_term(q->raft, index);
     if (!guard_on(q, 7) || local == 0 || local <= term) return false;
     mark(q, MARK_S7_conflict);
     return true;

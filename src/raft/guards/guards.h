@@ -1,4 +1,5 @@
-/* The guards that work around the known defects of libraft 0.15.0. Each guard is named after its defect:
+/* The guards that work around the known defects of libraft 0.15.0. Version 0.22.1 has only some of them
+ * (docs/internals/libraft.md), but all guards are enabled there too. Each guard is named after its defect:
  *
  *   S1  A leader commits entries of an older term by counting replicas.
  *   S2  A follower acknowledges entries that this leader never checked, or that are not on the follower's disk.

@@ -5,8 +5,8 @@
 #include "raft/members/membership.h"
 #include "raft/members/roster.h"
 #include "raft/snapshot/backfill.h"
+#include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 
 #include <assert.h>
 #include <endian.h>

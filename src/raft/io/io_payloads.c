@@ -4,21 +4,21 @@
  * reads the payload of an applied command itself, but only passes it to io_send. A released entry keeps its term, type
  * and length, so Raft behaves exactly as before. */
 #include "raft/io/io.h"
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 /* Returns the highest index that may be released. libraft holds copies of the payloads' addresses while entries are
  * being written or sent. A leader also keeps what a follower still lacks, so that it rarely has to read the disk. */
 static uint64_t payloads_limit(struct quorum *q)
 {
-    uint64_t limit = q->raft.last_applied;
-    if (q->raft.last_stored < limit) limit = q->raft.last_stored;
+    uint64_t limit = libraft_applied_index(q->raft);
+    if (libraft_stored_index(q->raft) < limit) limit = libraft_stored_index(q->raft);
     for (unsigned i = 0; i < q->options.server_count; i++) {
         const struct peer *peer = &q->peers[i];
-        const struct raft_progress *progress = libraft_progress(q, peer->id);
+        struct libraft_progress progress = libraft_progress(q->raft, peer->id);
         uint64_t sending = io_first_sent_index(peer);
         if (sending <= limit) limit = sending - 1;
-        if (i != q->self && peer->member && progress && progress->match_index < limit)
-            limit = progress->match_index;
+        if (i != q->self && peer->member && progress.exists && progress.match_index < limit)
+            limit = progress.match_index;
     }
     return limit;
 }
@@ -32,12 +32,12 @@ void io_release_payloads(struct quorum *q)
     if (!list_empty(&q->deferred)) return;
     q->bytes_since_release = 0;
     const struct raft_entry *e;
-    uint64_t last = q->raft.last_applied, limit = payloads_limit(q);
+    uint64_t last = libraft_applied_index(q->raft), limit = payloads_limit(q);
     for (size_t kept = 0; kept < q->options.window_bytes; kept += e->buf.len, last--)
-        if (last <= q->released_index || !(e = libraft_entry(q, last))) return;
+        if (last <= q->released_index || !(e = libraft_entry(q->raft, last))) return;
     if (last > limit) last = limit;
-    for (uint64_t index = last; index > q->released_index && libraft_entry(q, index); index--)
-        libraft_release_payload(q, index);
+    for (uint64_t index = last; index > q->released_index && libraft_entry(q->raft, index); index--)
+        libraft_release_payload(q->raft, index);
     if (last > q->released_index) q->released_index = last;
 }
 

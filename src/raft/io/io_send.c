@@ -4,8 +4,8 @@
 #include "raft/io/io.h"
 #include "raft/members/membership.h"
 #include "raft/snapshot/install.h"
+#include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 #include "raft/state/peer.h"
 
 /* An AppendEntries message whose outcome libraft is waiting for. If libraft's request is completed before the socket
@@ -31,7 +31,7 @@ static void io_send_written(void *arg, int status)
     list_remove(&op->link);
     dispatch_begin(q);
     if (status != 0) mark(q, MARK_send_failed);
-    libraft_complete_send(q, op->req, op->cb, status ? RAFT_NOCONNECTION : 0);
+    calls_complete_send(q, op->req, op->cb, status ? RAFT_NOCONNECTION : 0);
     mem_free(op);
     dispatch_end(q);
 }
@@ -40,7 +40,7 @@ static void io_send_written(void *arg, int status)
 static void io_send_release(struct send_op *op, int status)
 {
     list_remove(&op->link);
-    libraft_complete_send(op->q, op->req, op->cb, status);
+    calls_complete_send(op->q, op->req, op->cb, status);
     op->q = NULL;
 }
 
@@ -108,8 +108,10 @@ struct rewind {
 static void io_send_rewind(struct quorum *q, struct deferred *d)
 {
     struct rewind *r = container_of(d, struct rewind, deferred);
-    struct raft_progress *p = q->raft.current_term == r->term ? libraft_progress(q, r->peer) : NULL;
-    if (p && p->next_index == r->from && p->match_index < r->to) p->next_index = r->to;
+    struct libraft_progress p = libraft_progress(q->raft, r->peer);
+    if (libraft_current_term(q->raft) == r->term && p.next_index == r->from &&
+        p.match_index < r->to)
+        libraft_set_next_index(q->raft, r->peer, r->to);
     mem_free(r);
 }
 
@@ -127,7 +129,7 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
         /* An empty message would be acknowledged. libraft would then try again at once, and a leader that cannot supply
          * a quorum of followers would never step down. */
         loaded_entries_free(&loaded);
-        libraft_complete_send(q, req, cb, RAFT_NOCONNECTION);
+        calls_complete_send(q, req, cb, RAFT_NOCONNECTION);
         return;
     }
     struct wire w = {.type = WIRE_APPEND, .term = args->term};
@@ -135,8 +137,9 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
     w.append.prev_term = args->prev_log_term;
     w.append.commit = args->leader_commit;
     uint64_t proved = args->prev_log_index + n;
-    struct raft_progress *progress = libraft_progress(q, to->id);
-    if (progress && progress->match_index >= w.append.commit && to->sent_commit < w.append.commit)
+    struct libraft_progress progress = libraft_progress(q->raft, to->id);
+    if (progress.exists && progress.match_index >= w.append.commit &&
+        to->sent_commit < w.append.commit)
         to->sent_commit = w.append.commit;
     if (n < args->n_entries) {
         mark(q, MARK_piece_cut);
@@ -163,7 +166,7 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
 static void io_send_small(struct quorum *q, const struct peer *to, const struct raft_message *m)
 {
     struct wire w = {0};
-    if (m->type == RAFT_IO_APPEND_ENTRIES_RESULT) {
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT) {
         struct raft_append_entries_result r = m->append_entries_result;
         guard_s2_clamp(q, &r);
         guard_s3_other_term(q, &r);
@@ -171,19 +174,19 @@ static void io_send_small(struct quorum *q, const struct peer *to, const struct 
         w.appended.rejected = r.rejected;
         w.appended.last_index = r.last_log_index;
         w.appended.abstains = q->lists_members && membership_is_catching_up(q);
-    } else if (m->type == RAFT_IO_REQUEST_VOTE) {
+    } else if (m->type == RAFT_REQUEST_VOTE) {
         struct raft_request_vote v = m->request_vote;
         guard_s4_request_vote(q, &v);
         w = (struct wire){.type = WIRE_VOTE, .term = v.term};
         w.vote.last_index = v.last_log_index;
         w.vote.last_term = v.last_log_term;
         w.vote.pre = v.pre_vote;
-    } else if (m->type == RAFT_IO_REQUEST_VOTE_RESULT) {
+    } else if (m->type == RAFT_REQUEST_VOTE_RESULT) {
         struct raft_request_vote_result v = m->request_vote_result;
         guard_l1_hidden_term(q, &v);
         w = (struct wire){.type = WIRE_VOTED, .term = v.term};
         w.voted.granted = v.vote_granted;
-        w.voted.pre = v.pre_vote == raft_tribool_true;
+        w.voted.pre = libraft_is_pre_vote_result(&v);
     } else {
         return; /* TimeoutNow is dropped, because leadership is never transferred (guard S5). */
     }
@@ -198,19 +201,19 @@ int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_mess
     /* The server ID is 0 for a reply while no leader is known. A master whose addition is not committed yet has no
      * connection. */
     if (!to || !to->member) {
-        libraft_complete_send(q, req, cb, RAFT_NOCONNECTION);
+        calls_complete_send(q, req, cb, RAFT_NOCONNECTION);
         return 0;
     }
     switch (m->type) {
-    case RAFT_IO_APPEND_ENTRIES:
+    case RAFT_APPEND_ENTRIES:
         io_send_append(q, to, req, &m->append_entries, cb);
         break;
-    case RAFT_IO_INSTALL_SNAPSHOT:
+    case RAFT_INSTALL_SNAPSHOT:
         install_send(q, to, req, &m->install_snapshot, cb);
         break;
     default:
         io_send_small(q, to, m);
-        libraft_complete_send(q, req, cb, 0);
+        calls_complete_send(q, req, cb, 0);
     }
     return 0;
 }

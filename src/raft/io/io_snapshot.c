@@ -6,8 +6,8 @@
 #include "raft/snapshot/backfill.h"
 #include "raft/snapshot/install.h"
 #include "raft/snapshot/keyframes.h"
+#include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 
 struct install {
     struct disk_job job;
@@ -93,7 +93,7 @@ static unsigned io_trailing(struct quorum *q, uint64_t index)
     if (given) return (unsigned)(q->forget_index && most < given ? most : given);
     size_t bytes = 0;
     unsigned n = 0;
-    for (const struct raft_entry *e; n < most && (e = libraft_entry(q, index - n)); n++) {
+    for (const struct raft_entry *e; n < most && (e = libraft_entry(q->raft, index - n)); n++) {
         bytes += e->buf.len + sizeof *e;
         if (bytes > TRAILING_BYTES || index - n <= q->released_index) break;
     }
@@ -108,7 +108,7 @@ static void io_keyframe_finished(struct quorum *q, struct deferred *d)
     q->put_ending = false;
     if (q->put_status == 0) {
         mark(q, MARK_keyframe_done);
-        raft_set_snapshot_trailing(&q->raft, io_trailing(q, q->put_index));
+        libraft_set_snapshot_trailing(q->raft, io_trailing(q, q->put_index));
         q->keyframe_index = q->put_index;
         q->renew = false;
     } else {
@@ -139,7 +139,7 @@ static void io_take(struct quorum *q, struct raft_io_snapshot_put *req,
     q->put = req;
     q->put_cb = cb;
     q->put_index = snapshot->index;
-    raft_set_snapshot_threshold(&q->raft, UINT32_MAX);
+    libraft_set_snapshot_threshold(q->raft, UINT32_MAX);
     if (store_chain_at(q->options.disk->store, meta.index, &meta.chain, &err)) {
         trace_error("quorum", "no keyframe: %s", err.text);
         io_finish_keyframe(q, E_CORRUPT);
@@ -206,7 +206,7 @@ static struct raft_snapshot *io_newest_snapshot(struct quorum *q)
     struct keyframe *k;
     if (keyframe_open(q->options.disk->store, UINT64_MAX, &k, NULL)) return NULL;
     const struct keyframe_meta *meta = keyframe_meta(k);
-    bool usable = meta->index >= q->raft.log.snapshot.last_index;
+    bool usable = meta->index >= libraft_snapshot_index(q->raft);
     struct raft_snapshot *snapshot = usable ? io_snapshot_of(meta, NULL) : NULL;
     keyframe_close(k);
     return snapshot;

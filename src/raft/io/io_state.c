@@ -237,7 +237,8 @@ static int io_start(struct raft_io *io, unsigned ms, raft_io_tick_cb tick, raft_
 
 static raft_time io_time(struct raft_io *io)
 {
-    return now_ms(io_quorum(io));
+    const struct quorum *q = io_quorum(io);
+    return q->ticking_at_ms ? q->ticking_at_ms : now_ms(q);
 }
 
 static int io_random(struct raft_io *io, int min, int max)

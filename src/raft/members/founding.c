@@ -2,7 +2,7 @@
 
 bool quorum_is_blank(const struct quorum *q)
 {
-    return q->raft.last_stored <= FIRST_ENTRY && !q->installing && q->keyframe_index == 0;
+    return libraft_stored_index(q->raft) <= FIRST_ENTRY && !q->installing && q->keyframe_index == 0;
 }
 
 bool founding_waits(const struct quorum *q)

@@ -4,8 +4,8 @@
 #include "raft/members/membership.h"
 #include "raft/members/roster.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 #include "raft/state/proposal.h"
+#include "raft/state/quorum_state.h"
 
 #include <assert.h>
 #include <endian.h>
@@ -31,7 +31,7 @@ static bool change_is_pending(const struct quorum *q)
     const struct member_list *last = member_history_last(&q->history);
     if (q->replacement.active || q->promotion.active) return true;
     if (!guard_rule_is_enabled(q, GUARD_MEMBERS_PENDING)) return false;
-    if (last && last->step) return last->index > q->raft.last_applied;
+    if (last && last->step) return last->index > libraft_applied_index(q->raft);
     for (unsigned i = 0, k = 0; i < q->options.server_count; i++) {
         if (i == q->self) continue;
         bool founder = q->peers[i].member <= q->options.server_count;
@@ -158,16 +158,16 @@ static void change_promoted(void *arg, int status, uint64_t index)
  * up, and a list that counts its vote might never elect one. */
 static bool change_has_caught_up(struct quorum *q, struct peer *p)
 {
-    const struct raft_progress *progress = libraft_progress(q, p->id);
+    struct libraft_progress progress = libraft_progress(q->raft, p->id);
     if (!guard_rule_is_enabled(q, GUARD_MEMBERS_CATCH_UP)) return true;
-    if (!progress || !p->up || !membership_is_admitted(q, p) || p->abstains) {
+    if (!progress.exists || !p->up || !membership_is_admitted(q, p) || p->abstains) {
         p->round_index = 0;
         return false;
     }
-    bool over = p->round_index && progress->match_index >= p->round_index;
+    bool over = p->round_index && progress.match_index >= p->round_index;
     if (over && now_ms(q) - p->round_ms <= election_ms(q)) return true;
     if (p->round_index && !over) return false;
-    p->round_index = libraft_last_index(q);
+    p->round_index = libraft_last_index(q->raft);
     p->round_ms = now_ms(q);
     return false;
 }

@@ -3,8 +3,8 @@
 #include "raft/guards/guards.h"
 #include "raft/members/roster.h"
 #include "raft/members/stale_disk.h"
-#include "raft/state/libraft.h"
 #include "raft/state/peer.h"
+#include "raft/state/quorum_state.h"
 
 #include <endian.h>
 
@@ -93,13 +93,7 @@ bool membership_is_admitted(const struct quorum *q, const struct peer *p)
  * the successor's log from the end. */
 void membership_forget_master(struct quorum *q, struct peer *p)
 {
-    struct raft_progress *progress = libraft_progress(q, p->id);
-    if (progress) {
-        progress->match_index = progress->snapshot_index = 0;
-        progress->next_index = libraft_last_index(q) + 1;
-        progress->state = PROGRESS_PROBE;
-        progress->recent_recv = false;
-    }
+    libraft_forget_progress(q->raft, p->id);
     p->admitted = 0;
     p->hello = (struct store_peer){0};
     p->up = false;
@@ -285,7 +279,7 @@ void membership_tick(struct quorum *q)
 {
     struct stale_disk_evidence *known = &q->stale_disk.known;
     if (!membership_is_catching_up(q) || !known->slot_entry ||
-        q->raft.last_applied < known->slot_entry)
+        libraft_applied_index(q->raft) < known->slot_entry)
         return;
     known->slot_entry_applied = 1;
     membership_save(q);

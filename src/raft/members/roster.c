@@ -3,8 +3,8 @@
 #include "raft/guards/guards.h"
 #include "raft/members/membership.h"
 #include "raft/members/stale_disk.h"
-#include "raft/state/libraft.h"
 #include "raft/state/peer.h"
+#include "raft/state/quorum_state.h"
 
 #include <endian.h>
 #include <stdio.h>
@@ -247,70 +247,32 @@ void *roster_configuration_of(const struct member_list *l, size_t *out_n)
     return part;
 }
 
-static bool roster_is_configured(const struct raft_configuration *a,
-                                 const struct raft_configuration *b)
+/* Returns the bit (1 << slot) of each slot whose master is the one that libraft's replication progress refers to. */
+static uint64_t roster_unchanged_slots(const struct quorum *q, const struct member_list *l)
 {
-    bool same = a->n == b->n;
-    for (unsigned i = 0; same && i < a->n; i++)
-        same = a->servers[i].id == b->servers[i].id && a->servers[i].role == b->servers[i].role &&
-               strcmp(a->servers[i].address, b->servers[i].address) == 0;
-    return same;
-}
-
-/* The leader keeps its replication progress for the masters that remain, and probes the new ones. */
-static void roster_set_progress(struct quorum *q, const struct raft_configuration *conf,
-                                const struct member_list *l)
-{
-    struct raft_progress *progress = raft_calloc(conf->n, sizeof *progress);
-    for (unsigned i = 0; i < conf->n; i++) {
-        uint64_t slot = conf->servers[i].id;
-        const struct raft_progress *old = libraft_progress(q, slot);
-        uint64_t known =
-            q->configured[slot - 1] ? q->configured[slot - 1] : q->peers[slot - 1].member;
-        if (old && known == l->slots[slot - 1].id)
-            progress[i] = *old;
-        else
-            progress[i] = (struct raft_progress){.next_index = libraft_last_index(q) + 1};
+    uint64_t slots = 0;
+    for (unsigned i = 0; i < MEMBER_SLOTS; i++) {
+        uint64_t known = q->configured[i] ? q->configured[i] : q->peers[i].member;
+        if (known == l->slots[i].id) slots |= 1ull << (i + 1);
     }
-    raft_free(q->raft.leader_state.progress);
-    q->raft.leader_state.progress = progress;
-}
-
-static struct raft_server *roster_own_server(struct raft_configuration *conf, uint64_t id)
-{
-    for (unsigned i = 0; i < conf->n; i++)
-        if (conf->servers[i].id == id) return &conf->servers[i];
-    return NULL;
-}
-
-/* libraft lets a server vote only if it is a voter in its own configuration. */
-static void roster_set_own_role(const struct quorum *q, struct raft_configuration *conf)
-{
-    struct raft_server *own = roster_own_server(conf, q->options.id);
-    if (own) own->role = membership_is_catching_up(q) ? RAFT_STANDBY : RAFT_VOTER;
+    return slots;
 }
 
 void roster_sync(struct quorum *q)
 {
     if (!q->lists_members && !q->history.count) return;
-    struct raft *r = &q->raft;
+    /* libraft lets a server vote only if it is a voter in its own configuration. */
+    int own_role = membership_is_catching_up(q) ? RAFT_STANDBY : RAFT_VOTER;
     const struct member_list *l = member_history_last(&q->history);
     if (!l) {
-        roster_set_own_role(q, &r->configuration);
+        libraft_set_role(q->raft, q->options.id, own_role);
         return;
     }
     struct raft_configuration conf;
     roster_fill(l, &conf);
-    roster_set_own_role(q, &conf);
-    /* libraft can only have set this index for the first entry, which is never truncated. */
-    r->configuration_uncommitted_index = 0;
-    if (roster_is_configured(&conf, &r->configuration)) {
-        raft_configuration_close(&conf);
-    } else {
-        if (is_leader(q)) roster_set_progress(q, &conf, l);
-        raft_configuration_close(&r->configuration);
-        r->configuration = conf;
-    }
+    for (unsigned i = 0; i < conf.n; i++)
+        if (conf.servers[i].id == q->options.id) conf.servers[i].role = own_role;
+    libraft_set_configuration(q->raft, &conf, roster_unchanged_slots(q, l));
     for (unsigned i = 0; i < MEMBER_SLOTS; i++) q->configured[i] = l->slots[i].id;
 }
 

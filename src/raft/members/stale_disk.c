@@ -24,9 +24,9 @@ static struct store_peer stale_disk_current(const struct quorum *q)
 {
     return (struct store_peer){.incarnation = q->stale_disk.known.incarnation,
                                .start_id = q->stale_disk.known.start_id,
-                               .term = q->raft.current_term,
+                               .term = libraft_current_term(q->raft),
                                .index = q->installing ? q->stale_disk.stored_before_install
-                                                      : q->raft.last_stored};
+                                                      : libraft_stored_index(q->raft)};
 }
 
 int stale_disk_save(struct quorum *q, struct error *err)

@@ -1,32 +1,30 @@
 #include "raft/quorum/election.h"
 
-#include "raft/state/libraft.h"
 #include "raft/state/peer.h"
+#include "raft/state/quorum_state.h"
 
-/* Makes this server campaign soon. Each server waits longer according to its rank among the voters, so that they do not
- * split the vote. A campaign is safe at any time, and because of the pre-vote it does not disturb a leader that the
- * others can still hear. */
-static void election_hasten(struct quorum *q, uint64_t lost)
+/* Each server waits longer according to its rank among the voters, so that they do not split the vote. */
+static uint64_t election_early_time(const struct quorum *q, uint64_t lost)
 {
-    struct raft *r = &q->raft;
-    bool candidate = r->state == RAFT_CANDIDATE;
-    unsigned timeout = candidate ? r->candidate_state.randomized_election_timeout
-                                 : r->follower_state.randomized_election_timeout;
     unsigned rank = 0;
     for (unsigned i = 0; i < q->options.server_count; i++) {
         uint64_t other = q->peers[i].id;
-        if (other != lost && other < q->options.id && libraft_is_voter(q, other)) rank++;
+        if (other != lost && other < q->options.id && libraft_is_voter(q->raft, other)) rank++;
     }
     uint64_t wait = (q->options.heartbeat_ms / 2) + 3ull * rank * q->options.heartbeat_ms;
-    r->election_timer_start = now_ms(q) - timeout + wait;
+    return now_ms(q) + wait;
+}
+
+/* Makes this server campaign soon. A campaign is safe at any time, and because of the pre-vote it does not disturb a
+ * leader that the others can still hear. */
+static void election_hasten(struct quorum *q, uint64_t lost)
+{
+    libraft_set_election_time(q->raft, election_early_time(q, lost));
 }
 
 static void election_forget_leader(struct quorum *q)
 {
-    struct raft *r = &q->raft;
-    raft_free(r->follower_state.current_leader.address);
-    r->follower_state.current_leader.address = NULL;
-    r->follower_state.current_leader.id = 0;
+    libraft_forget_leader(q->raft);
     mark(q, MARK_leader_forgotten);
 }
 
@@ -34,7 +32,7 @@ static void election_forget_leader(struct quorum *q)
  * no leader grants pre-votes immediately. If the leader is alive, its next heartbeat undoes this. */
 void election_peer_lost(struct quorum *q, uint64_t id)
 {
-    if (q->raft.state != RAFT_FOLLOWER || libraft_leader(q) != id) return;
+    if (libraft_state(q->raft) != RAFT_FOLLOWER || libraft_leader(q->raft) != id) return;
     election_forget_leader(q);
     election_hasten(q, id);
 }
@@ -45,7 +43,7 @@ void election_peer_lost(struct quorum *q, uint64_t id)
  * expires, so a new leader would have to wait for the slowest timer in a majority. */
 void election_tick(struct quorum *q)
 {
-    const struct peer *leader = peer_find(q, libraft_leader(q));
+    const struct peer *leader = peer_find(q, libraft_leader(q->raft));
     if (!leader) return;
     uint64_t silent = now_ms(q) - leader->heard_ms;
     if (leader->lost && silent > q->options.heartbeat_ms * 3 / 2)
@@ -58,8 +56,8 @@ void election_tick(struct quorum *q)
  * attempt is staggered by rank, so that the vote is not split again and the attempt need not wait for seconds. */
 void election_vote_refused(struct quorum *q, uint64_t term)
 {
-    if (q->raft.state != RAFT_CANDIDATE || q->raft.current_term != term) return;
-    if (!q->raft.candidate_state.in_pre_vote) election_hasten(q, 0);
+    if (libraft_requests_votes(q->raft) && libraft_current_term(q->raft) == term)
+        election_hasten(q, 0);
 }
 
 /* When a whole cluster starts, it does not wait for an election timeout. As soon as a majority is connected and no
@@ -69,8 +67,8 @@ void election_peer_found(struct quorum *q)
 {
     unsigned up = 1;
     for (unsigned i = 0; i < q->options.server_count; i++)
-        up += q->peers[i].up && libraft_is_voter(q, q->peers[i].id);
-    if (up <= libraft_voters(q) / 2 || is_leader(q) || libraft_leader(q) != 0) return;
+        up += q->peers[i].up && libraft_is_voter(q->raft, q->peers[i].id);
+    if (up <= libraft_voters(q->raft) / 2 || is_leader(q) || libraft_leader(q->raft) != 0) return;
     election_hasten(q, 0);
 }
 
@@ -78,7 +76,6 @@ void election_peer_found(struct quorum *q)
  * and do not vote before then. */
 void election_start_founding(struct quorum *q)
 {
-    if (is_leader(q) || libraft_leader(q) != 0) return;
-    election_hasten(q, 0);
-    q->raft.election_timer_start += 2ull * q->options.heartbeat_ms;
+    if (is_leader(q) || libraft_leader(q->raft) != 0) return;
+    libraft_set_election_time(q->raft, election_early_time(q, 0) + 2ull * q->options.heartbeat_ms);
 }

@@ -3,8 +3,8 @@
 #include "raft/io/io.h"
 #include "raft/members/roster.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 #include "raft/state/peer.h"
+#include "raft/state/quorum_state.h"
 
 /* A change of leadership that is waiting to be reported to fsm.lead. */
 struct leadership_report {
@@ -20,7 +20,7 @@ static void leadership_report(struct quorum *q, struct deferred *d)
     uint64_t term = report->term;
     mem_free(report);
     /* The report is dropped if the leadership has already been lost again. */
-    if (leads && (!is_leader(q) || q->raft.current_term != term)) return;
+    if (leads && (!is_leader(q) || libraft_current_term(q->raft) != term)) return;
     if (leads == q->leads && term == q->leads_term) return;
     if (!leads && !q->leads) return;
     q->leads = leads;
@@ -47,16 +47,16 @@ static void leadership_barrier_applied(struct raft_barrier *req, int status)
 static void leadership_begin(struct quorum *q)
 {
     mark(q, MARK_became_leader);
-    q->barrier_term = q->raft.current_term;
+    q->barrier_term = libraft_current_term(q->raft);
     q->barrier.data = q;
     for (unsigned i = 0; i < q->options.server_count; i++) q->peers[i].sent_commit = 0;
     q->in_raft++;
-    int rc = raft_barrier(&q->raft, &q->barrier, leadership_barrier_applied);
+    int rc = libraft_barrier(q->raft, &q->barrier, leadership_barrier_applied);
     q->in_raft--;
     if (rc != 0) trace_fatal("quorum", "no barrier: %s", raft_strerror(rc));
     q->barrier_index = q->barrier.index;
     trace_info("quorum", "server %llu leads term %llu", (unsigned long long)q->member,
-               (unsigned long long)q->raft.current_term);
+               (unsigned long long)libraft_current_term(q->raft));
 }
 
 static void leadership_end(struct quorum *q)
@@ -72,49 +72,49 @@ static void leadership_end(struct quorum *q)
 /* Debian builds libraft without its assertions, so the ones that protect the log are repeated here. */
 static void leadership_check_invariants(struct quorum *q)
 {
-    const struct raft *r = &q->raft;
+    unsigned long long term = libraft_current_term(q->raft), commit = libraft_commit_index(q->raft);
+    unsigned long long applied = libraft_applied_index(q->raft),
+                       stored = libraft_stored_index(q->raft);
+    unsigned long long last = libraft_last_index(q->raft);
     const char *broken = NULL;
-    if (r->current_term < q->seen_term) broken = "the term went back";
-    if (r->commit_index < q->seen_commit) broken = "the commit index went back";
-    if (r->last_applied > r->commit_index) broken = "applied beyond the commit index";
-    if (r->last_stored > libraft_last_index(q)) broken = "stored beyond the log";
-    if (!q->installing && r->commit_index > r->last_stored)
-        broken = "committed beyond what is stored";
+    if (term < q->seen_term) broken = "the term went back";
+    if (commit < q->seen_commit) broken = "the commit index went back";
+    if (applied > commit) broken = "applied beyond the commit index";
+    if (stored > last) broken = "stored beyond the log";
+    if (!q->installing && commit > stored) broken = "committed beyond what is stored";
     if (broken)
         trace_fatal("quorum", "%s: term %llu, commit %llu, applied %llu, stored %llu, last %llu",
-                    broken, (unsigned long long)r->current_term,
-                    (unsigned long long)r->commit_index, (unsigned long long)r->last_applied,
-                    (unsigned long long)r->last_stored, (unsigned long long)libraft_last_index(q));
+                    broken, term, commit, applied, stored, last);
 }
 
 void leadership_observe(struct quorum *q)
 {
     if (q->closing || !q->started || q->in_raft > 0) return;
     roster_sync(q);
-    unsigned short state = q->raft.state;
+    unsigned short state = libraft_state(q->raft);
     if (state == RAFT_UNAVAILABLE)
-        trace_fatal("quorum", "libraft gave up: %s", raft_errmsg(&q->raft));
+        trace_fatal("quorum", "libraft gave up: %s", libraft_error(q->raft));
     leadership_check_invariants(q);
     bool led = q->seen_state == RAFT_LEADER, leads = state == RAFT_LEADER;
-    bool other_term = q->seen_term != q->raft.current_term;
+    bool other_term = q->seen_term != libraft_current_term(q->raft);
     if (led && (!leads || other_term)) leadership_end(q);
     q->seen_state = state;
-    q->seen_term = q->raft.current_term;
-    q->seen_commit = q->raft.commit_index;
+    q->seen_term = libraft_current_term(q->raft);
+    q->seen_commit = libraft_commit_index(q->raft);
     if (leads && (!led || other_term)) leadership_begin(q);
 }
 
 static void leadership_send_commit(struct quorum *q, struct peer *p)
 {
-    const struct raft_progress *progress = libraft_progress(q, p->id);
-    if (!progress || !p->up) return;
-    uint64_t commit = q->raft.commit_index;
-    if (commit > progress->match_index) commit = progress->match_index;
-    if (commit <= p->sent_commit || libraft_term(q, commit) == 0) return;
+    struct libraft_progress progress = libraft_progress(q->raft, p->id);
+    if (!progress.exists || !p->up) return;
+    uint64_t commit = libraft_commit_index(q->raft);
+    if (commit > progress.match_index) commit = progress.match_index;
+    if (commit <= p->sent_commit || libraft_term(q->raft, commit) == 0) return;
     p->sent_commit = commit;
-    struct wire w = {.type = WIRE_APPEND, .term = q->raft.current_term};
+    struct wire w = {.type = WIRE_APPEND, .term = libraft_current_term(q->raft)};
     w.append.prev_index = commit;
-    w.append.prev_term = libraft_term(q, commit);
+    w.append.prev_term = libraft_term(q->raft, commit);
     w.append.commit = commit;
     peer_send(q, p, &w);
     mark(q, MARK_commit_announced);
@@ -122,7 +122,7 @@ static void leadership_send_commit(struct quorum *q, struct peer *p)
 
 void leadership_note_commit(struct quorum *q)
 {
-    uint64_t commit = q->raft.commit_index;
+    uint64_t commit = libraft_commit_index(q->raft);
     if (commit <= q->committed_hint) return;
     q->committed_hint = commit;
     store_committed_set(q->options.disk->store, commit);

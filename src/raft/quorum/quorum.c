@@ -10,7 +10,7 @@
 #include "raft/snapshot/install.h"
 #include "raft/snapshot/keyframes.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 #include <assert.h>
 
@@ -99,6 +99,7 @@ static void quorum_free(struct quorum *q)
     for (unsigned i = 0; i < q->founders; i++) mem_free((char *)q->options.servers[i].address);
     member_history_free(&q->history);
     mem_free((struct quorum_server *)q->options.servers);
+    libraft_free(q->raft);
     mem_free(q->peers);
     mem_free((char *)q->options.cluster);
     mem_free(q);
@@ -136,7 +137,6 @@ int quorum_open(struct quorum **out, const struct quorum_options *options, struc
         mem_free(q);
         return rc;
     }
-    libraft_use_own_heap();
     q->hooks = &hooks;
     q->options.cluster = mem_strdup(o.cluster ? o.cluster : "");
     quorum_copy_servers(q);
@@ -147,17 +147,20 @@ int quorum_open(struct quorum **out, const struct quorum_options *options, struc
     reads_init(q);
     io_fill(q);
     keyframes_fill_fsm(q);
-    if (raft_init(&q->raft, &q->io, &q->fsm, q->options.id, q->peers[q->self].address)) {
-        rc = error_set(err, E_INVALID, "libraft: %s", q->io.errmsg);
+    struct libraft_options raft = {.io = &q->io,
+                                   .fsm = &q->fsm,
+                                   .id = q->options.id,
+                                   .address = q->peers[q->self].address,
+                                   .heartbeat_ms = o.heartbeat_ms,
+                                   .election_ms = o.election_ms,
+                                   .install_ms = INSTALL_TIMEOUT_MS};
+    rc = libraft_open(&q->raft, &raft, err);
+    if (rc) {
         quorum_free(q);
         return rc;
     }
-    raft_set_heartbeat_timeout(&q->raft, o.heartbeat_ms);
-    raft_set_election_timeout(&q->raft, o.election_ms);
-    raft_set_install_snapshot_timeout(&q->raft, INSTALL_TIMEOUT_MS);
-    raft_set_snapshot_threshold(&q->raft, UINT32_MAX);
-    raft_set_snapshot_trailing(&q->raft, TRAILING_AT_START);
-    raft_set_pre_vote(&q->raft, true);
+    libraft_set_snapshot_threshold(q->raft, UINT32_MAX);
+    libraft_set_snapshot_trailing(q->raft, TRAILING_AT_START);
     *out = q;
     return 0;
 }
@@ -206,7 +209,7 @@ static int quorum_bootstrap(struct quorum *q, struct error *err)
     for (unsigned i = 0; i < q->options.server_count; i++)
         raft_configuration_add(&conf, q->options.servers[i].id, q->options.servers[i].address,
                                RAFT_VOTER);
-    int rc = raft_bootstrap(&q->raft, &conf);
+    int rc = q->io.bootstrap(&q->io, &conf);
     raft_configuration_close(&conf);
     return rc ? error_set(err, E_IO, "%s", q->io.errmsg) : 0;
 }
@@ -220,7 +223,7 @@ int quorum_start(struct quorum *q, struct error *err)
     if (rc) return rc;
     q->depth++;
     q->in_raft++;
-    rc = raft_start(&q->raft);
+    rc = libraft_start(q->raft);
     q->in_raft--;
     q->depth--;
     if (rc) return error_set(err, q->load_status ? q->load_status : E_CORRUPT, "%s", q->io.errmsg);
@@ -229,17 +232,12 @@ int quorum_start(struct quorum *q, struct error *err)
     q->committed_hint = store_committed_get(q->options.disk->store);
     q->last_tick_ms = now_ms(q);
     q->seen_state = RAFT_FOLLOWER;
-    q->seen_term = q->raft.current_term;
+    q->seen_term = libraft_current_term(q->raft);
     dispatch_begin(q);
     leadership_observe(q); /* A single master becomes the leader immediately. */
     election_peer_found(q);
     dispatch_end_call(q);
     return 0;
-}
-
-static void quorum_raft_closed(struct raft *r)
-{
-    (void)r;
 }
 
 static void quorum_fail_reads(struct quorum *q, struct deferred *d)
@@ -258,7 +256,7 @@ void quorum_close(struct quorum *q, void (*closed)(void *arg), void *arg)
     receive_drop_held(q);
     install_target_abandon(q);
     q->in_raft++;
-    raft_close(&q->raft, quorum_raft_closed);
+    libraft_close(q->raft);
     q->in_raft--;
     io_finish_keyframe(q, E_CLOSED);
     dispatch_defer(q, &q->close_reads, quorum_fail_reads);

@@ -12,8 +12,8 @@
 #include "raft/quorum/stand_back.h"
 #include "raft/snapshot/install.h"
 #include "raft/snapshot/keyframes.h"
+#include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 #include "raft/state/peer.h"
 
 /* After the process has been paused, its timers have expired, although frames from the leader may be waiting. The first
@@ -36,11 +36,13 @@ static bool quorum_leads_without_disk(struct quorum *q)
     return true;
 }
 
-static bool quorum_campaign_is_due(const struct quorum *q)
+/* libraft must see the same time as guard S9. Otherwise its election timer could expire between the two. */
+static void quorum_tick_libraft(struct quorum *q)
 {
-    const struct raft *r = &q->raft;
-    return r->state == RAFT_FOLLOWER &&
-           now_ms(q) - r->election_timer_start >= r->follower_state.randomized_election_timeout;
+    q->ticking_at_ms = now_ms(q);
+    if (libraft_election_is_due(q->raft, q->ticking_at_ms)) guard_s9_new_term(q);
+    RAFT_CALL(q, q->tick(&q->io));
+    q->ticking_at_ms = 0;
 }
 
 void quorum_tick(struct quorum *q)
@@ -53,10 +55,8 @@ void quorum_tick(struct quorum *q)
     if (!stalled) election_tick(q);
     if (!stalled && !quorum_leads_without_disk(q) && !guard_s4_withholds_tick(q) &&
         !membership_is_catching_up(q) && roster_may_campaign(q) && !founding_waits(q) &&
-        !stand_back_withholds_tick(q)) {
-        if (quorum_campaign_is_due(q)) guard_s9_new_term(q);
-        RAFT_CALL(q, q->tick(&q->io));
-    }
+        !stand_back_withholds_tick(q))
+        quorum_tick_libraft(q);
     io_expire_sends(q);
     keyframes_replace_unreadable(q);
     install_sources_tick(q);
@@ -90,9 +90,7 @@ void quorum_peer_up(struct quorum *q, uint64_t id, bool up)
     peer->lost = !up;
     if (!q->started) return;
     dispatch_begin(q);
-    struct raft_progress *progress = libraft_progress(q, id);
-    /* This makes the next tick send to the peer. */
-    if (up && progress) progress->last_send = 0;
+    if (up) libraft_send_soon(q->raft, id);
     if (up)
         election_peer_found(q);
     else

@@ -1,4 +1,4 @@
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 struct quorum_status quorum_status(const struct quorum *q)
 {
@@ -10,14 +10,14 @@ struct quorum_status quorum_status(const struct quorum *q)
     for (unsigned i = 0; i < q->options.server_count; i++)
         if (q->peers[i].heard_ms > heard_ms) heard_ms = q->peers[i].heard_ms;
     return (struct quorum_status){.heard_ms = heard_ms,
-                                  .role = roles[q->raft.state],
+                                  .role = roles[libraft_state(q->raft)],
                                   .leads = q->leads,
-                                  .leader_id = libraft_leader(q),
-                                  .term = q->raft.current_term,
-                                  .commit_index = q->raft.commit_index,
-                                  .applied_index = q->raft.last_applied,
-                                  .last_index = libraft_last_index(q),
-                                  .stored_index = q->raft.last_stored,
+                                  .leader_id = libraft_leader(q->raft),
+                                  .term = libraft_current_term(q->raft),
+                                  .commit_index = libraft_commit_index(q->raft),
+                                  .applied_index = libraft_applied_index(q->raft),
+                                  .last_index = libraft_last_index(q->raft),
+                                  .stored_index = libraft_stored_index(q->raft),
                                   .keyframe_index = q->keyframe_index};
 }
 

@@ -1,7 +1,7 @@
 /* Runs the ReadIndex rounds, which determine the index that linearizable reads must wait for (reads.h). */
 #include "raft/quorum/reads.h"
-#include "raft/state/libraft.h"
 #include "raft/state/peer.h"
+#include "raft/state/quorum_state.h"
 
 static void reads_confirm(struct quorum *q, uint64_t index)
 {
@@ -28,15 +28,15 @@ static bool reads_have_majority(const struct quorum *q, uint64_t answered)
 {
     unsigned n = 0;
     for (unsigned i = 0; i < q->options.server_count; i++)
-        n += answered >> i & 1 && libraft_is_voter(q, q->peers[i].id);
-    return n > libraft_voters(q) / 2;
+        n += answered >> i & 1 && libraft_is_voter(q->raft, q->peers[i].id);
+    return n > libraft_voters(q->raft) / 2;
 }
 
 static void reads_tally(struct quorum *q)
 {
     struct read_round *round = &q->reads.round;
     if (!reads_have_majority(q, round->answered)) return;
-    if (!is_ready(q) || q->raft.current_term != round->term)
+    if (!is_ready(q) || libraft_current_term(q->raft) != round->term)
         reads_abandon_round(q);
     else
         reads_confirm(q, round->index);
@@ -45,7 +45,7 @@ static void reads_tally(struct quorum *q)
 static void reads_ping_peers(struct quorum *q, struct read_round *round)
 {
     round->asking = false;
-    round->index = q->raft.commit_index;
+    round->index = libraft_commit_index(q->raft);
     round->answered = 1ull << q->self;
     struct wire w = {.type = WIRE_PING, .term = round->term};
     w.read.incarnation = q->reads.incarnation;
@@ -79,13 +79,13 @@ void reads_begin_round(struct quorum *q)
 {
     struct reads *r = &q->reads;
     if (r->round.active || r->paused || list_empty(&r->waiting)) return;
-    const struct peer *leader = peer_find(q, libraft_leader(q));
+    const struct peer *leader = peer_find(q, libraft_leader(q->raft));
     if (!is_leader(q)) reads_refuse_askers(q);
     if (!is_ready(q) && !leader) return; /* The next tick retries. */
     if (list_empty(&r->waiting)) return;
     r->round = (struct read_round){.active = true,
                                    .nonce = ++r->last_nonce,
-                                   .term = q->raft.current_term,
+                                   .term = libraft_current_term(q->raft),
                                    .started_ms = now_ms(q)};
     reads_move_all(&r->waiting, &r->in_round);
     mark(q, MARK_read_round);
@@ -104,7 +104,7 @@ bool reads_serve(struct quorum *q)
     list_each_safe(it, &r->confirmed)
     {
         struct read *read = container_of(it, struct read, link);
-        if (!read->done || read->index <= q->raft.last_applied) reads_move(it, &ready);
+        if (!read->done || read->index <= libraft_applied_index(q->raft)) reads_move(it, &ready);
     }
     bool any = !list_empty(&ready);
     reads_finish_all(q, &ready, 0);
@@ -115,8 +115,8 @@ void reads_tick(struct quorum *q)
 {
     struct reads *r = &q->reads;
     reads_expire(q);
-    bool lost = r->round.asking ? libraft_leader(q) != r->round.leader
-                                : !is_leader(q) || q->raft.current_term != r->round.term;
+    bool lost = r->round.asking ? libraft_leader(q->raft) != r->round.leader
+                                : !is_leader(q) || libraft_current_term(q->raft) != r->round.term;
     bool old = now_ms(q) - r->round.started_ms >= election_ms(q) / 2;
     if (r->round.active && (lost || old)) reads_abandon_round(q);
     r->paused = false;
@@ -158,7 +158,7 @@ void reads_receive(struct quorum *q, struct peer *from, const struct wire *w)
     if (w->type == WIRE_PING) {
         struct wire pong = *w;
         pong.type = WIRE_PONG;
-        pong.term = q->raft.current_term;
+        pong.term = libraft_current_term(q->raft);
         peer_send(q, from, &pong);
     } else if (w->type == WIRE_ASK) {
         reads_receive_question(q, from, w);

@@ -3,8 +3,8 @@
 #include "raft/quorum/reads.h"
 
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 #include "raft/state/peer.h"
+#include "raft/state/quorum_state.h"
 
 void reads_init(struct quorum *q)
 {
@@ -75,7 +75,7 @@ void reads_expire(struct quorum *q)
     reads_take_expired(&r->confirmed, now_ms(q), &expired);
     if (list_empty(&expired)) return;
     mark(q, MARK_read_timeout);
-    reads_finish_all(q, &expired, libraft_leader(q) ? E_TIMEOUT : E_NOTLEADER);
+    reads_finish_all(q, &expired, libraft_leader(q->raft) ? E_TIMEOUT : E_NOTLEADER);
 }
 
 void reads_fail_all(struct quorum *q, int status)
@@ -112,7 +112,8 @@ void quorum_read(struct quorum *q, quorum_read_fn *done, void *arg)
         if (!q->in_raft) reads_begin_round(q);
         /* With a single voter, the round finishes immediately, and no frame will arrive to cause an event that serves
          * the read. Deferring an empty callback causes that event. */
-        if (libraft_voters(q) == 1) dispatch_defer(q, mem_new(struct deferred), reads_do_nothing);
+        if (libraft_voters(q->raft) == 1)
+            dispatch_defer(q, mem_new(struct deferred), reads_do_nothing);
     }
     dispatch_end_call(q);
 }

@@ -8,7 +8,7 @@
 #include "raft/quorum/reads.h"
 #include "raft/snapshot/backfill.h"
 #include "raft/snapshot/install.h"
-#include "raft/state/libraft.h"
+#include "raft/state/calls.h"
 
 /* No healthy server is this many terms ahead. Terms only increase, so one bogus term near the maximum would leave none
  * for the next election. */
@@ -21,7 +21,7 @@ struct held_message {
 
 static void receive_free(struct raft_message *m)
 {
-    if (m->type != RAFT_IO_APPEND_ENTRIES || m->append_entries.n_entries == 0) return;
+    if (m->type != RAFT_APPEND_ENTRIES || m->append_entries.n_entries == 0) return;
     raft_free(m->append_entries.entries[0].batch);
     raft_free(m->append_entries.entries);
 }
@@ -30,8 +30,9 @@ static void receive_free(struct raft_message *m)
  * this. */
 static void receive_note_accepted(struct quorum *q, const struct raft_append_entries *a)
 {
-    if (a->term < q->raft.current_term || (q->installing && a->n_entries > 0)) return;
-    if (a->prev_log_index != 0 && libraft_term(q, a->prev_log_index) != a->prev_log_term) return;
+    if (a->term < libraft_current_term(q->raft) || (q->installing && a->n_entries > 0)) return;
+    if (a->prev_log_index != 0 && libraft_term(q->raft, a->prev_log_index) != a->prev_log_term)
+        return;
     uint64_t proved = a->prev_log_index + a->n_entries;
     if (q->accepted.term != a->term) q->accepted = (struct accepted){.term = a->term};
     if (q->accepted.match < proved) q->accepted.match = proved;
@@ -42,9 +43,11 @@ static void receive_note_accepted(struct quorum *q, const struct raft_append_ent
  * every later leader's log, so the message is trimmed to the entries after that index. */
 static void receive_trim_committed(struct quorum *q, struct raft_append_entries *a)
 {
-    uint64_t commit = q->raft.commit_index, prev = a->prev_log_index;
-    bool forgotten = prev == 0 ? q->raft.log.offset > 0 : libraft_term(q, prev) == 0;
-    if (prev >= commit || !forgotten || a->term < q->raft.current_term || q->installing) return;
+    uint64_t commit = libraft_commit_index(q->raft), prev = a->prev_log_index;
+    bool forgotten =
+        prev == 0 ? libraft_compacted_index(q->raft) > 0 : libraft_term(q->raft, prev) == 0;
+    if (prev >= commit || !forgotten || a->term < libraft_current_term(q->raft) || q->installing)
+        return;
     unsigned known = a->n_entries;
     if (known > commit - prev) known = (unsigned)(commit - prev);
     a->n_entries -= known;
@@ -56,26 +59,24 @@ static void receive_trim_committed(struct quorum *q, struct raft_append_entries 
         memmove(a->entries, a->entries + known, a->n_entries * sizeof *a->entries);
     }
     a->prev_log_index = commit;
-    a->prev_log_term = libraft_term(q, commit);
+    a->prev_log_term = libraft_term(q->raft, commit);
     mark(q, MARK_append_trimmed);
 }
 
 static void receive_raft(struct quorum *q, struct raft_message *m)
 {
-    if (m->type == RAFT_IO_APPEND_ENTRIES) {
+    if (m->type == RAFT_APPEND_ENTRIES) {
         struct raft_append_entries *a = &m->append_entries;
-        if (is_leader(q) && a->term == q->raft.current_term)
+        if (is_leader(q) && a->term == libraft_current_term(q->raft))
             trace_fatal("quorum", "server %llu leads term %llu, and so does this one",
                         (unsigned long long)m->server_id, (unsigned long long)a->term);
         receive_trim_committed(q, a);
         guard_s6_clamp(q, a);
         receive_note_accepted(q, a);
     }
-    if (m->type == RAFT_IO_APPEND_ENTRIES_RESULT && m->append_entries_result.rejected) {
-        /* Without this, libraft would wait for the next tick before it probes further back. */
-        struct raft_progress *p = libraft_progress(q, m->server_id);
-        if (p) p->last_send = 0;
-    }
+    /* Without this, libraft would wait for the next tick before it probes further back. */
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT && m->append_entries_result.rejected)
+        libraft_send_soon(q->raft, m->server_id);
     RAFT_CALL(q, q->recv(&q->io, m));
 }
 
@@ -84,9 +85,10 @@ static void receive_raft(struct quorum *q, struct raft_message *m)
  * S1). */
 static bool receive_must_wait(struct quorum *q, const struct raft_message *m)
 {
-    if (m->type == RAFT_IO_APPEND_ENTRIES) return m->append_entries.n_entries > 0 && q->cuts > 0;
-    if (m->type == RAFT_IO_APPEND_ENTRIES_RESULT)
-        return m->append_entries_result.term == q->raft.current_term && guard_s1_delays_acks(q);
+    if (m->type == RAFT_APPEND_ENTRIES) return m->append_entries.n_entries > 0 && q->cuts > 0;
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT)
+        return m->append_entries_result.term == libraft_current_term(q->raft) &&
+               guard_s1_delays_acks(q);
     return false;
 }
 
@@ -106,7 +108,7 @@ static void receive_hold(struct quorum *q, struct raft_message *m)
 
 static void receive_dispatch(struct quorum *q, struct raft_message *m)
 {
-    bool entries = m->type == RAFT_IO_APPEND_ENTRIES && m->append_entries.n_entries > 0;
+    bool entries = m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries > 0;
     if (q->installing && entries) { /* libraft would drop these entries too. */
         receive_free(m);
         return;
@@ -146,10 +148,10 @@ void receive_drop_held(struct quorum *q)
 
 static void receive_append(struct quorum *q, struct peer *from, const struct wire *w)
 {
-    if (w->term >= q->raft.current_term) from->heard_ms = now_ms(q);
+    if (w->term >= libraft_current_term(q->raft)) from->heard_ms = now_ms(q);
     stale_disk_observe(q, from, w->term, w->append.commit);
     struct raft_message m = {
-        .type = RAFT_IO_APPEND_ENTRIES, .server_id = from->id, .server_address = from->address};
+        .type = RAFT_APPEND_ENTRIES, .server_id = from->id, .server_address = from->address};
     m.append_entries = (struct raft_append_entries){.term = w->term,
                                                     .prev_log_index = w->append.prev_index,
                                                     .prev_log_term = w->append.prev_term,
@@ -189,24 +191,21 @@ static void receive_vote_or_result(struct quorum *q, struct peer *from, const st
     struct raft_message m = {.server_id = from->id, .server_address = from->address};
     if (w->type == WIRE_APPENDED) {
         from->abstains = w->appended.abstains;
-        m.type = RAFT_IO_APPEND_ENTRIES_RESULT;
+        m.type = RAFT_APPEND_ENTRIES_RESULT;
         m.append_entries_result =
             (struct raft_append_entries_result){.term = w->term,
                                                 .rejected = w->appended.rejected,
                                                 .last_log_index = w->appended.last_index};
     } else if (w->type == WIRE_VOTE) {
-        m.type = RAFT_IO_REQUEST_VOTE;
+        m.type = RAFT_REQUEST_VOTE;
         m.request_vote = (struct raft_request_vote){.term = w->term,
                                                     .candidate_id = from->id,
                                                     .last_log_index = w->vote.last_index,
                                                     .last_log_term = w->vote.last_term,
                                                     .pre_vote = w->vote.pre};
     } else {
-        m.type = RAFT_IO_REQUEST_VOTE_RESULT;
-        m.request_vote_result = (struct raft_request_vote_result){
-            .term = w->term,
-            .vote_granted = w->voted.granted,
-            .pre_vote = w->voted.pre ? raft_tribool_true : raft_tribool_false};
+        m.type = RAFT_REQUEST_VOTE_RESULT;
+        m.request_vote_result = libraft_vote_result(w->term, w->voted.granted, w->voted.pre);
     }
     receive_dispatch(q, &m);
     if (w->type == WIRE_APPENDED) install_source_check_done(q, from);
@@ -229,7 +228,7 @@ void receive_frame(struct quorum *q, struct peer *from, struct str frame)
         receive_warn(q, from, err.text);
         return;
     }
-    if (w.term > q->raft.current_term + TERM_JUMP) {
+    if (w.term > libraft_current_term(q->raft) + TERM_JUMP) {
         mark(q, MARK_term_jump);
         receive_warn(q, from, "its term is too far ahead");
         return;

@@ -1,7 +1,7 @@
 #include "raft/quorum/stand_back.h"
 
 #include "raft/members/membership.h"
-#include "raft/state/libraft.h"
+#include "raft/state/calls.h"
 
 enum {
     /* The other masters get this many election timeouts to elect one of them. */
@@ -20,8 +20,8 @@ static bool stand_back_others_make_a_majority(const struct quorum *q)
     unsigned up = 0;
     for (unsigned i = 0; i < q->options.server_count; i++)
         up += i != q->self && q->peers[i].up && membership_is_admitted(q, &q->peers[i]) &&
-              libraft_is_voter(q, q->peers[i].id);
-    return up > 0 && up + 1 > libraft_voters(q) / 2;
+              libraft_is_voter(q->raft, q->peers[i].id);
+    return up > 0 && up + 1 > libraft_voters(q->raft) / 2;
 }
 
 /* Makes libraft step down by passing it a fake message with a higher term, which is safe because terms may increase at
@@ -29,17 +29,16 @@ static bool stand_back_others_make_a_majority(const struct quorum *q)
 static void stand_back_resign(struct quorum *q)
 {
     const struct peer *from = &q->peers[(q->self + 1) % q->options.server_count];
-    struct raft_message m = {.type = RAFT_IO_APPEND_ENTRIES_RESULT,
-                             .server_id = from->id,
-                             .server_address = from->address};
-    m.append_entries_result.term = q->raft.current_term + 1;
+    struct raft_message m = {
+        .type = RAFT_APPEND_ENTRIES_RESULT, .server_id = from->id, .server_address = from->address};
+    m.append_entries_result.term = libraft_current_term(q->raft) + 1;
     mark(q, MARK_resigned);
     RAFT_CALL(q, q->recv(&q->io, &m));
 }
 
 static bool stand_back_is_due(struct quorum *q)
 {
-    uint64_t now = now_ms(q), leader = libraft_leader(q);
+    uint64_t now = now_ms(q), leader = libraft_leader(q->raft);
     if (leader && leader != q->options.id) {
         q->no_other_leads_since_ms = now;
         return false;

@@ -25,7 +25,7 @@ static void backfill_place(struct quorum *q, struct backfill *b)
     struct store *s = q->options.disk->store;
     uint64_t end = store_bounds(s).last_index, hint = store_committed_get(s);
     b->after = end < b->last ? end : b->last;
-    b->low = q->raft.commit_index > hint ? q->raft.commit_index : hint;
+    b->low = libraft_commit_index(q->raft) > hint ? libraft_commit_index(q->raft) : hint;
     b->high = 0;
     b->placed = true;
     mark(q, MARK_backfill_begun);
@@ -35,7 +35,7 @@ bool backfill_send_request(struct quorum *q, struct backfill *b, const struct pe
                            uint64_t stream)
 {
     if (q->writes || q->cuts || q->storing || q->installing || is_leader(q)) return false;
-    if (q->raft.current_term < b->last_term) return false;
+    if (libraft_current_term(q->raft) < b->last_term) return false;
     if (!b->placed) backfill_place(q, b);
     struct digest chain;
     struct error err;

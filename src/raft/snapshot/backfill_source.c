@@ -116,7 +116,8 @@ void backfill_receive_fetch(struct quorum *q, struct peer *from, const struct wi
     f->peer = from;
     f->stream = w->log.stream;
     f->after = w->log.after;
-    f->last = w->log.last < q->raft.commit_index ? w->log.last : q->raft.commit_index;
+    f->last =
+        w->log.last < libraft_commit_index(q->raft) ? w->log.last : libraft_commit_index(q->raft);
     f->limit = w->log.limit < PIECE_BYTES ? w->log.limit : PIECE_BYTES;
     memcpy(&f->chain, w->log.chain.p, sizeof f->chain);
     f->job = (struct disk_job){.type = DISK_CALL, .call = fetch_read, .done = fetch_read_done};

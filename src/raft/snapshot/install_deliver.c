@@ -7,13 +7,13 @@
 #include "raft/guards/guards.h"
 #include "raft/members/membership.h"
 #include "raft/snapshot/install_internal.h"
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 /* Builds the InstallSnapshot message and passes it to libraft, which frees its contents. */
 static void install_deliver(struct quorum *q, struct peer *from, const struct keyframe_target *t)
 {
     struct raft_message m = {
-        .type = RAFT_IO_INSTALL_SNAPSHOT, .server_id = from->id, .server_address = from->address};
+        .type = RAFT_INSTALL_SNAPSHOT, .server_id = from->id, .server_address = from->address};
     struct raft_install_snapshot *s = &m.install_snapshot;
     *s = (struct raft_install_snapshot){.term = t->term,
                                         .last_index = t->index,
@@ -23,20 +23,18 @@ static void install_deliver(struct quorum *q, struct peer *from, const struct ke
     s->data = (struct raft_buffer){raft_malloc(sizeof t->revision), sizeof t->revision};
     memcpy(s->data.base, &t->revision, sizeof t->revision);
     bool conflict = guard_s7_conflict(q, t->index, t->index_term);
-    if (t->term >= q->raft.current_term) {
+    if (t->term >= libraft_current_term(q->raft)) {
         if (q->accepted.term != t->term) q->accepted = (struct accepted){.term = t->term};
         if (q->accepted.match < t->index) q->accepted.match = t->index;
     }
-    /* Guard S7. libraft keeps its log if its own entry at that index has a newer term, so for the duration of the call
-     * the snapshot claims an even newer term. */
-    if (conflict) s->last_term = libraft_term(q, t->index) + 1;
     mark(q, MARK_install_delivered);
-    q->stale_disk.stored_before_install = q->raft.last_stored;
+    q->stale_disk.stored_before_install = libraft_stored_index(q->raft);
     q->in_raft++;
-    q->recv(&q->io, &m);
+    if (conflict)
+        libraft_force_snapshot(q->raft, q->recv, &m);
+    else
+        q->recv(&q->io, &m);
     q->in_raft--;
-    if (conflict && q->raft.log.snapshot.last_index == t->index)
-        q->raft.log.snapshot.last_term = t->index_term;
     q->hooks->after_raft_call(q);
 }
 
@@ -44,12 +42,12 @@ void install_try_deliver(struct quorum *q)
 {
     struct keyframe_target *t = q->target;
     if (!t || t->state != TARGET_READY || q->closing) return;
-    bool busy = q->writes || q->cuts || q->installing || q->put || q->raft.snapshot.put.data ||
-                q->raft.snapshot.pending.term != 0;
+    bool busy =
+        q->writes || q->cuts || q->installing || q->put || libraft_is_storing_snapshot(q->raft);
     if (busy || q->in_raft) return;
     q->target = NULL;
     /* The keyframe is discarded if this server has become the leader in the meantime. */
-    if (is_leader(q) && t->term <= q->raft.current_term)
+    if (is_leader(q) && t->term <= libraft_current_term(q->raft))
         mark(q, MARK_install_refused);
     else
         install_deliver(q, t->from, t);
@@ -60,8 +58,8 @@ void install_try_deliver(struct quorum *q)
  * acknowledgment was lost, and libraft then acknowledges it again. */
 static bool install_has_entry(struct quorum *q, const struct wire *w)
 {
-    return q->raft.log.snapshot.last_index >= w->offer.index ||
-           libraft_term(q, w->offer.index) == w->offer.index_term;
+    return libraft_snapshot_index(q->raft) >= w->offer.index ||
+           libraft_term(q->raft, w->offer.index) == w->offer.index_term;
 }
 
 static struct keyframe_target *install_target_new(struct quorum *q, struct peer *from,
@@ -88,7 +86,8 @@ static struct keyframe_target *install_target_new(struct quorum *q, struct peer 
 void install_receive_offer(struct quorum *q, struct peer *from, const struct wire *w)
 {
     from->heard_ms = now_ms(q);
-    if (w->term < q->raft.current_term || guard_s8_foreign_configuration(q, w->offer.conf) ||
+    if (w->term < libraft_current_term(q->raft) ||
+        guard_s8_foreign_configuration(q, w->offer.conf) ||
         membership_receive_offer(q, w->offer.members, NULL)) {
         mark(q, MARK_install_refused);
         return;

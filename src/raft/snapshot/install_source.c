@@ -6,8 +6,8 @@
  * its own timeout of several minutes. */
 #include "raft/members/membership.h"
 #include "raft/snapshot/install.h"
+#include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 #include "raft/state/peer.h"
 
 struct keyframe_source {
@@ -55,7 +55,7 @@ static void install_source_release(struct keyframe_source *s)
 static void install_source_end(struct quorum *q, struct keyframe_source *s, int status)
 {
     s->peer->source = NULL;
-    libraft_complete_send(q, s->req, s->cb, status);
+    calls_complete_send(q, s->req, s->cb, status);
     install_source_release(s);
 }
 
@@ -114,7 +114,7 @@ static bool install_source_take_over(struct quorum *q, struct peer *to, uint64_t
         return false;
     }
     mark(q, MARK_install_again);
-    libraft_complete_send(q, s->req, s->cb, 0);
+    calls_complete_send(q, s->req, s->cb, 0);
     s->req = req;
     s->cb = cb;
     return true;
@@ -132,7 +132,7 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
     }
     struct keyframe_source *s;
     if (install_source_open(q, to, revision, &s)) {
-        libraft_complete_send(q, req, cb, RAFT_NOCONNECTION);
+        calls_complete_send(q, req, cb, RAFT_NOCONNECTION);
         return;
     }
     s->req = req;
@@ -148,13 +148,13 @@ void install_send(struct quorum *q, struct peer *to, struct raft_io_send *req,
 
 int install_source_offer_base(struct quorum *q, struct peer *to)
 {
-    const struct raft_progress *progress = libraft_progress(q, to->id);
+    struct libraft_progress progress = libraft_progress(q->raft, to->id);
     struct keyframe_source *old = to->source;
     struct keyframe_place base;
     int rc = keyframe_find_base(q->options.disk->store, &base, NULL);
     if (rc) return rc;
     bool is_sent = old->is_base && base.revision == old->revision;
-    if (is_sent || !progress || progress->match_index >= base.index) return E_NOTFOUND;
+    if (is_sent || !progress.exists || progress.match_index >= base.index) return E_NOTFOUND;
     struct keyframe_source *s;
     rc = install_source_open(q, to, base.revision, &s);
     /* A missing file means that dropping history has just replaced this base with a later one, so a retry may
@@ -229,12 +229,12 @@ void install_receive_pull(struct quorum *q, struct peer *from, const struct wire
 
 void install_source_check_done(struct quorum *q, struct peer *p)
 {
-    const struct raft_progress *progress = libraft_progress(q, p->id);
+    struct libraft_progress progress = libraft_progress(q->raft, p->id);
     struct keyframe_source *s = p->source;
-    if (!s || !progress) return;
-    if (progress->state != PROGRESS_SNAPSHOT) install_source_end(q, s, 0);
+    if (!s || !progress.exists) return;
+    if (!progress.is_sending_snapshot) install_source_end(q, s, 0);
     /* Once the follower has the base keyframe, the request fails so that libraft retries with the newest one. */
-    else if (s->wanted != s->revision && progress->match_index >= keyframe_meta(s->k)->index)
+    else if (s->wanted != s->revision && progress.match_index >= keyframe_meta(s->k)->index)
         install_source_end(q, s, RAFT_NOCONNECTION);
 }
 
@@ -243,11 +243,8 @@ void install_source_check_done(struct quorum *q, struct peer *p)
  * acknowledge the one entry that is needed to write a new keyframe (keyframes_renew). */
 static void install_unstick(struct quorum *q, const struct peer *p)
 {
-    struct raft_progress *progress = libraft_progress(q, p->id);
-    if (!progress || progress->state != PROGRESS_SNAPSHOT || p->source || q->gets) return;
-    progress->state = PROGRESS_PROBE;
-    progress->snapshot_index = 0;
-    progress->next_index = libraft_last_index(q) + 1;
+    if (!libraft_progress(q->raft, p->id).is_sending_snapshot || p->source || q->gets) return;
+    libraft_probe_from_end(q->raft, p->id);
     mark(q, MARK_install_unstuck);
 }
 

@@ -2,7 +2,7 @@
 
 #include "raft/members/membership.h"
 #include "raft/members/roster.h"
-#include "raft/state/libraft.h"
+#include "raft/state/calls.h"
 
 static bool keyframes_may_begin(const struct quorum *q)
 {
@@ -13,12 +13,12 @@ static bool keyframes_may_begin(const struct quorum *q)
  * take a snapshot now. */
 static void keyframes_set_threshold(struct quorum *q)
 {
-    uint64_t entries = q->raft.last_applied + 1 - q->raft.log.snapshot.last_index;
+    uint64_t entries = libraft_applied_index(q->raft) + 1 - libraft_snapshot_index(q->raft);
     uint64_t bytes = q->options.keyframe_bytes;
     if (bytes < q->keyframe_size) bytes = q->keyframe_size;
     bool due = q->renew || entries >= q->options.keyframe_entries || q->since_bytes >= bytes ||
-               q->forget_index > q->raft.log.offset;
-    raft_set_snapshot_threshold(&q->raft, due && keyframes_may_begin(q) ? 1 : UINT32_MAX);
+               q->forget_index > libraft_compacted_index(q->raft);
+    libraft_set_snapshot_threshold(q->raft, due && keyframes_may_begin(q) ? 1 : UINT32_MAX);
 }
 
 void quorum_forget_entries(struct quorum *q, uint64_t last_index)
@@ -44,7 +44,7 @@ void keyframes_renew(struct quorum *q)
     keyframes_set_threshold(q);
     q->renewal.data = q;
     int rc;
-    RAFT_CALL(q, rc = raft_barrier(&q->raft, &q->renewal, keyframes_renewal_done));
+    RAFT_CALL(q, rc = libraft_barrier(q->raft, &q->renewal, keyframes_renewal_done));
     q->renewing = rc == 0;
 }
 
@@ -59,14 +59,14 @@ void keyframes_replace_unreadable(struct quorum *q)
 static int fsm_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 {
     struct quorum *q = fsm->data;
-    uint64_t index = q->raft.last_applied + 1;
+    uint64_t index = libraft_applied_index(q->raft) + 1;
     struct str payload = {(const char *)buf->base + ENTRY_HEADER, buf->len - ENTRY_HEADER};
     if (wire_is_replacement((struct str){buf->base, buf->len}))
         membership_apply(q, index, payload);
     else if (wire_is_member_list((struct str){buf->base, buf->len}))
         roster_applied(q, index);
     else
-        q->options.fsm.apply(q->options.fsm.ctx, index, libraft_term(q, index), payload);
+        q->options.fsm.apply(q->options.fsm.ctx, index, libraft_term(q->raft, index), payload);
     q->since_bytes += buf->len;
     q->bytes_since_release += buf->len;
     keyframes_set_threshold(q);

@@ -1,7 +1,7 @@
 #include "raft/state/proposal.h"
 
+#include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 
 static void proposal_finish(struct quorum *q, struct deferred *d)
 {
@@ -33,7 +33,7 @@ static void proposal_submit(struct quorum *q, struct deferred *d)
     struct proposal *p = container_of(d, struct proposal, submit);
     int rc = RAFT_NOTLEADER;
     if (is_ready(q))
-        RAFT_CALL(q, rc = raft_apply(&q->raft, &p->apply, &p->buffer, 1, proposal_applied));
+        RAFT_CALL(q, rc = libraft_apply(q->raft, &p->apply, &p->buffer, proposal_applied));
     if (rc == 0) return;
     raft_free(p->buffer.base);
     proposal_end(q, p, E_NOTLEADER);

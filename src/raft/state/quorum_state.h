@@ -6,12 +6,11 @@
 #include "base/list.h"
 #include "base/rate_limit.h"
 #include "base/trace.h"
+#include "raft/adapter/libraft.h"
 #include "raft/quorum.h"
 #include "raft/state/marks.h"
 #include "raft/state/member_history.h"
 #include "raft/wire/wire.h"
-
-#include <raft.h>
 
 enum {
     /* The default limit for the bytes of entries in one AppendEntries message, and the limit for one backfill
@@ -25,9 +24,6 @@ enum {
     MEMBERS_MAX = STORE_PEERS_MAX,
     /* At most this many messages wait for the disk. Further ones are dropped, and their senders resend them. */
     HELD_MAX = 64,
-    PROGRESS_PROBE = 0,
-    /* The value of libraft's raft_progress.state while a snapshot is being sent. */
-    PROGRESS_SNAPSHOT = 2,
 };
 
 /* A callback that is deferred until the end of the event (dispatch.h). */
@@ -135,7 +131,7 @@ struct quorum {
     unsigned self;      /* This master's position in `peers`. */
     unsigned founders;  /* The length of options.servers. */
     const struct quorum_hooks *hooks;
-    struct raft raft;
+    struct libraft *raft;
     struct raft_io io;
     struct raft_fsm fsm;
     raft_io_tick_cb tick;
@@ -171,6 +167,7 @@ struct quorum {
     bool installing;
     uint64_t committed_hint;
     uint64_t last_tick_ms;
+    uint64_t ticking_at_ms; /* The time that libraft sees during a tick, or 0 outside of one. */
 
     struct accepted accepted;
     /* The received messages (struct held_message) that must wait for a disk write before libraft gets them. */
@@ -246,13 +243,13 @@ static inline unsigned election_ms(const struct quorum *q)
 }
 static inline bool is_leader(const struct quorum *q)
 {
-    return q->raft.state == RAFT_LEADER;
+    return libraft_state(q->raft) == RAFT_LEADER;
 }
 /* Returns whether this master leads and has applied the barrier that starts its term, so that its commit index covers
  * every acknowledged entry. */
 static inline bool is_ready(const struct quorum *q)
 {
-    return is_leader(q) && q->leads && q->leads_term == q->raft.current_term;
+    return is_leader(q) && q->leads && q->leads_term == libraft_current_term(q->raft);
 }
 
 #endif

@@ -5,7 +5,7 @@
  * the indexes in src/raft/quorum/leadership.c. */
 #include "sim.h"
 
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 #include <xxhash.h>
 
@@ -32,9 +32,9 @@ struct raft_checker {
 
 typedef unsigned long long ull;
 
-static struct raft *raft_of(const struct master_process *proc)
+static struct libraft *raft_of(const struct master_process *proc)
 {
-    return &proc->core.quorum->raft;
+    return proc->core.quorum->raft;
 }
 
 /* Is this entry on the disk of this master, whether the master runs or not? */
@@ -47,9 +47,10 @@ static bool raft_is_stored(struct sim *s, unsigned position, uint64_t index, uin
     if (!m->process)
         return index <= d->before ||
                (index - d->before <= d->count && d->terms[index - d->before - 1] == term);
-    const struct raft *r = raft_of(m->process);
-    if (index <= r->log.snapshot.last_index) return true;
-    return index <= r->last_stored && libraft_term(m->process->core.quorum, index) == term;
+    const struct libraft *r = raft_of(m->process);
+    if (index <= libraft_snapshot_index(r)) return true;
+    return index <= libraft_stored_index(r) &&
+           libraft_term(m->process->core.quorum->raft, index) == term;
 }
 
 struct pair {
@@ -81,14 +82,15 @@ static void raft_check_logs(struct master_process *proc, struct seen *seen)
     enum { AT_MOST = 16 };
     struct sim *s = proc->m->sim;
     struct quorum *q = proc->core.quorum;
-    uint64_t last = libraft_last_index(q), term = libraft_term(q, last);
+    uint64_t last = libraft_last_index(q->raft), term = libraft_term(q->raft, last);
     if (last == seen->last && term == seen->last_term) return;
     uint64_t from = last > AT_MOST ? last - AT_MOST : 1;
-    if (seen->last_term && libraft_term(q, seen->last) == seen->last_term && seen->last >= from)
+    if (seen->last_term && libraft_term(q->raft, seen->last) == seen->last_term &&
+        seen->last >= from)
         from = seen->last + 1;
     for (uint64_t i = from; i <= last; i++) {
-        const struct raft_entry *e = libraft_entry(q, i);
-        uint64_t before = libraft_term(q, i - 1);
+        const struct raft_entry *e = libraft_entry(q->raft, i);
+        uint64_t before = libraft_term(q->raft, i - 1);
         if (!e || !e->buf.base || (i > 1 && !before)) continue;
         uint64_t content = XXH3_64bits(&before, sizeof before) + e->type;
         if (e->type == RAFT_COMMAND) content += XXH3_64bits(e->buf.base, e->buf.len);
@@ -104,23 +106,25 @@ static void raft_check_logs(struct master_process *proc, struct seen *seen)
 static void raft_check_votes(struct master_process *proc, struct seen *seen)
 {
     struct sim *s = proc->m->sim;
-    const struct raft *r = raft_of(proc);
+    const struct libraft *r = raft_of(proc);
     const struct stopped_log *stopped = &s->raft_checker->stopped[proc->m->position];
-    if (r->current_term == seen->term && r->voted_for == seen->vote) return;
-    if (lie_now(s, LIE_TERM_BACK)) seen->term = r->current_term + 1;
-    if (r->current_term < seen->term || r->current_term < stopped->term)
-        sim_fail(s, "%s goes back to term %llu from %llu", proc->m->name, (ull)r->current_term,
+    if (libraft_current_term(r) == seen->term && libraft_vote(r) == seen->vote) return;
+    if (lie_now(s, LIE_TERM_BACK)) seen->term = libraft_current_term(r) + 1;
+    if (libraft_current_term(r) < seen->term || libraft_current_term(r) < stopped->term)
+        sim_fail(s, "%s goes back to term %llu from %llu", proc->m->name,
+                 (ull)libraft_current_term(r),
                  (ull)(seen->term > stopped->term ? seen->term : stopped->term));
-    seen->term = r->current_term;
-    seen->vote = r->voted_for;
-    if (!r->voted_for) return;
+    seen->term = libraft_current_term(r);
+    seen->vote = libraft_vote(r);
+    if (!libraft_vote(r)) return;
     if (lie_now(s, LIE_VOTE_TWICE))
-        raft_first_value(&s->raft_checker->votes, proc->m->id, r->current_term, r->voted_for + 1);
-    uint64_t vote =
-        raft_first_value(&s->raft_checker->votes, proc->m->id, r->current_term, r->voted_for);
-    if (vote != r->voted_for)
+        raft_first_value(&s->raft_checker->votes, proc->m->id, libraft_current_term(r),
+                         libraft_vote(r) + 1);
+    uint64_t vote = raft_first_value(&s->raft_checker->votes, proc->m->id, libraft_current_term(r),
+                                     libraft_vote(r));
+    if (vote != libraft_vote(r))
         sim_fail(s, "%s votes for m%llu and for m%llu in term %llu", proc->m->name, (ull)vote,
-                 (ull)r->voted_for, (ull)r->current_term);
+                 (ull)libraft_vote(r), (ull)libraft_current_term(r));
 }
 
 static void raft_check_commit(struct master_process *proc, uint64_t index, uint64_t term)
@@ -147,14 +151,14 @@ static void raft_check_commit(struct master_process *proc, uint64_t index, uint6
     raft_checker->committed[index] = term;
     if (raft_checker->last < index) {
         raft_checker->last = index;
-        raft_checker->last_by = raft_of(proc)->current_term;
+        raft_checker->last_by = libraft_current_term(raft_of(proc));
     }
     /* The leader knows first, and its list of voters counts. */
     const struct quorum *q = proc->core.quorum;
     if (s->changes_members && !is_leader(q)) return;
-    unsigned have = 0, voters = libraft_voters(q);
+    unsigned have = 0, voters = libraft_voters(q->raft);
     for (unsigned i = 0; i < s->master_count; i++)
-        have += libraft_is_voter(q, i + 1) && raft_is_stored(s, i, index, term);
+        have += libraft_is_voter(q->raft, i + 1) && raft_is_stored(s, i, index, term);
     if (lie_now(s, LIE_COMMIT_ALONE)) have = 1;
     if (have <= voters / 2)
         sim_fail(s, "%s commits entry %llu of term %llu, which is on %u of %u disks", proc->m->name,
@@ -163,9 +167,9 @@ static void raft_check_commit(struct master_process *proc, uint64_t index, uint6
 
 static void raft_check_commits(struct master_process *proc, struct seen *seen)
 {
-    uint64_t commit = raft_of(proc)->commit_index;
+    uint64_t commit = libraft_commit_index(raft_of(proc));
     for (uint64_t i = seen->commit + 1; i <= commit; i++) {
-        uint64_t term = libraft_term(proc->core.quorum, i);
+        uint64_t term = libraft_term(proc->core.quorum->raft, i);
         if (term) raft_check_commit(proc, i, term);
     }
     seen->commit = commit;
@@ -178,13 +182,13 @@ static void raft_check_new_leader(struct master_process *proc)
     struct sim *s = proc->m->sim;
     const struct raft_checker *raft_checker = s->raft_checker;
     /* A leader of an older term that is only seen now. */
-    if (raft_checker->last_by >= raft_of(proc)->current_term) return;
+    if (raft_checker->last_by >= libraft_current_term(raft_of(proc))) return;
     bool has = !raft_checker->last || raft_is_stored(s, proc->m->position, raft_checker->last,
                                                      raft_checker->committed[raft_checker->last]);
     if (lie_now(s, LIE_LEADER_LACKS)) has = false;
     if (!has)
         sim_fail(s, "%s leads term %llu, but committed entry %llu of term %llu is not on its disk",
-                 proc->m->name, (ull)raft_of(proc)->current_term, (ull)raft_checker->last,
+                 proc->m->name, (ull)libraft_current_term(raft_of(proc)), (ull)raft_checker->last,
                  (ull)raft_checker->committed[raft_checker->last]);
 }
 
@@ -194,19 +198,21 @@ static void raft_check_progress(struct master_process *proc, struct seen *seen)
 {
     struct sim *s = proc->m->sim;
     for (unsigned i = 0; i < s->master_count; i++) {
-        const struct raft_progress *p = libraft_progress(proc->core.quorum, i + 1);
-        if (!p || i == proc->m->position || p->match_index == seen->match[i]) continue;
+        struct libraft_progress p = libraft_progress(proc->core.quorum->raft, i + 1);
+        if (!p.exists || i == proc->m->position || p.match_index == seen->match[i]) continue;
         const struct master_process *other = s->masters[i].process;
-        uint64_t its_term = other ? raft_of(other)->current_term : s->raft_checker->stopped[i].term;
-        uint64_t index = p->match_index, term = libraft_term(proc->core.quorum, index);
+        uint64_t its_term =
+            other ? libraft_current_term(raft_of(other)) : s->raft_checker->stopped[i].term;
+        uint64_t index = p.match_index, term = libraft_term(proc->core.quorum->raft, index);
         seen->match[i] = index;
-        if (!index || !term || its_term > raft_of(proc)->current_term) continue;
+        if (!index || !term || its_term > libraft_current_term(raft_of(proc))) continue;
         if (lie_now(s, LIE_COUNTED_WRONG) || !raft_is_stored(s, i, index, term))
             sim_fail(
                 s,
                 "%s, leader of term %llu, counts m%u for entry %llu of term %llu, which it does "
                 "not have",
-                proc->m->name, (ull)raft_of(proc)->current_term, i + 1, (ull)index, (ull)term);
+                proc->m->name, (ull)libraft_current_term(raft_of(proc)), i + 1, (ull)index,
+                (ull)term);
     }
 }
 
@@ -217,12 +223,12 @@ void raft_check(struct master_process *proc)
     /* Nothing is left of the disk that the last state describes. */
     if (proc->m->disk_replaced) return;
     struct seen *seen = &s->raft_checker->seen[proc->m->position];
-    const struct raft *r = raft_of(proc);
+    const struct libraft *r = raft_of(proc);
     if (seen->incarnation != proc->incarnation)
         *seen =
-            (struct seen){.incarnation = proc->incarnation, .commit = r->log.snapshot.last_index};
-    bool leads = r->state == RAFT_LEADER,
-         began = leads && (!seen->led || seen->term != r->current_term);
+            (struct seen){.incarnation = proc->incarnation, .commit = libraft_snapshot_index(r)};
+    bool leads = libraft_state(r) == RAFT_LEADER,
+         began = leads && (!seen->led || seen->term != libraft_current_term(r));
     raft_check_votes(proc, seen);
     raft_check_logs(proc, seen);
     if (began) {
@@ -230,7 +236,7 @@ void raft_check(struct master_process *proc)
         memset(seen->match, 0, sizeof seen->match);
     }
     seen->led = leads;
-    seen->stored = r->last_stored;
+    seen->stored = libraft_stored_index(r);
     if (leads) raft_check_progress(proc, seen);
     raft_check_commits(proc, seen);
 }
@@ -245,13 +251,14 @@ void raft_check_process_ended(struct master_process *proc)
     const struct seen *seen = &raft_checker->seen[proc->m->position];
     struct stopped_log *d = &raft_checker->stopped[proc->m->position];
     struct quorum *q = proc->core.quorum;
-    const struct raft *r = raft_of(proc);
-    uint64_t before = r->log.offset;
-    if (before < r->log.snapshot.last_index) before = r->log.snapshot.last_index;
-    *d = (struct stopped_log){before, 0, seen->term,
-                              mem_resize(d->terms, (libraft_last_index(q) + 1) * sizeof *d->terms)};
-    for (uint64_t i = before + 1; i <= r->last_stored && i <= seen->stored; i++)
-        d->terms[d->count++] = libraft_term(q, i);
+    const struct libraft *r = raft_of(proc);
+    uint64_t before = libraft_compacted_index(r);
+    if (before < libraft_snapshot_index(r)) before = libraft_snapshot_index(r);
+    *d = (struct stopped_log){
+        before, 0, seen->term,
+        mem_resize(d->terms, (libraft_last_index(q->raft) + 1) * sizeof *d->terms)};
+    for (uint64_t i = before + 1; i <= libraft_stored_index(r) && i <= seen->stored; i++)
+        d->terms[d->count++] = libraft_term(q->raft, i);
 }
 
 void raft_check_forget(struct sim *s, unsigned position)

@@ -4,7 +4,7 @@
 #include "disk/medium.h"
 
 #include "raft/guards/guards.h"
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 enum { PRESENT_MAX = 5 };
 
@@ -174,7 +174,7 @@ const char *member_operator_busy(struct sim *s)
         if (s->masters[i].leaving) return "a removed master still runs";
         if (s->masters[i].joining) return "a new master has not caught up yet";
     }
-    if (!leader || libraft_voters(leader->process->core.quorum) != masters_present(s))
+    if (!leader || libraft_voters(leader->process->core.quorum->raft) != masters_present(s))
         return "a new master does not vote yet";
     return NULL;
 }

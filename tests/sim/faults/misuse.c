@@ -3,52 +3,25 @@
  * itself because of such a request is right, and is started again. */
 #include "sim.h"
 
+#include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
-#include "raft/state/libraft.h"
 
 struct misuse {
     enum fault kind;
     struct master_process *process, *other;
 };
 
-static void misuse_transferred(struct raft_transfer *req)
-{
-    mem_free(req);
-}
-
-static void misuse_changed(struct raft_change *req, int status)
-{
-    (void)status;
-    mem_free(req);
-}
-
-static void misuse_transfer(struct quorum *q, uint64_t to)
-{
-    struct raft_transfer *req = mem_new(struct raft_transfer);
-    int rc;
-    RAFT_CALL(q, rc = raft_transfer(&q->raft, req, to, misuse_transferred));
-    if (rc) mem_free(req);
-}
-
-static void misuse_demote(struct quorum *q, uint64_t id)
-{
-    struct raft_change *req = mem_new(struct raft_change);
-    int rc;
-    RAFT_CALL(q, rc = raft_assign(&q->raft, req, id, RAFT_SPARE, misuse_changed));
-    if (rc) mem_free(req);
-}
-
 /* The message that a transfer of leadership sends; the wire format between masters does not have
  * it. */
 static void misuse_timeout(struct quorum *q, struct quorum *leader)
 {
-    struct raft_message m = {.type = RAFT_IO_TIMEOUT_NOW,
+    struct raft_message m = {.type = RAFT_TIMEOUT_NOW,
                              .server_id = leader->options.id,
                              .server_address = leader->peers[leader->self].address};
-    m.timeout_now = (struct raft_timeout_now){.term = leader->raft.current_term,
-                                              .last_log_index = libraft_last_index(leader),
-                                              .last_log_term =
-                                                  libraft_term(leader, libraft_last_index(leader))};
+    m.timeout_now = (struct raft_timeout_now){
+        .term = libraft_current_term(leader->raft),
+        .last_log_index = libraft_last_index(leader->raft),
+        .last_log_term = libraft_term(leader->raft, libraft_last_index(leader->raft))};
     RAFT_CALL(q, q->recv(&q->io, &m));
 }
 
@@ -58,9 +31,9 @@ static void misuse_now(void *arg)
     struct quorum *q = u->process->core.quorum;
     dispatch_begin(q);
     if (u->kind == FAULT_TRANSFER)
-        misuse_transfer(q, u->other->m->position + 1);
+        RAFT_CALL(q, libraft_transfer_leadership(q->raft, u->other->m->position + 1));
     else if (u->kind == FAULT_MEMBERS)
-        misuse_demote(q, u->other->m->position + 1);
+        RAFT_CALL(q, libraft_demote(q->raft, u->other->m->position + 1));
     else if (!u->other->dead)
         misuse_timeout(q, u->other->core.quorum);
     dispatch_end(q);
@@ -89,7 +62,7 @@ static void misuse_junk_arrives(void *arg)
     struct sim *s = u->process->m->sim;
     struct quorum *q = u->process->core.quorum;
     uint64_t from = u->other->m->position + 1;
-    struct wire w = {.type = WIRE_VOTE, .term = q->raft.current_term + (1ull << 33)};
+    struct wire w = {.type = WIRE_VOTE, .term = libraft_current_term(q->raft) + (1ull << 33)};
     struct buf buf_auto frame = BUF_INIT;
     wire_write(&frame, &w);
     switch (random_below(s, 3)) {

@@ -2,7 +2,7 @@
 
 #include "disk/medium.h"
 
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 #include <assert.h>
 
@@ -42,25 +42,25 @@ static bool scenario_holds(struct scenario_run *p, const struct scenario_step *b
     struct quorum *q = scenario_quorum(m);
     if (b->condition == WHEN_NOW) return true;
     if (!q) return false;
-    const struct raft *r = &q->raft;
     const struct sim_master *other = scenario_master(p, b->other);
     switch (b->condition) {
     case WHEN_NOW:
         break;
     case WHEN_LEADS:
-        return r->state == RAFT_LEADER;
+        return libraft_state(q->raft) == RAFT_LEADER;
     case WHEN_READY:
         return is_ready(q);
     case WHEN_UNCOMMITTED:
-        return r->last_stored > r->commit_index && r->last_stored == libraft_last_index(q);
+        return libraft_stored_index(q->raft) > libraft_commit_index(q->raft) &&
+               libraft_stored_index(q->raft) == libraft_last_index(q->raft);
     case WHEN_WRITES:
         return q->writes > 0;
     case WHEN_CAMPAIGNS:
-        return r->state == RAFT_CANDIDATE && !r->candidate_state.in_pre_vote;
+        return libraft_requests_votes(q->raft);
     case WHEN_FOLLOWS:
-        return other && libraft_leader(q) == other->position + 1;
+        return other && libraft_leader(q->raft) == other->position + 1;
     case WHEN_COMMITS:
-        return r->commit_index >= p->noted;
+        return libraft_commit_index(q->raft) >= p->noted;
     case WHEN_HAS_KEYFRAME:
         return q->keyframe_index == p->noted;
     case WHEN_RECEIVES:
@@ -70,7 +70,8 @@ static bool scenario_holds(struct scenario_run *p, const struct scenario_step *b
     case WHEN_INSTALLS:
         return q->installing;
     case WHEN_STORES:
-        return r->last_stored >= p->noted && libraft_term(q, p->noted) == p->noted_term;
+        return libraft_stored_index(q->raft) >= p->noted &&
+               libraft_term(q->raft, p->noted) == p->noted_term;
     }
     return true;
 }
@@ -144,8 +145,8 @@ static void scenario_assign(struct scenario_run *p, char role)
 static void scenario_note_entry(struct scenario_run *p, struct sim_master *m)
 {
     struct quorum *q = scenario_quorum(m);
-    p->noted = q ? libraft_last_index(q) : 0;
-    p->noted_term = q ? libraft_term(q, p->noted) : 0;
+    p->noted = q ? libraft_last_index(q->raft) : 0;
+    p->noted_term = q ? libraft_term(q->raft, p->noted) : 0;
 }
 
 static void scenario_do(struct scenario_run *p, const struct scenario_act *a)

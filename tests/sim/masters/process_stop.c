@@ -4,7 +4,7 @@
  * has all entries that the master had accepted. */
 #include "disk/medium.h"
 
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 enum { LEADER_WITHIN_US = 10 * US };
 
@@ -55,7 +55,7 @@ static void stop_now(void *arg)
     struct sim_master *m = p->master;
     struct master_process *proc = m->process;
     struct sim *s = m->sim;
-    uint64_t away_us = p->away_us, last = libraft_last_index(proc->core.quorum);
+    uint64_t away_us = p->away_us, last = libraft_last_index(proc->core.quorum->raft);
     mem_free(p);
     bool patient = proc->committer.stuck_until <= s->now_us;
     sim_log(s, "%s is told to stop", m->name);

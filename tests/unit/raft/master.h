@@ -158,7 +158,7 @@ static inline void master_keyframe(void *ctx, const struct keyframe_meta *meta)
     f->meta.revision = meta->index;
     struct keyframe_writer *w;
     struct error err = {0};
-    assert_int_equal(meta->index, m->q->raft.last_applied);
+    assert_int_equal(meta->index, libraft_applied_index(m->q->raft));
     f->status = keyframe_create(m->store, &f->meta, &w, &err);
     if (f->status == 0) {
         char record[64 * 1024];

@@ -7,8 +7,8 @@
 
 static inline void cluster_check_leader(struct cluster *c, struct master *m)
 {
-    if (!m->q || m->q->raft.state != RAFT_LEADER) return;
-    uint64_t term = m->q->raft.current_term;
+    if (!m->q || libraft_state(m->q->raft) != RAFT_LEADER) return;
+    uint64_t term = libraft_current_term(m->q->raft);
     assert_true(term < TERMS_MAX);
     if (c->leader_of[term] && c->leader_of[term] != m->position + 1)
         fail_msg("term %llu has two leaders", (unsigned long long)term);

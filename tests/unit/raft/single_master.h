@@ -8,6 +8,10 @@
 
 #include <sys/wait.h>
 
+/* Selects what a test expects with a guard turned off. libraft 0.22 has fixed several defects, and
+ * the tests prove that too. */
+#define FIXED_IN_0_22(with_defect, without) (LIBRAFT_MINOR < 22 ? (with_defect) : (without))
+
 struct single {
     struct cluster c;
     struct master *m;

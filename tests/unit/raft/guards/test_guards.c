@@ -15,12 +15,12 @@ static void single_grant(struct single *l, uint64_t from)
 
 static void single_win_election(struct single *l)
 {
-    for (unsigned i = 0; i < 100 && l->m->q->raft.state != RAFT_CANDIDATE; i++)
+    for (unsigned i = 0; i < 100 && libraft_state(l->m->q->raft) != RAFT_CANDIDATE; i++)
         cluster_run(&l->c, 100);
     single_grant(l, 2); /* pre-vote */
     l->m->disk->stuck = true;
     single_grant(l, 2);
-    assert_int_equal(l->m->q->raft.state, RAFT_LEADER);
+    assert_int_equal(libraft_state(l->m->q->raft), RAFT_LEADER);
 }
 
 static uint64_t s1_commit(unsigned off)
@@ -29,19 +29,19 @@ static uint64_t s1_commit(unsigned off)
     single_open(&l, off);
     single_append(&l, 2, 2, 1, 1, 1, 1, 2); /* an entry of term 2, not committed */
     cluster_run(&l.c, 20);
-    assert_int_equal(l.m->q->raft.last_stored, 2);
+    assert_int_equal(libraft_stored_index(l.m->q->raft), 2);
     single_win_election(&l); /* its barrier is not on disk yet */
-    struct wire w = {.type = WIRE_APPENDED, .term = l.m->q->raft.current_term};
+    struct wire w = {.type = WIRE_APPENDED, .term = libraft_current_term(l.m->q->raft)};
     w.appended.last_index = 2;
     single_deliver(&l, 3, &w);
-    uint64_t commit = l.m->q->raft.commit_index;
+    uint64_t commit = libraft_commit_index(l.m->q->raft);
     if (!off) { /* and the confirmation is not lost: it counts once the barrier is durable */
         assert_int_equal(l.m->q->marks[MARK_held_for_disk], 1);
         l.m->disk->stuck = false;
         w.appended.last_index = 3;
         cluster_run(&l.c, 20);
         single_deliver(&l, 3, &w);
-        assert_int_equal(l.m->q->raft.commit_index, 3);
+        assert_int_equal(libraft_commit_index(l.m->q->raft), 3);
     }
     single_close(&l);
     return commit;
@@ -51,7 +51,7 @@ static void s1_entries_of_an_older_term_are_not_committed_by_counting(void **sta
 {
     (void)state;
     assert_int_equal(s1_commit(0), 1);
-    assert_int_equal(s1_commit(1), 2);
+    assert_int_equal(s1_commit(1), FIXED_IN_0_22(2, 1));
 }
 
 static uint64_t s2_confirmed(unsigned off)
@@ -71,7 +71,7 @@ static void s2_only_what_this_leader_checked_is_confirmed(void **state)
 {
     (void)state;
     assert_int_equal(s2_confirmed(0), 2);
-    assert_int_equal(s2_confirmed(2), 5);
+    assert_int_equal(s2_confirmed(2), FIXED_IN_0_22(5, 2));
 }
 
 /* libraft refuses a message of an older term by naming its previous index. If that is 0, the leader
@@ -87,7 +87,7 @@ static uint64_t s2_confirmed_by_a_refusal(unsigned off)
     assert_int_equal(l.sent[WIRE_APPENDED], answers + 1);
     assert_int_equal(l.last[WIRE_APPENDED].term, 3);
     assert_int_equal(l.last[WIRE_APPENDED].appended.rejected, 0);
-    assert_int_equal(l.m->q->raft.last_stored, 1);
+    assert_int_equal(libraft_stored_index(l.m->q->raft), 1);
     uint64_t confirmed = l.last[WIRE_APPENDED].appended.last_index;
     l.m->disk->stuck = false;
     cluster_run(&l.c, 20);
@@ -99,8 +99,8 @@ static uint64_t s2_confirmed_by_a_refusal(unsigned off)
 static void s2_only_what_is_on_disk_is_confirmed(void **state)
 {
     (void)state;
-    assert_int_equal(s2_confirmed_by_a_refusal(0), 1);
-    assert_int_equal(s2_confirmed_by_a_refusal(2), 4);
+    assert_int_equal(s2_confirmed_by_a_refusal(0), FIXED_IN_0_22(1, 0));
+    assert_int_equal(s2_confirmed_by_a_refusal(2), FIXED_IN_0_22(4, 0));
 }
 
 static uint64_t s3_confirmed(unsigned off)
@@ -113,9 +113,11 @@ static uint64_t s3_confirmed(unsigned off)
     assert_int_equal(l.last[WIRE_APPENDED].appended.rejected, 50);
     l.m->disk->stuck = false;
     cluster_run(&l.c, 20);
-    assert_int_equal(l.last[WIRE_APPENDED].appended.rejected, 0);
+    /* libraft 0.22 sends nothing after the rejection. */
+    uint64_t rejected = l.last[WIRE_APPENDED].appended.rejected;
+    assert_int_equal(rejected, FIXED_IN_0_22(0, 50));
     assert_int_equal(l.last[WIRE_APPENDED].term, 3);
-    uint64_t confirmed = l.last[WIRE_APPENDED].appended.last_index;
+    uint64_t confirmed = rejected ? 0 : l.last[WIRE_APPENDED].appended.last_index;
     single_close(&l);
     return confirmed;
 }
@@ -124,7 +126,7 @@ static void s3_entries_of_the_old_leader_are_not_confirmed_to_the_new_one(void *
 {
     (void)state;
     assert_int_equal(s3_confirmed(0), 0);
-    assert_int_equal(s3_confirmed(3), 4);
+    assert_int_equal(s3_confirmed(3), FIXED_IN_0_22(4, 0));
 }
 
 static unsigned s4_votes(unsigned off, uint64_t *out_last_index)
@@ -151,8 +153,8 @@ static void s4_a_follower_campaigns_only_on_entries_on_its_disk(void **state)
     (void)state;
     uint64_t last;
     assert_int_equal(s4_votes(0, &last), 0);
-    assert_true(s4_votes(4, &last) > 0);
-    assert_int_equal(last, 4); /* a crash now would lose these entries */
+    assert_int_equal(s4_votes(4, &last) > 0, FIXED_IN_0_22(true, false));
+    assert_int_equal(last, FIXED_IN_0_22(4, 0)); /* a crash now would lose these entries */
 }
 
 /* Also when libraft has got a tick, its request for votes names the last stored entry. */
@@ -204,7 +206,7 @@ static uint64_t s6_commit(unsigned off)
     single_append(&l, 2, 2, 1, 1, 1, 4, 2); /* 2 to 5, which no other master has */
     cluster_run(&l.c, 20);
     single_append(&l, 3, 3, 1, 1, 5, 0, 3); /* the first piece of a longer message proves only 1 */
-    uint64_t commit = l.m->q->raft.commit_index;
+    uint64_t commit = libraft_commit_index(l.m->q->raft);
     single_close(&l);
     return commit;
 }
@@ -213,7 +215,7 @@ static void s6_nothing_beyond_what_a_message_proved_is_committed(void **state)
 {
     (void)state;
     assert_int_equal(s6_commit(0), 1);
-    assert_int_equal(s6_commit(6), 5);
+    assert_int_equal(s6_commit(6), FIXED_IN_0_22(5, 1));
 }
 
 int main(void)

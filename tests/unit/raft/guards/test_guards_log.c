@@ -2,7 +2,7 @@
  * frames. */
 #include "raft/single_master.h"
 
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 /* A keyframe of index 4, term 3 as another master would have it. */
 static void single_make_keyframe(struct single *l)
@@ -13,7 +13,7 @@ static void single_make_keyframe(struct single *l)
         .dir = l->c.masters[1].dir, .create = true, .no_sync = true, .ballast_bytes = 4096};
     assert_int_equal(store_open(&s, &so, &err), 0);
     size_t n;
-    void *conf = configuration_write(&l->m->q->raft.configuration, &n);
+    void *conf = configuration_write(libraft_configuration(l->m->q->raft), &n);
     struct keyframe_meta meta = {.revision = 4,
                                  .index = 4,
                                  .term = 3,
@@ -39,7 +39,7 @@ static void single_make_keyframe(struct single *l)
 static void single_offer(struct single *l, uint64_t from, uint64_t term)
 {
     size_t n;
-    void *conf = configuration_write(&l->m->q->raft.configuration, &n);
+    void *conf = configuration_write(libraft_configuration(l->m->q->raft), &n);
     struct wire w = {.type = WIRE_OFFER, .term = term};
     w.offer.stream = 99;
     w.offer.revision = w.offer.index = 4;
@@ -80,16 +80,16 @@ static uint64_t s7_term_at_4(unsigned off)
     cluster_run(&l.c, 20);
     single_make_keyframe(&l);
     single_offer(&l, 3, 6);
-    uint64_t term = libraft_term(l.m->q, 4);
-    assert_int_equal(l.m->restores, off ? 0 : 1);
+    uint64_t term = libraft_term(l.m->q->raft, 4);
+    assert_int_equal(l.m->restores, off ? FIXED_IN_0_22(0, 1) : 1);
     assert_int_equal(l.last[WIRE_APPENDED].appended.rejected, 0); /* success, rightly or not */
     if (!off) {
-        assert_int_equal(libraft_last_index(l.m->q), 4);
+        assert_int_equal(libraft_last_index(l.m->q->raft), 4);
         assert_int_equal(l.last[WIRE_APPENDED].appended.last_index, 4);
         assert_int_equal(l.m->state.values[0], 42);
         single_append(&l, 3, 6, 4, 3, 5, 1, 6); /* and the log goes on */
         cluster_run(&l.c, 20);
-        assert_int_equal(l.m->q->raft.commit_index, 5);
+        assert_int_equal(libraft_commit_index(l.m->q->raft), 5);
         assert_int_equal(store_bounds(l.m->store).last_index, 5);
     }
     l.c.truth.count = 0; /* the made-up log differs from what was applied before */
@@ -101,7 +101,7 @@ static void s7_a_conflicting_suffix_gives_way_to_the_keyframe(void **state)
 {
     (void)state;
     assert_int_equal(s7_term_at_4(0), 3);
-    assert_int_equal(s7_term_at_4(7), 5);
+    assert_int_equal(s7_term_at_4(7), FIXED_IN_0_22(5, 3));
 }
 
 static uint64_t s8_last_index(unsigned off)
@@ -121,8 +121,8 @@ static uint64_t s8_last_index(unsigned off)
     wire_write_append(&frame, &w, &entry, 1);
     quorum_deliver(l.m->q, 2, frame.data, frame.len);
     cluster_run(&l.c, 20);
-    uint64_t last = libraft_last_index(l.m->q);
-    if (off) assert_int_equal(l.m->q->raft.configuration_uncommitted_index, 2);
+    uint64_t last = libraft_last_index(l.m->q->raft);
+    if (off) assert_true(libraft_is_voter(l.m->q->raft, 9));
     raft_free(bytes);
     raft_configuration_close(&conf);
     single_close(&l);
@@ -148,11 +148,11 @@ static void entries_wait_for_a_truncation(void **state)
     single_append(&l, 3, 3, 1, 1, 1, 1, 3); /* truncates 2 and 3 */
     single_append(&l, 3, 3, 2, 3, 1, 1, 3);
     assert_int_equal(l.m->q->held_count, 1);
-    assert_int_equal(libraft_last_index(l.m->q), 2);
+    assert_int_equal(libraft_last_index(l.m->q->raft), 2);
     l.m->disk->stuck = false;
     cluster_run(&l.c, 50);
     assert_int_equal(l.m->q->held_count, 0);
-    assert_int_equal(l.m->q->raft.last_stored, 3);
+    assert_int_equal(libraft_stored_index(l.m->q->raft), 3);
     assert_int_equal(store_bounds(l.m->store).last_term, 3);
     single_close(&l);
 }
@@ -169,17 +169,17 @@ static void entries_before_a_keyframe_are_not_appended_again(void **state)
     cluster_run(&l.c, 20);
     single_append(&l, 2, 2, 21, 2, 21, 0, 2); /* committed: a keyframe is written */
     cluster_run(&l.c, 50);
-    assert_int_equal(l.m->q->raft.log.offset, 20);
+    assert_int_equal(libraft_compacted_index(l.m->q->raft), 20);
     single_append(&l, 2, 2, 4, 2, 21, 5, 2); /* it has all of them */
     assert_int_equal(l.last[WIRE_APPENDED].appended.rejected, 0);
     assert_int_equal(l.last[WIRE_APPENDED].appended.last_index, 21);
     single_append(&l, 2, 2, 10, 2, 21, 14, 2); /* 11 to 24: three are new */
     cluster_run(&l.c, 20);
     assert_int_equal(l.last[WIRE_APPENDED].appended.last_index, 24);
-    assert_int_equal(libraft_last_index(l.m->q), 24);
+    assert_int_equal(libraft_last_index(l.m->q->raft), 24);
     assert_int_equal(store_bounds(l.m->store).last_index, 24);
     single_append(&l, 2, 2, 0, 0, 21, 3, 2); /* from the first entry on */
-    assert_int_equal(libraft_last_index(l.m->q), 24);
+    assert_int_equal(libraft_last_index(l.m->q->raft), 24);
     assert_int_equal(l.m->q->marks[MARK_append_trimmed], 3);
     single_close(&l);
 }
@@ -212,10 +212,10 @@ static void damaged_frames_change_nothing(void **state)
         if (((unsigned char)broken.data[0]) != 0x96)
             quorum_deliver(l.m->q, 2, broken.data, broken.len);
     }
-    assert_int_equal(libraft_last_index(l.m->q), 5);
+    assert_int_equal(libraft_last_index(l.m->q->raft), 5);
     w.term = UINT64_MAX >> 3; /* a bogus term near the maximum is refused */
     single_deliver(&l, 2, &w);
-    assert_int_equal(l.m->q->raft.current_term, 2);
+    assert_int_equal(libraft_current_term(l.m->q->raft), 2);
     assert_int_equal(l.m->q->marks[MARK_term_jump], 1);
     quorum_deliver(l.m->q, 77, frame.data, frame.len);
     quorum_deliver(l.m->q, 1, frame.data, frame.len); /* its own id */

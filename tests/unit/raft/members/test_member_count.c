@@ -1,7 +1,7 @@
 /* A cluster keeps the number of masters with which it began. */
 #include "raft/members/hello_exchange.h"
 
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 /* Starts `m` with a list of so many masters. 0, or what quorum_start returns. */
 static int start_with(struct master *m, unsigned count, struct error *err)
@@ -128,7 +128,7 @@ static void an_empty_master_follows_a_corrected_list(void **state)
         cluster_commit(&c, 5, 10000);
         cluster_converge(&c, 5000);
         for (unsigned k = 0; k < 2; k++) {
-            assert_int_equal(c.masters[k].q->raft.configuration.n, 3);
+            assert_int_equal(libraft_configuration(c.masters[k].q->raft)->n, 3);
             assert_int_equal(store_chain_at(c.masters[k].store, 1, &chains[k], &err), 0);
         }
         assert_true(digest_equal(&chains[0], &chains[1]));

@@ -194,7 +194,7 @@ static void a_successor_is_refused_before_the_replacement(void **state)
     assert_int_equal(hello_exchange(m, leader, &err), E_DENIED);
     assert_non_null(strstr(err.text, "has not replaced its predecessor yet"));
     cluster_run(&c, 10000); /* it does not campaign meanwhile */
-    assert_int_equal(m->q->raft.current_term, 1);
+    assert_int_equal(libraft_current_term(m->q->raft), 1);
     assert_int_equal(replacement_complete(&c, m->position + 1), m->id);
     assert_int_equal(hello_exchange(m, leader, &err), 0);
     cluster_close(&c);
@@ -211,12 +211,12 @@ static void a_replaced_master_is_refused_and_ends(void **state)
     master_crash(m); /* its disk is not stale */
     assert_int_equal(replacement_complete(&c, lost), lost + 3);
     master_start(m);
-    uint64_t term = leader->q->raft.current_term;
+    uint64_t term = libraft_current_term(leader->q->raft);
     assert_int_equal(hello_exchange(m, leader, &err), E_DENIED);
     assert_non_null(strstr(err.text, "was replaced by"));
     assert_true(cluster_mark(&c, MARK_seat_refused) > 0);
     cluster_run(&c, 20000); /* its campaigns are ignored */
-    assert_int_equal(leader->q->raft.current_term, term);
+    assert_int_equal(libraft_current_term(leader->q->raft), term);
     assert_true(hello_ends_receiver(leader, m));
     cluster_close(&c);
 }

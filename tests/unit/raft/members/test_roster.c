@@ -1,7 +1,7 @@
 /* Masters are added, removed, moved and replaced while the cluster runs. */
 #include "raft/members/hello_exchange.h"
 
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 /* Would a hello tell `to` that it was removed? That would end this process. */
 static bool members_expels(const struct master *from, const struct master *to)
@@ -132,7 +132,7 @@ static void members_remove(struct cluster *c, uint64_t id)
 
 static unsigned members_voters(struct cluster *c)
 {
-    return libraft_voters(cluster_elect(c, 20000)->q);
+    return libraft_voters(cluster_elect(c, 20000)->q->raft);
 }
 
 static void members_await_voters(struct cluster *c, unsigned n)
@@ -141,7 +141,7 @@ static void members_await_voters(struct cluster *c, unsigned n)
         members_allow(c);
         members_run(c, 100);
         struct master *leader = cluster_leader(c);
-        if (leader && libraft_voters(leader->q) == n) return;
+        if (leader && libraft_voters(leader->q->raft) == n) return;
     }
     fail_msg("%u masters vote, not %u", members_voters(c), n);
 }
@@ -198,12 +198,12 @@ static void a_learner_gets_no_vote_before_it_would_give_it(void **state)
     members_start(learner);
     learner->skips_ticks = true; /* at a tick it would note that it has caught up */
     members_run(&c, 3000);
-    assert_int_equal(libraft_last_index(learner->q), libraft_last_index(first->q));
+    assert_int_equal(libraft_last_index(learner->q->raft), libraft_last_index(first->q->raft));
     assert_false(quorum_can_vote(learner->q));
     master_crash(first);
     master_crash(learner);
     members_restart(first);
-    assert_int_equal(libraft_voters(first->q), 1);
+    assert_int_equal(libraft_voters(first->q->raft), 1);
     learner->skips_ticks = false;
     members_start(learner);
     members_await_voters(&c, 2);
@@ -229,6 +229,39 @@ static void a_single_master_that_has_lost_its_first_list_begins_a_new_term(void 
     assert_int_equal(m->q->history.count, 0);
     assert_true(quorum_status(m->q).term > term);
     cluster_commit(&c, 5, 10000);
+    cluster_close(&c);
+}
+
+static unsigned reads_before_jump;
+
+static uint64_t jumping_now(struct host *h)
+{
+    if (reads_before_jump && !--reads_before_jump)
+        container_of(h, struct master, host)->cluster->world.now += 10000;
+    return master_now(h);
+}
+
+/* Another master may have led the term that made the only voter step down. */
+static void a_single_voter_begins_a_new_term_whenever_its_timer_expires(void **state)
+{
+    struct cluster c;
+    (void)state;
+    members_open(&c, 1, 13);
+    struct master *m = &c.masters[0];
+    members_add(&c, 1);
+    m->host.monotonic_ms = jumping_now;
+    for (unsigned reads = 1; reads <= 8; reads++) {
+        struct raft_message newer = {
+            .type = RAFT_APPEND_ENTRIES_RESULT, .server_id = 2, .server_address = "learner"};
+        uint64_t term = newer.append_entries_result.term = quorum_status(m->q).term + 1;
+        m->q->recv(&m->q->io, &newer);
+        members_run(&c, 100);
+        assert_false(is_leader(m->q));
+        reads_before_jump = reads;
+        quorum_tick(m->q);
+        cluster_elect(&c, 20000);
+        assert_true(quorum_status(m->q).term > term);
+    }
     cluster_close(&c);
 }
 
@@ -266,7 +299,7 @@ static void a_master_that_was_not_added_waits(void **state)
     members_run(&c, 10000);
     assert_int_equal(hello_exchange(&c.masters[3], &c.masters[0], &err), E_DENIED);
     assert_non_null(strstr(err.text, "logship master add"));
-    assert_int_equal(c.masters[3].q->raft.current_term, 0);
+    assert_int_equal(libraft_current_term(c.masters[3].q->raft), 0);
     assert_int_equal(members_add(&c, 3), 4);
     members_await_voters(&c, 4);
     cluster_commit(&c, 5, 10000);
@@ -303,7 +336,7 @@ static void a_master_that_was_away_learns_of_the_others(void **state)
     members_grow(&c, 4);
     members_restart(away);
     members_run(&c, 2000);
-    assert_int_equal(libraft_voters(away->q), 5);
+    assert_int_equal(libraft_voters(away->q->raft), 5);
     cluster_commit(&c, 5, 10000);
     cluster_converge(&c, 10000);
     cluster_close(&c);
@@ -469,6 +502,7 @@ int main(void)
         cmocka_unit_test(one_master_becomes_three_and_five_and_one_again),
         cmocka_unit_test(a_learner_gets_no_vote_before_it_would_give_it),
         cmocka_unit_test(a_single_master_that_has_lost_its_first_list_begins_a_new_term),
+        cmocka_unit_test(a_single_voter_begins_a_new_term_whenever_its_timer_expires),
         cmocka_unit_test(a_master_starts_with_the_list_of_before_and_goes_by_the_log),
         cmocka_unit_test(a_master_that_was_not_added_waits),
         cmocka_unit_test(a_removed_master_is_refused_and_ends),

@@ -1,6 +1,6 @@
 /* Old entries leave memory between keyframes, and followers that need them still catch up. */
 #include "raft/cluster.h"
-#include "raft/state/libraft.h"
+#include "raft/state/quorum_state.h"
 
 #include <glob.h>
 
@@ -16,8 +16,8 @@ struct scene {
 static unsigned payloads_in_memory(const struct master *m)
 {
     unsigned count = 0;
-    for (uint64_t i = 1; i <= libraft_last_index(m->q); i++)
-        count += libraft_entry(m->q, i)->buf.base != NULL;
+    for (uint64_t i = 1; i <= libraft_last_index(m->q->raft); i++)
+        count += libraft_entry(m->q->raft, i)->buf.base != NULL;
     return count;
 }
 
@@ -45,7 +45,7 @@ static void scene_change_leader(struct scene *s)
     master_crash(s->leader);
     cluster_isolate(&s->c, s->behind->position, false);
     cluster_run(&s->c, 4000);
-    assert_int_equal(s->current->q->raft.state, RAFT_LEADER);
+    assert_int_equal(libraft_state(s->current->q->raft), RAFT_LEADER);
 }
 
 static void damage_value(const struct master *m, uint64_t value)

@@ -18,7 +18,7 @@ static struct master *install_leave_behind(struct cluster *c, size_t entries)
     cluster_commit(c, 10, 5000);
     master_crash(behind);
     cluster_commit(c, entries, 60000);
-    assert_true(leader->q->raft.log.offset > 20);
+    assert_true(libraft_compacted_index(leader->q->raft) > 20);
     return behind;
 }
 

@@ -1,0 +1,33 @@
+/* Declarations shared by the files of the adapter.
+ *
+ *   libraft.c         reads and writes the fields that both versions have
+ *   progress.c        changes the configuration and a leader's replication progress
+ *   callbacks.c       implements the rest for version 0.15
+ *   step*.c           implement the rest for version 0.22 (step.h) */
+#ifndef LOGSHIP_RAFT_ADAPTER_LIBRAFT_INTERNAL_H
+#define LOGSHIP_RAFT_ADAPTER_LIBRAFT_INTERNAL_H
+
+#include "base/mem.h"
+#include "raft/adapter/libraft.h"
+
+#if LIBRAFT_MINOR == 15
+struct libraft {
+    struct raft raft;
+};
+#else
+#include "raft/adapter/step.h"
+#endif
+
+/* The values of raft_progress.state. */
+enum { PROGRESS_PROBE, PROGRESS_PIPELINE, PROGRESS_SNAPSHOT };
+
+/* Initializes r->raft, without its timeouts. */
+int libraft_init(struct libraft *r, const struct libraft_options *o, struct error *err);
+/* Returns the progress of server `id`, or NULL if this server is not the leader or has no such peer. */
+struct raft_progress *libraft_find_progress(const struct libraft *r, uint64_t id);
+/* Returns the progress of a server that the leader has never sent to or heard from. */
+struct raft_progress libraft_new_progress(const struct libraft *r);
+/* Copies the configuration. The caller closes the copy. */
+struct raft_configuration libraft_copy_configuration(const struct libraft *r);
+
+#endif
