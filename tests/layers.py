@@ -68,6 +68,7 @@ FOLDERS = {
         "tls",
         "conn",
         "link",
+        "http1",
         "http_server",
         "http_client",
         "http_forward",

@@ -146,11 +146,11 @@ static void client_on_data(struct conn *c, const char *bytes, size_t n)
     size_t used;
     bool good = http_response_parse(&hc->response, bytes, n, &used);
     if (hc->conn != c || !hc->current) return; /* A callback has canceled the call. */
-    if (hc->response.complete && hc->response.parser.upgrade && hc->current->upgraded)
+    if (hc->response.complete && hc->response.parser.head.upgrade && hc->current->upgraded)
         client_hand_over(hc, (struct str){bytes + used, n - used});
     else if (hc->response.complete)
-        client_finish_call(hc, used == n && http_should_keep_alive(&hc->response.parser) &&
-                                   !hc->response.parser.upgrade);
+        client_finish_call(hc, used == n && hc->response.parser.head.keep_alive &&
+                                   !hc->response.parser.head.upgrade);
     else if (!good)
         client_fail(hc, E_INVALID, "malformed response");
 }

@@ -5,14 +5,14 @@
 
 #include "base/buf.h"
 #include "base/list.h"
+#include "net/http1/http1_parser.h"
 #include "net/http_client/http_client.h"
 
-#include <http_parser.h>
 #include <uv.h>
 
 /* The parser state for the response that is being received. */
 struct http_response {
-    http_parser parser;
+    struct http1_parser parser;
     struct http_call *call;
     bool complete, in_value;
     /* The header lines of the response. The buffer is reused for the next response. */

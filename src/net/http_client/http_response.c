@@ -3,23 +3,9 @@
 
 #include <strings.h>
 
-static struct http_response *response_of(http_parser *p)
+static struct http_response *response_of(struct http1_parser *p)
 {
     return container_of(p, struct http_response, parser);
-}
-
-/* Returns whether this is an interim response, such as 100 Continue, which is followed by the final response. */
-static bool response_is_interim(const http_parser *p)
-{
-    return p->status_code < 200 && p->status_code != 101;
-}
-
-static int response_on_begin(http_parser *p)
-{
-    struct http_response *r = response_of(p);
-    buf_clear(&r->head);
-    r->in_value = false;
-    return 0;
 }
 
 static void response_end_line(struct http_response *r)
@@ -28,23 +14,21 @@ static void response_end_line(struct http_response *r)
     r->in_value = false;
 }
 
-static int response_on_field(http_parser *p, const char *at, size_t n)
+static bool response_on_name(struct http1_parser *p, struct str piece)
 {
     struct http_response *r = response_of(p);
-    if (p->flags & F_TRAILING) return 0;
     response_end_line(r);
-    buf_append(&r->head, at, n);
-    return 0;
+    buf_append(&r->head, piece.p, piece.n);
+    return true;
 }
 
-static int response_on_value(http_parser *p, const char *at, size_t n)
+static bool response_on_value(struct http1_parser *p, struct str piece)
 {
     struct http_response *r = response_of(p);
-    if (p->flags & F_TRAILING) return 0;
     if (!r->in_value) buf_puts(&r->head, ": ");
     r->in_value = true;
-    buf_append(&r->head, at, n);
-    return 0;
+    buf_append(&r->head, piece.p, piece.n);
+    return true;
 }
 
 bool http_header_next(struct str *lines, struct str *name, struct str *value)
@@ -72,53 +56,43 @@ struct str http_headers_find(struct str lines, const char *wanted)
     return (struct str){0};
 }
 
-static int response_on_headers(http_parser *p)
+static bool response_on_head(struct http1_parser *p)
 {
     struct http_response *r = response_of(p);
-    if (response_is_interim(p)) return 0;
     response_end_line(r);
     struct http_call *call = r->call;
     call->response_begun = true;
     struct str type = http_headers_find(http_call_headers(call), "Content-Type");
     if (!type.p) type = STR("");
-    if (call->events.status) call->events.status(call, (int)p->status_code, type);
-    if (!r->call) return -1; /* The callback has canceled the call. */
-    return call->is_head ? 1 : 0;
+    if (call->events.status) call->events.status(call, p->head.status, type);
+    return r->call == call; /* The callback may have canceled the call. */
 }
 
-static int response_on_body(http_parser *p, const char *at, size_t n)
+static bool response_on_body(struct http1_parser *p, struct str piece)
 {
     struct http_response *r = response_of(p);
-    if (r->call->events.body) r->call->events.body(r->call, at, n);
-    return r->call ? 0 : -1;
+    struct http_call *call = r->call;
+    if (call->events.body) call->events.body(call, piece.p, piece.n);
+    return r->call == call;
 }
-
-static int response_on_complete(http_parser *p)
-{
-    struct http_response *r = response_of(p);
-    if (response_is_interim(p)) return 0;
-    r->complete = true;
-    http_parser_pause(p, 1);
-    return 0;
-}
-
-static const http_parser_settings response_settings = {
-    .on_message_begin = response_on_begin,
-    .on_header_field = response_on_field,
-    .on_header_value = response_on_value,
-    .on_headers_complete = response_on_headers,
-    .on_body = response_on_body,
-    .on_message_complete = response_on_complete,
-};
 
 void http_response_begin(struct http_response *r, struct http_call *call)
 {
+    static const struct http1_events events = {.name = response_on_name,
+                                               .value = response_on_value,
+                                               .head = response_on_head,
+                                               .body = response_on_body};
     *r = (struct http_response){.call = call, .head = r->head};
-    http_parser_init(&r->parser, HTTP_RESPONSE);
+    buf_clear(&r->head);
+    http1_begin(&r->parser, call->is_head ? HTTP1_HEAD_RESPONSE : HTTP1_RESPONSE, &events);
 }
 
 bool http_response_parse(struct http_response *r, const char *bytes, size_t n, size_t *used)
 {
-    *used = http_parser_execute(&r->parser, &response_settings, bytes, n);
-    return r->complete || HTTP_PARSER_ERRNO(&r->parser) == HPE_OK;
+    const struct http_call *call = r->call;
+    enum http1_result result = http1_parse(&r->parser, bytes, n, used);
+    /* A callback may have canceled the call and started the next one, whose parser must not stay stopped. */
+    if (r->call && r->call != call) http_response_begin(r, r->call);
+    r->complete = result == HTTP1_COMPLETE;
+    return r->complete || result == HTTP1_INCOMPLETE;
 }

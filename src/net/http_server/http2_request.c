@@ -69,7 +69,10 @@ int http2_on_begin_headers(nghttp2_session *frames, const nghttp2_frame *frame, 
 static int read_pseudo_header(struct http2_stream *st, struct str name, struct str value)
 {
     struct http_exchange *x = st->x;
-    if (str_is(name, ":method")) return http_method_parse(value, &x->method) ? 0 : 501;
+    if (str_is(name, ":method")) {
+        x->method = http1_method(value);
+        return x->method ? 0 : 501;
+    }
     if (str_is(name, ":path")) return http_add_target(x, value.p, value.n);
     if (str_is(name, ":authority")) {
         char *copy = http_alloc(x, value.n + 1);
@@ -129,8 +132,8 @@ static int check_head(struct http2_stream *st, bool has_body)
         if (status) return status;
     }
     join_cookies(x);
-    x->is_head = x->method == HTTP_HEAD;
-    if (!x->target_n || x->method == HTTP_CONNECT) return 501;
+    x->is_head = str_is(str_of(x->method), "HEAD");
+    if (!x->target_n || str_is(str_of(x->method), "CONNECT")) return 501;
     int status = http_parse_target(x);
     if (!status && has_body && o->admit) status = o->admit(o->ctx, x);
     struct str given = http_header(x, "content-length");

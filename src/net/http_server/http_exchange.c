@@ -79,7 +79,7 @@ void http_exchange_free_spare(struct http_server *server)
 
 struct str http_method(const struct http_exchange *x)
 {
-    return str_of(http_method_str(x->method));
+    return str_of(x->method);
 }
 
 struct str http_target(const struct http_exchange *x)

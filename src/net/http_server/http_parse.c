@@ -1,25 +1,26 @@
-/* Parses HTTP/1.x requests with http_parser, and rejects input that this parser accepts but a strict server must
- * not. */
+/* Builds an exchange from an HTTP/1.x request, and rejects requests that are valid syntax but unsafe or too large. */
 #include "net/http_server/http_server_internal.h"
 
 #include <assert.h>
-#include <pthread.h>
 
-static int http_reject(struct http_session *s, int status)
+static_assert(HTTP_HEAD_MAX + 8 * HTTP_FIELDS_MAX <= HTTP1_OVERHEAD_MAX,
+              "the parser's limit also counts separators and line endings");
+
+static bool http_reject(struct http_session *s, int status)
 {
     s->reject_with = (unsigned short)status;
-    return -1;
+    return false;
 }
 
 /* Enforces the server-wide memory limit for incomplete requests. It must be called whenever the request's buffers
  * grow. */
-static int http_check_memory(struct http_session *s)
+static bool http_check_memory(struct http_session *s)
 {
     int status = http_incomplete_grow(s);
-    return status ? http_reject(s, status) : 0;
+    return status ? http_reject(s, status) : true;
 }
 
-static struct http_session *http_session_of(http_parser *p)
+static struct http_session *http_session_of(struct http1_parser *p)
 {
     return container_of(p, struct http_session, parser);
 }
@@ -34,21 +35,11 @@ int http_add_target(struct http_exchange *x, const char *at, size_t n)
     return 0;
 }
 
-static int http_on_url(http_parser *p, const char *at, size_t n)
+static bool http_on_target(struct http1_parser *p, struct str piece)
 {
     struct http_session *s = http_session_of(p);
-    if (!http_line_ends_content(&s->line_ends, at, n, HTTP_HEAD_PART)) return http_reject(s, 400);
-    int status = http_add_target(s->x, at, n);
+    int status = http_add_target(s->x, piece.p, piece.n);
     return status ? http_reject(s, status) : http_check_memory(s);
-}
-
-static bool http_is_token(const char *at, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        unsigned char c = (unsigned char)at[i];
-        if (c <= ' ' || c >= 127 || strchr("\"(),/:;<=>?@[\\]{}", c)) return false;
-    }
-    return true;
 }
 
 static struct http_field *http_field_new(struct http_exchange *x)
@@ -75,48 +66,28 @@ int http_add_field(struct http_exchange *x, struct str name, struct str value)
     return 0;
 }
 
-bool http_method_parse(struct str text, enum http_method *out)
-{
-#define X(number, name, string)                                                                    \
-    if (str_is(text, #string)) {                                                                   \
-        *out = HTTP_##name;                                                                        \
-        return true;                                                                               \
-    }
-    HTTP_METHOD_MAP(X)
-#undef X
-    return false;
-}
-
-static int http_on_field(http_parser *p, const char *at, size_t n)
+static bool http_on_name(struct http1_parser *p, struct str piece)
 {
     struct http_session *s = http_session_of(p);
     struct http_exchange *x = s->x;
-    if (!http_line_ends_content(&s->line_ends, at, n, HTTP_HEAD_PART) || !http_is_token(at, n))
-        return http_reject(s, 400);
-    if (p->flags & F_TRAILING) return 0; /* Trailers are ignored. */
-    if (x->head.len + n > HTTP_HEAD_MAX) return http_reject(s, 431);
+    if (x->head.len + piece.n > HTTP_HEAD_MAX) return http_reject(s, 431);
     if (s->value_last && x->field_count == HTTP_FIELDS_MAX) return http_reject(s, 431);
     struct http_field *f = s->value_last ? http_field_new(x) : &x->fields[x->field_count - 1];
     s->value_last = false;
-    buf_append(&x->head, at, n);
-    f->name_n += (uint32_t)n;
+    buf_append(&x->head, piece.p, piece.n);
+    f->name_n += (uint32_t)piece.n;
     f->value_at = (uint32_t)x->head.len;
     return http_check_memory(s);
 }
 
-static int http_on_value(http_parser *p, const char *at, size_t n)
+static bool http_on_value(struct http1_parser *p, struct str piece)
 {
     struct http_session *s = http_session_of(p);
     struct http_exchange *x = s->x;
-    if (!http_line_ends_content(&s->line_ends, at, n, HTTP_HEAD_PART)) return http_reject(s, 400);
-    for (size_t i = 0; i < n; i++)
-        if (((unsigned char)at[i] < ' ' && at[i] != '\t') || at[i] == 127)
-            return http_reject(s, 400);
-    if (p->flags & F_TRAILING) return 0;
-    if (x->head.len + n > HTTP_HEAD_MAX) return http_reject(s, 431);
+    if (x->head.len + piece.n > HTTP_HEAD_MAX) return http_reject(s, 431);
     s->value_last = true;
-    buf_append(&x->head, at, n);
-    x->fields[x->field_count - 1].value_n += (uint32_t)n;
+    buf_append(&x->head, piece.p, piece.n);
+    x->fields[x->field_count - 1].value_n += (uint32_t)piece.n;
     return http_check_memory(s);
 }
 
@@ -174,16 +145,16 @@ static int http_expect(struct http_session *s, bool has_body)
     return 0;
 }
 
-static int http_on_headers(http_parser *p)
+static bool http_on_head(struct http1_parser *p)
 {
     struct http_session *s = http_session_of(p);
     struct http_exchange *x = s->x;
-    if (p->http_major != 1 || p->http_minor > 1) return http_reject(s, 505);
-    if (p->method == HTTP_CONNECT) return http_reject(s, 501);
-    x->http10 = p->http_minor == 0;
-    x->keep_alive = http_should_keep_alive(p);
-    x->method = (enum http_method)p->method;
-    x->is_head = x->method == HTTP_HEAD;
+    if (p->head.major != 1 || p->head.minor > 1) return http_reject(s, 505);
+    if (strcmp(p->head.method, "CONNECT") == 0) return http_reject(s, 501);
+    x->http10 = p->head.minor == 0;
+    x->keep_alive = p->head.keep_alive;
+    x->method = p->head.method;
+    x->is_head = strcmp(x->method, "HEAD") == 0;
     http_trim_fields(x);
     const struct http_server_options *o = &s->server->options;
     struct http_framing framing = {0};
@@ -193,66 +164,44 @@ static int http_on_headers(http_parser *p)
     if (status == 0 && has_body && o->admit) status = o->admit(o->ctx, x);
     if (status == 0 && framing.length > o->body_max) status = 413;
     if (status == 0) status = http_expect(s, has_body);
-    return status ? http_reject(s, status) : 0;
+    return status ? http_reject(s, status) : true;
 }
 
-static int http_on_body(http_parser *p, const char *at, size_t n)
+static bool http_on_body(struct http1_parser *p, struct str piece)
 {
     struct http_session *s = http_session_of(p);
-    enum http_part part = p->flags & F_CHUNKED ? HTTP_CHUNK : HTTP_BODY;
-    if (!http_line_ends_content(&s->line_ends, at, n, part)) return http_reject(s, 400);
-    if (s->x->body.len + n > s->server->options.body_max) return http_reject(s, 413);
-    buf_append(&s->x->body, at, n);
+    if (s->x->body.len + piece.n > s->server->options.body_max) return http_reject(s, 413);
+    buf_append(&s->x->body, piece.p, piece.n);
     return http_check_memory(s);
-}
-
-static int http_on_complete(http_parser *p)
-{
-    struct http_session *s = http_session_of(p);
-    s->complete = true;
-    /* A pipelined request must wait until this one has been answered. */
-    http_parser_pause(p, 1);
-    return 0;
-}
-
-static const http_parser_settings http_settings = {
-    .on_url = http_on_url,
-    .on_header_field = http_on_field,
-    .on_header_value = http_on_value,
-    .on_headers_complete = http_on_headers,
-    .on_body = http_on_body,
-    .on_message_complete = http_on_complete,
-};
-
-/* Raises http_parser's own header size limit above ours. That limit is process-wide, and also counts separators and
- * line endings. */
-static void http_raise_parser_limit(void)
-{
-    http_parser_set_max_header_size(HTTP_HEAD_MAX + 8 * HTTP_FIELDS_MAX);
 }
 
 void http_parse_begin(struct http_session *s)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_once(&once, http_raise_parser_limit);
-    http_parser_init(&s->parser, HTTP_REQUEST);
-    s->line_ends = (struct http_line_ends){.last = '\n'};
+    static const struct http1_events events = {.target = http_on_target,
+                                               .name = http_on_name,
+                                               .value = http_on_value,
+                                               .head = http_on_head,
+                                               .body = http_on_body};
+    http1_begin(&s->parser, HTTP1_REQUEST, &events);
     s->value_last = true;
-    s->complete = false;
     s->reject_with = 0;
 }
 
 int http_parse(struct http_session *s, const char *bytes, size_t n, size_t *used)
 {
     assert(s->x && s->x->stage == HTTP_READING);
-    s->line_ends.cursor = bytes;
-    *used = http_parser_execute(&s->parser, &http_settings, bytes, n);
-    if (s->reject_with) return s->reject_with;
-    enum http_errno problem = HTTP_PARSER_ERRNO(&s->parser);
-    if (problem == HPE_HEADER_OVERFLOW) return 431;
-    if (problem != HPE_OK && problem != HPE_PAUSED) return 400;
-    if (!http_line_ends_skip(&s->line_ends, bytes + *used)) return 400;
-    return s->complete;
+    switch (http1_parse(&s->parser, bytes, n, used)) {
+    case HTTP1_INCOMPLETE:
+        return 0;
+    case HTTP1_COMPLETE:
+        return 1;
+    case HTTP1_STOPPED:
+        return s->reject_with;
+    case HTTP1_TOO_LARGE:
+        return 431;
+    default:
+        return 400;
+    }
 }
 
 void http_replace_header(struct http_exchange *x, const char *name, struct str value)

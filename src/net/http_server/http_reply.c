@@ -2,22 +2,10 @@
 #include "net/http_server/http2.h"
 
 #include "base/clock.h"
+#include "net/http1/http1_status.h"
 
 #include <assert.h>
 #include <stdio.h>
-
-static const char *http_status_text(int status)
-{
-    switch (status) {
-#define X(number, name, text)                                                                      \
-    case number:                                                                                   \
-        return #text;
-        HTTP_STATUS_MAP(X)
-#undef X
-    default:
-        return "Unknown";
-    }
-}
 
 const char *http_date(struct http_server *s)
 {
@@ -49,7 +37,7 @@ struct buf *http_write_head(struct http_session *s, const struct http_head *head
     buf_puts(out, "HTTP/1.1 ");
     http_put_number(out, (uint64_t)head->status, 10);
     buf_putc(out, ' ');
-    buf_puts(out, http_status_text(head->status));
+    buf_puts(out, http1_status_text(head->status));
     buf_puts(out, "\r\nDate: ");
     buf_puts(out, http_date(s->server));
     if (head->content_type) {

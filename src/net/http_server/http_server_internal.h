@@ -4,7 +4,6 @@
  *   http_drain.c       lets running requests finish before the process exits
  *   http_session.c     handles the requests and timeouts of one connection
  *   http_parse.c       parses bytes into an exchange, and rejects malformed requests
- *   http_line_ends.c   validates line endings, which the parser does not do
  *   http_target.c      decodes the path and the query parameters
  *   http_limits.c      limits the memory of incomplete requests, and builds the server's own error responses
  *   http_exchange.c    gives the handler access to the request
@@ -18,9 +17,9 @@
 #include "base/arena.h"
 #include "base/list.h"
 #include "net/conn/conn.h"
+#include "net/http1/http1_parser.h"
 #include "net/http_server/http_server.h"
 
-#include <http_parser.h>
 #include <time.h>
 
 enum {
@@ -69,8 +68,8 @@ struct http_exchange {
     /* The WebSocket state, or NULL if the response is not a WebSocket. */
     struct http_websocket *websocket;
     struct http_observer *observer; /* The observer from http_observe, or NULL. */
+    const char *method; /* A static string, or NULL until the method has been received. */
     enum http_stage stage;
-    enum http_method method;
     int status;        /* The status code of the response, or 0 if no response has started. */
     unsigned stall_ms; /* The stall timeout of this exchange, or 0 to use the server's. */
     bool keep_alive, http10, is_head, chunked, params_parsed;
@@ -78,15 +77,6 @@ struct http_exchange {
     bool ends_with_client;
     /* http_server_drain does not wait for this exchange (see http_mark_endless). */
     bool endless;
-};
-
-enum http_part { HTTP_HEAD_PART, HTTP_BODY, HTTP_CHUNK };
-/* The state of the line ending validation in http_line_ends.c. */
-struct http_line_ends {
-    const char *cursor; /* The first input byte that has not been checked yet. */
-    /* The byte before the cursor if that was a separator, or 'x' if it was content. */
-    char last;
-    bool after_chunk;
 };
 
 struct http_session {
@@ -98,8 +88,7 @@ struct http_session {
     struct conn *conn;
     /* The HTTP/2 state, or NULL for HTTP/1.1, which uses `parser`, `x` and the related fields instead. */
     struct http2 *http2;
-    http_parser parser;
-    struct http_line_ends line_ends;
+    struct http1_parser parser;
     /* The current HTTP/1.1 exchange, or NULL if the connection is idle. */
     struct http_exchange *x;
     struct http_raw *raw;
@@ -108,7 +97,7 @@ struct http_session {
     /* A draining server waits for this connection until this time, even if it has no request. */
     uint64_t wait_until_ms;
     unsigned short reject_with; /* The status with which to reject the current request, or 0. */
-    bool value_last, complete, over_limit, eof;
+    bool value_last, over_limit, eof;
 };
 
 struct http_raw {
@@ -156,10 +145,8 @@ void http_server_close_listener(struct http_server *s);
  * longer. `ended` is the exchange that has just ended, or NULL for a new connection (http_drain.c). */
 void http_drain_note_activity(struct http_session *s, const struct http_exchange *ended);
 
-/* Converts a method name to its enum value. Returns false if the method is unknown (http_parse.c). */
-bool http_method_parse(struct str text, enum http_method *out);
 /* These two functions append part of the target, or one header, to the request. They return 0, or the status with which
- * to reject the request. */
+ * to reject the request (http_parse.c). */
 int http_add_target(struct http_exchange *x, const char *at, size_t n);
 int http_add_field(struct http_exchange *x, struct str name, struct str value);
 /* Evaluates the Expect header. Returns 100 if the client waits for 100 Continue before it sends the body, 417 for an
@@ -169,13 +156,6 @@ void http_parse_begin(struct http_session *s);
 /* Parses request bytes, and stores the number that it consumed in *used. Returns 0 if more bytes are needed, 1 if s->x
  * is complete, or the status with which to reject the request. */
 int http_parse(struct http_session *s, const char *bytes, size_t n, size_t *used);
-
-/* Validates the separator bytes from the cursor up to `to`. Returns false if they are malformed (http_line_ends.c). */
-bool http_line_ends_skip(struct http_line_ends *l, const char *to);
-/* Validates the separator bytes up to `at`, and then moves the cursor past the `n` content bytes there. Returns false
- * if the request is malformed. */
-bool http_line_ends_content(struct http_line_ends *l, const char *at, size_t n,
-                            enum http_part part);
 
 /* Returns an empty exchange for the session, reusing a spare one if possible (http_exchange.c). */
 struct http_exchange *http_exchange_new(struct http_session *s);

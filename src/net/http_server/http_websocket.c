@@ -21,7 +21,8 @@ struct http_websocket {
 
 bool http_wants_websocket(const struct http_exchange *x)
 {
-    return x->session->parser.upgrade && http_text_is(http_header(x, "Upgrade"), "websocket") &&
+    return x->session->parser.head.upgrade &&
+           http_text_is(http_header(x, "Upgrade"), "websocket") &&
            http_header(x, "Sec-WebSocket-Key").n && str_is(http_method(x), "GET");
 }
 

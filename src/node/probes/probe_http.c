@@ -1,12 +1,13 @@
 #include "node/probes/probe_http.h"
 
 #include "base/clock.h"
+#include "base/mem.h"
 #include "net/conn/connect_share.h"
+#include "net/http1/http1_parser.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
-#include <http_parser.h>
 #include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -112,82 +113,67 @@ static void stream_close(struct stream *s)
 /* --- the response --- */
 
 struct reading {
+    struct http1_parser parser;
     struct probe_answer *answer;
     struct buf name; /* The name of the header that is being read. */
-    bool in_value, headers, done;
+    bool in_value, has_head;
 };
 
-static int on_name(http_parser *parser, const char *text, size_t n)
+static bool on_name(struct http1_parser *parser, struct str piece)
 {
-    struct reading *r = parser->data;
+    struct reading *r = container_of(parser, struct reading, parser);
     if (r->in_value) buf_clear(&r->name);
     r->in_value = false;
-    buf_append(&r->name, text, n);
-    return 0;
+    buf_append(&r->name, piece.p, piece.n);
+    return true;
 }
 
-static int on_value(http_parser *parser, const char *text, size_t n)
+static bool on_value(struct http1_parser *parser, struct str piece)
 {
-    struct reading *r = parser->data;
+    struct reading *r = container_of(parser, struct reading, parser);
     r->in_value = true;
     if (r->name.len == 8 && !strncasecmp(r->name.data, "location", 8))
-        buf_append(&r->answer->location, text, n);
-    return 0;
+        buf_append(&r->answer->location, piece.p, piece.n);
+    return true;
 }
 
-static int on_headers(http_parser *parser)
+static bool on_head(struct http1_parser *parser)
 {
-    struct reading *r = parser->data;
-    r->answer->status = parser->status_code;
-    /* A 1xx response is followed by another response. */
-    r->headers = parser->status_code >= 200;
-    return 0;
+    struct reading *r = container_of(parser, struct reading, parser);
+    r->answer->status = parser->head.status;
+    r->has_head = true;
+    return true;
 }
 
-static int on_body(http_parser *parser, const char *text, size_t n)
+/* Stops the parser when enough of the body has been read. */
+static bool on_body(struct http1_parser *parser, struct str piece)
 {
-    struct reading *r = parser->data;
+    struct reading *r = container_of(parser, struct reading, parser);
     /* The extra bytes let the caller truncate at a character boundary. */
     size_t space = PROBE_TEXT_MAX + 4 - r->answer->body.len;
-    buf_append(&r->answer->body, text, n < space ? n : space);
-    r->done = n >= space;
-    return 0;
-}
-
-static int on_end(http_parser *parser)
-{
-    struct reading *r = parser->data;
-    r->done = r->headers;
-    return 0;
+    buf_append(&r->answer->body, piece.p, piece.n < space ? piece.n : space);
+    return piece.n < space;
 }
 
 static int answer_read(const struct stream *s, struct probe_answer *out, struct error *err)
 {
-    static const http_parser_settings settings = {.on_header_field = on_name,
-                                                  .on_header_value = on_value,
-                                                  .on_headers_complete = on_headers,
-                                                  .on_body = on_body,
-                                                  .on_message_complete = on_end};
+    static const struct http1_events events = {
+        .name = on_name, .value = on_value, .head = on_head, .body = on_body};
     struct reading r = {.answer = out};
-    http_parser parser;
-    http_parser_init(&parser, HTTP_RESPONSE);
-    parser.data = &r;
-    int rc = 0;
-    while (!r.done) {
+    http1_begin(&r.parser, HTTP1_RESPONSE, &events);
+    enum http1_result result = HTTP1_INCOMPLETE;
+    int n = 1;
+    while (result == HTTP1_INCOMPLETE && n > 0) {
         char chunk[8192];
-        int n = rc = stream_read(s, chunk, sizeof chunk, err);
-        if (n < 0) break;
-        (void)http_parser_execute(&parser, &settings, chunk, (size_t)n);
-        rc = 0;
-        if (r.done || (n == 0 && r.headers)) break;
-        if (HTTP_PARSER_ERRNO(&parser) != HPE_OK)
-            rc = error_set(err, E_IO, "malformed HTTP response");
-        else if (n == 0)
-            rc = error_set(err, E_CLOSED, "EOF");
-        if (rc < 0) break;
+        size_t used;
+        n = stream_read(s, chunk, sizeof chunk, err);
+        if (n >= 0) result = http1_parse(&r.parser, chunk, (size_t)n, &used);
     }
     buf_free(&r.name);
-    return rc;
+    if (n < 0) return n;
+    if (result == HTTP1_COMPLETE || result == HTTP1_STOPPED || (n == 0 && r.has_head)) return 0;
+    if (result == HTTP1_INCOMPLETE) return error_set(err, E_CLOSED, "EOF");
+    return error_set(err, E_IO, "malformed HTTP response");
 }
 
 void probe_answer_free(struct probe_answer *a)

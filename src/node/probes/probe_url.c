@@ -1,6 +1,6 @@
 #include "node/probes/probe_http.h"
 
-#include <http_parser.h>
+#include <ctype.h>
 #include <stdio.h>
 
 void probe_url_free(struct probe_url *u)
@@ -28,26 +28,45 @@ void probe_target_write(struct str path, struct buf *out)
     }
 }
 
-static struct str url_part(struct str url, const struct http_parser_url *parts, int field)
+static bool host_has_only(struct str host, const char *punctuation)
 {
-    if (!(parts->field_set & (1u << field))) return (struct str){0};
-    return (struct str){url.p + parts->field_data[field].off, parts->field_data[field].len};
+    for (size_t i = 0; i < host.n; i++)
+        if (!isalnum((unsigned char)host.p[i]) && !strchr(punctuation, host.p[i])) return false;
+    return true;
 }
 
+/* Reads "user@host:port", in which the user and the port are optional, and an IPv6 address is in brackets. */
+static bool follow_authority(struct str authority, struct probe_url *out)
+{
+    const char *end = authority.p + authority.n, *at = memrchr(authority.p, '@', authority.n);
+    const char *start = at ? at + 1 : authority.p;
+    bool is_v6 = start < end && *start == '[';
+    const char *stop = memchr(start, is_v6 ? ']' : ':', (size_t)(end - start));
+    if (is_v6 && !stop) return false;
+    struct str host = {start + is_v6, (size_t)((stop ? stop : end) - start) - is_v6};
+    const char *colon = stop ? stop + is_v6 : end;
+    uint64_t port = 0;
+    if (colon < end && *colon != ':') return false;
+    if (end - colon > 1 && !str_to_u64((struct str){colon + 1, (size_t)(end - colon - 1)}, &port))
+        return false;
+    if (!host.n || host.n >= sizeof out->host || port > UINT16_MAX) return false;
+    if (!host_has_only(host, is_v6 ? ":.%-_~" : ".-_")) return false;
+    snprintf(out->host, sizeof out->host, "%.*s", STR_ARGS(host));
+    out->port = port ? (unsigned)port : out->tls ? 443 : 80;
+    return true;
+}
+
+/* The URL starts with "http://" or "https://". */
 static bool follow_absolute(struct str url, struct probe_url *out)
 {
-    struct http_parser_url parts;
-    http_parser_url_init(&parts);
-    if (url.n > UINT16_MAX || http_parser_parse_url(url.p, url.n, 0, &parts)) return false;
-    struct str host = url_part(url, &parts, UF_HOST), path = url_part(url, &parts, UF_PATH);
-    struct str query = url_part(url, &parts, UF_QUERY), scheme = url_part(url, &parts, UF_SCHEMA);
-    if (!host.n || host.n >= sizeof out->host) return false;
-    *out = (struct probe_url){.tls = scheme.n == 5, .port = parts.port};
-    if (!out->port) out->port = out->tls ? 443 : 80;
-    snprintf(out->host, sizeof out->host, "%.*s", STR_ARGS(host));
-    struct buf buf_auto target = BUF_INIT;
-    buf_printf(&target, "%.*s%s%.*s", STR_ARGS(path), query.n ? "?" : "", STR_ARGS(query));
-    probe_target_write(buf_str(&target), &out->target);
+    for (size_t i = 0; i < url.n; i++)
+        if ((unsigned char)url.p[i] <= ' ' || url.p[i] == 0x7f) return false;
+    struct probe_url next = {.tls = str_starts(url, "https")};
+    size_t start = strlen(next.tls ? "https://" : "http://"), end = start;
+    while (end < url.n && !strchr("/?#", url.p[end])) end++;
+    if (!follow_authority((struct str){url.p + start, end - start}, &next)) return false;
+    probe_target_write((struct str){url.p + end, url.n - end}, &next.target);
+    *out = next;
     return true;
 }
 
