@@ -37,11 +37,10 @@ struct raft_progress libraft_new_progress(const struct libraft *r)
                                   .snapshot_send = STEP_NEVER};
 }
 
-/* Returns the recipient's progress if it is in this state and the leader's term has not ended, or else NULL. */
-static struct raft_progress *step_recipient_in(const struct step_message *s, unsigned short state)
+/* Returns the recipient's progress, or NULL if the term in which the message was sent has ended. */
+static struct raft_progress *step_recipient(const struct step_message *s)
 {
-    struct raft_progress *p = libraft_find_progress(s->r, s->m.server_id);
-    return p && p->state == state && s->term == s->r->raft.current_term ? p : NULL;
+    return s->term == s->r->raft.current_term ? libraft_find_progress(s->r, s->m.server_id) : NULL;
 }
 
 static void step_message_free(struct step_message *s)
@@ -56,9 +55,8 @@ static void step_message_free(struct step_message *s)
 static void step_sent(struct raft_io_send *send, int status)
 {
     struct step_message *s = container_of(send, struct step_message, send);
-    struct raft_progress *p =
-        status ? step_recipient_in(s, s->snapshot ? PROGRESS_SNAPSHOT : PROGRESS_PIPELINE) : NULL;
-    if (p) {
+    struct raft_progress *p = status ? step_recipient(s) : NULL;
+    if (p && (p->state == PROGRESS_SNAPSHOT || (p->state == PROGRESS_PIPELINE && !s->snapshot))) {
         p->state = PROGRESS_PROBE;
         p->snapshot_index = 0;
         p->next_index = p->match_index + 1;
@@ -71,7 +69,8 @@ static void step_send_snapshot(struct raft_io_snapshot_get *get, struct raft_sna
 {
     struct step_message *s = container_of(get, struct step_message, get);
     s->snapshot = status ? NULL : snapshot;
-    if (!s->snapshot || !step_recipient_in(s, PROGRESS_SNAPSHOT)) {
+    const struct raft_progress *p = step_recipient(s);
+    if (!s->snapshot || !p || p->state != PROGRESS_SNAPSHOT) {
         step_message_free(s);
         return;
     }
@@ -134,11 +133,21 @@ static void step_repair_progress(struct libraft *r, uint64_t id)
     p->match_index = p->next_index > 1 ? p->next_index - 2 : 0;
 }
 
+/* A follower rejects every heartbeat until it has installed the snapshot, and libraft would offer the snapshot again
+ * each time, which makes the follower request data twice. The rejection is reduced to a sign of life. */
+static void step_mute_rejection(const struct libraft *r, struct raft_message *m)
+{
+    struct raft_append_entries_result *result = &m->append_entries_result;
+    if (result->rejected && libraft_progress(r, m->server_id).is_sending_snapshot)
+        result->rejected = result->last_log_index = 0;
+}
+
 void step_receive(struct raft_io *io, struct raft_message *m)
 {
     struct libraft *r = io->data;
     /* libraft would read a candidate's fields, which share their memory with those of the other states. */
     if (m->type == RAFT_REQUEST_VOTE_RESULT && libraft_state(r) != RAFT_CANDIDATE) return;
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT) step_mute_rejection(r, m);
     step_event(r, &(struct raft_event){.type = RAFT_RECEIVE, .receive.message = m});
     if (m->type == RAFT_APPEND_ENTRIES_RESULT) step_repair_progress(r, m->server_id);
     /* Either libraft or step_log_write has taken the payloads. */

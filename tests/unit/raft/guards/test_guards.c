@@ -218,6 +218,87 @@ static void s6_nothing_beyond_what_a_message_proved_is_committed(void **state)
     assert_int_equal(s6_commit(6), FIXED_IN_0_22(5, 1));
 }
 
+static void single_respond(struct single *l, uint64_t from, uint64_t rejected, uint64_t last_index)
+{
+    struct wire w = {.type = WIRE_APPENDED, .term = libraft_current_term(l->m->q->raft)};
+    w.appended.rejected = rejected;
+    w.appended.last_index = last_index;
+    single_deliver(l, from, &w);
+}
+
+static void a_leader_commits_only_what_is_on_its_own_disk(void **state)
+{
+    (void)state;
+    struct single l;
+    single_open(&l, 1); /* Guard S1 would hold back the acknowledgments. */
+    single_win_election(&l);
+    single_respond(&l, 2, 0, 2);
+    single_respond(&l, 3, 0, 2);
+    cluster_run(&l.c, 300);
+    assert_int_equal(libraft_commit_index(l.m->q->raft), 1);
+    assert_int_equal(l.last[WIRE_APPEND].append.commit, 1);
+    l.m->disk->stuck = false;
+    cluster_run(&l.c, 20);
+    assert_int_equal(libraft_commit_index(l.m->q->raft), 2);
+    single_close(&l);
+}
+
+static void late_rejections_do_not_stop_replication(void **state)
+{
+    (void)state;
+    struct single l;
+    single_open(&l, 0);
+    single_append(&l, 2, 2, 1, 1, 1, 4, 2);
+    cluster_run(&l.c, 20);
+    single_win_election(&l); /* Its barrier is entry 6. */
+    l.m->disk->stuck = false;
+    cluster_run(&l.c, 20);
+    single_respond(&l, 3, 0, 5);
+    single_respond(&l, 3, 6, 4);
+    single_respond(&l, 3, 5, 4); /* The leader now probes below what it knows the follower has. */
+    libraft_send_soon(l.m->q->raft, 2);
+    libraft_send_soon(l.m->q->raft, 3);
+    quorum_tick(l.m->q);
+    cluster_run(&l.c, 20);
+    assert_int_equal(l.last[WIRE_APPEND].append.prev_index, 4);
+    assert_int_equal(l.last[WIRE_APPEND].append.count, 2);
+    single_close(&l);
+}
+
+static void a_follower_ignores_a_late_pre_vote(void **state)
+{
+    (void)state;
+    struct single l;
+    single_open(&l, 0);
+    struct wire w = {.type = WIRE_VOTED, .term = 2};
+    w.voted.granted = w.voted.pre = true;
+    single_deliver(&l, 2, &w);
+    assert_int_equal(libraft_current_term(l.m->q->raft), 1);
+    single_close(&l);
+}
+
+static int refuse_term(struct raft_io *io, raft_term term)
+{
+    (void)io;
+    fail_msg("term %llu is stored again, which erases the vote", term);
+    return 0;
+}
+
+static void a_repeated_vote_stays_on_disk(void **state)
+{
+    (void)state;
+    struct single l;
+    single_open(&l, 0);
+    struct wire w = {.type = WIRE_VOTE, .term = 2};
+    w.vote.last_index = w.vote.last_term = 2;
+    single_deliver(&l, 2, &w);
+    l.m->q->io.set_term = refuse_term;
+    single_deliver(&l, 2, &w);
+    assert_int_equal(l.sent[WIRE_VOTED], 2);
+    assert_true(l.last[WIRE_VOTED].voted.granted);
+    single_close(&l);
+}
+
 int main(void)
 {
     trace_level = TRACE_ERROR + 1;
@@ -230,6 +311,10 @@ int main(void)
         cmocka_unit_test(s4_a_request_for_votes_names_what_is_stored),
         cmocka_unit_test(s5_a_second_vote_in_a_term_stops_the_process),
         cmocka_unit_test(s6_nothing_beyond_what_a_message_proved_is_committed),
+        cmocka_unit_test(a_leader_commits_only_what_is_on_its_own_disk),
+        cmocka_unit_test(late_rejections_do_not_stop_replication),
+        cmocka_unit_test(a_follower_ignores_a_late_pre_vote),
+        cmocka_unit_test(a_repeated_vote_stays_on_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
