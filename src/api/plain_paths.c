@@ -2,6 +2,7 @@
 
 #include "api/aggregation/aggregation.h"
 #include "api/auth/endpoints/handlers.h"
+#include "api/auth/oidc/oidc.h"
 #include "api/discovery/handlers.h"
 #include "api/encoding/status.h"
 #include "api/network/handlers.h"
@@ -34,6 +35,7 @@ const struct plain_path plain_paths[] = {
 
     {.path = "/logship/ui", .serve = serve_page, .open = true},
     {.path = "/logship/ui/", .serve = serve_page, .open = true},
+    {.path = "/logship/login", .serve = oidc_serve_login, .open = true, .takes_body = true},
     {.path = "/logship/at/", .serve = past_enter},
     {.path = "/logship/digest", .serve = logship_digest},
     {.path = "/logship/network", .serve = serve_network, .shows_objects = true, .streams = true},

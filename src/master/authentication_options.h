@@ -7,6 +7,7 @@ struct authentication_options {
      * which stands for the --oidc options. Both are NULL if there is none. */
     const char *file, *text;
     unsigned algorithms; /* The set of accepted signature algorithms (jws_algorithm_bit). */
+    const char *web_ui_client_id, *web_ui_scope; /* See struct api_options. */
 };
 
 #endif

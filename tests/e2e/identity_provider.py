@@ -1,11 +1,13 @@
 """A scriptable OpenID Connect provider on loopback, which signs whatever claims a test gives it."""
 import base64
+import hashlib
 import http.server
 import json
 import ssl
 import subprocess
 import threading
 import time
+import urllib.parse
 
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, padding, utils
@@ -55,7 +57,7 @@ class Provider:
     """Publishes `keys`, or responds with 503 while `down` is set. Its key set is behind a redirect and has a query."""
 
     def __init__(self, folder, *keys, host="127.0.0.1"):
-        self.keys, self.down = list(keys), False
+        self.keys, self.down, self.logins = list(keys), False, {}
         self.ca_file, key_file = folder / "provider.crt", folder / "provider.key"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-subj", "/CN=provider", "-addext", f"subjectAltName=IP:{host}", "-days", "2",
@@ -64,10 +66,20 @@ class Provider:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                status, document = provider.respond(self.path)
+                path, _, query = self.path.partition("?")
+                if path == "/authorize":
+                    self.reply(302, {}, provider.authorize(dict(urllib.parse.parse_qsl(query))))
+                else:
+                    self.reply(*provider.respond(self.path))
+
+            def do_POST(self):
+                form = self.rfile.read(int(self.headers["Content-Length"])).decode()
+                self.reply(*provider.redeem(dict(urllib.parse.parse_qsl(form))))
+
+            def reply(self, status, document, location="/keys/?tenant=1"):
                 body = json.dumps(document).encode()
                 self.send_response(status)
-                self.send_header("Location", "/keys/?tenant=1")
+                self.send_header("Location", location)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
@@ -87,10 +99,26 @@ class Provider:
         if self.down:
             return 503, {}
         if path == "/realm/.well-known/openid-configuration":
-            return 200, {"issuer": self.url, "jwks_uri": f"{self.origin}/moved"}
+            return 200, {"issuer": self.url, "jwks_uri": f"{self.origin}/moved",
+                         "authorization_endpoint": f"{self.origin}/authorize?tenant=1",
+                         "token_endpoint": f"{self.origin}/token"}
         if path == "/keys/?tenant=1":
             return 200, {"keys": [{"kty": "oct", "k": "AAAA"}, *(key.public() for key in self.keys)]}
         return 302 if path == "/moved" else 404, {}
+
+    def authorize(self, request):
+        """Logs Ann in without asking, and returns the URL to which her browser goes back."""
+        code = f"code+{len(self.logins)}&{time.time_ns()}"
+        self.logins[code] = request
+        return f"{request['redirect_uri']}?{urllib.parse.urlencode({'code': code, 'state': request['state']})}"
+
+    def redeem(self, form):
+        wanted = {"tenant": "1", "response_type": "code", "scope": "openid email groups",
+                  "client_id": form["client_id"], "redirect_uri": form["redirect_uri"], "code_challenge_method": "S256",
+                  "code_challenge": encode(hashlib.sha256(form["code_verifier"].encode()).digest())}
+        if form["grant_type"] == "authorization_code" and wanted.items() <= self.logins.pop(form["code"], {}).items():
+            return 200, {"id_token": self.token(), "access_token": "not for the cluster"}
+        return 400, {"error": "invalid_grant", "error_description": "unknown code"}
 
     def claims(self, **more):
         return {"iss": self.url, "aud": "cluster", "sub": "4711", "exp": int(time.time()) + 3600,

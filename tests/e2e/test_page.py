@@ -11,7 +11,8 @@ import subprocess
 import unittest
 import urllib.request
 
-from cluster import HERE, PATIENT_QUERIES, ClusterTest, config_map, eventually
+from cluster import HERE, PATIENT_QUERIES, Cluster, ClusterTest, config_map, eventually
+from identity_provider import Key, Provider
 
 UI = HERE.parent.parent / "ui"
 MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
@@ -153,6 +154,21 @@ class Page(ClusterTest):
         web = self.cluster.get("/apis/apps/v1/namespaces/shop/deployments/web")
         self.assertEqual("registry.example/web:1", web["spec"]["template"]["spec"]["containers"][0]["image"])
         self.check_compression()
+
+    def test_single_sign_on(self):
+        provider = Provider(self.cluster.dir, Key("only"))
+        self.addCleanup(provider.close)
+        c = Cluster("--nodes", "0", "--oidc-issuer-url", provider.url, "--oidc-client-id", "cluster", "--oidc-ca-file",
+                    provider.ca_file, "--oidc-username-claim", "email", "--web-ui-client-id", "cluster",
+                    "--web-ui-scopes", "email,groups", "--authorization", "open", masters=1)
+        self.addCleanup(c.close)
+        eventually(lambda: c.get("/logship/login"))
+        status, refusal = c.call("POST", "/logship/login", {"code": "x", "verifier": "y", "redirectUri": "z"})
+        self.assertEqual(status, 400)
+        self.assertEqual(refusal["message"], "the provider refuses the login: invalid_grant: unknown code")
+        done = subprocess.run(["node", UI / "tests/login.mjs", shutil.which("chromium"),
+                               f"https://127.0.0.1:{c.port}/logship/ui/"], capture_output=True, text=True, timeout=300)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     def check_compression(self):
         connection = self.cluster.connect()

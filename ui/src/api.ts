@@ -20,6 +20,10 @@ export function setToken(token: string): void {
   sessionStorage.setItem(tokenKey, token);
 }
 
+export function hasToken(): boolean {
+  return sessionStorage.getItem(tokenKey) !== null;
+}
+
 export function forgetToken(): void {
   sessionStorage.removeItem(tokenKey);
 }

@@ -1,6 +1,6 @@
 import { render } from "preact";
 import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { forgetToken, isRefusal, setToken } from "./api.ts";
+import { forgetToken, hasToken, isRefusal, setToken } from "./api.ts";
 import { useKinds, useOverview } from "./data.ts";
 import { useDiagnosis, useOutages } from "./diagnosis.ts";
 import { type Stretch, useActivity, useStretch } from "./history.ts";
@@ -17,6 +17,7 @@ import { placeOf, type Selected } from "./model/selected.ts";
 import { type Moment, momentName, type Span, showTime } from "./model/time.ts";
 import type { UndoRequest } from "./model/undo.ts";
 import { forgetRights, useConfinement, useRules } from "./rights.ts";
+import { finishLogin } from "./sso.ts";
 import { Changes } from "./view/changes.tsx";
 import { type Shared, SharedContext } from "./view/context.ts";
 import { Details } from "./view/details.tsx";
@@ -264,18 +265,23 @@ function Cluster({ logOut }: { logOut: () => void }) {
   );
 }
 
-function Page() {
-  const [login, setLogin] = useState<{ refused: boolean }>();
+function Page({ loginFailure }: { loginFailure: string | undefined }) {
+  const [login, setLogin] = useState(loginFailure ? { problem: loginFailure } : undefined);
   const logOut = useCallback(() => {
-    setLogin({ refused: sessionStorage.length > 0 });
+    setLogin({ problem: hasToken() ? "The cluster does not accept this token, or it has expired." : "" });
     forgetToken();
   }, []);
   const entered = (): void => {
     forgetRights();
     setLogin(undefined);
   };
-  return login ? <Login refused={login.refused} entered={entered} /> : <Cluster logOut={logOut} />;
+  return login ? <Login problem={login.problem} entered={entered} /> : <Cluster logOut={logOut} />;
 }
 
 const root = document.getElementById("page");
-if (root) render(<Page />, root);
+void finishLogin()
+  .then(
+    () => undefined,
+    (error: Error) => error.message,
+  )
+  .then((failure) => root && render(<Page loginFailure={failure} />, root));

@@ -60,6 +60,8 @@ struct api_options {
     const char *tokens_file;
     /* The OpenID Connect configuration that all instances of a master share, or NULL. */
     struct oidc_shared *oidc;
+    /* The client as which the web UI logs people in, or NULL, and the scopes that it asks for. */
+    const char *web_ui_client_id, *web_ui_scope;
     const char *cluster; /* The cluster's ID. */
     const char *master;  /* This master's name. */
     /* The keys that encrypt Secrets. If this is NULL, Secrets are not decrypted. */

@@ -11,8 +11,8 @@
 
 static struct {
     const char *file, *issuer, *client_id, *ca_file, *username_claim, *username_prefix,
-        *groups_claim, *groups_prefix, *jwks_uri;
-    struct option_list algorithms, required_claims, account_issuers, audiences;
+        *groups_claim, *groups_prefix, *jwks_uri, *web_ui_client_id;
+    struct option_list algorithms, required_claims, account_issuers, audiences, web_ui_scopes;
 } given;
 
 static const struct option_row authentication_table[] = {
@@ -50,6 +50,13 @@ static const struct option_row authentication_table[] = {
     {.name = "oidc-signing-algs",
      OPTION_IN(given.algorithms),
      .help = "LIST  accepted signature algorithms (default: RS256)"},
+    {.name = "web-ui-client-id",
+     OPTION_IN(given.web_ui_client_id),
+     .help = "ID  public client at the provider with which the web UI logs people in; it must be "
+             "among the provider's audiences"},
+    {.name = "web-ui-scopes",
+     OPTION_IN(given.web_ui_scopes),
+     .help = "LIST  scopes that the web UI asks for besides openid (default: email,profile)"},
     {.name = "service-account-issuer",
      OPTION_IN(given.account_issuers),
      .help = "URL  issuer of service account tokens; if it is repeated, the later ones are only "
@@ -219,10 +226,30 @@ static int read_providers(struct authentication_options *out, struct error *err)
     return rc;
 }
 
+static int read_web_ui(struct authentication_options *out, struct error *err)
+{
+    record_list_auto struct record_list scopes = {0};
+    buf_auto struct buf scope = BUF_INIT;
+    struct mp list = comma_list(&given.web_ui_scopes, &scopes);
+    if (!is_set(given.web_ui_client_id))
+        return list.count ? error_set(err, E_INVALID, "--web-ui-scopes needs --web-ui-client-id")
+                          : 0;
+    if (!out->file && !out->text)
+        return error_set(err, E_INVALID,
+                         "--web-ui-client-id needs --authentication-config or --oidc-issuer-url");
+    buf_puts(&scope, list.count ? "openid" : "openid email profile");
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
+        if (!mp_is(it.value, "openid")) buf_printf(&scope, " %.*s", STR_ARGS(mp_str(it.value)));
+    out->web_ui_client_id = given.web_ui_client_id;
+    out->web_ui_scope = istr_of(scope.data);
+    return 0;
+}
+
 bool authentication_args_read(const char *verb, struct authentication_options *out)
 {
     struct error err = {0};
-    if (!read_account_issuer(&err) && !read_providers(out, &err)) return true;
+    if (!read_account_issuer(&err) && !read_providers(out, &err) && !read_web_ui(out, &err))
+        return true;
     cli_fail(verb, &err);
     return false;
 }

@@ -60,6 +60,8 @@ static int edge_open_api(struct edge *e)
     options.reuse_port = e->m->edge_count > 1;
     options.audit_trail = master_audit_trail(e->m->audit);
     options.oidc = e->m->authentication.shared;
+    options.web_ui_client_id = o->authentication.web_ui_client_id;
+    options.web_ui_scope = o->authentication.web_ui_scope;
     options.cluster = o->core.cluster;
     options.master = o->core.name;
     options.seal_key = &e->m->keys.seal;

@@ -1,8 +1,24 @@
-import { useState } from "preact/hooks";
-import { setToken } from "../api.ts";
+import { useEffect, useState } from "preact/hooks";
+import { isRefusal, setToken } from "../api.ts";
+import { findProvider, goToProvider, type Provider } from "../sso.ts";
+
+/** Offers the provider's login page, if the master has one. */
+function SingleSignOn() {
+  const [provider, setProvider] = useState<Provider>();
+  const [failure, setFailure] = useState<Error>();
+  useEffect(() => {
+    findProvider().then(setProvider, (error: Error) => isRefusal(error, 503) && setFailure(error));
+  }, []);
+  if (failure) return <p class="quiet">Single sign-on is not available: {failure.message}</p>;
+  return provider ? (
+    <button type="button" class="primary" onClick={() => goToProvider(provider).catch(setFailure)}>
+      Log in with single sign-on
+    </button>
+  ) : null;
+}
 
 /** On a master's own address, where nobody has logged in yet. */
-export function Login({ refused, entered }: { refused: boolean; entered: () => void }) {
+export function Login({ problem, entered }: { problem: string; entered: () => void }) {
   const [text, setText] = useState("");
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -13,6 +29,7 @@ export function Login({ refused, entered }: { refused: boolean; entered: () => v
     <main class="login">
       <form onSubmit={submit}>
         <h1>Logship</h1>
+        <SingleSignOn />
         <label for="token">Token</label>
         <input
           id="token"
@@ -24,9 +41,9 @@ export function Login({ refused, entered }: { refused: boolean; entered: () => v
           onInput={(event) => setText(event.currentTarget.value)}
           aria-describedby="token-help"
         />
-        {refused && (
+        {problem && (
           <p class="error" role="alert">
-            The cluster does not accept this token, or it has expired.
+            {problem}
           </p>
         )}
         <button type="submit" class="primary">

@@ -1,11 +1,9 @@
 #include "api/auth/oidc/issuer_keys.h"
 
+#include "api/auth/oidc/provider_client.h"
 #include "base/mem.h"
 #include "base/trace.h"
-#include "net/http_client/http_client.h"
-#include "net/http_client/http_proxy.h"
 #include "proto/codec/json.h"
-#include "version.h"
 
 #include <uv.h>
 
@@ -24,6 +22,7 @@ struct issuer_keys {
     uv_loop_t *loop;
     char *issuer, *discovery_url, *ca;
     struct tls_config *tls;
+    char *endpoints[PROVIDER_ENDPOINTS];
     struct jwks *keys;
     struct buf published; /* The response that `keys` was parsed from. */
     uint64_t version;
@@ -52,6 +51,7 @@ static void keys_free(struct issuer_keys *k)
     mem_free(k->issuer);
     mem_free(k->discovery_url);
     mem_free(k->ca);
+    for (size_t i = 0; i < PROVIDER_ENDPOINTS; i++) mem_free(k->endpoints[i]);
     mem_free(k->url);
     mem_free(k->location);
     tls_config_free(k->tls);
@@ -105,6 +105,17 @@ static void fetch_end(struct issuer_keys *k, const struct error *err)
     keys_resume(k, &k->covered);
 }
 
+static void fetch_read_endpoints(struct issuer_keys *k, struct mp discovery)
+{
+    static const char *const fields[PROVIDER_ENDPOINTS] = {
+        [ENDPOINT_AUTHORIZATION] = "authorization_endpoint", [ENDPOINT_TOKEN] = "token_endpoint"};
+    for (size_t i = 0; i < PROVIDER_ENDPOINTS; i++) {
+        mem_auto char *url = mem_printf("%.*s", STR_ARGS(mp_str(mp_get(discovery, fields[i]))));
+        mem_free(k->endpoints[i]);
+        k->endpoints[i] = provider_url_is_valid(url) ? mem_strdup(url) : NULL;
+    }
+}
+
 static int fetch_read_discovery(struct issuer_keys *k, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
@@ -117,6 +128,7 @@ static int fetch_read_discovery(struct issuer_keys *k, struct error *err)
             "the provider calls itself '%.*s', which must be the configured URL exactly",
             STR_ARGS(issuer));
     k->discovered = true;
+    fetch_read_endpoints(k, mp_read_buf(&packed));
     return fetch_request(k, mp_str(mp_get(mp_read_buf(&packed), "jwks_uri")), err);
 }
 
@@ -188,42 +200,21 @@ static void fetch_on_done(struct http_call *c, const struct error *outcome)
     if (!k->client) fetch_end(k, &err);
 }
 
-/* Older versions ignored HTTPS_PROXY, so a provider that only a direct connection reaches must keep working. */
-static void fetch_use_proxy(struct issuer_keys *k, const char *address)
-{
-    const char *url = http_proxy_from_environment(address);
-    struct error err = {0};
-    if (!url) return;
-    k->proxy.is_optional = true;
-    if (http_proxy_parse(&k->proxy, str_of(url), &err))
-        trace_warn("oidc", "HTTPS_PROXY is not used: %s", err.text);
-    else
-        http_client_set_dialer(k->client, &k->proxy.dialer);
-}
-
 static int fetch_request(struct issuer_keys *k, struct str url, struct error *err)
 {
     static const struct http_call_events events = {
         .status = fetch_on_status, .body = fetch_on_body, .done = fetch_on_done};
-    static const char headers[] = "Accept: application/json\r\nCache-Control: "
-                                  "no-cache\r\nUser-Agent: logship/" LOGSHIP_VERSION "\r\n";
-    struct server_url parts;
+    buf_auto struct buf target = BUF_INIT;
     mem_auto char *text = mem_printf("%.*s", STR_ARGS(url));
-    if (!server_url_is_plain(text) || server_url_parse(text, &parts, NULL) || !parts.secure)
+    if (!provider_url_is_valid(text))
         return error_set(err, E_INVALID, "it refers to '%s', which is not an https URL", text);
-    const char *target = server_url_target(text);
-    mem_auto char *path =
-        mem_printf("%s%.*s", *target == '/' ? "" : "/", (int)strcspn(target, "#"), target);
     mem_free(k->url);
     k->url = mem_strdup(text);
     k->canceled.code = 0;
     buf_clear(&k->response);
-    k->client = http_client_new(k->loop, parts.address, k->tls);
-    fetch_use_proxy(k, parts.address);
-    /* Providers select their tenant by the Host header, and some do not expect the default port in it. */
-    const char *host = text + strlen("https://");
-    http_client_set_host(k->client, (struct str){host, (size_t)(target - host)});
-    k->call = http_call(k->client, "GET", path, headers, NULL, 0, KEYS_FETCH_MS, &events, k);
+    k->client = provider_client_new(k->loop, text, k->tls, &k->proxy, &target);
+    k->call = http_call(k->client, "GET", target.data, provider_headers, NULL, 0, KEYS_FETCH_MS,
+                        &events, k);
     return 0;
 }
 
@@ -295,6 +286,16 @@ const struct jwks *issuer_keys_get(const struct issuer_keys *k)
 uint64_t issuer_keys_version(const struct issuer_keys *k)
 {
     return k->version;
+}
+
+const char *issuer_keys_endpoint(const struct issuer_keys *k, enum provider_endpoint which)
+{
+    return k->endpoints[which];
+}
+
+struct tls_config *issuer_keys_tls(const struct issuer_keys *k)
+{
+    return k->tls;
 }
 
 const char *issuer_keys_problem(const struct issuer_keys *k)

@@ -9,6 +9,7 @@
 #include "net/tls/jwks.h"
 
 struct issuer_keys;
+struct tls_config;
 struct uv_loop_s;
 
 /* Starts fetching the keys. The authenticator's settings are copied. */
@@ -27,6 +28,11 @@ void issuer_keys_tick(struct issuer_keys *k);
 const struct jwks *issuer_keys_get(const struct issuer_keys *k);
 /* Returns a number that increases whenever the issuer publishes other keys. */
 uint64_t issuer_keys_version(const struct issuer_keys *k);
+enum provider_endpoint { ENDPOINT_AUTHORIZATION, ENDPOINT_TOKEN, PROVIDER_ENDPOINTS };
+/* Returns an https URL from the issuer's last discovery document, or NULL if none is known. */
+const char *issuer_keys_endpoint(const struct issuer_keys *k, enum provider_endpoint which);
+/* Returns the TLS configuration for the issuer's servers, which exists once an endpoint is known. */
+struct tls_config *issuer_keys_tls(const struct issuer_keys *k);
 /* Returns why the last fetch failed, or NULL if it did not. */
 const char *issuer_keys_problem(const struct issuer_keys *k);
 

@@ -4,6 +4,7 @@
 #include "api/auth/oidc/claims.h"
 #include "api/auth/oidc/issuer_keys.h"
 #include "api/auth/oidc/oidc_shared.h"
+#include "api/auth/oidc/web_login.h"
 #include "api/server/advice.h"
 #include "api/server/reply.h"
 #include "base/digest.h"
@@ -30,6 +31,7 @@ struct oidc {
     struct authentication_config *config;
     struct issuer_keys *keys[JWT_AUTHENTICATORS_MAX]; /* The keys of each of config->jwt. */
     struct map verified; /* Maps the digest of a token to its struct verified_token. */
+    struct web_login web_login;
 };
 
 /* --- the cache --- */
@@ -64,6 +66,7 @@ static const struct verified_token *verified_add(struct oidc *o, const struct ve
 static void oidc_configure(struct oidc *o, struct authentication_config *config)
 {
     struct issuer_keys *old[JWT_AUTHENTICATORS_MAX];
+    web_login_cancel(&o->web_login);
     memcpy(old, o->keys, sizeof old);
     memset(o->keys, 0, sizeof o->keys);
     for (size_t i = 0; config && i < config->jwt_count; i++) {
@@ -88,6 +91,7 @@ struct oidc *oidc_new(struct api *a)
     if (!a->options.oidc) return NULL;
     struct oidc *o = mem_new(struct oidc);
     o->api = a;
+    web_login_init(&o->web_login);
     o->shared = a->options.oidc;
     oidc_configure(o, oidc_shared_config(o->shared));
     return o;
@@ -121,6 +125,20 @@ void oidc_tick(struct oidc *o)
 bool oidc_allows_anonymous(const struct oidc *o, struct str path)
 {
     return !o || authentication_config_allows_anonymous(o->config, path);
+}
+
+void oidc_serve_login(struct request *r)
+{
+    struct oidc *o = r->api->oidc;
+    const struct api_options *options = &r->api->options;
+    struct web_login_provider p = {.client_id = options->web_ui_client_id,
+                                   .scope = options->web_ui_scope};
+    for (size_t i = 0; o && p.client_id && !p.authenticator && i < o->config->jwt_count; i++) {
+        if (!mp_list_has(o->config->jwt[i].audiences, str_of(p.client_id))) continue;
+        p.authenticator = &o->config->jwt[i];
+        p.keys = o->keys[i];
+    }
+    web_login_serve(o ? &o->web_login : NULL, &p, r);
 }
 
 /* --- verification --- */

@@ -15,6 +15,9 @@ void oidc_close(struct oidc *o);
 /* Applies a changed configuration, and keeps the keys current. Call it once a second. */
 void oidc_tick(struct oidc *o);
 
+/* Serves /logship/login (web_login.h). */
+void oidc_serve_login(struct request *r);
+
 /* Works like account_identify for a token of a configured issuer, but may call `then` before it returns. A rejection is
  * explained in a warning. */
 bool oidc_identify(struct request *r, struct str token, struct mp audiences, account_then_fn *then);

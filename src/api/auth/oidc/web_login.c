@@ -1,0 +1,180 @@
+#include "api/auth/oidc/web_login.h"
+
+#include "api/auth/oidc/issuer_keys.h"
+#include "api/auth/oidc/provider_client.h"
+#include "api/server/reply.h"
+#include "base/mem.h"
+#include "proto/codec/json.h"
+#include "proto/record/record.h"
+
+#include <uv.h>
+
+enum {
+    /* Anybody can make a master call the provider, so the calls are limited. */
+    LOGINS_PER_SECOND = 10,
+    LOGINS_BURST = 50,
+    LOGINS_RUNNING_MAX = 64,
+    LOGIN_MS = 10 * 1000,
+    LOGIN_RESPONSE_MAX = 256 << 10,
+};
+
+struct code_exchange {
+    struct list link;
+    struct web_login *owner; /* The owner, or NULL once it has canceled the exchange. */
+    struct request *request;
+    struct http_proxy proxy;
+    struct http_client *client;
+    struct http_call *call; /* The call, or NULL once it is canceled. */
+    int status;
+    struct buf response;
+};
+
+void web_login_init(struct web_login *w)
+{
+    list_init(&w->exchanges);
+    w->rate = rate_limit_full(LOGINS_PER_SECOND, LOGINS_BURST);
+}
+
+static void exchange_cancel(struct code_exchange *e)
+{
+    if (e->call) http_call_cancel(e->call);
+    e->call = NULL;
+}
+
+void web_login_cancel(struct web_login *w)
+{
+    for (struct list *it; (it = list_shift(&w->exchanges));) {
+        struct code_exchange *e = container_of(it, struct code_exchange, link);
+        e->owner = NULL;
+        exchange_cancel(e);
+    }
+    w->running = 0;
+}
+
+/* The response bypasses reply_json, which would pass a token to the audit log. */
+static void login_reply(struct request *r, struct record_field record)
+{
+    buf_auto struct buf json = BUF_INIT;
+    record_write_json(&json, record);
+    http_reply(r->x, 200, "application/json", "Cache-Control: no-store\r\n", json.data, json.len);
+}
+
+static void exchange_reply(struct code_exchange *e, const struct error *outcome)
+{
+    buf_auto struct buf packed = BUF_INIT;
+    (void)json_parse(str_not_null(e->response.data), e->response.len, &packed, NULL);
+    const struct mp root = mp_read_buf(&packed);
+    const struct str token = mp_str(mp_get(root, "id_token")), code = mp_str(mp_get(root, "error")),
+                     description = mp_str(mp_get(root, "error_description"));
+    if (outcome->code)
+        reply_error(e->request, 502, NULL, "the master gets no response from the provider: %s",
+                    outcome->text);
+    else if (e->status == 200 && token.n)
+        login_reply(e->request, RECORD(FIELD_TEXT("token", token)));
+    else if (code.n)
+        reply_error(e->request, 400, NULL, "the provider refuses the login: %.*s%s%.*s%s",
+                    STR_ARGS(code), description.n ? ": " : "", STR_ARGS(description),
+                    str_is(code, "invalid_client") ? " (it must be registered as a public client)"
+                                                   : "");
+    else
+        reply_error(e->request, 502, NULL, "the provider responds with status %d and no ID token",
+                    e->status);
+}
+
+static void exchange_on_status(struct http_call *c, int status, struct str content_type)
+{
+    (void)content_type;
+    ((struct code_exchange *)http_call_data(c))->status = status;
+}
+
+static void exchange_on_body(struct http_call *c, const void *bytes, size_t n)
+{
+    struct code_exchange *e = http_call_data(c);
+    if (e->response.len + n <= LOGIN_RESPONSE_MAX)
+        buf_append(&e->response, bytes, n);
+    else
+        exchange_cancel(e);
+}
+
+static void exchange_on_done(struct http_call *c, const struct error *outcome)
+{
+    struct code_exchange *e = http_call_data(c);
+    if (e->request->x) exchange_reply(e, outcome);
+    if (e->owner) {
+        list_remove(&e->link);
+        e->owner->running--;
+    }
+    request_unref(e->request);
+    http_client_close(e->client);
+    http_proxy_free(&e->proxy);
+    buf_free(&e->response);
+    mem_free(e);
+}
+
+static bool login_put_form(struct str json, const char *client_id, struct buf *form)
+{
+    static const struct {
+        const char *field, *parameter;
+    } parameters[] = {{.field = "code", .parameter = "code"},
+                      {.field = "verifier", .parameter = "code_verifier"},
+                      {.field = "redirectUri", .parameter = "redirect_uri"}};
+    buf_auto struct buf packed = BUF_INIT;
+    if (json_parse(str_not_null(json.p), json.n, &packed, NULL)) return false;
+    buf_puts(form, "grant_type=authorization_code&client_id=");
+    http_put_escaped(str_of(client_id), "", form);
+    for (size_t i = 0; i < COUNT_OF(parameters); i++) {
+        struct str value = mp_str(mp_get(mp_read_buf(&packed), parameters[i].field));
+        if (!value.n) return false;
+        buf_printf(form, "&%s=", parameters[i].parameter);
+        http_put_escaped(value, "", form);
+    }
+    return true;
+}
+
+static void login_redeem(struct web_login *w, const struct web_login_provider *p, const char *url,
+                         struct request *r)
+{
+    static const struct http_call_events events = {
+        .status = exchange_on_status, .body = exchange_on_body, .done = exchange_on_done};
+    uv_loop_t *loop = r->api->options.loop;
+    buf_auto struct buf form = BUF_INIT, target = BUF_INIT;
+    if (!login_put_form(http_body(r->x), p->client_id, &form)) {
+        reply_error(r, 400, NULL, "send JSON with code, verifier and redirectUri");
+    } else if (w->running >= LOGINS_RUNNING_MAX || !rate_limit_take(&w->rate, uv_now(loop))) {
+        reply_error(r, 429, NULL, "too many people are logging in; try again");
+    } else {
+        struct code_exchange *e = mem_new(struct code_exchange);
+        *e = (struct code_exchange){.owner = w, .request = request_ref(r)};
+        list_push(&w->exchanges, &e->link);
+        w->running++;
+        mem_auto char *headers =
+            mem_printf("%sContent-Type: application/x-www-form-urlencoded\r\n", provider_headers);
+        e->client = provider_client_new(loop, url, issuer_keys_tls(p->keys), &e->proxy, &target);
+        e->call = http_call(e->client, "POST", target.data, headers, form.data, form.len, LOGIN_MS,
+                            &events, e);
+    }
+}
+
+void web_login_serve(struct web_login *w, const struct web_login_provider *p, struct request *r)
+{
+    bool redeems = str_is(http_method(r->x), "POST");
+    const char *url = !p->authenticator ? NULL
+                      : redeems         ? issuer_keys_endpoint(p->keys, ENDPOINT_TOKEN)
+                                        : issuer_keys_endpoint(p->keys, ENDPOINT_AUTHORIZATION);
+    if (!redeems && !str_is(http_method(r->x), "GET"))
+        reply_no_such_method(r);
+    else if (!p->client_id && !redeems)
+        login_reply(r, RECORD(FIELD_NONE));
+    else if (!p->authenticator)
+        reply_error(r, 503, NULL,
+                    "no provider has this master's --web-ui-client-id among its audiences");
+    else if (!url)
+        reply_error(r, 503, NULL,
+                    "the master cannot reach the provider, or that offers no login page; see "
+                    "'logship status'");
+    else if (redeems)
+        login_redeem(w, p, url, r);
+    else
+        login_reply(r, RECORD(FIELD_TEXT("authorizationEndpoint", url),
+                              FIELD_TEXT("clientId", p->client_id), FIELD_TEXT("scope", p->scope)));
+}
