@@ -79,6 +79,8 @@ int http_fetch(const char *address, struct tls_config *tls, const char *method, 
  * polls a server needs only one TLS handshake. `tls` must outlive the fetcher. */
 struct http_fetcher;
 struct http_fetcher *http_fetcher_new(const char *address, struct tls_config *tls);
+/* Makes calls fail with E_TOOBIG if the response body is larger. There is no limit by default. */
+void http_fetcher_limit_body(struct http_fetcher *fetcher, size_t bytes);
 /* These two functions work like those of a client. */
 void http_fetcher_set_host(struct http_fetcher *fetcher, struct str host);
 void http_fetcher_set_dialer(struct http_fetcher *fetcher, const struct http_dialer *dialer);

@@ -10,12 +10,14 @@ struct http_fetcher {
     uv_loop_t loop;
     int loop_error;             /* The result of uv_loop_init. */
     struct http_client *client; /* The client, or NULL if the loop could not be initialized. */
+    size_t body_max;
 };
 
 struct http_fetched {
     uv_loop_t *loop;
     int status;
     struct buf *out;
+    size_t room; /* The number of bytes that the body may still have. */
     struct error err;
 };
 
@@ -28,22 +30,34 @@ static void fetch_on_status(struct http_call *c, int status, struct str content_
 static void fetch_on_body(struct http_call *c, const void *bytes, size_t n)
 {
     struct http_fetched *f = http_call_data(c);
-    if (f->out) buf_append(f->out, bytes, n);
+    if (n <= f->room) {
+        f->room -= n;
+        if (f->out) buf_append(f->out, bytes, n);
+    } else if (!f->err.code) {
+        error_set(&f->err, E_TOOBIG, "the response is too large");
+        http_call_cancel(c);
+    }
 }
 
 static void fetch_on_done(struct http_call *c, const struct error *err)
 {
     struct http_fetched *f = http_call_data(c);
-    f->err = *err;
+    if (!f->err.code) f->err = *err;
     uv_stop(f->loop);
 }
 
 struct http_fetcher *http_fetcher_new(const char *address, struct tls_config *tls)
 {
     struct http_fetcher *fetcher = mem_new(struct http_fetcher);
+    fetcher->body_max = SIZE_MAX;
     fetcher->loop_error = uv_loop_init(&fetcher->loop);
     if (!fetcher->loop_error) fetcher->client = http_client_new(&fetcher->loop, address, tls);
     return fetcher;
+}
+
+void http_fetcher_limit_body(struct http_fetcher *fetcher, size_t bytes)
+{
+    fetcher->body_max = bytes;
 }
 
 void http_fetcher_set_host(struct http_fetcher *fetcher, struct str host)
@@ -73,7 +87,7 @@ int http_fetcher_call(struct http_fetcher *fetcher, const char *method, const ch
 {
     static const struct http_call_events events = {
         .status = fetch_on_status, .body = fetch_on_body, .done = fetch_on_done};
-    struct http_fetched f = {.loop = &fetcher->loop, .out = out};
+    struct http_fetched f = {.loop = &fetcher->loop, .out = out, .room = fetcher->body_max};
     if (!fetcher->client)
         return error_set(err, E_IO, "event loop: %s", uv_strerror(fetcher->loop_error));
     /* libuv measures timeouts from the loop's cached time, which has not advanced since the last call. */

@@ -14,6 +14,7 @@ enum {
     S3_SILENCE_MS = 20 * 1000,
     /* The response starts only after the upload, so its timeout grows with the size. This allows for 32 KB/s. */
     S3_SLOWEST_BYTES_PER_MS = 32,
+    S3_RESPONSE_MAX = 64 << 20,
     S3_ATTEMPTS = 3,
     S3_RETRY_PAUSE_US = 100 * 1000,
 };
@@ -92,6 +93,7 @@ int s3_open(struct s3_client **out, const struct s3_settings *settings, struct e
     /* Reverse proxies remove a default port from the Host header, which would invalidate the signature. */
     if (str_ends(str_of(s->host), url.secure ? ":443" : ":80")) *strrchr(s->host, ':') = '\0';
     http_fetcher_set_host(s->fetcher, str_of(s->host));
+    http_fetcher_limit_body(s->fetcher, S3_RESPONSE_MAX);
     rc = s3_use_proxy(s, settings->proxy, err);
     if (rc)
         s3_close(s);
@@ -161,7 +163,8 @@ static int s3_call(struct s3_client *s, const char *method, const char *key, con
         buf_clear(response);
         status = http_fetcher_call(s->fetcher, method, target, headers.data, body.p, body.n,
                                    timeout_ms, response, err);
-        bool may_pass = status < 0 ? status != E_TIMEOUT : status >= 500 || status == 429;
+        bool may_pass =
+            status < 0 ? status != E_TIMEOUT && status != E_TOOBIG : status >= 500 || status == 429;
         if (!may_pass || attempt == S3_ATTEMPTS) break;
         usleep(attempt * S3_RETRY_PAUSE_US);
     }
