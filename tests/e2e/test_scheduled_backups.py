@@ -247,10 +247,14 @@ class Bucket(Story):
         # A rehearsal must not touch the backups, so they wait for a person. Afterwards both histories are there.
         problem = advised(new, "RESUME_BACKUPS")
         self.assert_refused(logship(new, "backup", "now", check=False), "backups are paused")
-        problem.follow("logship backup resume")
+        before_resuming = create(new, "before-resuming")
+        create(new, "just-before-resuming")
+        self.assert_refused(logship(new, "backup", "resume", "--passphrase-file", self.credentials, check=False),
+                            "has another passphrase")
+        problem.follow("logship backup resume", FILE=self.passphrase)
         until_well(new)
         end_of_old = backups(new)[count - 1]["untilTime"]
-        for options, wanted in ((), False), (("--at", end_of_old), True):
+        for options, wanted in (("--at", before_resuming), False), (("--at", end_of_old), True):
             fetched = self.folder / f"fetched-{time.time_ns()}"
             new.run("backup", "fetch", "--from", self.url, *self.options, "--to", fetched, *options)
             log = new.run("log", "--dir", fetched, "--kind", "configmaps").stdout

@@ -65,8 +65,9 @@ static const char *const texts[ADVICE_COUNT] = {
     [ADVICE_DELETE_BACKUP] = "Find out what changed its files. Once 'logship backup list' shows a "
                              "later verified one, run 'logship backup delete {}'",
     /* test_scheduled_backups.Bucket.test_a_restore_needs_only_the_bucket_and_the_passphrase */
-    [ADVICE_RESUME_BACKUPS] = "If it replaces the original cluster, run 'logship backup resume'. "
-                              "If it is a rehearsal, run 'logship backup unschedule'",
+    [ADVICE_RESUME_BACKUPS] =
+        "If it replaces the original cluster, run 'logship backup resume --passphrase-file FILE'. "
+        "If it is a rehearsal, run 'logship backup unschedule'",
     /* test_scheduled_backups.Directory.test_only_administrators_reach_the_schedule */
     [ADVICE_SCHEDULE_BACKUPS] =
         "Run 'logship backup schedule' again, or 'logship backup unschedule'",

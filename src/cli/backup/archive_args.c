@@ -35,7 +35,7 @@ void passphrase_normalize(struct str file, struct buf *out)
         if (line.n) buf_printf(out, "%s%.*s", out->len ? "\n" : "", STR_ARGS(line));
 }
 
-static int args_read_passphrase(const char *file, struct buf *out, struct error *err)
+int passphrase_read(const char *file, struct buf *out, struct error *err)
 {
     buf_auto struct buf bytes = BUF_INIT;
     if (!file)
@@ -136,7 +136,7 @@ int archive_access_find(struct archive_access *out, const char *location,
     }
     buf_puts(&out->url, location);
     out->location.url = buf_str(&out->url);
-    int rc = args_read_passphrase(a->passphrase_file, &out->passphrase, err);
+    int rc = passphrase_read(a->passphrase_file, &out->passphrase, err);
     return rc || !is_s3 ? rc : args_find_s3(out, a, err);
 }
 

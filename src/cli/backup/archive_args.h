@@ -61,5 +61,7 @@ void archive_access_free(struct archive_access *access);
 /* Turns the contents of a passphrase file into the passphrase. Text loses its byte order mark, blank lines and the
  * whitespace around each line, so that it does not matter how the file was saved. Other bytes are used as they are. */
 void passphrase_normalize(struct str file, struct buf *out);
+/* Reads and normalizes the passphrase in the file of --passphrase-file, which may be NULL or "-". */
+int passphrase_read(const char *file, struct buf *out, struct error *err);
 
 #endif

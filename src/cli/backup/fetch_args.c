@@ -73,6 +73,10 @@ int fetch_args_run(const struct fetch_args *f, const char *source, const char *t
     time_format_ms(out->info.time_ms, time);
     printf("fetched the backup %s and its log up to revision %" PRIu64 " of %s\n", out->backup.text,
            out->info.revision, time);
+    if (out->damaged_bundles)
+        fputs("warning: a copy of the keys is damaged, so keys from before the last rotation may "
+              "be restored\n",
+              stderr);
     if (f->at && !out->reached_limit)
         fprintf(stderr,
                 "warning: the copy of the log ends there, before --at %s. If the cluster changed "

@@ -5,6 +5,8 @@
 #include "history/archive/key_bundle.h"
 #include "master/backups/bundled_seal_keys.h"
 
+#include <stdio.h>
+
 static int restored_install_seal_key(struct mp bundles, const char *file, bool is_member,
                                      struct error *err)
 {
@@ -24,6 +26,20 @@ static int restored_install_seal_key(struct mp bundles, const char *file, bool i
     return rc || merged.keys.count == before ? rc : seal_key_save(file, &merged, err);
 }
 
+static int restored_install_file(const char *path, struct str content, unsigned mode,
+                                 struct error *err)
+{
+    buf_auto struct buf existing = BUF_INIT;
+    int rc = files_read_all(path, &existing, err);
+    if (rc == E_NOTFOUND) return files_update(path, content, mode, err);
+    if (!rc && !str_eq(buf_str(&existing), content))
+        fprintf(stderr,
+                "warning: %s differs from the backup's newest copy, and is kept. To use that copy, "
+                "delete the file and restore again\n",
+                path);
+    return rc;
+}
+
 int restored_keys_install(struct mp bundles, const struct restored_keys *where,
                           struct option_list *options, struct error *err)
 {
@@ -38,8 +54,8 @@ int restored_keys_install(struct mp bundles, const struct restored_keys *where,
         /* The seal key is the first file, so nothing has been written if it is another cluster's. */
         if (f == bundled_files)
             rc = restored_install_seal_key(bundles, path, where->is_member, err);
-        else if (!files_exists(path))
-            rc = files_update(path, content, f->mode, err);
+        else
+            rc = restored_install_file(path, content, f->mode, err);
         option_list_add(options, f->option);
         option_list_add(options, istr_of(path));
     }

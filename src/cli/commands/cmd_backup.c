@@ -51,7 +51,7 @@ static const struct verb backup_subcommands[] = {{.name = "schedule", .run = cmd
                                                  {.name = "verify", .run = cmd_backup_verify},
                                                  {.name = "fetch", .run = cmd_backup_fetch},
                                                  {.name = "delete", .run = cmd_backup_action},
-                                                 {.name = "resume", .run = cmd_backup_action},
+                                                 {.name = "resume", .run = cmd_backup_resume},
                                                  {.name = "unschedule", .run = cmd_backup_action}};
 
 struct backup_args {

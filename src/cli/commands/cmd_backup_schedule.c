@@ -56,23 +56,30 @@ static int schedule_check_access(const struct archive_access *access, struct err
                      "access key");
 }
 
+static int schedule_derive_key(struct session *s, struct str passphrase, struct envelope_key *out,
+                               struct error *err)
+{
+    session_answer_auto struct session_answer status = {0};
+    int rc = backups_get_status(s, &status, err);
+    if (rc) return rc;
+    envelope_key_set_salt(out, mp_str(mp_get(mp_read_buf(&status.packed), "cluster")));
+    return envelope_key_derive(out, passphrase, err);
+}
+
 static int schedule_encode(const struct schedule_args *w, struct session *s, struct buf *out,
                            struct error *err)
 {
     archive_access_auto struct archive_access access = {0};
-    session_answer_auto struct session_answer status = {0};
     schedule_auto struct backup_schedule checked = {0};
     struct backup_schedule schedule = {.cron_text = str_of(w->cron), .has_history = !w->no_history};
     int rc = archive_access_find(&access, w->to, &w->archive, err);
     if (!rc) rc = schedule_check_access(&access, err);
-    if (!rc) rc = backups_get_status(s, &status, err);
+    if (!rc) rc = schedule_derive_key(s, buf_str(&access.passphrase), &schedule.key, err);
     if (rc) return rc;
     schedule.location = access.location;
     schedule_read_numbers(w, &schedule);
-    envelope_key_set_salt(&schedule.key, mp_str(mp_get(mp_read_buf(&status.packed), "cluster")));
-    rc = envelope_key_derive(&schedule.key, buf_str(&access.passphrase), err);
     schedule_write(&schedule, out);
-    return rc ? rc : schedule_read(buf_str(out), &checked, err);
+    return schedule_read(buf_str(out), &checked, err);
 }
 
 /* Sends a request that makes the leader take a backup, and waits for that. */
@@ -131,6 +138,36 @@ int cmd_backup_schedule(int argc, char **argv)
     return rc ? cli_fail("backup schedule", &err) : 0;
 }
 
+int cmd_backup_resume(int argc, char **argv)
+{
+    static const char about[] =
+        "Resume the scheduled backups of a restored cluster. It then adds to the original\n"
+        "cluster's backups and deletes expired ones, so do not run this in a rehearsal.";
+    struct access_options access = {0};
+    const char *file = NULL;
+    const struct option_row rows[] = {
+        {.name = "passphrase-file",
+         OPTION_IN(file),
+         .help = "FILE  your passphrase, which must be that of the restored schedule",
+         .required = true},
+        ACCESS_OPTIONS(access),
+    };
+    int rc = OPTIONS_PARSE("backup resume", about, rows, argc, argv, NULL);
+    if (rc) return rc > 0 ? 0 : 2;
+    buf_auto struct buf passphrase = BUF_INIT;
+    struct envelope_key key;
+    struct session *s = NULL;
+    struct error err = {0};
+    rc = passphrase_read(file, &passphrase, &err);
+    if (!rc) rc = session_open(&access, "logship-backup", &s, &err);
+    if (!rc) rc = schedule_derive_key(s, buf_str(&passphrase), &key, &err);
+    if (!rc)
+        rc = schedule_send(s, "POST", "?action=resume",
+                           (struct str){(const char *)&key, sizeof key}, &err);
+    session_close(s);
+    return rc ? cli_fail("backup resume", &err) : 0;
+}
+
 struct schedule_action {
     const char *name, *about, *method, *query;
     bool takes_name;
@@ -141,18 +178,13 @@ static const struct schedule_action schedule_actions[] = {
      .about = "Take a scheduled backup now, and wait until it is verified.",
      .method = "POST",
      .query = "?action=now"},
-    {.name = "resume",
-     .about = "Resume the scheduled backups of a restored cluster. It then adds to the original\n"
-              "cluster's backups and deletes expired ones, so do not run this in a rehearsal.",
-     .method = "POST",
-     .query = "?action=resume"},
     {.name = "delete",
      .about = "Delete a scheduled backup and its log before it expires.\n\n"
               "  logship backup delete NAME",
      .method = "DELETE",
      .query = "?name=",
      .takes_name = true,
-     .done = "the backup is deleted"},
+     .done = "the backup is deleted; a bucket with versioning still keeps its old versions"},
     {.name = "unschedule",
      .about = "Stop taking scheduled backups. The existing ones stay, and no longer expire.",
      .method = "DELETE",

@@ -12,6 +12,7 @@
 #include "cli/cluster/processes.h"
 #include "history/backup/backup_folder.h"
 #include "history/backup/restore.h"
+#include "master/backups/bundled_seal_keys.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>
@@ -178,6 +179,14 @@ static int restore_explain_damage(const struct restore_args *w, struct error *er
                      why.text);
 }
 
+static int restore_check_keys(void *bundles, const struct restore_preview *p, struct error *err)
+{
+    if (!bundled_seal_keys_check(mp_read_buf(bundles), p->world, err)) return 0;
+    return error_set(err, E_CONFLICT,
+                     "the Secrets of that time are encrypted with a retired key that these backups "
+                     "lack; choose a later --at");
+}
+
 static int restore_run(const struct restore_args *w, struct error *err)
 {
     struct cluster_dir d;
@@ -196,6 +205,8 @@ static int restore_run(const struct restore_args *w, struct error *err)
     if (rc) return rc;
     if (local) rc = restore_check_cluster(&d, &from, err);
     struct restore_options options = {.into = w->dir, .now_ms = host.wall_ms(&host)};
+    if (w->fetched) options.check = restore_check_keys;
+    options.ctx = (void *)&w->bundles;
     if (local) options.masters = cluster_master_count(&d);
     if (local) options.last_master = restore_last_master(&d);
     mem_auto char *keys = mem_printf("%s/keys", w->dir);

@@ -24,7 +24,8 @@ int cmd_masters(int argc, char **argv);
 /* Returns whether cmd_masters implements this subcommand of `logship master`. */
 bool cmd_masters_has_subcommand(const char *verb);
 int cmd_backup_schedule(int argc, char **argv); /* Runs `logship backup schedule`. */
-/* Runs `logship backup now`, `resume`, `delete` or `unschedule`. */
+int cmd_backup_resume(int argc, char **argv);   /* Runs `logship backup resume`. */
+/* Runs `logship backup now`, `delete` or `unschedule`. */
 int cmd_backup_action(int argc, char **argv);
 int cmd_backup_list(int argc, char **argv);   /* Runs `logship backup list`. */
 int cmd_backup_verify(int argc, char **argv); /* Runs `logship backup verify`. */

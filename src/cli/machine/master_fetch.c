@@ -3,6 +3,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "cli/backup/restored_keys.h"
+#include "cli/machine/master_restore.h"
 #include "cli/machine/master_setup.h"
 #include "history/backup/backup_folder.h"
 
@@ -49,7 +50,10 @@ int master_fetch_backup(struct machine *m, const struct fetch_args *args, const 
     bool is_location;
     int rc = fetch_args_detect(args, *source, &is_location, err);
     if (rc || !is_location) return rc;
-    rc = files_make_dirs(m->data_dir, err);
+    /* The keys of a master whose cluster still runs must not be touched. */
+    if (m->master.exists) rc = machine_find_address(m, NULL, err);
+    if (!rc && m->master.exists) rc = master_restore_check_stopped(m, err);
+    if (!rc) rc = files_make_dirs(m->data_dir, err);
     if (!rc) rc = folder_discard(fetch_directory(m), err);
     if (!rc) rc = fetch_args_run(args, *source, fetch_directory(m), &fetched, err);
     if (!rc) rc = fetch_install(m, &fetched, err);

@@ -112,6 +112,13 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
     return rc;
 }
 
+int master_restore_check_stopped(const struct machine *m, struct error *err)
+{
+    static struct master_list known;
+    master_setup_list_masters(m, true, &known, NULL);
+    return check_old_masters(m, known.apis.items, known.apis.count, err);
+}
+
 int master_restore_data(struct machine *m, const char *path, struct restore_result *out,
                         struct error *err)
 {

@@ -4,6 +4,7 @@
 #include "history/archive/key_bundle.h"
 #include "history/backup/backup_folder.h"
 #include "history/backup/backup_writer.h"
+#include "history/backup/revision_bound.h"
 #include "proto/record/record.h"
 #include "proto/scalar/timefmt.h"
 
@@ -28,6 +29,13 @@ static bool fetch_reaches_back(const struct archived_backup *b, struct archive_l
     return archive_limit_includes(limit, b->manifest.first_revision, b->manifest.first_ms);
 }
 
+/* Returns whether the backup is of a cluster that was restored before the limit, and so was the one that ran then. */
+static bool fetch_was_restored_within(const struct archived_backup *b, struct archive_limit limit)
+{
+    int64_t ms = b && b->has_manifest && b->state != BACKUP_DAMAGED ? b->manifest.restored_ms : 0;
+    return ms > 0 && archive_limit_includes(limit, (uint64_t)ms * REVISIONS_PER_MS, ms);
+}
+
 /* The last complete backup that starts within the limit, and its neighbors. Each may be NULL. */
 struct fetch_candidates {
     struct archived_backup *before, *best, *after;
@@ -38,7 +46,10 @@ static int fetch_find_candidates(const struct inventory *c, struct archive_limit
 {
     const struct archived_backup *first = NULL;
     for (struct archived_backup *b = c->backups; b < c->backups + c->count; b++) {
-        if (b->state == BACKUP_INCOMPLETE) continue;
+        /* Skipping a backup whose manifest was lost would silently restore an older state. */
+        if (b->state == BACKUP_INCOMPLETE &&
+            !(b->has_orphaned_log && fetch_starts_within(b, limit)))
+            continue;
         if (first && !backup_name_is_of(&b->name, first->name.cluster))
             return error_set(err, E_CONFLICT,
                              "there are backups of several clusters; " FETCH_CHOOSE);
@@ -63,7 +74,9 @@ static int fetch_choose(struct archive *a, const struct inventory *c, struct arc
         return rc;
     /* The log ends before the limit. The history in the next backup fills the gap, and while a backup was being taken,
      * the log was still copied into the previous one. */
-    if (fetch_same_history(found.after, found.best) && fetch_reaches_back(found.after, limit)) {
+    if ((fetch_same_history(found.after, found.best) ||
+         fetch_was_restored_within(found.after, limit)) &&
+        fetch_reaches_back(found.after, limit)) {
         *out = found.after;
     } else if (fetch_same_history(found.before, found.best)) {
         rc = inventory_load_log(a, found.before, NULL, err);
@@ -121,44 +134,53 @@ static int fetch_write(struct archive *a, struct archived_backup *b, const struc
     return backup_writer_finish(sink.writer, &out->info, err);
 }
 
-/* Returns the newest backup of the same cluster that is readable and not known to be damaged, or else `b`. */
-static const struct archived_backup *fetch_newest(const struct inventory *c,
-                                                  const struct archived_backup *b)
+/* Returns the last readable backup of b's cluster before `end`, or NULL. */
+static const struct archived_backup *fetch_last_before(const struct inventory *c,
+                                                       const struct archived_backup *b,
+                                                       const struct archived_backup *end)
 {
-    const struct archived_backup *newest = &c->backups[c->count - 1];
-    while (newest != b && (!newest->has_manifest || newest->state == BACKUP_DAMAGED ||
-                           !backup_name_is_of(&newest->name, b->name.cluster)))
-        newest--;
-    return newest;
+    for (size_t i = (size_t)(end - c->backups); i--;)
+        if (c->backups[i].has_manifest && backup_name_is_of(&c->backups[i].name, b->name.cluster))
+            return &c->backups[i];
+    return NULL;
 }
 
-static int fetch_keys(struct archive *a, const struct archived_backup *b,
-                      const struct archived_backup *newest, struct buf *out, struct error *err)
+/* A state from before the chosen backup was taken may need a seal key that only the previous backup still has. */
+static int fetch_keys(struct archive *a, const struct inventory *c, const struct archived_backup *b,
+                      struct fetch_result *out, struct error *err)
 {
-    buf_auto struct buf own = BUF_INIT, later = BUF_INIT;
-    int rc = key_bundles_get(a, b->name.text, &own, err);
-    if (!rc && newest != b) rc = key_bundles_get(a, newest->name.text, &later, err);
-    /* Damage in a later backup must not prevent the restore of this one. */
-    if (rc && (!own.len || rc != E_CORRUPT)) return rc;
-    record_write(
-        out, FIELD_ARRAY(NULL, FIELD_IF(later.len, FIELD_ITEMS_OF(&later)), FIELD_ITEMS_OF(&own)));
-    return 0;
+    const struct archived_backup *newest = fetch_last_before(c, b, c->backups + c->count);
+    const struct archived_backup *const sources[] = {
+        newest == b ? NULL : newest, b,
+        out->info.revision < b->name.revision ? fetch_last_before(c, b, b) : NULL};
+    record_list_auto struct record_list all = {0};
+    buf_auto struct buf bundles = BUF_INIT;
+    for (size_t i = 0; i < COUNT_OF(sources); i++) {
+        if (!sources[i]) continue;
+        int rc = key_bundles_get(a, sources[i]->name.text, &bundles, &out->damaged_bundles, err);
+        if (rc) return rc;
+        for (struct mp_iter it = mp_items(mp_read_buf(&bundles)); mp_iter_next(&it);)
+            record_list_add(&all, FIELD_VALUE(NULL, it.value));
+    }
+    record_write(&out->bundles, FIELD_LIST(NULL, &all));
+    return all.count ? 0
+                     : error_set(err, E_CORRUPT, "the cluster's keys are missing; " FETCH_CHOOSE);
 }
 
 static int fetch_backup(struct archive *a, const struct inventory *c, struct archived_backup *b,
                         const struct fetch_options *o, struct fetch_result *out, struct error *err)
 {
     if (b->state == BACKUP_INCOMPLETE)
-        return error_set(err, E_CORRUPT, "it is incomplete; " FETCH_CHOOSE);
+        return error_set(err, E_CORRUPT, "its manifest is missing; " FETCH_CHOOSE);
     if (!b->has_manifest)
         return error_set(err, E_DENIED, "%.200s; " FETCH_CHOOSE, b->verification.problem);
     if (!fetch_reaches_back(b, o->limit))
         return error_set(err, E_GONE, "its history begins later than --at; " FETCH_CHOOSE);
-    const struct archived_backup *newest = fetch_newest(c, b);
+    const struct archived_backup *newest = fetch_last_before(c, b, c->backups + c->count);
     out->backup = b->name;
-    int rc = fetch_write(a, b, o, newest->manifest.info.last_master, out, err);
+    int rc = fetch_write(a, b, o, newest ? newest->manifest.info.last_master : 0, out, err);
     if (rc) return rc;
-    rc = fetch_keys(a, b, newest, &out->bundles, err);
+    rc = fetch_keys(a, c, b, out, err);
     if (rc) (void)folder_discard(o->to, NULL);
     return rc;
 }

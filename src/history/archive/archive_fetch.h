@@ -19,6 +19,7 @@ struct fetch_result {
     /* A msgpack array of key bundles (key_bundle.h), the newest first. It starts with those of the newest readable
      * backup, because nodes and clients already use the newest keys. The caller frees it, even on failure. */
     struct buf bundles;
+    size_t damaged_bundles; /* The number of bundles that were left out. */
 };
 int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch_result *out,
                   struct error *err);

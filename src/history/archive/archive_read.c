@@ -16,6 +16,10 @@ struct archive_reading {
     struct archive_sink *sink;
     struct archive_progress progress;
     bool has_description;
+    bool only_scans; /* The entries are not passed on, and only `in_time` is updated. */
+    /* The last entry that is known to be within the time limit. If a wrong clock was corrected, earlier entries can
+     * have later times, and they must not end the reading. */
+    uint64_t in_time;
     struct digest
         chain; /* The hash chain value at progress.end, once the log files are being read. */
 };
@@ -57,6 +61,14 @@ int log_point_advance(struct log_point *p, const struct record *r, struct error 
     return 0;
 }
 
+static void read_scan_times(struct archive_reading *r, struct mp list, uint64_t first)
+{
+    struct mp_iter it = mp_items(list);
+    for (struct record record; wire_record_next(&it, &record); first++)
+        if (record.type == RAFT_COMMAND && record.time_ms <= r->limit.time_ms && first > r->in_time)
+            r->in_time = first;
+}
+
 /* Passes on the encoded records, of which the first has the index `first`, except those that the sink has already. */
 static int read_records(struct archive_reading *r, struct mp list, uint64_t first,
                         struct error *err)
@@ -65,6 +77,8 @@ static int read_records(struct archive_reading *r, struct mp list, uint64_t firs
     struct log_point end = r->progress.end;
     struct mp_iter it = mp_items(list);
     size_t count = 0, cap = 0;
+    read_scan_times(r, list, first);
+    if (r->only_scans) return 0;
     for (uint64_t index = first; index - first < list.count; index++) {
         struct log_point next = end;
         mem_grow(records, count, cap, 256);
@@ -74,7 +88,8 @@ static int read_records(struct archive_reading *r, struct mp list, uint64_t firs
         if (r->progress.in_log && index <= end.index) continue;
         int rc = log_point_advance(&next, &records[count], err);
         if (rc) return rc;
-        r->progress.reached_limit = !archive_limit_includes(r->limit, next.revision, next.time_ms);
+        r->progress.reached_limit = next.revision > r->limit.revision ||
+                                    (index > r->in_time && next.time_ms > r->limit.time_ms);
         if (r->progress.reached_limit) break;
         if (r->progress.in_log) r->chain = record_chain(&r->chain, &records[count]);
         end = next;
@@ -91,8 +106,8 @@ static int read_frame(struct archive_reading *r, struct str frame, struct error 
     const struct str payload = {frame.p + sizeof(uint32_t), frame.n - sizeof(uint32_t)};
     if (r->has_description && wire_read(payload, &w, err)) return E_CORRUPT;
     r->has_description = true;
-    return w.type == WIRE_RECORDS ? read_records(r, w.log.records, w.log.after + 1, err)
-                                  : r->sink->frame(r->sink, frame, err);
+    if (w.type == WIRE_RECORDS) return read_records(r, w.log.records, w.log.after + 1, err);
+    return r->only_scans ? 0 : r->sink->frame(r->sink, frame, err);
 }
 
 static int read_part(struct archive_reading *r, uint64_t number, struct error *err)
@@ -130,21 +145,28 @@ static bool read_is_finished(struct archive_reading *r)
     return r->progress.reached_limit;
 }
 
-static int read_log(struct archive_reading *r, struct error *err)
+static int read_full_backup(struct archive_reading *r, bool only_scans, struct error *err)
+{
+    int rc = 0;
+    r->only_scans = only_scans;
+    r->has_description = false;
+    for (uint64_t i = 0; !rc && i < r->backup->manifest.parts && !r->progress.reached_limit; i++)
+        rc = read_part(r, i, err);
+    return rc;
+}
+
+static int read_log(struct archive_reading *r, const struct log_files *files, struct error *err)
 {
     const struct backup_info *info = &r->backup->manifest.info;
-    struct log_files files = {0};
+    int rc = 0;
     r->progress = (struct archive_progress){.end = {info->index, info->revision, info->time_ms},
                                             .in_log = true};
     r->chain = info->chain;
-    int rc = inventory_load_log(r->archive, r->backup, &files, err);
-    for (size_t i = 0; !rc && i < files.count && !read_is_finished(r); i++)
-        rc = read_log_file(r, &files.spans[i], err);
-    if (!rc && !read_is_finished(r) && files.has_gap)
-        rc = error_set(err, E_CORRUPT, "the log file after entry %" PRIu64 " is missing",
-                       r->progress.end.index);
-    mem_free(files.spans);
-    return rc;
+    for (size_t i = 0; !rc && i < files->count && !read_is_finished(r); i++)
+        rc = read_log_file(r, &files->spans[i], err);
+    if (rc || read_is_finished(r) || !files->has_gap) return rc;
+    return error_set(err, E_CORRUPT, "the log file after entry %" PRIu64 " is missing",
+                     r->progress.end.index);
 }
 
 int archive_read(struct archive *a, struct archived_backup *b, struct archive_limit limit,
@@ -156,10 +178,16 @@ int archive_read(struct archive *a, struct archived_backup *b, struct archive_li
         .limit = limit,
         .sink = sink,
         .progress.end = {0, b->manifest.first_revision, b->manifest.first_ms}};
-    int rc = 0;
-    for (uint64_t i = 0; !rc && i < b->manifest.parts && !r.progress.reached_limit; i++)
-        rc = read_part(&r, i, err);
-    if (!rc && !r.progress.reached_limit) rc = read_log(&r, err);
+    struct log_files files = {0};
+    int rc = inventory_load_log(a, b, &files, err);
+    if (b->manifest.info.time_ms <= limit.time_ms) r.in_time = b->manifest.info.index;
+    for (size_t i = 0; i < files.count; i++)
+        if (files.spans[i].end.time_ms <= limit.time_ms) r.in_time = files.spans[i].end.index;
+    /* If the time is within the full backup's history, only an extra pass can find its last entry. */
+    if (!rc && !r.in_time) rc = read_full_backup(&r, true, err);
+    if (!rc) rc = read_full_backup(&r, false, err);
+    if (!rc && !r.progress.reached_limit) rc = read_log(&r, &files, err);
+    mem_free(files.spans);
     *out = r.progress;
     return rc;
 }

@@ -81,7 +81,7 @@ int archive_verify(struct archive *a, struct archived_backup *b, const struct ve
     if (v.world) world_end_bulk(v.world);
     if (!rc && !v.has_matched) rc = error_set(err, E_CORRUPT, "its log is cut short");
     /* New keys are stored before the entries that need them, so they are read after those. */
-    if (!rc) rc = key_bundles_get(a, b->name.text, &bundles, err);
+    if (!rc) rc = key_bundles_get(a, b->name.text, &bundles, NULL, err);
     if (!rc) rc = o->check_keys(mp_read_buf(&bundles), v.world, err);
     if (v.world) world_free(v.world);
     backup_writer_abandon(v.writer);

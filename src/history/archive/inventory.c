@@ -20,6 +20,7 @@ static const struct record_layout manifest_layout =
     LAYOUT_MAP(stored_manifest, MEMBER(stored_manifest, info, "backup"),
                MEMBER(stored_manifest, m.parts, "parts"), MEMBER(stored_manifest, m.bytes, "bytes"),
                MEMBER(stored_manifest, m.schedule_id, "schedule"),
+               MEMBER(stored_manifest, m.restored_ms, "restored", .empty = RECORD_EMPTY_OMITTED),
                MEMBER(stored_manifest, m.first_revision, "firstRevision"),
                MEMBER(stored_manifest, m.first_ms, "firstTime"));
 static const struct record_layout verification_layout = LAYOUT_MAP(
@@ -93,7 +94,11 @@ static int inventory_load_backup(struct archive *a, struct archived_backup *b, s
         if (!rc) rc = inventory_read_record(&content, &verification_layout, &verification, err);
         inventory_set_verification(b, rc ? &(struct verification){0} : &verification);
     }
-    return inventory_error_is_of_file(rc) ? 0 : rc;
+    if (!inventory_error_is_of_file(rc)) return rc;
+    name_list_auto struct name_list log = {0};
+    rc = b->state == BACKUP_INCOMPLETE ? archive_list(a, b->name.text, "log", &log, err) : 0;
+    b->has_orphaned_log = log.count > 0;
+    return rc;
 }
 
 static int inventory_order(const void *a, const void *b)

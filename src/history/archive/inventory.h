@@ -12,6 +12,7 @@ struct manifest {
     /* The ID of the schedule under which the backup was taken. Backups with the same ID are of one unbroken history,
      * because a restored cluster gets a new ID. */
     uint64_t schedule_id;
+    int64_t restored_ms; /* The time of the restore with which that history began, or 0. */
     /* The oldest state that the backup holds. Both are 0 if it has the whole log. */
     uint64_t first_revision;
     int64_t first_ms;
@@ -35,6 +36,8 @@ struct archived_backup {
     struct backup_name name;
     enum backup_state state;
     bool has_manifest;
+    /* The backup is incomplete but has a log, so it was complete once, and its manifest may have been lost. */
+    bool has_orphaned_log;
     struct manifest manifest;
     /* Without a manifest, `problem` says why that cannot be read. */
     struct verification verification;

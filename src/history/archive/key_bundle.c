@@ -63,7 +63,8 @@ int key_bundle_put(struct archive *a, const char *backup, uint64_t index, struct
     return archive_put(a, backup, file, bundle, err);
 }
 
-int key_bundles_get(struct archive *a, const char *backup, struct buf *out, struct error *err)
+int key_bundles_get(struct archive *a, const char *backup, struct buf *out, size_t *skipped,
+                    struct error *err)
 {
     name_list_auto struct name_list names = {0};
     record_list_auto struct record_list bundles = {0};
@@ -77,8 +78,12 @@ int key_bundles_get(struct archive *a, const char *backup, struct buf *out, stru
         if (!rc && !mp_valid(bundle.data, bundle.len))
             rc = error_set(err, E_CORRUPT, "%s is damaged", file);
         if (!rc) record_list_add(&bundles, FIELD_VALUE(NULL, &bundle));
+        if (rc != E_CORRUPT || !skipped) continue;
+        ++*skipped;
+        rc = 0;
     }
-    if (!rc && !bundles.count) rc = error_set(err, E_CORRUPT, "the cluster's keys are missing");
+    if (!rc && !bundles.count && !skipped)
+        rc = error_set(err, E_CORRUPT, "the cluster's keys are missing");
     buf_clear(out);
     if (!rc) record_write(out, FIELD_LIST(NULL, &bundles));
     return rc;

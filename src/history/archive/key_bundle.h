@@ -23,7 +23,9 @@ struct str key_bundle_file(struct mp bundle, const char *option);
 /* Adds a bundle to a backup whose log has reached `index`. */
 int key_bundle_put(struct archive *a, const char *backup, uint64_t index, struct str bundle,
                    struct error *err);
-/* Replaces the contents of `out` with a msgpack array of all bundles in a backup, the newest first. */
-int key_bundles_get(struct archive *a, const char *backup, struct buf *out, struct error *err);
+/* Replaces the contents of `out` with a msgpack array of all bundles in a backup, the newest first. If `skipped`
+ * is not NULL, damaged bundles are counted there and left out, and the array may be empty. */
+int key_bundles_get(struct archive *a, const char *backup, struct buf *out, size_t *skipped,
+                    struct error *err);
 
 #endif

@@ -27,13 +27,18 @@ struct archived_backup *plan_newest(const struct inventory *c, enum backup_state
     return NULL;
 }
 
-/* Returns whether the schedule has been due this many times since `then_ms`. */
-static bool plan_has_passed(const struct backup_schedule *s, int64_t then_ms, unsigned times,
-                            int64_t now_ms)
+/* Returns the second at which the schedule will have been due this many times since `then_ms`. */
+static int64_t plan_due_s(const struct backup_schedule *s, int64_t then_ms, unsigned times)
 {
     int64_t due_s = then_ms / 1000;
     while (times-- && due_s != CRON_NEVER) due_s = cron_next(&s->cron, NULL, due_s);
-    return due_s <= now_ms / 1000;
+    return due_s;
+}
+
+static bool plan_has_passed(const struct backup_schedule *s, int64_t then_ms, unsigned times,
+                            int64_t now_ms)
+{
+    return plan_due_s(s, then_ms, times) <= now_ms / 1000;
 }
 
 /* A time in the future was recorded by a wrong clock, and must not postpone anything. */
@@ -43,11 +48,11 @@ static bool plan_is_future(int64_t then_ms, int64_t now_ms)
 }
 
 bool plan_backup_is_due(const struct inventory *c, const struct backup_schedule *s,
-                        uint64_t wanted_revision, int64_t now_ms)
+                        uint64_t wanted_revision, uint64_t revision, int64_t now_ms)
 {
     const struct archived_backup *last = plan_complete_before(c, NULL);
     if (!last || last->name.revision < wanted_revision) return true;
-    if (plan_is_future(last->name.time_ms, now_ms) ||
+    if ((plan_is_future(last->name.time_ms, now_ms) && revision > last->name.revision) ||
         plan_has_passed(s, last->name.time_ms, 1, now_ms))
         return true;
     /* A damaged backup is replaced at once. If its replacement is damaged too, a third would only fill the location. */
@@ -72,15 +77,26 @@ struct archived_backup *plan_verification(const struct inventory *c, int64_t now
     return NULL;
 }
 
+/* Returns the seconds between two times, but at most two intervals of the schedule. A longer gap is an outage or a jump
+ * of the clock, and neither must make all backups expire at once. */
+static int64_t plan_aging_s(const struct backup_schedule *s, int64_t then_ms, int64_t later_ms)
+{
+    int64_t then_s = then_ms / 1000, later_s = later_ms / 1000, limit_s = plan_due_s(s, then_ms, 2);
+    return later_s < then_s ? 0 : (later_s < limit_s ? later_s : limit_s) - then_s;
+}
+
 size_t plan_expired(const struct inventory *c, const struct backup_schedule *s, int64_t now_ms)
 {
     const struct archived_backup *good = plan_newest(c, BACKUP_VERIFIED);
     uint64_t kept = 0;
+    int64_t age_s = 0, later_ms = now_ms;
     for (const struct archived_backup *b = good; b; b = plan_complete_before(c, b)) {
+        age_s += plan_aging_s(s, b->name.time_ms, later_ms);
+        later_ms = b->name.time_ms;
         if (b->state == BACKUP_DAMAGED) continue;
         /* A time is covered only by a backup from before it, so the first backup beyond the age is kept too. */
-        if (s->keep_count ? ++kept == s->keep_count : b->name.time_ms <= now_ms - s->keep_s * 1000)
-            return (size_t)(b - c->backups);
+        bool is_beyond = age_s >= s->keep_s && b->name.time_ms <= now_ms - s->keep_s * 1000;
+        if (s->keep_count ? ++kept == s->keep_count : is_beyond) return (size_t)(b - c->backups);
     }
     return 0;
 }

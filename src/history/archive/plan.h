@@ -11,9 +11,9 @@ struct archived_backup *plan_current(const struct inventory *c, const struct bac
 struct archived_backup *plan_newest(const struct inventory *c, enum backup_state state);
 
 /* Returns whether to take a backup now. `wanted_revision` is the revision at which the schedule was last written, which
- * is how a backup is requested. */
+ * is how a backup is requested. `revision` is the cluster's current one. */
 bool plan_backup_is_due(const struct inventory *c, const struct backup_schedule *s,
-                        uint64_t wanted_revision, int64_t now_ms);
+                        uint64_t wanted_revision, uint64_t revision, int64_t now_ms);
 /* Returns the backup to verify now, or NULL. A backup is verified when it is new, daily while its log grows, when its
  * log is finished, and then weekly. */
 struct archived_backup *plan_verification(const struct inventory *c, int64_t now_ms);

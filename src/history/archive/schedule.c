@@ -28,6 +28,7 @@ static const struct record_layout schedule_layout = LAYOUT_MAP(backup_schedule,
     MEMBER(backup_schedule, log_interval_ms, "logIntervalMs"),
     MEMBER(backup_schedule, has_history, "history"),
     MEMBER(backup_schedule, id, "id"),
+    MEMBER(backup_schedule, restored_ms, "restored", .empty = RECORD_EMPTY_OMITTED),
     MEMBER(backup_schedule, since_ms, "since"));
 // clang-format on
 

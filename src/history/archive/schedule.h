@@ -25,10 +25,11 @@ struct backup_schedule {
     int64_t max_age_s;
     int64_t log_interval_ms;
     bool has_history;
-    /* The master that stores the schedule sets these two. The ID stays the same until the cluster is restored. */
+    /* The master that stores the schedule sets these three. The ID stays the same until the cluster is restored. */
     uint64_t id;
     int64_t since_ms;
-    struct buf bytes; /* The memory into which a schedule that was read points. */
+    int64_t restored_ms; /* When the cluster was restored and got this ID, or 0. */
+    struct buf bytes;    /* The memory into which a schedule that was read points. */
 };
 void schedule_free(struct backup_schedule *s);
 #define schedule_auto __attribute__((cleanup(schedule_free)))

@@ -48,6 +48,7 @@ int upload_backup(struct archive *a, const struct upload_options *o, struct erro
                                     backup_name_make(o->now_ms, o->info.cluster, o->info.revision),
                                 .manifest = {.info = *backup_reader_info(reader),
                                              .schedule_id = o->schedule_id,
+                                             .restored_ms = o->restored_ms,
                                              .first_revision = start ? start->revision : 0,
                                              .first_ms = start ? start->time_ms : 0}};
     rc = upload_parts(a, o, reader, &b, err);

@@ -10,7 +10,9 @@ struct upload_options {
     /* The description of the state to back up, as for backup_reader_open. The store must have its last entry. */
     struct backup_info info;
     struct str key_bundle;
+    /* These two values are recorded in the manifest. */
     uint64_t schedule_id;
+    int64_t restored_ms;
     uint64_t since; /* The revision from which history is needed, as for backup_reader_open. */
     int64_t now_ms;
     /* Called when a part cannot be stored, with the number of consecutive failures. It may wait, and returns whether to

@@ -128,7 +128,7 @@ static int restore_pause_backups(struct restore *r, struct error *err)
     if (!secret) return 0;
     entry_begin(&writer);
     writer.format = world->format;
-    schedule_secret_put_pause(secret, &writer);
+    schedule_secret_put_pause(secret, r->options.now_ms, &writer);
     return restore_add_entry(r, &writer, err);
 }
 

@@ -2,6 +2,7 @@
 
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
+#include "proto/scalar/timefmt.h"
 
 #define PAUSED_ANNOTATION "logship.io/paused"
 
@@ -17,11 +18,19 @@ bool schedule_secret_is_paused(const struct object *secret)
     return mp_get(doc_path(secret->body, "metadata.annotations"), PAUSED_ANNOTATION).type != MP_END;
 }
 
-void schedule_secret_put_pause(const struct object *secret, struct entry_writer *entry)
+int64_t schedule_secret_restored_ms(const struct object *secret)
+{
+    struct mp time = mp_get(doc_path(secret->body, "metadata.annotations"), PAUSED_ANNOTATION);
+    int64_t us;
+    return time_parse(mp_str(time), &us) ? us / 1000 : 0;
+}
+
+void schedule_secret_put_pause(const struct object *secret, int64_t now_ms,
+                               struct entry_writer *entry)
 {
     buf_auto struct buf annotations = BUF_INIT;
     record_write(&annotations, FIELD_EDIT(NULL, doc_path(secret->body, "metadata.annotations"),
-                                          FIELD_TEXT(PAUSED_ANNOTATION, "restored")));
+                                          FIELD_TIME_MS(PAUSED_ANNOTATION, now_ms)));
     const struct event paused = {
         .type = EVENT_UPDATED,
         .kind = kind_secret,

@@ -2,6 +2,7 @@
 #include "master/backups/backup_run_internal.h"
 
 #include "base/clock.h"
+#include "base/mem.h"
 #include "base/trace.h"
 #include "history/archive/archive_verify.h"
 #include "history/archive/key_bundle.h"
@@ -97,6 +98,17 @@ static uint64_t keeper_history_start(struct backup_run *run)
     return run->schedule.has_history ? 0 : copied ? copied : UINT64_MAX;
 }
 
+/* Backups of the same revision are ordered by time, and the new one must come last even if the clock was set back. */
+static int64_t keeper_time_for_name(const struct keeper *k, uint64_t revision)
+{
+    int64_t time_ms = backup_run_now_ms(k->run);
+    for (size_t i = 0; i < k->inventory.count; i++) {
+        const struct backup_name *name = &k->inventory.backups[i].name;
+        if (name->revision == revision && name->time_ms >= time_ms) time_ms = name->time_ms + 1;
+    }
+    return time_ms;
+}
+
 static int keeper_take(struct keeper *k, const struct backup_info *state, struct error *err)
 {
     struct backup_run *run = k->run;
@@ -104,7 +116,8 @@ static int keeper_take(struct keeper *k, const struct backup_info *state, struct
     /* The remains of failed attempts may be what fills the location. Failing to delete them must not prevent a backup,
      * and is reported once they have expired. */
     for (size_t i = 0; i < k->inventory.count; i++)
-        if (k->inventory.backups[i].state == BACKUP_INCOMPLETE)
+        if (k->inventory.backups[i].state == BACKUP_INCOMPLETE &&
+            !k->inventory.backups[i].has_orphaned_log)
             (void)archive_delete(k->archive, k->inventory.backups[i].name.text, NULL);
     /* A leader can fold an entry that only the other masters have written yet. */
     while (backup_run_last_entry(run) < state->index)
@@ -114,8 +127,9 @@ static int keeper_take(struct keeper *k, const struct backup_info *state, struct
                                            .info = *state,
                                            .key_bundle = buf_str(&bundle),
                                            .schedule_id = run->schedule.id,
+                                           .restored_ms = run->schedule.restored_ms,
                                            .since = keeper_history_start(run),
-                                           .now_ms = backup_run_now_ms(run),
+                                           .now_ms = keeper_time_for_name(k, state->revision),
                                            .retry = keeper_retry_part,
                                            .ctx = run};
     if (!rc) rc = upload_backup(k->archive, &options, err);
@@ -124,11 +138,26 @@ static int keeper_take(struct keeper *k, const struct backup_info *state, struct
     return keeper_load(k, state->cluster, err);
 }
 
+/* A stopped run may still be verifying, so each verification takes the lowest directory number that is free. Reusing
+ * the numbers means that the remains of a crash are replaced. */
+static int keeper_verify_in_scratch(struct keeper *k, struct archived_backup *b, struct error *err)
+{
+    enum { SCRATCH_DIRS = 32 };
+    static atomic_bool in_use[SCRATCH_DIRS];
+    unsigned number = 0;
+    while (number < SCRATCH_DIRS && atomic_exchange(&in_use[number], true)) number++;
+    if (number == SCRATCH_DIRS) return error_set(err, E_BUSY, "earlier verifications still hang");
+    mem_auto char *scratch = mem_printf("%s-%u", k->run->options.scratch, number);
+    int rc = archive_verify(k->archive, b,
+                            &(struct verify_options){scratch, bundled_seal_keys_check}, err);
+    in_use[number] = false;
+    return rc;
+}
+
 static int keeper_verify(struct keeper *k, struct archived_backup *b, struct error *err)
 {
-    const struct verify_options options = {k->run->options.scratch, bundled_seal_keys_check};
     struct verification result = {.time_ms = backup_run_now_ms(k->run)};
-    int rc = archive_verify(k->archive, b, &options, err);
+    int rc = keeper_verify_in_scratch(k, b, err);
     if (rc == E_CORRUPT) memcpy(result.problem, err->text, sizeof result.problem);
     if (!rc) trace_info("backup", "%s is verified", b->name.text);
     if (!rc || rc == E_CORRUPT) rc = inventory_put_verification(k->archive, b, &result, err);
@@ -168,18 +197,21 @@ static int keeper_step(struct keeper *k, struct error *err)
         k->inventory.count ? &k->inventory.backups[k->inventory.count - 1] : NULL;
     if (last && last->state != BACKUP_INCOMPLETE && last->name.revision > state.revision)
         return error_set(err, E_CONFLICT,
-                         "%s is ahead of this cluster, so another copy of the cluster writes to "
-                         "the same location",
+                         "%s was written by a restored copy of this cluster; stop that copy, and "
+                         "remove its backups with 'logship backup delete'",
                          last->name.text);
     const struct archived_backup *current = plan_current(&k->inventory, &run->schedule);
     if ((current && strcmp(current->name.text, dead_end.text) == 0) ||
-        plan_backup_is_due(&k->inventory, &run->schedule, run->options.revision,
+        plan_backup_is_due(&k->inventory, &run->schedule, run->options.revision, state.revision,
                            backup_run_now_ms(run)))
         rc = keeper_take(k, &state, err);
     struct archived_backup *unchecked =
         rc ? NULL : plan_verification(&k->inventory, backup_run_now_ms(run));
     if (unchecked) rc = keeper_verify(k, unchecked, err);
-    return rc ? rc : keeper_prune(k, state.cluster, err);
+    /* Expired backups are deleted even after a failure, because they may be what fills the location. */
+    struct error prune_err = {0};
+    int pruned = keeper_prune(k, state.cluster, rc ? &prune_err : err);
+    return rc ? rc : pruned;
 }
 
 void backup_keeper_run(struct backup_run *run, struct archive *a)

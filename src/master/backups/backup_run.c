@@ -36,6 +36,7 @@ void backup_run_note(struct backup_run *run, struct error *failure, int rc, cons
     pthread_mutex_lock(&run->lock);
     if (rc) *failure = *err;
     failure->code = rc;
+    if (failure == &run->report.copier_failure) run->copier_seen_ms = clock_now_ms();
     pthread_mutex_unlock(&run->lock);
 }
 
@@ -87,6 +88,7 @@ struct backup_run *backup_run_start(const struct backup_run_options *o, struct b
     run->schedule = *s;
     *s = (struct backup_schedule){0};
     run->state = *state;
+    run->began_ms = run->copier_seen_ms = clock_now_ms();
     run->refs = 3; /* The caller and each thread hold a reference. */
     pthread_mutex_init(&run->lock, NULL);
     pthread_cond_init(&run->changed, NULL);
@@ -95,11 +97,25 @@ struct backup_run *backup_run_start(const struct backup_run_options *o, struct b
     return run;
 }
 
+/* A call to a network filesystem can hang without ever failing. */
+static void run_report_stalls(const struct backup_run *run, struct backup_report *report)
+{
+    enum { STALL_MS = 60 * 1000 };
+    uint64_t now_ms = clock_now_ms();
+    if (!report->knows_archive && !report->keeper_failure.code && now_ms - run->began_ms > STALL_MS)
+        error_set(&report->keeper_failure, E_TIMEOUT,
+                  "the location has not responded for a minute");
+    if (now_ms - run->copier_seen_ms > STALL_MS + (uint64_t)run->schedule.log_interval_ms)
+        error_set(&report->copier_failure, E_TIMEOUT,
+                  "the copy of the log is over a minute behind");
+}
+
 struct backup_report backup_run_update(struct backup_run *run, const struct backup_info *state)
 {
     pthread_mutex_lock(&run->lock);
     run->state = *state;
-    const struct backup_report report = run->report;
+    struct backup_report report = run->report;
+    run_report_stalls(run, &report);
     pthread_mutex_unlock(&run->lock);
     return report;
 }

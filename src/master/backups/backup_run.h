@@ -18,7 +18,7 @@ struct store;
 struct backup_run_options {
     struct store *store;
     struct gate *gate;            /* The source of the cluster's clock. */
-    const char *scratch;          /* The directory in which backups are verified. */
+    const char *scratch;          /* The start of the paths at which backups are verified. */
     const char *const *backed_up; /* The words for key_bundle_collect. */
     /* The revision at which the schedule was written. The run takes a backup unless one has reached that revision. */
     uint64_t revision;

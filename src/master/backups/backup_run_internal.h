@@ -20,7 +20,9 @@ struct backup_run {
     struct backup_name
         dead_end; /* A backup that the copier cannot extend, so that the keeper must take another. */
     uint64_t copied_revision; /* The end of the copied log, or 0 until the copier has found it. */
-    unsigned copier_wakeups;  /* The keeper increments this to end the copier's pause. */
+    /* The monotonic times at which the run began, and at which the copier last finished an attempt. */
+    uint64_t began_ms, copier_seen_ms;
+    unsigned copier_wakeups; /* The keeper increments this to end the copier's pause. */
 };
 
 /* Waits for this long, or until the run is stopped or *wakeups changes. `wakeups` may be NULL, and otherwise holds the

@@ -18,6 +18,8 @@
 /* The limit for requests that wait for the location, each of which has a thread. */
 enum { LOCATION_CALLS_MAX = 16 };
 static atomic_uint location_calls;
+/* A restore skips more revisions than the cluster can issue while a request waits for the location. */
+enum { REVISIONS_AHEAD_MIN = 1000000 };
 
 enum backups_action {
     ACTION_LIST,
@@ -38,7 +40,10 @@ struct backups_request {
     enum backups_action action;
     char *name;
     struct backup_schedule schedule;
+    struct buf
+        offered_key; /* For ACTION_RESUME, the key that the client has derived from its passphrase. */
     bool is_paused;
+    uint64_t revision; /* The cluster's revision. */
     struct command *command;
     struct buf json;
     struct error err;
@@ -49,6 +54,7 @@ static void backups_request_free(void *state)
     struct backups_request *b = state;
     if (b->command) command_free(b->command);
     schedule_free(&b->schedule);
+    buf_free(&b->offered_key);
     buf_free(&b->json);
     mem_free(b->name);
     mem_free(b);
@@ -70,8 +76,10 @@ static int backups_delete(struct backups_request *b, struct archive *a, const st
         return error_set(&b->err, E_NOTFOUND,
                          "there is no backup %.100s; see 'logship backup list'", b->name);
     bool is_last = found == &c->backups[c->count - 1] && found->state != BACKUP_DAMAGED;
-    if (is_last || found == plan_current(c, &b->schedule) ||
-        found == plan_newest(c, BACKUP_VERIFIED))
+    bool is_needed = is_last || found == plan_current(c, &b->schedule) ||
+                     found == plan_newest(c, BACKUP_VERIFIED);
+    /* A backup that is ahead of the cluster is of a restored copy, and prevents further backups. */
+    if (is_needed && found->name.revision <= b->revision + REVISIONS_AHEAD_MIN)
         return error_set(&b->err, E_CONFLICT,
                          "%s is still needed; take a newer backup with 'logship backup now' first",
                          b->name);
@@ -169,8 +177,14 @@ static int backups_read_schedule(struct backups_request *b, struct object *secre
         return error_set(&b->err, E_CONFLICT,
                          "backups are paused, because this cluster was restored. If it replaces "
                          "the original cluster, run 'logship backup resume'");
-    if (!schedule_from_secret(secret, &b->edge->keyring->seal, &b->schedule, &b->err)) return 0;
-    return error_wrap(&b->err, E_CONFLICT, "run 'logship backup schedule' again");
+    if (schedule_from_secret(secret, &b->edge->keyring->seal, &b->schedule, &b->err))
+        return error_wrap(&b->err, E_CONFLICT, "run 'logship backup schedule' again");
+    /* A restored schedule can be from before a change of the passphrase, and nobody could read its backups. */
+    const struct str key = {(const char *)&b->schedule.key, sizeof b->schedule.key};
+    if (b->action != ACTION_RESUME || str_eq(buf_str(&b->offered_key), key)) return 0;
+    return error_set(
+        &b->err, E_CONFLICT,
+        "the restored schedule has another passphrase; replace it with 'logship backup schedule'");
 }
 
 /* A new schedule inherits the ID of a running one, since the cluster's history is unbroken. */
@@ -181,6 +195,8 @@ static void backups_set_id(struct backups_request *b, struct object *secret)
                     !schedule_from_secret(secret, &b->edge->keyring->seal, &running, NULL);
     b->schedule.id =
         inherits ? running.id : (uint64_t)randombytes_random() << 31 ^ randombytes_random();
+    b->schedule.restored_ms =
+        b->is_paused && secret ? schedule_secret_restored_ms(secret) : running.restored_ms;
     if (!inherits || b->action == ACTION_SCHEDULE)
         b->schedule.since_ms = gate_wall_ms(b->edge->gate);
 }
@@ -191,6 +207,7 @@ static void backups_on_core(struct gate_query *q, struct system *s)
     struct world *w = system_world(s);
     struct object *secret = schedule_secret_find(w);
     istr ns = istr_of(SCHEDULE_NAMESPACE);
+    b->revision = w->revision;
     b->is_paused = secret && schedule_secret_is_paused(secret);
     b->err.code = b->action == ACTION_SCHEDULE ? backups_check_versions(b->edge->core, &b->err)
                                                : backups_read_schedule(b, secret);
@@ -281,6 +298,7 @@ void backups_endpoint_serve(struct request *r)
                                   .edge = endpoints_of(r),
                                   .action = action,
                                   .name = params_text(r->x, "name")};
+    if (action == ACTION_RESUME) buf_append(&b->offered_key, http_body(r->x).p, http_body(r->x).n);
     r->state = b;
     r->state_free = backups_request_free;
     if (action != ACTION_SCHEDULE)

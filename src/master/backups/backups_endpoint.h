@@ -4,7 +4,7 @@
  *   GET                  Returns the schedule without its credentials, and the backups (history/archive/listing.h).
  *   PUT                  Tries the location, and stores the schedule in the body (history/archive/schedule.h).
  *   POST ?action=now     Requests a backup.
- *   POST ?action=resume  Resumes a schedule that a restore has paused.
+ *   POST ?action=resume  Resumes a schedule that a restore has paused. The body must be its struct envelope_key.
  *   DELETE               Removes the schedule, but no backup.
  *   DELETE ?name=NAME    Deletes a backup other than the current one.
  *

@@ -173,6 +173,62 @@ static void the_log_that_reaches_furthest_is_used(void **state)
     archive_test_close(&a);
 }
 
+static void write_entry_from_the_future(struct archive_test *a)
+{
+    struct entry_writer w;
+    buf_auto struct buf entry = BUF_INIT;
+    const int64_t time_ms = 2 * (int64_t)NOW_MS;
+    mem_auto char *name = mem_printf("m%" PRIu64, a->revision);
+    entry_begin(&w);
+    entry_txn(&w, &(struct txn){.user = STR("tester")});
+    entry_event(&w, &(struct event){.type = EVENT_REMOVED,
+                                    .kind = kind_configmap,
+                                    .ns = STR("default"),
+                                    .name = str_of(name)});
+    entry_finish(&w, time_ms, ++a->revision, &entry);
+    entry_free(&w);
+    fixture_append(a->t, (struct record){.type = RAFT_COMMAND,
+                                         .first_revision = a->revision,
+                                         .time_ms = time_ms,
+                                         .payload = buf_str(&entry)});
+}
+
+static void a_clock_that_was_ahead_once_does_not_end_a_restore(void **state)
+{
+    struct archive_test a;
+    struct fetch_result result;
+    archive_test_open(&a, *state);
+    for (unsigned round = 0; round < 3; round++) {
+        write_entry_from_the_future(&a);
+        if (round == 1) copy_log(&a, &a.copy);
+        write_entries(&a, 2);
+        if (round) copy_log(&a, &a.copy);
+        if (!round) take_backup(&a, true);
+    }
+    for (uint64_t revision = 5; revision <= a.revision; revision += 3) {
+        assert_ok(a.t, fetch(&a, (struct archive_limit){UINT64_MAX, NOW_MS + (int64_t)revision},
+                             &result));
+        assert_int_equal(result.info.revision, revision);
+    }
+    archive_test_close(&a);
+}
+
+static void a_lost_manifest_does_not_lead_to_an_older_state(void **state)
+{
+    struct archive_test a;
+    struct fetch_result result;
+    archive_test_open(&a, *state);
+    for (unsigned round = 0; round < 2; round++) {
+        take_backup(&a, true);
+        write_entries(&a, 1);
+        copy_log(&a, &a.copy);
+    }
+    mem_auto char *manifest = mem_printf("%s/%s/manifest", a.location, newest(&a)->name.text);
+    assert_ok(a.t, files_remove(manifest, &a.t->err));
+    assert_int_equal(fetch(&a, ARCHIVE_NO_LIMIT, &result), E_CORRUPT);
+    archive_test_close(&a);
+}
+
 static bool is_damaged(struct archive_test *a)
 {
     struct archived_backup *b = newest(a);
@@ -232,6 +288,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         story(every_revision_and_time_can_be_fetched),
         story(the_log_that_reaches_furthest_is_used),
+        story(a_clock_that_was_ahead_once_does_not_end_a_restore),
+        story(a_lost_manifest_does_not_lead_to_an_older_state),
         story(damage_to_any_file_is_found),
         story(a_backup_of_another_history_is_not_continued),
     };

@@ -60,7 +60,7 @@ static void play_expire(struct play *p)
 static void play_hour(struct play *p, bool has_faults)
 {
     struct inventory *c = &p->inventory;
-    if (plan_backup_is_due(c, &p->schedule, 0, p->now_ms)) play_take(p, has_faults);
+    if (plan_backup_is_due(c, &p->schedule, 0, p->taken + 1, p->now_ms)) play_take(p, has_faults);
     size_t rounds = 0;
     for (struct archived_backup *b; (b = plan_verification(c, p->now_ms)); rounds++) {
         assert_true(rounds < c->count);
@@ -121,17 +121,34 @@ static void a_backup_is_due_when_the_last_one_cannot_be_continued(void **state)
     struct inventory *c = &p->inventory;
     (void)state;
     play_hour(p, false);
-    assert_false(plan_backup_is_due(c, &p->schedule, 1, p->now_ms));
-    assert_true(plan_backup_is_due(c, &p->schedule, 2, p->now_ms));
-    assert_true(plan_backup_is_due(c, &p->schedule, 1, p->now_ms - (int64_t)2 * HOUR_MS));
+    assert_false(plan_backup_is_due(c, &p->schedule, 1, p->taken + 1, p->now_ms));
+    assert_true(plan_backup_is_due(c, &p->schedule, 2, p->taken + 1, p->now_ms));
+    assert_true(
+        plan_backup_is_due(c, &p->schedule, 1, p->taken + 1, p->now_ms - (int64_t)2 * HOUR_MS));
     p->schedule.id++;
-    assert_true(plan_backup_is_due(c, &p->schedule, 1, p->now_ms));
+    assert_true(plan_backup_is_due(c, &p->schedule, 1, p->taken + 1, p->now_ms));
     p->schedule.id--;
     c->backups[0].state = BACKUP_DAMAGED;
-    assert_true(plan_backup_is_due(c, &p->schedule, 1, p->now_ms));
+    assert_true(plan_backup_is_due(c, &p->schedule, 1, p->taken + 1, p->now_ms));
     play_take(p, false);
     c->backups[1].state = BACKUP_DAMAGED;
-    assert_false(plan_backup_is_due(c, &p->schedule, 1, p->now_ms));
+    assert_false(plan_backup_is_due(c, &p->schedule, 1, p->taken + 1, p->now_ms));
+}
+
+static void a_jump_of_the_clock_expires_few_backups(void **state)
+{
+    static const int64_t jumps_ms[] = {(int64_t)400 * DAY_S * 1000, -(int64_t)400 * DAY_S * 1000};
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(jumps_ms); i++) {
+        mem_auto struct play *p = play_new(6);
+        for (unsigned hour = 0; hour < 24 * 10; hour++, p->now_ms += HOUR_MS) play_hour(p, false);
+        size_t before = p->inventory.count;
+        p->now_ms += jumps_ms[i];
+        play_hour(p, false);
+        p->now_ms -= jumps_ms[i];
+        play_hour(p, false);
+        assert_true(p->inventory.count + 2 >= before);
+    }
 }
 
 int main(void)
@@ -140,6 +157,7 @@ int main(void)
         cmocka_unit_test(faults_never_cost_a_backup_that_is_needed),
         cmocka_unit_test(a_healthy_schedule_takes_two_backups_a_day_and_none_is_too_old),
         cmocka_unit_test(a_backup_is_due_when_the_last_one_cannot_be_continued),
+        cmocka_unit_test(a_jump_of_the_clock_expires_few_backups),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
