@@ -218,7 +218,7 @@ static int restore_check_erased(struct world *w, struct error *err)
         const struct kind *kind = w->kinds[k].objects ? kind_at(k) : NULL;
         for (struct actor *a = kind ? world_first(w, kind, NULL) : NULL; a;
              a = world_next(a, NULL)) {
-            const struct doc *status = status_doc(a->object->status);
+            const struct doc *status = a->object->status.form; /* An erased status is not split. */
             if (a->object->body->stored || (status && status->stored))
                 return error_set(err, E_GONE,
                                  "the content that %s %.*s had at that time was erased later; "
