@@ -155,6 +155,28 @@ static int read_full_backup(struct archive_reading *r, bool only_scans, struct e
     return rc;
 }
 
+/* Sets r->in_time from the times in the files' names, and from the files in which a clock was set back. */
+static int read_find_time(struct archive_reading *r, const struct log_files *files,
+                          struct error *err)
+{
+    const struct backup_info *info = &r->backup->manifest.info;
+    int64_t before_ms = info->time_ms;
+    int rc = 0;
+    if (before_ms <= r->limit.time_ms) r->in_time = info->index;
+    for (size_t i = 0; !rc && i < files->count; before_ms = files->spans[i++].end.time_ms) {
+        const struct log_span *span = &files->spans[i];
+        struct log_file file = {0};
+        if (span->end.time_ms <= r->limit.time_ms)
+            r->in_time = span->end.index;
+        else if (span->end.time_ms < before_ms &&
+                 !(rc = log_file_get(r->archive, r->backup->name.text, span, &file, err)))
+            read_scan_times(r, file.records, span->first);
+        buf_free(&file.content);
+    }
+    /* If the time is within the full backup's history, only an extra pass can find its last entry. */
+    return rc || r->in_time ? rc : read_full_backup(r, true, err);
+}
+
 static int read_log(struct archive_reading *r, const struct log_files *files, struct error *err)
 {
     const struct backup_info *info = &r->backup->manifest.info;
@@ -180,11 +202,7 @@ int archive_read(struct archive *a, struct archived_backup *b, struct archive_li
         .progress.end = {0, b->manifest.first_revision, b->manifest.first_ms}};
     struct log_files files = {0};
     int rc = inventory_load_log(a, b, &files, err);
-    if (b->manifest.info.time_ms <= limit.time_ms) r.in_time = b->manifest.info.index;
-    for (size_t i = 0; i < files.count; i++)
-        if (files.spans[i].end.time_ms <= limit.time_ms) r.in_time = files.spans[i].end.index;
-    /* If the time is within the full backup's history, only an extra pass can find its last entry. */
-    if (!rc && !r.in_time) rc = read_full_backup(&r, true, err);
+    if (!rc) rc = read_find_time(&r, &files, err);
     if (!rc) rc = read_full_backup(&r, false, err);
     if (!rc && !r.progress.reached_limit) rc = read_log(&r, &files, err);
     mem_free(files.spans);

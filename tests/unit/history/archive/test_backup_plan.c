@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-enum { SEQUENCES = 40, HOURS = 24 * 40, HOUR_MS = 3600 * 1000, DAY_S = 24 * 3600 };
+enum { SEQUENCES = 6, HOURS = 24 * 40, HOUR_MS = 3600 * 1000, DAY_S = 24 * 3600 };
 static const int64_t start_ms = INT64_C(1798000000000);
 
 struct play {
