@@ -2,8 +2,8 @@
  *
  * node_run runs one node with real containers. simnodes_run runs any number of simulated nodes, which can share
  * connections to the masters; their pods have no containers, and only report statuses. Both functions block until
- * SIGTERM or SIGINT. A node that stops leaves its containers running, and takes them over when it starts again with the
- * same directory. */
+ * SIGTERM or SIGINT. Unless the machine is shutting down, a node that stops leaves its containers running, and takes
+ * them over when it starts again with the same directory. */
 #ifndef LOGSHIP_NODE_NODE_H
 #define LOGSHIP_NODE_NODE_H
 
@@ -11,6 +11,13 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+
+/* If this file is in the node's directory when the agent gets SIGTERM, the agent terminates its pods as it does when the
+ * machine shuts down. */
+#define NODE_LEAVE_FILE "leaving"
+
+/* The range of --mtu. IPv4 requires every link to carry 576 bytes. */
+enum { NODE_MTU_MIN = 576, NODE_MTU_MAX = 65535 };
 
 struct node_options {
     const char *name;
@@ -30,7 +37,7 @@ struct node_options {
     /* The node's IP address, or NULL to use the address from which the node reaches the masters. */
     const char *address;
     unsigned port; /* The port of the node's server, or 0 for any free port. */
-    /* The options from `images` to `eviction_hard` apply only to the oci driver. */
+    /* The options from `images` to the shutdown periods apply only to the oci driver. */
     const char *images; /* An OCI image layout directory, or NULL for DIR/images. */
     /* The address range for the node's pods, or NULL to let the masters assign one. */
     const char *pod_cidr;
@@ -48,6 +55,12 @@ struct node_options {
     const char *kubelet_dir;
     /* The hard eviction thresholds in the kubelet's syntax, or NULL for the kubelet's defaults. */
     const char *eviction_hard;
+    /* The MTU of the pods' interfaces, or 0 for that of the interface with the node's address. */
+    unsigned mtu;
+    /* The durations of a graceful node shutdown (pod/shutdown_plan.h), or NULL for the defaults. */
+    const char *shutdown_grace_period, *shutdown_grace_period_critical_pods;
+    /* The resources that pods may not use, in the kubelet's syntax (pod/reservation.h), or NULL. */
+    const char *system_reserved, *kube_reserved;
     /* The node's capacity. If `cpu` or `memory` is NULL, the machine's amount is used. If `pods` is 0, 110 is used. */
     const char *cpu, *memory;
     unsigned pods;
@@ -76,7 +89,8 @@ struct simnodes_options {
     const char *const *labels;
     /* The capacity of each node. NULL selects 32 CPUs and 64Gi of memory. */
     const char *cpu, *memory;
-    unsigned pods; /* The pod capacity of each node, or 0 for 110. */
+    const char *system_reserved, *kube_reserved; /* These are as in struct node_options. */
+    unsigned pods;                               /* The pod capacity of each node, or 0 for 110. */
     /* The simulated delay from the binding of a pod until it is Running, and the limit of a random extra delay. */
     unsigned start_ms, start_jitter_ms;
     unsigned stop_ms; /* The simulated delay from a pod's deletion until it has stopped. */

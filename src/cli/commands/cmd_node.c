@@ -11,7 +11,7 @@
 static const char about_node[] =
     "Run the node agent, which joins a cluster as a node and runs the pods that are bound to\n"
     "it. After SIGTERM, the containers keep running, and the next agent that starts with the\n"
-    "same --dir adopts them.\n\n"
+    "same --dir adopts them. When the machine shuts down, the agent terminates its pods first.\n\n"
     "To find out why a connection fails on this node, see 'logship node explain --help'.";
 
 static struct node_options node = {.driver = "oci"};
@@ -60,6 +60,10 @@ static const struct option_row node_rows[] = {
     {.name = "pod-cidr",
      OPTION_IN(node.pod_cidr),
      .help = "CIDR[,CIDR]  IP range for this node's pods (default: assigned by the masters)"},
+    {.name = "mtu",
+     OPTION_IN(node.mtu),
+     .help = "BYTES  MTU of the network between the nodes, which new pods get (default: that of "
+             "the interface with the node's address)"},
     {.name = "cni-conf",
      OPTION_IN(node.cni_conf),
      .help = "FILE  CNI configuration list to use instead of the cluster's network"},
@@ -92,10 +96,24 @@ static const struct option_row node_rows[] = {
          "memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%,imagefs.available<15%)"},
     {.name = "cpu",
      OPTION_IN(node.cpu),
-     .help = "QTY  allocatable CPU (default: all of this machine's CPUs)"},
+     .help = "QTY  CPU capacity (default: all of this machine's CPUs)"},
     {.name = "memory",
      OPTION_IN(node.memory),
-     .help = "QTY  allocatable memory (default: all of this machine's memory)"},
+     .help = "QTY  memory capacity (default: all of this machine's memory)"},
+    {.name = "system-reserved",
+     OPTION_IN(node.system_reserved),
+     .help = "LIST  resources that pods may not use, such as "
+             "cpu=500m,memory=1Gi,ephemeral-storage=10Gi"},
+    {.name = "kube-reserved",
+     OPTION_IN(node.kube_reserved),
+     .help = "LIST  resources for Logship and the container runtime, added to --system-reserved"},
+    {.name = "shutdown-grace-period",
+     OPTION_IN(node.shutdown_grace_period),
+     .help = "DURATION  time for terminating pods when the machine shuts down, or 0 to disable "
+             "that (default: 30s after 'logship init' or 'join', otherwise 0)"},
+    {.name = "shutdown-grace-period-critical-pods",
+     OPTION_IN(node.shutdown_grace_period_critical_pods),
+     .help = "DURATION  the last part of that time, which is for critical pods (default: a third)"},
     {.name = "pods", OPTION_IN(node.pods), .help = "N  maximum number of pods (default: 110)"},
 };
 

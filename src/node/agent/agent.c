@@ -6,6 +6,7 @@
 #include "node/api/node_api.h"
 #include "node/csi/csi.h"
 #include "node/host/paths.h"
+#include "node/host/service_manager.h"
 #include "node/link/flags_check.h"
 
 #include <signal.h>
@@ -139,7 +140,7 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     agent_csi_poll(a);
     agent_network_update_conditions(a);
     bool due = agent_now_ms(a) - a->tidied_ms >= HOUSEKEEPING_MS;
-    if (due || a->statics_wait) agent_static_scan(a);
+    if ((due || a->statics_wait) && a->shutdown.stage == SHUTDOWN_NONE) agent_static_scan(a);
     if (!due) return;
     a->tidied_ms = agent_now_ms(a);
     agent_masters_save(a);
@@ -157,14 +158,10 @@ static void agent_on_stop_timeout(uv_timer_t *timer)
     _exit(0);
 }
 
-static void agent_on_signal(uv_signal_t *signal, int number)
+void agent_stop(struct agent *a)
 {
-    struct agent *a = signal->data;
-    /* SIGHUP is ignored so that closing a terminal does not stop the node. */
-    if (a->stopping || number == SIGHUP) return;
     a->stopping = true;
-    trace_info("node", "%s stops on signal %d; its containers keep running", a->options.name,
-               number);
+    uv_close((uv_handle_t *)&a->shutdown_timer, NULL);
     agent_masters_save(a);
     master_link_stop(&a->link);
     uv_timer_start(&a->slow, agent_on_stop_timeout, STOP_MS, 0);
@@ -173,6 +170,17 @@ static void agent_on_signal(uv_signal_t *signal, int number)
     struct agent_pod *p;
     for (size_t i = 0; (p = map_next(&a->pods, &i));) uv_timer_stop(&p->wake);
     if (a->server) node_server_stop(a->server);
+}
+
+static void agent_on_signal(uv_signal_t *signal, int number)
+{
+    struct agent *a = signal->data;
+    /* SIGHUP is ignored so that closing a terminal does not stop the node. */
+    if (a->stopping || number == SIGHUP) return;
+    if (number == SIGTERM && agent_shutdown_start(a)) return;
+    trace_info("node", "%s stops on signal %d; its containers keep running", a->options.name,
+               number);
+    agent_stop(a);
 }
 
 static void agent_start(struct agent *a)
@@ -186,6 +194,7 @@ static void agent_start(struct agent *a)
     uv_timer_init(&a->loop, &a->slow);
     a->slow.data = a;
     uv_timer_start(&a->slow, agent_on_poll_timer, POLL_MS, POLL_MS);
+    agent_shutdown_open(a);
     agent_network_start(a);
     agent_load(a);
     agent_static_scan(a);
@@ -204,7 +213,13 @@ static int agent_prepare(struct agent *a, struct error *err)
                                            o->ca_file,     o->name,  o->certificate_file,
                                            o->masters_file};
     int rc = eviction_limits_parse(o->eviction_hard, &a->limits, err);
+    /* Only a node that `logship init` or `join` has set up has a certificate. */
+    if (rc == 0)
+        rc =
+            shutdown_periods_parse(o->shutdown_grace_period, o->shutdown_grace_period_critical_pods,
+                                   o->certificate_file != NULL, &a->shutdown.periods, err);
     if (rc == 0) rc = agent_dir_open(a, err);
+    if (rc == 0) rc = agent_info_resources(a, err);
     if (rc == 0) rc = agent_masters_load(a, err);
     if (rc == 0) rc = path_make_dir(a->pods_dir, 0700, err);
     if (rc == 0) rc = path_make_dir(a->logs_dir, 0755, err);
@@ -224,8 +239,10 @@ static int agent_prepare(struct agent *a, struct error *err)
         .cni_conf = o->cni_conf,
         .cni_bin = o->cni_bin,
         .runtime = o->runtime,
-        .cpu = o->cpu,
-        .memory = o->memory,
+        .cpu = node_allocatable(&a->info, RESERVED_CPU),
+        .memory = node_allocatable(&a->info, RESERVED_MEMORY),
+        .storage = node_allocatable(&a->info, RESERVED_STORAGE),
+        .pods_memory = a->info.reserved.pods_memory,
         .api = a->api,
     };
     rc = runtime_open(&a->runtime, &runtime, err);
@@ -274,6 +291,8 @@ static int node_run_sim(const struct node_options *o, struct error *err)
         .labels = o->labels,
         .cpu = o->cpu,
         .memory = o->memory,
+        .system_reserved = o->system_reserved,
+        .kube_reserved = o->kube_reserved,
         .pods = o->pods,
     };
     return simnodes_run(&sim, err);
@@ -302,6 +321,7 @@ int node_run(const struct node_options *options, struct error *err)
                          options->driver);
     }
     (void)signal(SIGPIPE, SIG_IGN);
+    service_manager_open();
     agent_avoid_oom_killer();
     /* A step blocks its thread, for minutes in the case of an image pull or a grace period. The pool is large so that
      * this does not delay other pods or probes. */

@@ -13,6 +13,7 @@
  *   agent_policies.c      makes pods wait for their network policies
  *   agent_poll.c          detects containers that have exited, and checks the health of the runtime
  *   agent_housekeeping.c  rotates logs, removes unused images, and evicts pods under resource pressure
+ *   agent_shutdown.c      terminates pods gracefully when the machine shuts down
  *   agent_static.c        runs static pods from manifest files on the node
  *   agent_state.c         saves each pod to a file and loads it after a restart
  *   agent_info.c          reads the capacity and description of the machine
@@ -40,6 +41,7 @@
 #include "node/node.h"
 #include "node/pod/eviction.h"
 #include "node/pod/pod_status.h"
+#include "node/pod/shutdown_plan.h"
 #include "node/runtime/pod_stats.h"
 #include "node/runtime/runtime.h"
 #include "node/server/server.h"
@@ -218,8 +220,10 @@ struct agent {
     /* The Node's status changed after the hello message, and must be sent when the welcome arrives. */
     bool status_unsent;
     uv_signal_t signals[3];
-    unsigned jobs; /* The number of unfinished jobs on worker threads. */
-    bool stopping;
+    unsigned jobs;                 /* The number of unfinished jobs on worker threads. */
+    struct shutdown_plan shutdown; /* Its stage is SHUTDOWN_NONE until the machine shuts down. */
+    uv_timer_t shutdown_timer;
+    bool stopping; /* The agent is exiting. */
     struct event_queue *events;
     struct buf usage;        /* The last CPU and memory usage report. */
     uint64_t measured_ms;    /* The time of the last usage report. */
@@ -235,6 +239,12 @@ static inline uint64_t agent_now_ms(const struct agent *a)
 void agent_send_node_status(struct agent *a);
 /* Sends the Node's status to the masters without changing the timestamps of its conditions. */
 void agent_send_node_status_unchanged(struct agent *a);
+/* Makes the agent exit. Containers that still run are left running. */
+void agent_stop(struct agent *a);
+/* Prepares for a graceful node shutdown (agent_shutdown.c). */
+void agent_shutdown_open(struct agent *a);
+/* Handles SIGTERM. If the machine is shutting down, it returns true, terminates the pods and later calls agent_stop. */
+bool agent_shutdown_start(struct agent *a);
 /* Starts the support for CSI drivers (agent_csi.c). Call it after agent_info. */
 int agent_csi_open(struct agent *a, struct error *err);
 /* Reports changes to the volumes in use, and resumes pods that wait for a volume. It is called periodically. */
@@ -274,7 +284,7 @@ void agent_masters_save(struct agent *a);
 void agent_masters_welcome(struct agent *a, const struct node_message *welcome);
 /* Records a revision from a message of the masters, if it is the highest one that the node has seen. */
 void agent_masters_saw(struct agent *a, uint64_t revision);
-/* Recomputes why the node is not ready. Call it after a change to `distrust`, `network.refused` or `problem`. */
+/* Recomputes why the node is not ready. Call it after a change to `shutdown`, `distrust`, `network.refused` or `problem`. */
 void agent_update_readiness(struct agent *a);
 /* Handles the masters' message with the desired state of a new or changed pod (agent_pod.c). */
 void agent_pod_on_desired_state(struct agent *a, const struct node_message *m);
@@ -365,7 +375,10 @@ void agent_pod_save(struct agent_pod *p);
 void agent_pod_forget(struct agent_pod *p); /* Deletes the pod's state file and logs. */
 /* Loads the pods that the previous run of the agent saved, and resumes managing them. */
 void agent_load(struct agent *a);
-/* Fills in a->info with the capacity and description of the machine (agent_info.c). */
+/* Fills in the capacity and the allocatable resources in a->info (agent_info.c). Returns E_INVALID if the reservations
+ * are invalid or too large. */
+int agent_info_resources(struct agent *a, struct error *err);
+/* Fills in the rest of a->info, which describes the machine. Call it once the runtime is open. */
 void agent_info(struct agent *a);
 /* Starts the node's server, and stores its port in a->info (agent_server.c). */
 int agent_server_start(struct agent *a, struct error *err);

@@ -14,7 +14,7 @@
 
 #include <stdio.h>
 
-enum { API_MS = 5000, CRITICAL_PRIORITY = 2000000000 };
+enum { API_MS = 5000 };
 
 static bool refuse(struct pod_refusal *why, const char *reason, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -46,7 +46,7 @@ static bool pressure_refuses(const struct agent *a, struct mp spec, struct pod_r
 {
     const bool *has = a->info.pressure;
     bool others = has[PRESSURE_DISK] || has[PRESSURE_PROCESSES];
-    if (mp_i64(mp_get(spec, "priority"), 0) >= CRITICAL_PRIORITY) return false;
+    if (mp_i64(mp_get(spec, "priority"), 0) >= POD_CRITICAL_PRIORITY) return false;
     if (!others && !has[PRESSURE_MEMORY]) return false;
     bool takes_memory =
         !strcmp(pod_qos_class(spec), "BestEffort") && !tolerates_memory_pressure(spec);
@@ -70,9 +70,11 @@ static bool pod_counts(const struct agent_pod *p)
 
 static void node_offers(const struct node_info *f, struct resource_row *out)
 {
-    (void)quantity_milli(str_of(f->cpu), &out->amount[RESOURCE_CPU]);
-    (void)quantity_value(str_of(f->memory), &out->amount[RESOURCE_MEMORY]);
-    (void)quantity_value(str_of(f->storage), &out->amount[RESOURCE_EPHEMERAL]);
+    (void)quantity_milli(str_of(node_allocatable(f, RESERVED_CPU)), &out->amount[RESOURCE_CPU]);
+    (void)quantity_value(str_of(node_allocatable(f, RESERVED_MEMORY)),
+                         &out->amount[RESOURCE_MEMORY]);
+    (void)quantity_value(str_of(node_allocatable(f, RESERVED_STORAGE)),
+                         &out->amount[RESOURCE_EPHEMERAL]);
 }
 
 static bool resources_refuse(struct agent *a, struct mp spec, struct pod_refusal *why)
@@ -137,6 +139,8 @@ bool agent_refuses(struct agent *a, const struct node_message *m, struct pod_ref
     struct mp phase = mp_get(mp_read(m->status.p, m->status.n), "phase");
     struct mp spec = mp_get(mp_read(m->body.p, m->body.n), "spec");
     if (m->deleted_s || mp_is(phase, "Succeeded") || mp_is(phase, "Failed")) return false;
+    if (a->shutdown.stage != SHUTDOWN_NONE)
+        return refuse(why, "NodeShutdown", "Pod was rejected as the node is shutting down.");
     /* The pod was already running here before the agent lost its state files. */
     if (mp_is(phase, "Running")) return false;
     return pressure_refuses(a, spec, why) || sysctls_refuse(spec, why) ||

@@ -27,17 +27,11 @@ static void line_value(const char *file, const char *name, char *out, size_t n)
     }
 }
 
-void agent_info(struct agent *a)
+int agent_info_resources(struct agent *a, struct error *err)
 {
     const struct node_options *o = &a->options;
-    struct utsname u;
-    if (uname(&u) == 0) {
-        snprintf(a->kernel, sizeof a->kernel, "%s", u.release);
-        const char *arch = !strcmp(u.machine, "x86_64")    ? "amd64"
-                           : !strcmp(u.machine, "aarch64") ? "arm64"
-                                                           : u.machine;
-        snprintf(a->arch, sizeof a->arch, "%s", arch);
-    }
+    struct node_info *f = &a->info;
+    struct reservation reservation;
     char memory[64] = "0";
     line_value("/proc/meminfo", "MemTotal", memory, sizeof memory);
     snprintf(a->memory, sizeof a->memory, "%lldKi", strtoll(memory, NULL, 10));
@@ -46,6 +40,26 @@ void agent_info(struct agent *a)
     snprintf(a->storage, sizeof a->storage, "%lluKi",
              (unsigned long long)disk.f_blocks * disk.f_frsize / 1024);
     snprintf(a->cpu, sizeof a->cpu, "%ld", sysconf(_SC_NPROCESSORS_ONLN));
+    f->cpu = o->cpu ? o->cpu : a->cpu;
+    f->memory = o->memory ? o->memory : a->memory;
+    f->storage = a->storage;
+    const char *const capacity[RESERVED_RESOURCES] = {f->cpu, f->memory, f->storage};
+    int rc = reservation_parse(o->system_reserved, o->kube_reserved, &reservation, err);
+    return rc ? rc : reservation_subtract(&reservation, &a->limits, capacity, &f->reserved, err);
+}
+
+void agent_info(struct agent *a)
+{
+    const struct node_options *o = &a->options;
+    const struct node_info resources = a->info;
+    struct utsname u;
+    if (uname(&u) == 0) {
+        snprintf(a->kernel, sizeof a->kernel, "%s", u.release);
+        const char *arch = !strcmp(u.machine, "x86_64")    ? "amd64"
+                           : !strcmp(u.machine, "aarch64") ? "arm64"
+                                                           : u.machine;
+        snprintf(a->arch, sizeof a->arch, "%s", arch);
+    }
     line_value("/etc/os-release", "PRETTY_NAME", a->os_image, sizeof a->os_image);
     line_value("/etc/machine-id", "", a->machine_id, sizeof a->machine_id);
     a->info = (struct node_info){
@@ -54,9 +68,10 @@ void agent_info(struct agent *a)
         .address = a->network.address,
         .ranges = a->network.wanted,
         .range_count = a->network.wanted_count,
-        .cpu = o->cpu ? o->cpu : a->cpu,
-        .memory = o->memory ? o->memory : a->memory,
-        .storage = a->storage,
+        .cpu = resources.cpu,
+        .memory = resources.memory,
+        .storage = resources.storage,
+        .reserved = resources.reserved,
         .pods = o->pods ? o->pods : 110,
         .labels = o->labels,
         .boot_id = a->masters.boot,

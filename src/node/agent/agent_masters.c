@@ -6,9 +6,10 @@
 
 void agent_update_readiness(struct agent *a)
 {
-    const char *const reasons[] = {a->distrust, a->network.refused, a->problem};
+    const char *shutdown = a->shutdown.stage == SHUTDOWN_NONE ? "" : "node is shutting down";
+    const char *const reasons[] = {shutdown, a->distrust, a->network.refused, a->problem};
     a->info.not_ready = NULL;
-    for (unsigned i = 0; i < 3 && !a->info.not_ready; i++)
+    for (unsigned i = 0; i < COUNT_OF(reasons) && !a->info.not_ready; i++)
         if (*reasons[i]) a->info.not_ready = reasons[i];
 }
 

@@ -53,6 +53,7 @@ static void network_serve(struct agent *a)
     pod_device_name(n->pods.ranges[0], n->device);
     *self =
         (struct network_self){.node = istr_of(a->options.name), .dir = n->dir, .device = n->device};
+    self->mtu = a->options.mtu;
     memcpy(self->ranges, n->pods.ranges, n->pods.range_count * sizeof *self->ranges);
     ip_parse(str_of(n->address), &self->ips[0]);
     if (a->info.other_address) ip_parse(str_of(a->info.other_address), &self->ips[1]);
@@ -119,13 +120,16 @@ void agent_network_start(struct agent *a)
 
 /* --- the ranges --- */
 
-/* Gives pods the MTU of the interface that has the node's address. */
+/* Gives pods the MTU from --mtu, or else that of the interface that has the node's address. */
 static void mtu_choose(struct agent *a)
 {
     struct interface interface;
     struct ip ip;
     bool own = ip_parse(str_of(a->network.address), &ip) && !ip_is_loopback(ip);
-    if (own && interface_find(ip, &interface)) a->network.pods.mtu = interface.mtu;
+    if (a->options.mtu)
+        a->network.pods.mtu = a->options.mtu;
+    else if (own && interface_find(ip, &interface))
+        a->network.pods.mtu = interface.mtu;
 }
 
 /* Restores the ranges that the previous agent saved. If it saved no pod ranges, those from --pod-cidr are used. */

@@ -68,6 +68,8 @@ static void pod_report(struct agent_pod *p)
     static const struct uid none;
     if (p->object_removed || !p->agent->link.welcomed || p->sync != p->agent->sync) return;
     if (p->is_static && uid_equal(&p->mirror, &none)) return;
+    /* A static pod runs again after a reboot, so its mirror pod must not reach a terminal phase. */
+    if (p->is_static && p->worker.failed_reason[0] && p->info.shutting_down) return;
     if (p->cleaned_up && p->deletion_requested) {
         if (last_phase_is_due(p)) pod_send_status(p);
         /* Keep the Pod object until its volumes are unmounted, because it protects its PersistentVolumeClaims. */

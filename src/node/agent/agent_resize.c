@@ -28,7 +28,8 @@ static bool resize_fits(struct agent_pod *p, const struct doc *desired, struct a
     const struct resize_request request = {
         .allocated = doc_path(p->brief.body, "spec"),
         .desired = doc_path(desired, "spec"),
-        .node = allocation_of_node(str_of(node->cpu), str_of(node->memory)),
+        .node = allocation_of_node(str_of(node_allocatable(node, RESERVED_CPU)),
+                                   str_of(node_allocatable(node, RESERVED_MEMORY))),
         .used = used};
     struct resize_pending *pending = &p->info.resize_pending;
     const char *before = pending->reason;

@@ -84,6 +84,8 @@ void agent_pod_save(struct agent_pod *p)
     struct error err = {0};
     /* A rejection is not saved until the masters have recorded it, so that a new agent decides again. */
     if (p->refused && !p->ended_elsewhere) return;
+    /* The termination of a static pod by a shutdown is not saved, so that the pod runs again after the reboot. */
+    if (p->is_static && p->info.shutting_down) return;
     put_pod(p, &now);
     if (now.len == p->saved.len && memcmp(now.data, p->saved.data, now.len) == 0) return;
     mem_auto char *file = state_file(p);

@@ -4,8 +4,11 @@
 #include "node/host/exec.h"
 #include "node/host/paths.h"
 
+#include <unistd.h>
+
 /* The directory in which `systemctl set-property --runtime` stores its settings. */
 #define SETTINGS "/run/systemd/system.control"
+#define DROP_IN  "logship.conf"
 
 void slice_path(const char *name, struct buf *out)
 {
@@ -23,8 +26,31 @@ static const char *unit_of(const char *path)
     return strrchr(path, '/') + 1;
 }
 
+/* By default, systemd stops all slices as soon as a shutdown starts, which would kill the containers before the agent
+ * can terminate them in order. The second directory applies to all slices whose names start with "kubepods-". */
+static const char *const drop_ins[] = {"/run/systemd/system/kubepods.slice.d",
+                                       "/run/systemd/system/kubepods-.slice.d"};
+
+static void drop_ins_write(void)
+{
+    for (size_t i = 0; i < COUNT_OF(drop_ins); i++) {
+        mem_auto char *file = mem_printf("%s/" DROP_IN, drop_ins[i]);
+        if (!path_exists(file) && path_make_dir(drop_ins[i], 0755, NULL) == 0)
+            (void)path_replace(file, STR("[Unit]\nDefaultDependencies=no\n"), 0644, NULL);
+    }
+}
+
+void slice_drop_ins_remove(void)
+{
+    for (size_t i = 0; i < COUNT_OF(drop_ins); i++) {
+        mem_auto char *file = mem_printf("%s/" DROP_IN, drop_ins[i]);
+        if (unlink(file) == 0) (void)rmdir(drop_ins[i]);
+    }
+}
+
 int slice_start(const char *path, struct error *err)
 {
+    drop_ins_write();
     return exec_run(EXEC("systemctl", "start", unit_of(path)), NULL, NULL, err);
 }
 

@@ -17,5 +17,7 @@ int slice_limit(const char *path, bool unified, int64_t cpu, const struct cgroup
                 struct error *err);
 /* Stops the slice with all of its processes, and removes its stored limits. */
 int slice_stop(const char *path, struct error *err);
+/* Removes the settings with which slice_start keeps the pods' slices running during a shutdown. */
+void slice_drop_ins_remove(void);
 
 #endif

@@ -71,6 +71,17 @@ static int check_cgroup_driver(const struct node_options *o, struct error *err)
         "also on machines with systemd");
 }
 
+static int check_mtu(const struct node_options *o, struct error *err)
+{
+    if (o->cri || o->cni_conf)
+        return error_set(err, E_INVALID,
+                         "--mtu applies only to the cluster's own pod network; with --cri or "
+                         "--cni-conf, set the MTU in the CNI configuration");
+    if (o->mtu >= NODE_MTU_MIN && o->mtu <= NODE_MTU_MAX) return 0;
+    return error_set(err, E_INVALID, "--mtu %u is not from %d to %d; give one such as 1400", o->mtu,
+                     NODE_MTU_MIN, NODE_MTU_MAX);
+}
+
 int node_flags_check(const struct node_options *o, struct error *err)
 {
     unsigned char ip[16];
@@ -80,6 +91,7 @@ int node_flags_check(const struct node_options *o, struct error *err)
         rc = error_set(err, E_INVALID, "--address \"%s\" is not an IP address", o->address);
     if (!rc && o->pod_cidr) rc = check_ranges(o->pod_cidr, err);
     if (!rc && o->cgroup_driver) rc = check_cgroup_driver(o, err);
+    if (!rc && o->mtu) rc = check_mtu(o, err);
     if (!rc && o->port > PORT_MAX)
         rc = error_set(err, E_INVALID, "--port %u is too large; the last port is %d", o->port,
                        PORT_MAX);

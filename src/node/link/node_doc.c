@@ -5,6 +5,13 @@
 #include "proto/schema/kubernetes_version.h"
 #include "version.h"
 
+const char *node_allocatable(const struct node_info *f, enum reserved_resource resource)
+{
+    const char *const capacity[RESERVED_RESOURCES] = {f->cpu, f->memory, f->storage};
+    return f->reserved.allocatable[resource] ? f->reserved.allocatable[resource]
+                                             : capacity[resource];
+}
+
 void node_put_body(const struct node_info *f, struct buf *out)
 {
     record_list_auto struct record_list labels = {0}, ranges = {0};
@@ -83,6 +90,10 @@ void node_put_status(const struct node_info *f, struct buf *out)
     struct record_field resources =
         FIELD_GROUP(FIELD_TEXT("cpu", f->cpu), FIELD_TEXT("ephemeral-storage", f->storage),
                     FIELD_TEXT("memory", f->memory), FIELD_DIGITS("pods", f->pods));
+    struct record_field allocatable = FIELD_GROUP(
+        FIELD_TEXT("cpu", node_allocatable(f, RESERVED_CPU)),
+        FIELD_TEXT("ephemeral-storage", node_allocatable(f, RESERVED_STORAGE)),
+        FIELD_TEXT("memory", node_allocatable(f, RESERVED_MEMORY)), FIELD_DIGITS("pods", f->pods));
     struct record_field machine = FIELD_MAP(
         "nodeInfo", FIELD_TEXT("architecture", f->architecture), FIELD_TEXT("bootID", f->boot_id),
         FIELD_TEXT("containerRuntimeVersion", f->runtime), FIELD_TEXT("kernelVersion", f->kernel),
@@ -94,7 +105,7 @@ void node_put_status(const struct node_info *f, struct buf *out)
     record_write(
         out,
         RECORD(
-            addresses, FIELD_MAP("allocatable", resources), FIELD_MAP("capacity", resources),
+            addresses, FIELD_MAP("allocatable", allocatable), FIELD_MAP("capacity", resources),
             FIELD_LIST("conditions", &conditions),
             FIELD_MAP("daemonEndpoints", FIELD_MAP("kubeletEndpoint", FIELD_INT("Port", f->port))),
             FIELD_IF(!f->brief,

@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/mem.h"
+#include "node/pod/reservation.h"
 #include "proto/codec/mp.h"
 #include "proto/scalar/address.h"
 
@@ -16,6 +17,7 @@ struct node_info {
     const char *other_address; /* The node's address in the other IP family, or NULL. */
     /* The node's capacity for cpu, memory and ephemeral-storage. */
     const char *cpu, *memory, *storage;
+    struct reservation_result reserved; /* The part of the capacity that is left for pods. */
     unsigned pods;
     /* The node's labels as a NULL-terminated array of "key=value" strings, or NULL. */
     const char *const *labels;
@@ -42,6 +44,8 @@ struct node_info {
     struct mp volumes_in_use;
     bool brief; /* If set, the status omits the pressure conditions and declaredFeatures. */
 };
+/* Returns the quantity of a resource that the node offers to pods. */
+const char *node_allocatable(const struct node_info *f, enum reserved_resource resource);
 void node_put_body(const struct node_info *f, struct buf *out);
 void node_put_status(const struct node_info *f, struct buf *out);
 

@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-enum { CRITICAL_PRIORITY = 2000000000 };
-
 static const struct {
     const char *name, *resource;
     enum pressure pressure;
@@ -67,12 +65,18 @@ int eviction_limits_parse(const char *text, struct eviction_limits *out, struct 
     return rc;
 }
 
+int64_t eviction_threshold(const struct eviction_limits *limits, enum eviction_signal signal,
+                           int64_t capacity)
+{
+    int64_t amount = limits->below[signal].amount;
+    return amount ? amount : capacity / 100 * limits->below[signal].percent;
+}
+
 static bool is_short(const struct eviction_limits *l, const struct machine_state *m, int signal)
 {
-    int64_t capacity = m->capacity[signal], below = l->below[signal].amount;
-    if (capacity <= 0) return false;
-    if (!below) below = capacity / 100 * l->below[signal].percent;
-    return m->available[signal] < below;
+    int64_t capacity = m->capacity[signal];
+    return capacity > 0 &&
+           m->available[signal] < eviction_threshold(l, (enum eviction_signal)signal, capacity);
 }
 
 enum eviction_signal pressures_update(struct pressures *p, const struct eviction_limits *limits,
@@ -104,7 +108,7 @@ int eviction_choose(const struct eviction_candidate *list, size_t count)
 {
     int best = -1;
     for (size_t i = 0; i < count; i++) {
-        if (list[i].priority >= CRITICAL_PRIORITY) continue;
+        if (list[i].priority >= POD_CRITICAL_PRIORITY) continue;
         if (best < 0 || goes_before(&list[i], &list[best])) best = (int)i;
     }
     return best;

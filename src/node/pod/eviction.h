@@ -14,6 +14,8 @@
 #include <stdint.h>
 
 enum { PRESSURE_HOLD_MS = 5 * 60 * 1000 };
+/* Pods with at least this priority are critical, such as those of the class system-cluster-critical. */
+enum { POD_CRITICAL_PRIORITY = 2000000000 };
 
 enum eviction_signal {
     SIGNAL_MEMORY,
@@ -36,6 +38,9 @@ struct eviction_limits {
 /* Parses eviction thresholds in the kubelet's syntax, such as "memory.available<100Mi,nodefs.available<10%". A signal
  * that `text` does not mention gets no threshold. If `text` is NULL, the kubelet's defaults apply. */
 int eviction_limits_parse(const char *text, struct eviction_limits *out, struct error *err);
+/* Returns the signal's threshold as an amount, for a resource with this capacity. */
+int64_t eviction_threshold(const struct eviction_limits *limits, enum eviction_signal signal,
+                           int64_t capacity);
 
 struct machine_state {
     /* The available and total amount of each resource. A capacity of 0 means unknown, and never counts as a

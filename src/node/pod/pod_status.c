@@ -1,6 +1,7 @@
 #include "node/pod/pod_status.h"
 
 #include "base/mem.h"
+#include "node/pod/shutdown_plan.h"
 #include "proto/object/pod.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
@@ -129,8 +130,9 @@ static void list_conditions(struct pod_info *f, struct record_list *conditions, 
     condition_update(&f->sandbox, w->sandbox == SANDBOX_READY, now_s);
     condition_update(&f->initialized, pod_worker_initialized(w), now_s);
     condition_update(&f->containers_ready, ready, now_s);
-    condition_update(&f->ready, ready && !gate, now_s);
-    if (!strcmp(w->failed_reason, "Evicted")) condition_update(&f->disrupted, true, now_s);
+    condition_update(&f->ready, ready && !gate && !f->shutting_down, now_s);
+    if (!strcmp(w->failed_reason, "Evicted") || !strcmp(w->failed_reason, SHUTDOWN_POD_REASON))
+        condition_update(&f->disrupted, true, now_s);
     put_unready(w, true, &inits);
     put_unready(w, false, &unready);
     const char *why = completed ? "PodCompleted" : "ContainersNotReady";
@@ -143,7 +145,9 @@ static void list_conditions(struct pod_info *f, struct record_list *conditions, 
          .state = &f->initialized,
          .good_reason = completed ? "PodCompleted" : NULL},
         {.type = "Ready",
-         .reason = ready ? "ReadinessGatesNotReady" : why,
+         .reason = !ready ? why
+                   : gate ? "ReadinessGatesNotReady"
+                          : "NodeShutdown",
          .message = ready ? gate : text,
          .state = &f->ready},
         {.type = "ContainersReady", .reason = why, .message = text, .state = &f->containers_ready},

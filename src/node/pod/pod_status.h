@@ -26,6 +26,8 @@ struct pod_info {
     uint64_t resize_generation;
     int64_t resize_since_s; /* The time at which the pod's resources were last allocated. */
     /* The states of the pod's conditions, which pod_status_put updates. */
+    /* The node is shutting down, so the pod is not ready even while its containers are. */
+    bool shutting_down;
     struct pod_condition_state sandbox, initialized, containers_ready, ready, disrupted;
 };
 

@@ -134,6 +134,10 @@ void runtime_machine_state(const struct runtime *r, struct machine_state *out)
         out->capacity[SIGNAL_MEMORY] = memory_line(text, "MemTotal:");
         out->available[SIGNAL_MEMORY] = memory_line(text, "MemAvailable:");
     }
+    /* Like the kubelet's signal allocatableMemory.available, this protects the reserved memory. */
+    int64_t left;
+    if (runtime_pods_memory_left(r, &left) && left < out->available[SIGNAL_MEMORY])
+        out->available[SIGNAL_MEMORY] = left;
     disk_state(r->dir, out, SIGNAL_DISK, SIGNAL_INODES);
     if (r->own) disk_state(images, out, SIGNAL_IMAGE_DISK, SIGNALS);
     process_state(out);

@@ -36,16 +36,31 @@ int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, 
     return rc;
 }
 
+static struct allocatable machine_limits(const struct runtime *r)
+{
+    return (struct allocatable){1000 * sysconf(_SC_NPROCESSORS_ONLN), r->offer.memory};
+}
+
+bool runtime_pods_memory_left(const struct runtime *r, int64_t *out)
+{
+    struct buf buf_auto path = BUF_INIT;
+    struct cgroup_usage used;
+    cgroup_path(&r->cgroups, "/kubepods", &path);
+    if (!r->pods_memory || !cgroup_measure(&r->cgroups, path.data, &used)) return false;
+    *out = allocatable_sum(ALLOCATABLE_DIR, machine_limits(r)).memory - (int64_t)used.memory;
+    return true;
+}
+
 /* The node publishes its allocatable resources again on every call, because wiping another node at the wrong time can
  * remove the shared directory. */
 static int limit_all_pods(const struct runtime *r, struct error *err)
 {
     struct buf buf_auto path = BUF_INIT;
-    const struct allocatable own = {r->allocatable.cpu_milli, r->allocatable.memory};
-    const struct allocatable machine = {1000 * sysconf(_SC_NPROCESSORS_ONLN), r->offer.memory};
+    const struct allocatable own = {r->allocatable.cpu_milli,
+                                    r->pods_memory ? r->pods_memory : r->allocatable.memory};
     int rc = allocatable_publish(ALLOCATABLE_DIR, r->dir, own, err);
     if (rc < 0) return rc;
-    struct allocatable all = allocatable_sum(ALLOCATABLE_DIR, machine);
+    struct allocatable all = allocatable_sum(ALLOCATABLE_DIR, machine_limits(r));
     cgroup_path(&r->cgroups, "/kubepods", &path);
     return cgroup_adjust(&r->cgroups, path.data, all.cpu_milli * 1024 / 1000, all.memory, err);
 }

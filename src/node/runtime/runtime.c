@@ -116,6 +116,8 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
     if (o->cpu) quantity_milli(str_of(o->cpu), &all->cpu_milli);
     if (o->memory) quantity_value(str_of(o->memory), &all->memory);
     if (statvfs(r->dir, &disk) == 0) all->storage = (int64_t)(disk.f_blocks * disk.f_frsize);
+    if (o->storage) quantity_value(str_of(o->storage), &all->storage);
+    r->pods_memory = o->pods_memory;
 }
 
 int runtime_open(struct runtime **out, const struct runtime_options *options, struct error *err)

@@ -30,8 +30,10 @@ struct runtime_options {
     const char *images, *cni_conf, *cni_bin, *runtime;
     const char *cgroup_driver; /* The value of --cgroup-driver, or NULL. */
     struct pod_network network;
-    /* The CPU and memory that the node offers to pods, or NULL for the whole machine. */
-    const char *cpu, *memory;
+    /* The resources that the node offers to pods. NULL stands for all that the machine has. */
+    const char *cpu, *memory, *storage;
+    /* The memory limit of all pods together if memory is reserved (node/pod/reservation.h), and otherwise 0. */
+    int64_t pods_memory;
     struct node_api *api;
 };
 struct runtime;

@@ -32,6 +32,7 @@ struct runtime {
     struct csi *csi; /* The node's CSI drivers, or NULL. */
     struct node_offer offer;
     struct node_amounts allocatable;
+    int64_t pods_memory; /* This is as in struct runtime_options. */
     struct cgroups cgroups;
 };
 
@@ -79,6 +80,9 @@ void runtime_pod_cgroup(const struct runtime *r, const struct pod_context *pod, 
 /* Appends the path of a container's cgroup, relative to the cgroup root. */
 void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p, const char *id,
                               struct buf *out);
+/* Stores how much more memory all pods together may use before they reach the limit of their cgroup. Returns false if
+ * no memory is reserved or the cgroup does not exist. */
+bool runtime_pods_memory_left(const struct runtime *r, int64_t *out);
 /* Creates the pod's cgroup or updates its limits, and then updates the cgroups of the QoS classes and of all pods. */
 int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err);
 

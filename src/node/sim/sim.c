@@ -25,6 +25,8 @@ void sim_node_address(const struct sim_node *node, char out[16])
     snprintf(out, 16, "%u.%u.%u.%u", n >> 24, n >> 16 & 255, n >> 8 & 255, n & 255);
 }
 
+#define SIM_STORAGE "100Gi"
+
 static struct node_info sim_info(const struct sim_node *node, char address[16])
 {
     const struct simnodes_options *o = &node->sim->options;
@@ -34,7 +36,8 @@ static struct node_info sim_info(const struct sim_node *node, char address[16])
         .address = address,
         .cpu = o->cpu,
         .memory = o->memory,
-        .storage = "100Gi",
+        .storage = SIM_STORAGE,
+        .reserved = node->sim->reserved,
         .pods = o->pods,
         .labels = o->labels,
         .boot_id = node->sim->masters.boot,
@@ -249,6 +252,18 @@ static int sim_prepare(struct sim *sim, struct error *err)
     return simnodes_count_check(o->count, err);
 }
 
+/* Simulated nodes evict no pods, so they have no eviction thresholds to subtract. */
+static int sim_reserve(struct sim *sim, struct error *err)
+{
+    const struct simnodes_options *o = &sim->options;
+    const char *const capacity[RESERVED_RESOURCES] = {o->cpu, o->memory, SIM_STORAGE};
+    struct reservation reservation;
+    int rc = reservation_parse(o->system_reserved, o->kube_reserved, &reservation, err);
+    return rc ? rc
+              : reservation_subtract(&reservation, &(struct eviction_limits){0}, capacity,
+                                     &sim->reserved, err);
+}
+
 int simnodes_run(const struct simnodes_options *options, struct error *err)
 {
     int checked = simnodes_flags_check(options, err);
@@ -258,6 +273,7 @@ int simnodes_run(const struct simnodes_options *options, struct error *err)
     snprintf(sim->id, sizeof sim->id, "process-%ld", (long)getpid());
     sim->event_rate = rate_limit_full(EVENTS_PER_S, EVENTS_BURST);
     int rc = sim_prepare(sim, err);
+    if (!rc) rc = sim_reserve(sim, err);
     if (rc) {
         sim_like_free(&sim->like);
         mem_free(sim);

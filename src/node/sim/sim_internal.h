@@ -8,6 +8,7 @@
 #include "node/link/master_link.h"
 #include "node/node.h"
 #include "node/pod/pod_allocation.h"
+#include "node/pod/reservation.h"
 
 enum {
     SIM_TICK_MS = 10,
@@ -49,6 +50,7 @@ struct sim {
     /* options.count is the total number of nodes, including those that stand in for real ones. */
     struct simnodes_options options;
     struct sim_like like;
+    struct reservation_result reserved;
     uv_loop_t loop;
     struct masters masters;
     /* The ID of this process. The masters use it to reject other processes that have the same nodes. */

@@ -12,7 +12,11 @@ struct mp sim_pod_allocated(const struct sim_pod *pod)
 static struct allocation sim_node_offer(const struct sim_node *node)
 {
     const struct simnodes_options *o = &node->sim->options;
-    if (!node->like) return allocation_of_node(str_of(o->cpu), str_of(o->memory));
+    const struct node_info info = {
+        .cpu = o->cpu, .memory = o->memory, .reserved = node->sim->reserved};
+    if (!node->like)
+        return allocation_of_node(str_of(node_allocatable(&info, RESERVED_CPU)),
+                                  str_of(node_allocatable(&info, RESERVED_MEMORY)));
     struct mp allocatable = mp_path(*node->like, "status.allocatable");
     return allocation_of_node(mp_str(mp_get(allocatable, "cpu")),
                               mp_str(mp_get(allocatable, "memory")));

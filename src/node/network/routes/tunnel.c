@@ -32,12 +32,12 @@ size_t own_links(struct own_link **out)
 
 /* --- the device --- */
 
-static bool is_there(const char *name, const char *address)
+static bool is_there(const char *name, const char *address, unsigned mtu)
 {
     struct buf buf_auto text = BUF_INIT;
-    mem_auto char *local = mem_printf(" local %s ", address);
+    mem_auto char *local = mem_printf(" local %s ", address), *size = mem_printf(" mtu %u ", mtu);
     return exec_run(EXEC("ip", "-d", "link", "show", "dev", name), NULL, &text, NULL) == 0 &&
-           text.len && strstr(text.data, local);
+           text.len && strstr(text.data, local) && strstr(text.data, size);
 }
 
 static int device_make(const struct network_self *self, const char *name, struct error *err)
@@ -47,14 +47,15 @@ static int device_make(const struct network_self *self, const char *name, struct
     char address[IP_TEXT], first[IP_TEXT];
     uint32_t number = pod_route_metric(self->ranges[0]);
     ip_text(self->ips[0], address);
-    if (is_there(name, address)) return 0;
-    if (if_nametoindex(name)) (void)exec_run(EXEC("ip", "link", "del", name), NULL, NULL, NULL);
     (void)interface_find(self->ips[0], &interface);
+    if (self->mtu && self->mtu < interface.mtu) interface.mtu = self->mtu;
+    unsigned mtu = interface.mtu - (self->ips[0].size == 4 ? WRAPPING_4 : WRAPPING_6);
+    if (is_there(name, address, mtu)) return 0;
+    if (if_nametoindex(name)) (void)exec_run(EXEC("ip", "link", "del", name), NULL, NULL, NULL);
     buf_printf(&commands,
                "link add %s address 02:4c:%02x:%02x:%02x:%02x mtu %u type vxlan id %u dstport %d "
                "local %s nolearning\n",
-               name, number >> 24, number >> 16 & 255, number >> 8 & 255, number & 255,
-               interface.mtu - (self->ips[0].size == 4 ? WRAPPING_4 : WRAPPING_6),
+               name, number >> 24, number >> 16 & 255, number >> 8 & 255, number & 255, mtu,
                tunnel_number(number), VXLAN_PORT, address);
     for (unsigned i = 0; i < 2 && self->ranges[i].first.size; i++)
         buf_printf(&commands, "addr replace %s/%d dev %s%s\n",

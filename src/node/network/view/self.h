@@ -16,6 +16,7 @@ struct network_self {
     /* The name ("lsXXXXXXXX") of an empty bridge that holds the node's own addresses in its pod CIDRs, and the routes
      * to cluster IPs. */
     const char *device;
+    unsigned mtu; /* The value of --mtu, or 0 if it was not given. */
 };
 
 #endif
