@@ -217,6 +217,7 @@ FOLDERS = {
         "status",
         "backup",
         "machine",
+        "machine/checks",
         "ui",
         "fork",
         "commands",

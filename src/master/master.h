@@ -44,6 +44,7 @@ struct master_options {
     const char *const *shared;
     /* A NULL-terminated list of the options that scheduled backups contain (history/archive/key_bundle.h). */
     const char *const *backed_up;
+    unsigned node_mtu; /* The MTU that joining nodes give their pods, or 0 if none is set. */
 };
 
 enum { MASTER_REMOVED = 1 };

@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "cli/cluster/cluster_create.h"
+#include "cli/machine/checks/machine_checks.h"
 #include "cli/machine/joining.h"
 #include "cli/machine/master_fetch.h"
 #include "cli/machine/master_restore.h"
@@ -29,7 +30,8 @@ static const char about[] =
     "the commands for joining other machines.\n\n"
     "  logship init                 create one master; more can join at any time\n"
     "  logship init --masters 3     also print the join commands for two more masters\n\n"
-    "The command fails if the machine already has data. If it is interrupted, run it again.\n\n"
+    "The command first checks the machine, and fails if it already has data. If it is\n"
+    "interrupted, run it again. 'logship reset' undoes it.\n\n"
     "  logship init --adopt         convert a manually configured cluster into a\n"
     "                               'logship init' cluster; run it on each master in turn\n"
     "  logship init --restore PATH  recover after losing most masters: make this machine the\n"
@@ -69,9 +71,9 @@ static int init_check_empty(const struct machine *m, struct error *err)
     return error_set(
         err, E_EXISTS,
         "this machine has data of a cluster (%s), so nothing was changed. 'logship token "
-        "create' lets more machines in; see also --adopt and --restore. To begin anew, "
-        "stop master and node, and delete %s and %s",
-        found, m->config_dir, m->data_dir);
+        "create' lets more machines in; see also --adopt and --restore. To start from scratch, run "
+        "'logship reset' first",
+        found);
 }
 
 static void init_set_options(struct init_args *w)
@@ -127,9 +129,9 @@ static int init_found(struct init_args *w, struct error *err)
     master_setup_member(m, begun ? begun : cluster, 1);
     init_set_options(w);
     rc = master_setup_check(m, err);
-    if (!rc) rc = range_check(m, RANGE_CHECK_INIT, err);
-    if (!rc) rc = master_setup_check_ports(m, err);
-    if (!rc) rc = machine_lock(m, err);
+    if (!rc) rc = machine_checks_for_init(m, false, err);
+    if (rc || m->checks_only) return rc;
+    rc = machine_lock(m, err);
     if (!rc) rc = files_replace(machine_file(m, UNFINISHED), "", 0, 0600, true, err);
     if (!rc) rc = master_setup_make_keys(m, err);
     if (!rc) rc = init_start(w, err);
@@ -200,13 +202,14 @@ static int init_restore(struct init_args *w, struct error *err)
     struct machine *m = &w->machine;
     struct restore_result restored;
     char when[TIME_TEXT];
-    int rc = master_fetch_backup(m, &w->fetch, &w->backup, err);
+    int rc = machine_find_address(m, NULL, err);
+    if (!rc) rc = machine_checks_for_init(m, true, err);
+    if (rc || m->checks_only) return rc;
+    rc = master_fetch_backup(m, &w->fetch, &w->backup, err);
     init_set_options(w);
-    if (!rc) rc = machine_find_address(m, NULL, err);
     if (!rc)
         rc = init_check_keys(m, "Put your copy of a master's " MACHINE_CONFIG_DIR " there", err);
-    if (!rc) rc = range_check(m, RANGE_CHECK_MEMBER, err);
-    if (!rc) rc = master_setup_check_ports(m, err);
+    if (!rc) machine_checks_for_restored_options(m);
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = master_restore_data(m, w->backup, &restored, err);
     master_fetch_discard(m);
@@ -262,12 +265,13 @@ static int cmd_init(int argc, char **argv)
     if (!w.backup && fetch_args_are_given(&w.fetch))
         rc = error_set(&err, E_INVALID,
                        "--at, --backup, --passphrase-file and the --s3 options need --restore");
-    if (w.adopts &&
-        (w.backup || w.legacy_behavior || w.masters || w.pod_ranges || w.service_ranges ||
-         m->api_port || m->no_node || m->name || m->node_words.count))
+    if (w.adopts && (w.backup || w.legacy_behavior || w.masters || w.pod_ranges ||
+                     w.service_ranges || m->api_port || m->no_node || m->name ||
+                     m->node_words.count || m->mtu || m->checks_only || m->ignored_checks.count))
         rc = error_set(&err, E_INVALID,
                        "--adopt leaves the master as it is, and sets no node up: of the other "
                        "options it takes --address, --tls-san, --master-arg and the directories");
+    if (!rc) rc = machine_checks_take_options(&w.machine, true, &err);
     if (rc) return cli_fail("init", &err) + 1;
     rc = machine_open(&w.machine, &err);
     if (!rc)

@@ -6,9 +6,9 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
+#include "cli/machine/checks/machine_checks.h"
 #include "cli/machine/joining.h"
 #include "cli/machine/master_setup.h"
-#include "cli/machine/range_check.h"
 #include "cli/machine/service.h"
 #include "node/identity/join_call.h"
 
@@ -25,8 +25,8 @@ static const char about_join[] =
     "  master.*   A master and a node. The master receives the cluster's keys and data. If it\n"
     "             has the address of a master that lost its disk, it replaces that master.\n\n"
     "The token identifies the cluster's CA, and is sent only to a master with a certificate\n"
-    "from that CA. If the command is interrupted, run it again. A manually configured node\n"
-    "keeps its name, options and pods.";
+    "from that CA. The command first checks the machine. If it is interrupted, run it again.\n"
+    "A manually configured node keeps its name, options and pods.";
 static const char about_move[] =
     "Update the cluster after this machine's IP address has changed. Run it on a machine that\n"
     "was set up with 'logship init' or 'logship join'. The machine's master gets a certificate\n"
@@ -116,7 +116,7 @@ static int join_check_master(const struct machine *m, struct error *err)
     options_file_merge(&trial.master.options, &m->master_words);
     int rc = master_setup_check(&trial, err);
     options_file_free(&trial.master.options);
-    return rc ? rc : master_setup_check_ports(m, err);
+    return rc;
 }
 
 static int join_run(struct machine *m, const struct join_token *token, struct error *err)
@@ -129,14 +129,17 @@ static int join_run(struct machine *m, const struct join_token *token, struct er
             "--no-node, --api-port, --tls-san and --master-arg are for masters, and this is a "
             "node's token. 'logship token create --master' prints one for a master");
     int rc = machine_open(m, err);
-    if (!rc) rc = joining_trust(token, &j.tls, err);
+    if (rc) return rc;
+    rc = joining_trust(token, &j.tls, err);
+    if (rc) machine_checks_explain(token, rc);
     if (!rc) rc = machine_find_address(m, token->address, err);
-    if (!rc) rc = range_check_ask(m, token->address, j.tls, err);
-    if (!rc)
-        rc = range_check(
-            m, m->master.exists || m->node.exists ? RANGE_CHECK_MEMBER : RANGE_CHECK_JOIN, err);
     if (!rc && token->master) rc = join_check_master(m, err);
-    if (!rc) rc = machine_lock(m, err);
+    if (!rc) rc = machine_checks_for_join(m, token, j.tls, err);
+    if (rc || m->checks_only) {
+        tls_config_free(j.tls);
+        return rc;
+    }
+    rc = machine_lock(m, err);
     if (!rc) rc = joining_ask(m, &j, &answer, err);
     if (!rc && token->master) rc = join_start_master(m, mp_read_buf(&answer), err);
     if (!rc && j.as_node) rc = joining_start_node(m, &j, mp_read_buf(&answer), err);
@@ -166,6 +169,7 @@ static int cmd_join(int argc, char **argv)
     if (!rc && (!given.n || !token.address[0]))
         rc = error_set(&err, E_INVALID,
                        "give TOKEN@ADDRESS, as 'logship token create' prints it on a master");
+    if (!rc) rc = machine_checks_take_options(&m, false, &err);
     if (rc) return cli_fail("join", &err) + 1;
     return join_run(&m, &token, &err) ? cli_fail("join", &err) : 0;
 }

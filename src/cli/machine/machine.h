@@ -3,6 +3,7 @@
 #ifndef LOGSHIP_CLI_MACHINE_MACHINE_H
 #define LOGSHIP_CLI_MACHINE_MACHINE_H
 
+#include "cli/machine/check_report.h"
 #include "cli/machine/options_file.h"
 #include "cli/machine/range_conflict.h"
 
@@ -24,6 +25,9 @@ struct machine {
     const char *config_dir, *data_dir, *name, *address;
     unsigned api_port;
     bool no_node, allows_range_overlap;
+    unsigned mtu;
+    bool checks_only;
+    struct option_list ignored_checks;
     struct option_list names, master_words, node_words;
 
     bool address_is_given;
@@ -41,6 +45,19 @@ struct machine {
     {                                                                                              \
         .name = "data-dir", OPTION_IN((m).data_dir),                                               \
         .help = "DIR  data directory (default: " MACHINE_DATA_DIR ")"                              \
+    }
+#define MACHINE_CHECK_OPTIONS(m)                                                                   \
+    {.name = "mtu",                                                                                \
+     OPTION_IN((m).mtu),                                                                           \
+     .help = "BYTES  MTU for pods; nodes that join inherit the one given to 'logship init' "       \
+             "(default: that of the interface)"},                                                  \
+        {.name = "check",                                                                          \
+         OPTION_IN((m).checks_only),                                                               \
+         .help = "only check this machine, and change nothing"},                                   \
+    {                                                                                              \
+        .name = "ignore-check", OPTION_IN((m).ignored_checks),                                     \
+        .help = "NAME  report the errors of this check as warnings: " MACHINE_CHECK_NAMES          \
+                " or all; may be repeated"                                                         \
     }
 #define MACHINE_OPTIONS(m)                                                                         \
     {.name = "address",                                                                            \
@@ -62,6 +79,7 @@ struct machine {
          OPTION_IN((m).allows_range_overlap),                                                      \
          .help = "continue even if the pod or Service range contains one of this machine's "       \
                  "addresses, gateways or name servers"},                                           \
+        MACHINE_CHECK_OPTIONS(m),                                                                  \
         {.name = "master-arg",                                                                     \
          OPTION_IN((m).master_words),                                                              \
          .help = "OPTION  option to pass to 'logship master', as in --master-arg=--edges=2; may "  \

@@ -7,12 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { PROXY_HTTP, PROXY_HTTPS, PROXY_EXCEPTIONS, PROXY_VARIABLES };
 static const char *const names[PROXY_VARIABLES][2] = {
     {"HTTP_PROXY", "http_proxy"}, {"HTTPS_PROXY", "https_proxy"}, {"NO_PROXY", "no_proxy"}};
 
 /* As in containerd, the uppercase variable takes precedence over the lowercase one. */
-static const char *shell_value(unsigned variable)
+const char *proxy_variables_get(enum proxy_variable variable)
 {
     for (unsigned i = 0; i < 2; i++) {
         const char *value = getenv(names[variable][i]);
@@ -32,7 +31,7 @@ static void put_exceptions(const struct machine *m, struct mp masters, struct bu
 {
     const char *const local[] = {"localhost", "127.0.0.1",      "::1",
                                  ".svc",      ".cluster.local", m->address};
-    const char *given = shell_value(PROXY_EXCEPTIONS);
+    const char *given = proxy_variables_get(PROXY_EXCEPTIONS);
     char text[IP_RANGE_TEXT];
     if (given) buf_puts(list, given);
     if (str_is(buf_str(list), "*")) return;
@@ -47,10 +46,10 @@ static void put_exceptions(const struct machine *m, struct mp masters, struct bu
 int proxy_variables_import(struct machine *m, struct mp masters, struct error *err)
 {
     buf_auto struct buf exceptions = BUF_INIT;
-    if (!shell_value(PROXY_HTTP) && !shell_value(PROXY_HTTPS)) return 0;
+    if (!proxy_variables_get(PROXY_HTTP) && !proxy_variables_get(PROXY_HTTPS)) return 0;
     put_exceptions(m, masters, &exceptions);
     for (unsigned i = 0; i < PROXY_VARIABLES; i++) {
-        const char *value = i == PROXY_EXCEPTIONS ? exceptions.data : shell_value(i);
+        const char *value = i == PROXY_EXCEPTIONS ? exceptions.data : proxy_variables_get(i);
         if (!value) continue;
         int rc = options_file_set_variable(&m->node.options, names[i][0], value, err);
         if (rc) return rc;

@@ -10,4 +10,8 @@
  * which is the "masters" list from /logship/join. */
 int proxy_variables_import(struct machine *m, struct mp masters, struct error *err);
 
+enum proxy_variable { PROXY_HTTP, PROXY_HTTPS, PROXY_EXCEPTIONS, PROXY_VARIABLES };
+/* Returns the variable's value in this shell as an interned string, or NULL if it is unset or empty. */
+const char *proxy_variables_get(enum proxy_variable variable);
+
 #endif

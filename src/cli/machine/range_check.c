@@ -3,10 +3,6 @@
 #include "actors/admission/addresses/service_range.h"
 #include "cli/machine/network_items.h"
 #include "cli/master/master_args.h"
-#include "node/identity/join_call.h"
-#include "proto/node/join_token.h"
-
-#include <stdio.h>
 
 static void set_ranges(struct machine *m, enum range_use use, struct str text)
 {
@@ -26,17 +22,10 @@ void range_check_read_options(struct machine *m)
     }
 }
 
-int range_check_ask(struct machine *m, const char *master, struct tls_config *tls,
-                    struct error *err)
+void range_check_read_answer(struct machine *m, struct mp answer)
 {
-    enum { CALL_MS = 5000 };
-    buf_auto struct buf answer = BUF_INIT;
-    int rc =
-        join_call(master, tls, JOIN_PATH "?ranges=true", (struct str){0}, CALL_MS, &answer, err);
-    if (rc) return rc;
-    set_ranges(m, RANGE_PODS, mp_str(mp_get(mp_read_buf(&answer), "podRanges")));
-    set_ranges(m, RANGE_SERVICES, mp_str(mp_get(mp_read_buf(&answer), "serviceRanges")));
-    return 0;
+    set_ranges(m, RANGE_PODS, mp_str(mp_get(answer, "podRanges")));
+    set_ranges(m, RANGE_SERVICES, mp_str(mp_get(answer, "serviceRanges")));
 }
 
 /* The most severe conflict found for the pod ranges and for the Service ranges. Among equally severe conflicts, only
@@ -60,46 +49,44 @@ static void examine(void *ctx, const struct network_item *item)
     }
 }
 
-static int refuse(enum range_check_occasion occasion, enum range_use use, const char *why,
-                  struct error *err)
+static void refuse(enum range_check_occasion occasion, enum range_use use, const char *why,
+                   struct check_report *r)
 {
-    return error_set(
-        err, E_CONFLICT,
-        "%s, so nothing was changed. %s %s, or accept the conflict with --allow-range-overlap", why,
-        occasion == RANGE_CHECK_INIT
-            ? "Choose another range with"
-            : "Move the machine to another network, create the cluster with another",
-        range_option(use));
+    check_report_add(r, CHECK_RANGES, FINDING_ERROR,
+                     "%s. %s %s, or accept the conflict with --allow-range-overlap", why,
+                     occasion == RANGE_CHECK_INIT
+                         ? "Choose another range with"
+                         : "Move the machine to another network, create the cluster with another",
+                     range_option(use));
 }
 
-static void warn(enum range_check_occasion occasion, enum range_use use, const char *why)
+static void warn(enum range_check_occasion occasion, enum range_use use, const char *why,
+                 struct check_report *r)
 {
-    fprintf(stderr,
-            "warning: %s. A host there becomes unreachable if %s. 'logship init %s' chooses "
-            "another range%s.\n",
-            why,
-            use == RANGE_PODS ? "its address is in the pod range of a node"
-                              : "a Service gets its address",
-            range_option(use), occasion == RANGE_CHECK_INIT ? "" : " for a new cluster");
+    check_report_add(
+        r, CHECK_RANGES, FINDING_WARNING,
+        "%s. A host there becomes unreachable if %s. 'logship init %s' chooses another range%s",
+        why,
+        use == RANGE_PODS ? "its address is in the pod range of a node"
+                          : "a Service gets its address",
+        range_option(use), occasion == RANGE_CHECK_INIT ? "" : " for a new cluster");
 }
 
-int range_check(const struct machine *m, enum range_check_occasion occasion, struct error *err)
+void range_check(const struct machine *m, enum range_check_occasion occasion,
+                 struct check_report *r)
 {
     struct findings f = {.ranges = &m->ranges};
     struct error unread;
-    bool refuses = occasion != RANGE_CHECK_MEMBER && !m->allows_range_overlap;
-    int rc = 0;
     if (network_items_each(examine, &f, &unread))
-        fprintf(stderr,
-                "warning: the cluster's ranges were not compared with all of this machine's "
-                "network: %s\n",
-                unread.text);
+        check_report_add(
+            r, CHECK_RANGES, FINDING_WARNING,
+            "the cluster's ranges were not compared with all of this machine's network: %s",
+            unread.text);
     for (enum range_use use = 0; use < RANGE_USES; use++) {
-        if (!rc && refuses && f.worst[use] == RANGE_TAKEN)
-            rc = refuse(occasion, use, f.why[use].data, err);
+        if (!r->ignored[CHECK_RANGES] && f.worst[use] == RANGE_TAKEN)
+            refuse(occasion, use, f.why[use].data, r);
         else if (f.worst[use] != RANGE_FREE)
-            warn(occasion, use, f.why[use].data);
+            warn(occasion, use, f.why[use].data, r);
         buf_free(&f.why[use]);
     }
-    return rc;
 }

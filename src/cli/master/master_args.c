@@ -10,6 +10,7 @@
 #include "cli/master/backed_up_args.h"
 #include "history/retention/policy.h"
 #include "master/master.h"
+#include "node/node.h"
 #include "proto/object/legacy_behavior.h"
 
 #include <stdio.h>
@@ -172,6 +173,9 @@ static const struct option_row rows[] = {
      OPTION_IN(o.node_address),
      .help = "ADDR  address at which this master accepts nodes",
      .required = true},
+    {.name = "node-mtu",
+     OPTION_IN(o.node_mtu),
+     .help = "BYTES  the --mtu that 'logship join' gives to nodes (default: none)"},
     {.name = "cluster-cidr",
      OPTION_IN(w.cluster_cidr),
      .help = "CIDR[,CIDR]  IP range for pods, from which each node gets a /24, or a /64 for IPv6 "
@@ -379,11 +383,13 @@ static bool key_options_are_valid(void)
  * file. */
 static const char *const *shared_options(void)
 {
-    static const char *const names[] = {
-        "cluster-cidr",   "service-cluster-ip-range", "authorization",      "audit",
-        "controllers",    "scoring-strategy",         "heartbeat-ms",       "election-ms",
-        "node-grace-ms",  "kubernetes-version",       "autoscaler-sync-ms", "keep-past",
-        "legacy-behavior"};
+    static const char *const names[] = {"cluster-cidr",       "service-cluster-ip-range",
+                                        "authorization",      "audit",
+                                        "controllers",        "scoring-strategy",
+                                        "heartbeat-ms",       "election-ms",
+                                        "node-grace-ms",      "kubernetes-version",
+                                        "autoscaler-sync-ms", "keep-past",
+                                        "legacy-behavior",    "node-mtu"};
     static struct arg_list shared;
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         const char *value = option_text(options_find(master_rows, str_of(names[i])));
@@ -396,6 +402,11 @@ static const char *const *shared_options(void)
 bool master_args_complete(void)
 {
     if (!key_options_are_valid()) return false;
+    if (o.node_mtu && (o.node_mtu < NODE_MTU_MIN || o.node_mtu > NODE_MTU_MAX)) {
+        fprintf(stderr, "logship master: --node-mtu must be from %d to %d\n", NODE_MTU_MIN,
+                NODE_MTU_MAX);
+        return false;
+    }
     o.shared = shared_options();
     o.backed_up = backed_up_args(master_rows, o.shared);
     o.learns_addresses = o.manages_keys && !w.api_addresses.count;

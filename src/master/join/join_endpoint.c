@@ -17,6 +17,7 @@
 #include "master/keys/keys_endpoint.h"
 #include "master/nodes/node_tokens.h"
 #include "net/tls/csr.h"
+#include "node/host/interface.h"
 #include "proto/codec/json.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
@@ -354,16 +355,33 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     return error_set(err, E_INVALID, "the address is too long");
 }
 
-static void join_put_ranges(const struct core_options *o, struct buf *json)
+/* Returns the address at which this master listens for the others. */
+static const char *own_peer_address(const struct core_options *o)
 {
+    if (o->server_count == 1) return o->servers[0].address;
+    return o->id && o->id <= o->server_count ? o->servers[o->id - 1].address : NULL;
+}
+
+/* Describes what a machine is checked against before it joins (cli/machine/checks). */
+static void join_put_ranges(const struct master_options *master, int64_t now_ms, struct buf *json)
+{
+    const struct core_options *o = &master->core;
+    const char *peer = own_peer_address(o);
+    struct interface interface = {0};
+    struct ip ip;
+    if (peer && ip_parse(address_host(peer), &ip) && !ip_is_loopback(ip))
+        interface_find(ip, &interface);
     buf_auto struct buf pods = BUF_INIT, services = BUF_INIT;
     ip_ranges_write(o->pod_ranges, o->pod_range_count, &pods);
     if (o->service_range_count)
         ip_ranges_write(o->service_ranges, o->service_range_count, &services);
     else
         ip_ranges_write(&service_range_default, 1, &services);
-    record_write_json(
-        json, RECORD(FIELD_TEXT("podRanges", &pods), FIELD_TEXT("serviceRanges", &services)));
+    record_write_json(json,
+                      RECORD(FIELD_TEXT("podRanges", &pods), FIELD_TEXT("serviceRanges", &services),
+                             FIELD_INT("timeMs", now_ms), OMIT_EMPTY(FIELD_TEXT("peer", peer)),
+                             OMIT_EMPTY(FIELD_UINT("nodeMtu", master->node_mtu)),
+                             OMIT_EMPTY(FIELD_UINT("interfaceMtu", interface.mtu))));
 }
 
 void join_endpoint_serve(struct request *r)
@@ -372,7 +390,7 @@ void join_endpoint_serve(struct request *r)
     if (str_is(http_method(r->x), "GET")) {
         buf_auto struct buf json = BUF_INIT;
         if (request_flag(r, "ranges"))
-            join_put_ranges(&e->keyring->options->core, &json);
+            join_put_ranges(e->keyring->options, gate_wall_ms(r->api->options.gate), &json);
         else
             keyring_put_public(e->keyring, &json);
         keys_reply(r, &json, &(struct error){0});

@@ -25,6 +25,8 @@ struct containerd_options {
     const char *cni_conf;
     const char *cni_bin; /* The directory of the CNI plugins, or NULL for /usr/lib/cni. */
 };
+/* Returns the directory of the CNI plugins, given the value of --cni-bin or NULL. */
+const char *containerd_cni_bin(const char *given);
 /* Starts containerd unless it is running, waits until it responds, and imports the pause image. A running containerd is
  * restarted if it hangs, if its configuration has changed, or if its proxy or CA variables differ from those of this
  * process. The agent calls this again when the runtime has disappeared.

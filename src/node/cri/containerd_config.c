@@ -209,10 +209,15 @@ static int network_write(const struct containerd *c, const struct buf *json, str
     return rc;
 }
 
+const char *containerd_cni_bin(const char *given)
+{
+    return given ? given : CNI_BIN;
+}
+
 int containerd_configure(const struct containerd *c, const struct containerd_options *o,
                          bool *changed, struct error *err)
 {
-    const char *cni_bin = o->cni_bin ? o->cni_bin : CNI_BIN;
+    const char *cni_bin = containerd_cni_bin(o->cni_bin);
     struct buf buf_auto json = BUF_INIT;
     int rc = o->cni_conf ? path_read(o->cni_conf, &json, err)
                          : default_network(c, &o->network, &json, err);
