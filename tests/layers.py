@@ -218,6 +218,7 @@ FOLDERS = {
         "backup",
         "machine",
         "machine/checks",
+        "machine/reset",
         "ui",
         "fork",
         "commands",

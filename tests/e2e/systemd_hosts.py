@@ -115,6 +115,11 @@ class Host:
             self.init.wait()
             self.init = None
 
+    def stop_units(self):
+        """Runs `systemctl poweroff` up to the point at which systemd would kill all processes, as power_off does."""
+        self.run("systemctl", "poweroff")
+        eventually(lambda: self.run("systemctl", "is-active", "poweroff.target"), 120)
+
     def lose_disk(self):
         self.power_off()
         shutil.rmtree(self.dir)
@@ -175,6 +180,8 @@ class Network:
         self.units.mkdir()
         for target in ("multi-user", "basic", "sysinit", "network-online", "shutdown"):
             (self.units / f"{target}.target").write_text("[Unit]\nDescription=Nothing\nDefaultDependencies=no\n")
+        (self.units / "poweroff.target").write_text(
+            "[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n")
         for verb in ("master", "node"):
             additions = self.units / f"logship-{verb}.service.d"
             additions.mkdir()

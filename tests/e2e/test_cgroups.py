@@ -1,4 +1,5 @@
 """A node whose containerd has the systemd cgroup driver, on a host with a real systemd. Needs root."""
+import copy
 import json
 import pathlib
 import unittest
@@ -43,11 +44,14 @@ class SystemdDriver(unittest.TestCase):
                       "--detach")
         self.agent = [LOGSHIP, "node", "--name", "n1", "--dir", self.dir / "n1", "--master", "127.0.0.1:6643",
                       "--token-file", self.dir / "up/join-token", "--ca", self.dir / "up/pki/ca.crt", "--cri", SOCKET,
-                      "--address", self.host.address, "--cpu", "1", "--memory", "512Mi"]
+                      "--address", self.host.address, "--cpu", "1250m", "--memory", "640Mi",
+                      "--system-reserved", "cpu=250m,memory=100Mi", "--kube-reserved", "memory=28Mi",
+                      "--shutdown-grace-period", "5m"]
 
-    def start(self, name, *command):
+    def start(self, name, *command, after=""):
         """Runs a service, whose OOM score is one that the agent has to lower."""
         (self.host.dir / "enabled" / f"{name}.service").write_text(
+            f"[Unit]\nAfter={after}\n"
             f"[Service]\nExecStart={' '.join(map(str, command))}\nKillMode=process\nDelegate=yes\nOOMScoreAdjust=500\n"
             f"StandardOutput=append:{self.dir}/{name}.log\n")
         self.host.run("systemctl", "start", name)
@@ -78,7 +82,7 @@ class SystemdDriver(unittest.TestCase):
     def test_pods_run_in_slices_with_their_limits(self):
         refused = self.host.run(*self.agent, "--cgroup-driver", "cgroupfs", check=False)
         self.assertIn("it uses the cgroup driver systemd, but --cgroup-driver says cgroupfs", refused.stderr)
-        self.start("agent", *self.agent)
+        self.start("agent", *self.agent, after="runtime.service")
         pods = "namespaces/default/pods"
         pod = json.loads(eventually(lambda: self.api(pods, "--json", json.dumps(POD))))
         self.assertEqual(eventually(lambda: self.api(f"{pods}/app/log")), "999\n")
@@ -93,6 +97,8 @@ class SystemdDriver(unittest.TestCase):
         self.assertEqual(self.limits(burstable / unit), [str(64 << 20), half])
         eventually(lambda: self.limits(burstable)[1], equals=half)
         self.assertEqual(self.limits("kubepods.slice"), [str(512 << 20), whole])
+        allocatable = json.loads(self.api("nodes/n1"))["status"]["allocatable"]
+        self.assertEqual((allocatable["cpu"], allocatable["memory"]), ("1", "412Mi"))
         self.assertEqual(self.host.run("systemctl", "show", "--value", "-p", "CPUQuotaPerSecUSec", unit).stdout, "1s\n")
         eventually(lambda: 'container="main"' in self.api("nodes/n1/proxy/metrics/resource"))
 
@@ -108,6 +114,32 @@ class SystemdDriver(unittest.TestCase):
         eventually(lambda: not json.loads(self.api(pods))["items"])
         eventually(lambda: self.host.run("find", systemd_hosts.CGROUPS, "/run/systemd", "-name", f"*{unit}*").stdout,
                    equals="")
+        self.check_shutdown(pods)
+
+    def check_shutdown(self, pods):
+        """A restart of the agent leaves pods alone, and a poweroff terminates critical pods last."""
+        events = self.dir / "events"
+        for name, priority in (("critical", "system-node-critical"), ("regular", "")):
+            pod = copy.deepcopy(POD)
+            pod["metadata"]["name"] = name
+            pod["spec"].update(priorityClassName=priority, terminationGracePeriodSeconds=60,
+                               volumes=[{"name": "home", "hostPath": {"path": str(self.dir)}}])
+            pod["spec"]["containers"][0].update(
+                command=["sh", "-c", f"trap 'echo {name} TERM >>/home/events; exit' TERM; echo up; sleep 1000 & wait"],
+                lifecycle={"preStop": {"exec": {"command": ["sh", "-c", f"echo {name} preStop >>/home/events"]}}},
+                resources={"requests": {"cpu": "1m"}}, volumeMounts=[{"name": "home", "mountPath": "/home"}])
+            self.api(pods, "--json", json.dumps(pod))
+        for name in ("critical", "regular"):
+            eventually(lambda: self.api(f"{pods}/{name}/log"))
+        self.host.run("systemctl", "restart", "agent")
+        eventually(lambda: (self.dir / "agent.log").read_text().count("joined through") > 1)
+        self.assertFalse(events.exists())
+        self.host.stop_units()
+        self.assertEqual(events.read_text(), "regular preStop\nregular TERM\ncritical preStop\ncritical TERM\n")
+        status = json.loads(self.api(f"{pods}/regular"))["status"]
+        self.assertEqual((status["phase"], status["reason"]), ("Failed", "Terminated"))
+        self.assertIn("DisruptionTarget", [c["type"] for c in status["conditions"]])
+        self.assertIn("node is shutting down", self.api("nodes/n1"))
 
 
 if __name__ == "__main__":

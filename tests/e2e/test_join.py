@@ -89,6 +89,45 @@ class Tokens(MachinesTest):
         self.assertFalse(joining.config.parent.exists())
         self.assertIn("warning", joining.set_up("join", self.token, "--allow-range-overlap", prefix=inside).stderr)
 
+    def test_checks_run_alone_and_can_be_ignored(self):
+        machine = self.machines.add("checked")
+        self.assertIn("passed the checks with 0 warnings", machine.set_up("join", self.token, "--check").stdout)
+        containers = ("init", "--check", *machine.dirs, "--address", machine.address, "--node-arg=--cni-bin=/none")
+        with socket.create_server((machine.address, 7000)):
+            refused = machine.run(*containers, check=False)
+            self.assert_refused(refused, "--ignore-check")
+            self.assertRegex(refused.stderr, r"error: .*port 7000.*\[ports\]\n(.*\n)*error: /none lacks .*\[programs\]")
+            self.assertIn("warning: /none lacks", machine.run(*containers, "--ignore-check=ports,programs").stderr)
+        self.assert_refused(machine.set_up("init", "--ignore-check=port", check=False), "choose from")
+        if shutil.which("faketime"):
+            for skew, finding in (("+1h", "s ahead of the cluster's"), ("-1h", "s behind the cluster's")):
+                late = machine.set_up("join", self.token, check=False, prefix=("faketime", "-f", skew))
+                self.assert_refused(late, finding)
+        self.assertFalse(machine.config.parent.exists())
+
+    def test_a_node_is_reset_and_joins_again(self):
+        machine, outside = self.machines.add("leaver"), self.machines.dir / "outside"
+        machine.set_up("join", self.token, "--node-arg=--system-reserved=memory=4Gi")
+        self.assertEqual(self.first.get("/api/v1/nodes/leaver")["status"]["allocatable"]["memory"], "60Gi")
+        for answer in ("", "y\n"):
+            self.assert_refused(machine.run("reset", *machine.dirs, stdin=answer, check=False), "nothing was changed")
+        self.assertTrue(machine.pid("node"))
+        self.assertIn("kubectl delete node leaver", machine.run("reset", *machine.dirs, stdin="yes\r\n").stdout)
+        self.assertEqual(list(machine.config.parent.iterdir()), [])
+        self.assertIn("nothing to reset", machine.run("reset", *machine.dirs).stdout)
+
+        machine.set_up("join", self.token)
+        rival = self.machines.add("leaver-rival")
+        rival.name = machine.name
+        self.assert_refused(rival.set_up("join", self.token, check=False), "has a node leaver already")
+        outside.write_text("not Logship's")
+        (machine.config / "ca.key").symlink_to(outside)
+        (machine.config / "notes").touch()
+        self.assertIn(str(outside), self.first.admin("reset", "--yes", *machine.dirs).stdout)
+        self.assertEqual([f.name for f in machine.config.iterdir()], ["notes"])
+        self.assertTrue(outside.exists())
+        self.assertEqual(self.first.call("GET", "/api/v1/nodes/leaver")[0], 404)
+
     def test_an_init_that_failed_can_be_repeated(self):
         machine = self.machines.add("repeated")
         failed = machine.set_up("init", "--node-arg=--cpu=much", check=False)
@@ -260,6 +299,25 @@ class Mistakes(MachinesTest):
 
     def wait_until_known(self, masters):
         eventually(lambda: all(f"//{one.address}:6443" in m.kubeconfig.read_text() for m in masters for one in masters))
+
+    def test_masters_are_reset_down_to_the_last(self):
+        a, b, c = self.start("xyz")
+        c.kill()
+        eventually(lambda: len(masters_of(a)) == 2)
+        self.assert_refused(b.run("reset", "--yes", *b.dirs, check=False), "First start m3")
+        self.assertEqual(len(masters_of(b)), 2)
+        self.assertIn("m3 is no longer a master", c.run("reset", "--yes", *c.dirs).stdout)
+        self.assertIn("m1 is no longer a master", a.run("reset", "--yes", "--config-dir", a.config).stdout)
+        self.assertEqual([list(m.config.parent.iterdir()) for m in (a, c)], [[], []])
+        backups = [b.data / "m9", b.data / "m2/saved"]
+        eventually(lambda: b.admin("backup", "--to", backups[0]))
+        shutil.copytree(*backups)
+        self.assertIn("last copy", b.run("reset", "--dry-run", *b.dirs).stdout)
+        self.assertEqual(list(masters_of(b)), ["m2"])
+        b.run("reset", "--yes", *b.dirs)
+        self.assertEqual(sorted(b.data.glob("m2/*")), backups[1:])
+        for backup in backups:
+            b.run("verify", "--dir", backup)
 
     def test_a_single_master_whose_disk_is_not_mounted(self):
         a, = self.start("s")

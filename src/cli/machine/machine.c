@@ -88,6 +88,11 @@ int machine_lock(const struct machine *m, struct error *err)
     int rc = files_make_dirs(m->config_dir, err);
     if (!rc) rc = files_make_dirs(m->data_dir, err);
     if (rc) return rc == E_DENIED ? error_wrap(err, rc, "this needs root") : rc;
+    return machine_lock_existing(m, err);
+}
+
+int machine_lock_existing(const struct machine *m, struct error *err)
+{
     int fd = open(m->config_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) return files_errno(err, "open", m->config_dir);
     if (flock(fd, LOCK_EX | LOCK_NB) == 0) return 0;

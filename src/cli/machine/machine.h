@@ -94,6 +94,8 @@ struct machine {
 int machine_open(struct machine *m, struct error *err);
 /* Creates the machine's config and data directories, and locks out other commands until this program exits. */
 int machine_lock(const struct machine *m, struct error *err);
+/* Takes the same lock without creating anything. The config directory must exist. */
+int machine_lock_existing(const struct machine *m, struct error *err);
 /* Sets m->address, unless it was given, in which case it is only validated. The master's configured address is used if
  * the machine still has it. Otherwise the result is the address from which the machine reaches `other` (host:port), or
  * that of its default route if `other` is NULL. */

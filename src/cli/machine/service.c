@@ -134,6 +134,16 @@ int service_stop(const struct machine *m, const struct service *s, struct error 
     return exec_run(EXEC("systemctl", "stop", unit_name(s)), NULL, NULL, err);
 }
 
+int service_remove(const struct machine *m, const struct service *s, struct error *err)
+{
+    int rc = service_stop(m, s, err);
+    /* A unit file that was never linked into systemd's directories cannot be disabled. */
+    if (rc || unit_to_enable(m, s) != unit_name(s)) return rc;
+    rc = exec_run(EXEC("systemctl", "stop", unit_name(s)), NULL, NULL, err);
+    exec_run(EXEC("systemctl", "reset-failed", unit_name(s)), NULL, NULL, NULL);
+    return rc ? rc : exec_run(EXEC("systemctl", "disable", unit_name(s)), NULL, NULL, err);
+}
+
 int service_save(const struct machine *m, struct service *s, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;

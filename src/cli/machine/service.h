@@ -21,5 +21,7 @@ bool service_is_unit(const struct machine *m, const struct service *s);
  * service exits or the timeout expires, prints the last lines of its log and returns an error. */
 int service_await(const struct machine *m, const struct service *s, unsigned seconds,
                   bool (*is_ready)(const struct machine *m, struct error *why), struct error *err);
+/* Stops the service and disables its unit, even if its options file is missing. */
+int service_remove(const struct machine *m, const struct service *s, struct error *err);
 
 #endif

@@ -170,8 +170,11 @@ static int decide_name(const struct join_request *q, const struct join_state *s,
      * its claim. Only a joining master may displace a registered key that way. */
     bool returns = q->is_that_node && (!s->holder || q->peer.n);
     bool reinstalled = node_is_at(s->node, q->peer) || (heir && !node_is_live(s->node));
-    bool may_take =
-        reinstalled || returns || (!s->holder && (q->has_listed_token || q->administrator));
+    struct str released_key = annotation(s->node, JOIN_RELEASED_KEY);
+    bool released = released_key.n && str_eq(released_key, annotation(s->holder, JOIN_KEY)) &&
+                    !node_is_live(s->node);
+    bool may_take = reinstalled || released || returns ||
+                    (!s->holder && (q->has_listed_token || q->administrator));
     if (!holds && s->node && !may_take)
         return error_set(
             err, E_CONFLICT,
@@ -191,12 +194,14 @@ int join_decide(const struct join_request *q, const struct join_state *s, struct
     if (!rc && !q->token && !q->administrator && (q->peer.n || !q->wants_node))
         rc = error_set(err, E_DENIED, "this needs a token");
     if (!rc && q->cluster.n && !str_is(q->cluster, s->cluster))
-        rc = error_set(err, E_CONFLICT, "this machine has the files of another cluster, %.*s",
+        rc = error_set(err, E_CONFLICT,
+                       "this machine has the files of another cluster, %.*s. To leave that "
+                       "cluster, run 'logship reset' first",
                        STR_ARGS(q->cluster));
     if (!rc && q->seen.n && !str_is(q->seen, s->system_uid))
         rc = error_set(err, E_CONFLICT,
-                       "this machine's node has the files of another cluster. To begin anew, stop "
-                       "it, restart the machine to end its pods, and delete its options and data");
+                       "this machine's node has the files of another cluster. To leave that "
+                       "cluster, run 'logship reset' first");
     if (!rc && q->peer.n) rc = decide_master(q, s, &plan, &heir, err);
     if (!rc && q->wants_node) rc = decide_name(q, s, heir, &plan, err);
     if (!rc) *out = plan;

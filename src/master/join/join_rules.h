@@ -9,7 +9,8 @@
  *     cannot be used to take over another node. The node gets new certificates without a token, even if its
  *     certificate has expired or its CA was retired while the node was off.
  *   - A reinstalled master has a new key. It takes over the Node that was at its address, including its labels
- *     and taints. */
+ *     and taints.
+ *   - A node that is reset releases its name. While its Node is not ready, a machine with a token may take it over. */
 #ifndef LOGSHIP_MASTER_JOIN_JOIN_RULES_H
 #define LOGSHIP_MASTER_JOIN_JOIN_RULES_H
 
@@ -26,6 +27,9 @@ struct doc *join_token_body(const struct join_token *token, int64_t expires_s,
 
 /* The annotation on a master's Node that holds the IP address at which the other masters reach that machine. */
 #define JOIN_MASTER_ADDRESS "node.logship/master-address"
+/* The annotation with which a node releases its name. It holds the ID of the node's key, so it has no effect once
+ * another key has taken over the name. */
+#define JOIN_RELEASED_KEY "node.logship/released-key"
 
 struct join_request {
     const struct join_token *token; /* The join token that the machine presented, or NULL. */

@@ -5,13 +5,16 @@
 #include "base/files.h"
 #include "node/host/mounts.h"
 #include "node/host/paths.h"
+#include "node/host/tree_walk.h"
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define USUAL_ROOT "/var/lib/kubelet"
@@ -91,16 +94,17 @@ static int root_share(const char *root, struct error *err)
     return files_errno(err, "make a shared mount of", root);
 }
 
+static const char *const root_parts[] = {"plugins", "plugins_registry", "pods"};
+
 int csi_root_open(const char *dir, const char *wanted, char **root, struct error *err)
 {
-    static const char *const parts[] = {"plugins", "plugins_registry", "pods"};
     char node[PATH_MAX], real[PATH_MAX];
     if (!realpath(dir, node)) return files_errno(err, "find", dir);
     mem_auto char *own = mem_printf("%s/kubelet", node);
     int rc = root_choose(node, own, wanted, err);
     if (rc == 0 && !realpath(own, real)) rc = files_errno(err, "find", own);
-    for (size_t i = 0; rc == 0 && i < COUNT_OF(parts); i++) {
-        mem_auto char *path = mem_printf("%s/%s", real, parts[i]);
+    for (size_t i = 0; rc == 0 && i < COUNT_OF(root_parts); i++) {
+        mem_auto char *path = mem_printf("%s/%s", real, root_parts[i]);
         rc = path_make_dir(path, 0750, err);
     }
     if (rc == 0) rc = root_share(real, err);
@@ -115,4 +119,56 @@ void csi_root_wipe(const char *dir)
     if (!realpath(own, real)) return;
     csi_paths_unmount_all(real);
     if (strcmp(real, own) == 0) mount_detach(real);
+}
+
+/* Returns whether the mount at `root` shows the directory that it covers, as the one from root_share does. A copy of the
+ * parent's mount without its submounts reveals that directory. */
+static bool is_bound_to_itself(const char *root)
+{
+    enum { CLONE_MOUNT = 1 }; /* This is OPEN_TREE_CLONE, which older C libraries lack. */
+    const char *name = strrchr(root, '/') + 1;
+    mem_auto char *parent = mem_strndup(root, (size_t)(name - root));
+    struct stat shown, covered;
+    int fd = (int)syscall(SYS_open_tree, AT_FDCWD, parent, CLONE_MOUNT | O_CLOEXEC);
+    bool same = fd >= 0 && fstatat(fd, name, &covered, 0) == 0 && stat(root, &shown) == 0 &&
+                shown.st_dev == covered.st_dev && shown.st_ino == covered.st_ino;
+    if (fd >= 0) close(fd);
+    return same;
+}
+
+/* Removes sockets, the descriptions of CSI volumes, and directories that are empty without them. */
+static int prune_entry(void *data, int parent, const char *name, const struct statx *st,
+                       struct error *err)
+{
+    (void)data, (void)err;
+    if (S_ISDIR(st->stx_mode))
+        (void)unlinkat(parent, name, AT_REMOVEDIR);
+    else if (S_ISSOCK(st->stx_mode) || strcmp(name, "vol_data.json") == 0)
+        (void)unlinkat(parent, name, 0);
+    return 0;
+}
+
+void csi_root_remove(const char *dir)
+{
+    char root[PATH_MAX];
+    struct buf buf_auto owner = BUF_INIT;
+    struct error ignored;
+    mem_auto char *own = mem_printf("%s/kubelet", dir), *file = mem_printf("%s/" OWNER_FILE, own);
+    if (!realpath(own, root) || path_read(file, &owner, NULL) < 0 || !same_place(owner.data, dir))
+        return;
+    for (size_t i = 0; i < COUNT_OF(root_parts); i++) {
+        mem_auto char *path = mem_printf("%s/%s", root, root_parts[i]);
+        int fd = mount_points_has(path)
+                     ? -1
+                     : open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        if (fd < 0) continue;
+        (void)tree_walk(fd, prune_entry, NULL, &ignored);
+        close(fd);
+        (void)rmdir(path);
+    }
+    mem_auto char *records = mem_printf("%s/csi-mounts", root);
+    path_remove_tree(records);
+    (void)unlink(file);
+    if (mount_points_has(root) && is_bound_to_itself(root)) mount_detach(root);
+    (void)rmdir(root);
 }

@@ -3,6 +3,7 @@
 #include "node/sim/sim_internal.h"
 
 #include "base/clock.h"
+#include "node/link/node_doc.h"
 
 struct mp sim_pod_allocated(const struct sim_pod *pod)
 {

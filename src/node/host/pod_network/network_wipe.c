@@ -1,6 +1,7 @@
 #include "node/host/pod_network/network_wipe.h"
 
 #include "base/mem.h"
+#include "base/text_file.h"
 #include "base/trace.h"
 #include "node/host/exec.h"
 #include "node/host/pod_network/pod_device.h"
@@ -131,16 +132,49 @@ static void masquerade_removal(struct str rules, const struct map *owners, struc
     network_rules_removal(buf_str(&others), owners, out);
 }
 
-static void rules_remove(removal_fn *removal, const struct map *owners)
+static void family_rules_remove(const char *iptables, removal_fn *removal, const struct map *owners)
 {
+    mem_auto char *restore = mem_printf("%s-restore", iptables);
     buf_auto struct buf rules = BUF_INIT, input = BUF_INIT;
     struct error err = {0};
-    if (exec_run(EXEC("iptables", "-w", "-t", "nat", "-S"), NULL, &rules, &err) < 0) return;
+    if (exec_run(EXEC(iptables, "-w", "-t", "nat", "-S"), NULL, &rules, &err) < 0) return;
     removal(buf_str(&rules), owners, &input);
     if (!input.len) return;
     struct exec_options options = {.input = input.data, .input_len = input.len};
-    if (exec_run(EXEC("iptables-restore", "-w", "--noflush"), &options, NULL, &err) < 0)
+    if (exec_run(EXEC(restore, "-w", "--noflush"), &options, NULL, &err) < 0)
         trace_warn("node", "iptables rules of pods remain: %s", err.text);
+}
+
+static void rules_remove(removal_fn *removal, const struct map *owners)
+{
+    family_rules_remove("iptables", removal, owners);
+    family_rules_remove("ip6tables", removal, owners);
+}
+
+/* Returns whether the output of `nft list table` has only the built-in chains of iptables, with no rules and with the
+ * policy "accept". iptables creates such a table again when it needs one. */
+static bool nat_table_is_unused(struct str listing)
+{
+    for (struct str line; text_line(&listing, &line);) {
+        bool is_frame = !line.n || str_is(line, "}") || str_starts(line, "table ") ||
+                        str_is(line, "chain PREROUTING {") || str_is(line, "chain INPUT {") ||
+                        str_is(line, "chain OUTPUT {") || str_is(line, "chain POSTROUTING {");
+        if (!is_frame && !(str_starts(line, "type nat ") && str_ends(line, "policy accept;")))
+            return false;
+    }
+    return true;
+}
+
+void network_remove_host_port_chains(void)
+{
+    static const char *const families[] = {"ip", "ip6"};
+    rules_remove(ports_removal, NULL);
+    for (size_t i = 0; i < COUNT_OF(families); i++) {
+        buf_auto struct buf listing = BUF_INIT;
+        if (exec_run(EXEC("nft", "list", "table", families[i], "nat"), NULL, &listing, NULL) == 0 &&
+            nat_table_is_unused(buf_str(&listing)))
+            (void)exec_run(EXEC("nft", "delete", "table", families[i], "nat"), NULL, NULL, NULL);
+    }
 }
 
 /* Waits briefly until the bridge has no ports. Older versions attached pods to the bridge itself, and the kernel

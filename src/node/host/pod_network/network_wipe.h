@@ -25,5 +25,8 @@ void node_uids_collect(const char *dir, struct map *uids);
 /* Removes the iptables rules and the bridge of the node whose directory is `dir`. Call it after the node's containers
  * and network namespaces have been removed. */
 void network_wipe(const char *dir);
+/* Removes the chains that the CNI plugin for host ports shares between pods, for both IP families, unless a pod uses
+ * them. A NAT table that has no effect without them is removed too. */
+void network_remove_host_port_chains(void);
 
 #endif
