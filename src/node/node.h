@@ -74,7 +74,7 @@ int node_wipe(const char *dir, struct error *err);
 
 /* Removes everything of a stopped node except the remaining files in its directory. `cri` is the node's --cri option, or
  * NULL. The call blocks and requires root. */
-int node_remove(const char *dir, const char *cri, struct error *err);
+int node_uninstall(const char *dir, const char *cri, struct error *err);
 
 /* Checks whether this machine can run containers, by running an empty container in `dir`, which is removed afterwards.
  * On failure, the error text says what is missing. The call blocks. */

@@ -218,7 +218,7 @@ static int reset_machine(const struct reset_cluster *c, struct reset_files *f, s
     if (m->node.exists && c->verdict != RESET_LAST)
         reset_cluster_remove_node(c, str_not_null(f->node_dir));
     if (f->node_dir)
-        rc = node_remove(f->node_dir, options_file_get(&m->node.options, "--cri"), err);
+        rc = node_uninstall(f->node_dir, options_file_get(&m->node.options, "--cri"), err);
     /* The services may have created or removed files since the plan was made. */
     reset_files_free(f);
     reset_files_find(m, f);

@@ -127,7 +127,7 @@ static bool take_link(struct reset_files *f, const char *path)
     char target[PATH_MAX];
     if (!has_type(path, S_IFLNK)) return false;
     option_list_add(&f->doomed, path);
-    /* node_remove cleans up the kubelet directory to which the node has linked. */
+    /* node_uninstall cleans up the kubelet directory to which the node has linked. */
     if (!str_ends(str_of(path), "/kubelet") && realpath(path, target))
         option_list_add(&f->kept, istr_of(target));
     return true;

@@ -80,7 +80,7 @@ static void pod_mounts_detach(const char *dir)
     }
 }
 
-int node_remove(const char *dir, const char *cri, struct error *err)
+int node_uninstall(const char *dir, const char *cri, struct error *err)
 {
     /* containerd and the CNI plugins create these directories. Those that are not empty are in use by others. */
     static const char *const shared[] = {"/var/lib/cni/results", "/var/lib/cni",

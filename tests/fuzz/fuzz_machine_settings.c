@@ -1,0 +1,27 @@
+/* Input: the text of a proxy variable, of a reservation or of a shutdown period. A proxy's host never includes its
+ * password, and the other two stay within their limits. */
+#include "base/mem.h"
+#include "cli/machine/checks/check_rules.h"
+#include "node/pod/reservation.h"
+#include "node/pod/shutdown_plan.h"
+
+#include <assert.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct str text = {(const char *)data, size}, host;
+    struct reservation reserved;
+    struct shutdown_periods periods;
+    unsigned port;
+    if (!size) return 0;
+    mem_auto char *option = mem_strndup(text.p, text.n);
+    if (check_rules_proxy_address(text, &host, &port))
+        assert(host.n && port && !memchr(host.p, '@', (size_t)(text.p + text.n - host.p)));
+    (void)check_rules_proxy_exempts(text, (struct ip){.size = 4, .bytes = {192, 0, 2, 1}});
+    if (!reservation_parse(option, option, &reserved, NULL))
+        for (unsigned i = 0; i < RESERVED_RESOURCES; i++) assert(reserved.amount[i] >= 0);
+    if (!shutdown_periods_parse(option, NULL, true, &periods, NULL))
+        assert(periods.critical_ms <= periods.total_ms && periods.total_ms < 30 * 60 * 1000);
+    return 0;
+}
