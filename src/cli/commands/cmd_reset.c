@@ -42,6 +42,7 @@ static int reset_open_machine(struct reset_args *w, struct error *err)
     if (rc && !m->name && (rc != E_INVALID || !w->force))
         return rc == E_INVALID ? error_wrap(err, rc, "repair this file, or give --force") : rc;
     if (!m->name) m->name = "this machine";
+    if (!m->node.verb) m->node = (struct service){.verb = "node"};
     const char *configured = reset_files_data_dir(m);
     if (!has_data_dir && configured) m->data_dir = configured;
     /* The default data directory may belong to another installation than this config directory. */
@@ -235,7 +236,6 @@ static int reset_machine(const struct reset_cluster *c, struct reset_files *f, s
 static int reset_run(struct reset_args *w, struct reset_cluster *c, struct reset_files *f,
                      struct error *err)
 {
-    const struct access_options access = {.kubeconfig = w->kubeconfig};
     struct machine *m = &w->machine;
     int rc = reset_open_machine(w, err);
     if (rc) return rc;
@@ -245,7 +245,7 @@ static int reset_run(struct reset_args *w, struct reset_cluster *c, struct reset
                    m->config_dir, m->data_dir);
         return 0;
     }
-    if (w->kubeconfig) rc = session_open(&access, "logship-reset", &c->session, err);
+    if (w->kubeconfig) rc = reset_cluster_use_kubeconfig(c, w->kubeconfig, err);
     if (!rc && files_exists(m->config_dir)) rc = machine_lock_existing(m, err);
     if (!rc) rc = reset_assess(w, f, c, err);
     if (rc) return rc;

@@ -58,6 +58,18 @@ bool reset_cluster_get(const struct reset_cluster *c, const char *path, struct b
                         &ignored) == 200;
 }
 
+int reset_cluster_use_kubeconfig(struct reset_cluster *c, const char *file, struct error *err)
+{
+    buf_auto struct buf node = BUF_INIT;
+    mem_auto char *path = mem_printf("/api/v1/nodes/%s", c->m->name);
+    const struct session_call call = {.method = "GET", .path = path, .silence_ms = QUERY_MS};
+    int status = session_open(&(struct access_options){.kubeconfig = file}, "logship-reset",
+                              &c->session, err);
+    if (!status) status = call_cluster(c, &call, &node, err);
+    if (status == 200 || status == 404) return 0;
+    return error_wrap(err, E_DENIED, "nothing was changed. Correct or omit --kubeconfig");
+}
+
 /* --- finding the masters --- */
 
 struct api_candidates {

@@ -15,6 +15,8 @@ struct reset_cluster {
     enum reset_verdict verdict;
     struct buf why; /* The explanation of the verdict, which is empty without a master. */
 };
+/* Makes later requests for objects use this kubeconfig. It fails if the kubeconfig cannot read the machine's Node. */
+int reset_cluster_use_kubeconfig(struct reset_cluster *c, const char *file, struct error *err);
 /* Finds a master that responds, and sets the verdict. It may be called again to bring both up to date. */
 void reset_cluster_assess(struct reset_cluster *c);
 void reset_cluster_close(struct reset_cluster *c);
