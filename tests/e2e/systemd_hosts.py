@@ -36,7 +36,7 @@ mount --bind {dir}/enabled /etc/systemd/system
 mount --bind {dir}/units /lib/systemd/system
 mount -t tmpfs none /run
 {cgroups}
-units=/run/systemd/system.control:/run/systemd/transient:/etc/systemd/system:/lib/systemd/system
+units=/run/systemd/system.control:/run/systemd/transient:/etc/systemd/system:/run/systemd/system:/lib/systemd/system
 exec env -i container=test SYSTEMD_UNIT_PATH=$units {systemd} --system \
   --unit=multi-user.target --log-target=null --show-status=no
 """

@@ -16,9 +16,19 @@
 
 /* The following lists hold the names that Logship creates, as NULL-terminated arrays of fnmatch patterns. The files by
  * which a directory is recognized come last, so that they are deleted last. */
-static const char *const config_names[] = {
-    "admin.conf", "masters",  "node-ca.crt", "master.pem",      "ca.crt", "ca.key", "accounts.key",
-    "seal.key",   "node.pem", "node",        "init-unfinished", "master", NULL};
+static const char *const config_names[] = {"admin.conf?(.pem)",
+                                           "masters",
+                                           "node-ca.crt",
+                                           "master.pem?(.address)",
+                                           "ca.crt",
+                                           "ca.key",
+                                           "accounts.key",
+                                           "seal.key",
+                                           "node.pem",
+                                           "node",
+                                           "init-unfinished",
+                                           "master",
+                                           NULL};
 static const char *const config_marks[] = {"seal.key",        "node.pem", "node",
                                            "init-unfinished", "master",   NULL};
 static const char *const data_names[] = {"@(master|node).@(pid|log)", "fetched-backup",
