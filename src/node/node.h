@@ -12,8 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* If this file is in the node's directory when the agent gets SIGTERM, the agent terminates its pods as it does when the
- * machine shuts down. */
+/* If this file is in the node's directory when the agent gets SIGTERM, the agent terminates its pods as it does when
+ * the machine shuts down. */
 #define NODE_LEAVE_FILE "leaving"
 
 /* The range of --mtu. IPv4 requires every link to carry 576 bytes. */
@@ -72,8 +72,8 @@ int node_run(const struct node_options *options, struct error *err);
  * root. */
 int node_wipe(const char *dir, struct error *err);
 
-/* Removes everything of a stopped node except the remaining files in its directory. `cri` is the node's --cri option, or
- * NULL. The call blocks and requires root. */
+/* Removes everything of a stopped node except the remaining files in its directory. `cri` is the node's --cri option,
+ * or NULL. The call blocks and requires root. */
 int node_uninstall(const char *dir, const char *cri, struct error *err);
 
 /* Checks whether this machine can run containers, by running an empty container in `dir`, which is removed afterwards.

@@ -284,7 +284,8 @@ void agent_masters_save(struct agent *a);
 void agent_masters_welcome(struct agent *a, const struct node_message *welcome);
 /* Records a revision from a message of the masters, if it is the highest one that the node has seen. */
 void agent_masters_saw(struct agent *a, uint64_t revision);
-/* Recomputes why the node is not ready. Call it after a change to `shutdown`, `distrust`, `network.refused` or `problem`. */
+/* Recomputes why the node is not ready. Call it after a change to `shutdown`, `distrust`, `network.refused` or
+ * `problem`. */
 void agent_update_readiness(struct agent *a);
 /* Handles the masters' message with the desired state of a new or changed pod (agent_pod.c). */
 void agent_pod_on_desired_state(struct agent *a, const struct node_message *m);

@@ -112,8 +112,8 @@ struct csi_stats {
 };
 /* Copies the latest usage statistics of a pod's claim to *out. Returns false if the claim has no CSI volume here. */
 bool csi_measure(struct csi *c, struct str pod_uid, struct str claim, struct csi_stats *out);
-/* Removes the node's own files from its kubelet directory, after csi_root_wipe. Files that drivers or an earlier kubelet
- * have stored there are kept. */
+/* Removes the node's own files from its kubelet directory, after csi_root_wipe. Files that drivers or an earlier
+ * kubelet have stored there are kept. */
 void csi_root_remove(const char *dir);
 
 #endif

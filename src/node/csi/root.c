@@ -121,8 +121,8 @@ void csi_root_wipe(const char *dir)
     if (strcmp(real, own) == 0) mount_detach(real);
 }
 
-/* Returns whether the mount at `root` shows the directory that it covers, as the one from root_share does. A copy of the
- * parent's mount without its submounts reveals that directory. */
+/* Returns whether the mount at `root` shows the directory that it covers, as the one from root_share does. A copy of
+ * the parent's mount without its submounts reveals that directory. */
 static bool is_bound_to_itself(const char *root)
 {
     enum { CLONE_MOUNT = 1 }; /* This is OPEN_TREE_CLONE, which older C libraries lack. */
