@@ -114,6 +114,11 @@ const char *api_address(const struct api *a)
     return http_server_address(a->server);
 }
 
+int api_listen_also(struct api *a, const char *address, struct error *err)
+{
+    return http_server_listen_also(a->server, address, err);
+}
+
 bool api_drain(struct api *a)
 {
     a->draining = true;

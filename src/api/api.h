@@ -16,6 +16,8 @@ struct api;
 int api_start(struct api **out, const struct api_options *options, struct error *err);
 /* Returns the listen address, including the port that was actually bound. */
 const char *api_address(const struct api *a);
+/* Serves the API at a second address too, or stops that if `address` is NULL (see http_server_listen_also). */
+int api_listen_also(struct api *a, const char *address, struct error *err);
 /* Ends every watch and lets running requests finish. /readyz fails from this point on. The caller repeats the call
  * every few milliseconds until it returns true (see http_server_drain). */
 bool api_drain(struct api *a);

@@ -109,6 +109,7 @@ struct conn_listener_options {
     /* The address to listen on, as "host:port". Port 0 selects any free port. */
     const char *address;
     bool reuse_port;
+    bool free_bind; /* If true, the machine need not have the address yet (IP_FREEBIND). */
     struct tls_config *tls;
     unsigned handshake_ms;
     bool http2; /* If true, the TLS handshake offers HTTP/2 as well as HTTP/1.1. */

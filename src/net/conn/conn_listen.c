@@ -87,17 +87,19 @@ static int listener_resolve(uv_loop_t *loop, const char *address, struct sockadd
     return 0;
 }
 
-static int listener_share_port(struct conn_listener *l)
+static int listener_enable(struct conn_listener *l, int level, int option)
 {
     int fd, on = 1;
     int status = uv_fileno((uv_handle_t *)&l->tcp, &fd);
     if (status != 0) return status;
-    return setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) == 0 ? 0 : -errno;
+    return setsockopt(fd, level, option, &on, sizeof on) == 0 ? 0 : -errno;
 }
 
 static int listener_bind(struct conn_listener *l, const struct sockaddr *sa)
 {
-    int status = l->options.reuse_port ? listener_share_port(l) : 0;
+    int status = l->options.reuse_port ? listener_enable(l, SOL_SOCKET, SO_REUSEPORT) : 0;
+    /* Linux honors this IPv4 option on IPv6 sockets too. */
+    if (status == 0 && l->options.free_bind) status = listener_enable(l, IPPROTO_IP, IP_FREEBIND);
     if (status == 0) status = uv_tcp_bind(&l->tcp, sa, 0);
     if (status == 0) status = uv_listen((uv_stream_t *)&l->tcp, 1024, listener_on_connection);
     if (status != 0) return status;

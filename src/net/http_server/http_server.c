@@ -12,6 +12,25 @@ enum {
     HTTP_INCOMPLETE_MAX = 256 * 1024 * 1024,
 };
 
+static int http_server_listen(struct http_server *s, const char *address, bool free_bind,
+                              struct conn_listener **out, struct error *err)
+{
+    const struct http_server_options *o = &s->options;
+    struct conn_listener_options listen = {
+        .loop = o->loop,
+        .address = address,
+        .free_bind = free_bind,
+        .reuse_port = o->reuse_port,
+        .tls = o->tls,
+        .http2 = o->http2,
+        /* Clients on busy machines can need several seconds for the handshake. */
+        .handshake_ms = HTTP_REQUEST_MS,
+        .accepted = http_session_accepted,
+        .arg = s,
+    };
+    return conn_listen(out, &listen, err);
+}
+
 int http_server_start(struct http_server **out, const struct http_server_options *options,
                       struct error *err)
 {
@@ -26,18 +45,7 @@ int http_server_start(struct http_server **out, const struct http_server_options
     if (!o->incomplete_max) o->incomplete_max = HTTP_INCOMPLETE_MAX;
     list_init(&s->sessions);
     list_init(&s->incomplete);
-    struct conn_listener_options listen = {
-        .loop = o->loop,
-        .address = o->address,
-        .reuse_port = o->reuse_port,
-        .tls = o->tls,
-        .http2 = o->http2,
-        /* Clients on busy machines can need several seconds for the handshake. */
-        .handshake_ms = HTTP_REQUEST_MS,
-        .accepted = http_session_accepted,
-        .arg = s,
-    };
-    int result = conn_listen(&s->listener, &listen, err);
+    int result = http_server_listen(s, o->address, false, &s->listener, err);
     if (result != 0) {
         mem_free(s);
         return result;
@@ -45,6 +53,14 @@ int http_server_start(struct http_server **out, const struct http_server_options
     s->address = mem_strdup(conn_listener_address(s->listener));
     *out = s;
     return 0;
+}
+
+int http_server_listen_also(struct http_server *s, const char *address, struct error *err)
+{
+    if (s->second_listener) conn_listener_close(s->second_listener, NULL, NULL);
+    s->second_listener = NULL;
+    if (!address || !s->listener) return 0;
+    return http_server_listen(s, address, true, &s->second_listener, err);
 }
 
 const char *http_server_address(const struct http_server *s)
@@ -78,6 +94,7 @@ void http_server_close_listener(struct http_server *s)
 {
     if (s->listener) conn_listener_close(s->listener, http_server_on_listener_closed, s);
     s->listener = NULL;
+    http_server_listen_also(s, NULL, NULL);
 }
 
 void http_server_stop(struct http_server *s, void (*stopped)(void *arg), void *arg)

@@ -60,6 +60,9 @@ struct http_server_options {
 };
 int http_server_start(struct http_server **out, const struct http_server_options *options,
                       struct error *err);
+/* Accepts connections at a second address too, which the machine need not have yet. It replaces the address of an
+ * earlier call, and NULL only removes that one. A server that is shutting down ignores the call. */
+int http_server_listen_also(struct http_server *s, const char *address, struct error *err);
 /* Stops accepting connections and requests. Finished responses are still sent, and all other exchanges are ended.
  * `stopped` is called when the last connection has closed, which takes less than a second if the clients close their
  * side, and at most stall_ms otherwise. The server is freed after that call. */

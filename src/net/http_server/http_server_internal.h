@@ -113,6 +113,7 @@ struct http_server {
     struct http_server_options options;
     /* The listener, or NULL once the server has stopped accepting connections. */
     struct conn_listener *listener;
+    struct conn_listener *second_listener; /* The one from http_server_listen_also, or NULL. */
     char *address;
     struct list sessions;
     unsigned session_count;
