@@ -7,6 +7,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <strings.h>
 
 enum { CROSS_CERTIFICATES_MAX = 4, SECONDS_A_DAY = 24 * 3600, LAST_DAYS = 45 };
 
@@ -215,6 +216,52 @@ int authority_issue_again(const struct authority *a, struct key_list *holder, co
     if (another) names_add_once(names, another);
     int rc = issue_for(a, X509_get_subject_name(old), names, holder, err);
     GENERAL_NAMES_free(names);
+    return rc;
+}
+
+static GENERAL_NAMES *names_of_list(const char *const *list)
+{
+    GENERAL_NAMES *names = GENERAL_NAMES_new();
+    for (; *list; list++) names_add_once(names, *list);
+    return names;
+}
+
+static bool name_is_same(GENERAL_NAME *a, GENERAL_NAME *b)
+{
+    if (a->type != GEN_DNS || b->type != GEN_DNS) return GENERAL_NAME_cmp(a, b) == 0;
+    return strcasecmp((const char *)ASN1_STRING_get0_data(a->d.dNSName),
+                      (const char *)ASN1_STRING_get0_data(b->d.dNSName)) == 0;
+}
+
+static bool names_contain(const GENERAL_NAMES *names, GENERAL_NAME *name)
+{
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++)
+        if (name_is_same(sk_GENERAL_NAME_value(names, i), name)) return true;
+    return false;
+}
+
+int authority_change_names(const struct authority *a, struct key_list *holder,
+                           const char *const *removed, const char *const *added, bool *changed,
+                           struct error *err)
+{
+    if (!holder->certificate_count) return error_set(err, E_INVALID, "there is no certificate");
+    GENERAL_NAMES *names = names_of_holder(holder), *unwanted = names_of_list(removed),
+                  *wanted = names_of_list(added);
+    int before = sk_GENERAL_NAME_num(names);
+    for (int i = before; i-- > 0;) {
+        GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+        if (names_contain(unwanted, name) && !names_contain(wanted, name))
+            GENERAL_NAME_free(sk_GENERAL_NAME_delete(names, i));
+    }
+    int kept = sk_GENERAL_NAME_num(names);
+    for (; *added; added++) names_add_once(names, *added);
+    *changed = kept != before || sk_GENERAL_NAME_num(names) != kept;
+    int rc = *changed
+                 ? issue_for(a, X509_get_subject_name(holder->certificates[0]), names, holder, err)
+                 : 0;
+    GENERAL_NAMES_free(names);
+    GENERAL_NAMES_free(unwanted);
+    GENERAL_NAMES_free(wanted);
     return rc;
 }
 

@@ -53,6 +53,11 @@ int authority_issue(const struct authority *a, const struct pki_request *request
  * `another` is an additional alternative name, or NULL. */
 int authority_issue_again(const struct authority *a, struct key_list *holder, const char *another,
                           struct error *err);
+/* Gives the holder's certificate the alternative names in `added`, and takes away those that are only in `removed`.
+ * Both lists are NULL-terminated. The certificate is issued again, and *changed is set, only if its names change. */
+int authority_change_names(const struct authority *a, struct key_list *holder,
+                           const char *const *removed, const char *const *added, bool *changed,
+                           struct error *err);
 /* Returns whether `holder` needs a new certificate, which is the case if any of the following is true:
  *
  *   - It has no certificate for its key.
