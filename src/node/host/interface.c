@@ -65,10 +65,14 @@ bool interface_find(struct ip ip, struct interface *out)
     for (const struct ifaddrs *i = all; i && !found.name[0]; i = i->ifa_next)
         if (ip_equal(ip_of_socket(i->ifa_addr), ip))
             snprintf(found.name, sizeof found.name, "%s", i->ifa_name);
-    for (const struct ifaddrs *i = all; i && found.name[0] && !found.other.size; i = i->ifa_next) {
+    /* An address with a full-length prefix is only the last choice, because it may be the API's floating address. */
+    for (const struct ifaddrs *i = all; i && found.name[0]; i = i->ifa_next) {
         struct ip other = ip_of_socket(i->ifa_addr);
         bool fits = other.size && other.size != ip.size && !is_link_local(other);
-        if (fits && strcmp(i->ifa_name, found.name) == 0) found.other = other;
+        if (!fits || strcmp(i->ifa_name, found.name) != 0) continue;
+        bool has_network = ip_mask_bits(ip_of_socket(i->ifa_netmask)) < 8 * other.size;
+        if (has_network || !found.other.size) found.other = other;
+        if (has_network) break;
     }
     freeifaddrs(all);
     if (!found.name[0]) return false;
