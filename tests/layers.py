@@ -186,6 +186,7 @@ FOLDERS = {
         "nodes",
         "endpoints",
         "keys",
+        "address",
         "join",
         "backups",
         "process",

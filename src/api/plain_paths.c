@@ -54,6 +54,7 @@ const struct plain_path plain_paths[] = {
     {.path = "/logship/head", .by_master = MASTER_HEAD, .refuses_with_message = true},
     {.path = "/logship/masters", .by_master = MASTER_MASTERS, .refuses_with_message = true},
     {.path = "/logship/keys", .by_master = MASTER_KEYS},
+    {.path = "/logship/address", .by_master = MASTER_ADDRESS},
     {.path = "/logship/join", .by_master = MASTER_JOIN, .open = true, .takes_body = true},
     {.path = "/logship/join-tokens", .by_master = MASTER_JOIN_TOKENS},
     {.path = "/logship/past/timeline",

@@ -103,6 +103,8 @@ struct core_options {
     /* Returns whether this master can decrypt the Secret. If NULL, keys are not compared. */
     bool (*opens_secret)(void *ctx, struct object *secret);
     void *opens_ctx;
+    /* Also receives each message from another master, for components outside the core. It may be NULL. */
+    void (*receive)(struct core *core, uint64_t from, struct str bytes);
     /* States before this revision may have Secrets whose key has been retired. */
     uint64_t sealed_since;
     struct inbox *inbox; /* The inbox of the core thread, which drains it. */

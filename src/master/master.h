@@ -25,6 +25,8 @@ struct master_options {
     struct authentication_options authentication;
     const char *dir; /* The master's data directory. */
     const char *node_address;
+    /* Behind NAT, the IP address at which other machines reach this master. Otherwise it is NULL. */
+    const char *advertised_address;
     unsigned edges;            /* The number of edge threads. 0 means 1. */
     unsigned history_query_ms; /* The search time of a history query, or 0 for the default. */
     const char *ca_file, *cert_file, *key_file;

@@ -106,6 +106,10 @@ struct gate_status {
     struct backup_status backups;
     /* The reason why this master is not serving clients, or NULL if it is serving. */
     const char *not_serving_reason;
+    /* The address at which clients reach all masters, or NULL if the cluster has none. */
+    const char *cluster_address;
+    bool address_floats;     /* The masters hold that address themselves. */
+    char address_holder[16]; /* The name of the master that holds it, or "". */
     const char *data_dir;
     bool manages_keys; /* The cluster was set up by `logship init`. */
     char **texts;      /* The strings that gate_status_keep has allocated. */

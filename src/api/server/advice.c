@@ -47,6 +47,12 @@ static const char *const texts[ADVICE_COUNT] = {
         "Repair the network or the firewall between {} and the other masters, and restore nothing",
     /* test_status_network.Network.test_blocked_ports_of_a_master */
     [ADVICE_OPEN_MASTER_PORT] = "Open that port in the firewall of {} and on the way there",
+    /* test_address.Address.test_one_master */
+    [ADVICE_AWAIT_HOLDER] = "A master takes it within seconds, unless another problem in this list "
+                            "prevents that: solve it first",
+    /* test_address.Address.test_one_master */
+    [ADVICE_CHANGE_ADDRESS] = "Remove that cause, or choose another address with 'logship address "
+                              "set ADDRESS', or none with 'logship address unset'",
     /* test_mistakes_masters.EmptyDirectories.test_two_masters_without_their_disks_begin_no_new_cluster
      * test_join.Mistakes.test_a_single_master_whose_disk_is_not_mounted */
     [ADVICE_MOUNT_DISK] =

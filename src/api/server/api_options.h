@@ -37,6 +37,7 @@ enum master_handler {
     MASTER_KEYS,
     MASTER_JOIN,
     MASTER_JOIN_TOKENS,
+    MASTER_ADDRESS,
     MASTER_HANDLERS
 };
 

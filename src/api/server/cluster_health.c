@@ -155,8 +155,17 @@ static unsigned put_nodes(const struct gate_nodes *nodes, struct buf *lines)
     return put + 1;
 }
 
+static unsigned put_address(const struct gate_status *s, struct buf *lines)
+{
+    if (!s->address_floats || s->address_holder[0]) return 0;
+    advice_put_problem(lines, ADVICE(ADVICE_AWAIT_HOLDER),
+                       "no master holds the floating address %s", s->cluster_address);
+    return 1;
+}
+
 unsigned cluster_health_put(const struct gate_status *s, struct buf *lines)
 {
     unsigned own = put_of_masters(s, lines), down = put_down_masters(s, lines);
-    return own + down + put_nodes(&s->nodes, lines);
+    unsigned address = put_address(s, lines);
+    return own + down + address + put_nodes(&s->nodes, lines);
 }

@@ -11,6 +11,7 @@
 #include "history/retention/policy.h"
 #include "master/master.h"
 #include "node/node.h"
+#include "proto/node/join_token.h"
 #include "proto/object/legacy_behavior.h"
 
 #include <stdio.h>
@@ -161,6 +162,12 @@ static const struct option_row rows[] = {
      OPTION_IN(w.api_addresses),
      .help =
          "ADDR  API address of a master, for use by pods; repeat for each master (default: --api)"},
+    {.name = "advertise-address",
+     OPTION_IN(o.advertised_address),
+     .help =
+         "IP  address at which other machines reach this master through 1:1 NAT; use it in this "
+         "master's --peer and --node-port-of too. The master then accepts other masters on the "
+         "host of --node"},
     {.name = "advertise-node",
      OPTION_IN(o.core.advertised_node),
      .help = "NAME  node on this machine through whose address pods reach masters that listen on "
@@ -365,6 +372,25 @@ static bool id_is_valid(void)
     return false;
 }
 
+static bool advertised_address_is_valid(void)
+{
+    size_t own = quorum_slot_of(o.core.id, (unsigned)w.peers.count) - 1;
+    struct ip ip, peer, node;
+    if (!o.advertised_address) return true;
+    if (ip_parse(str_of(o.advertised_address), &ip) &&
+        ip_parse(address_host(w.peers.items[own]), &peer) && ip_equal(ip, peer) &&
+        ip_parse(address_host(w.node_addresses.items[own]), &node) && ip_equal(ip, node)) {
+        if (!w.api_addresses.count)
+            option_list_add(&w.api_addresses,
+                            address_with_host(o.api.address, str_of(o.advertised_address)));
+        return true;
+    }
+    fputs("logship master: --advertise-address must be the IP address in this master's --peer and "
+          "--node-port-of\n",
+          stderr);
+    return false;
+}
+
 static bool key_options_are_valid(void)
 {
     if (!o.manages_keys && !o.join_token_file) {
@@ -410,7 +436,8 @@ bool master_args_complete(void)
     o.shared = shared_options();
     o.backed_up = backed_up_args(master_rows, o.shared);
     o.learns_addresses = o.manages_keys && !w.api_addresses.count;
-    if (!id_is_valid() || !read_pod_ranges() || !audit_args_read(&w.audit, &o.audit_log) ||
+    if (!id_is_valid() || !advertised_address_is_valid() || !read_pod_ranges() ||
+        !audit_args_read(&w.audit, &o.audit_log) ||
         !authentication_args_read("master", &o.authentication))
         return false;
     if (w.debug) trace_level = TRACE_DEBUG;

@@ -75,6 +75,7 @@ static void core_receive(void *ctx, uint64_t from, struct str bytes)
     usage_request_receive(core, from, bytes);
     member_exchange_receive(core, from, bytes);
     member_request_receive(core, from, bytes);
+    if (core->options.receive) core->options.receive(core, from, bytes);
 }
 
 /* --- Proposals from the actor system to the quorum --- */

@@ -190,6 +190,16 @@ static void core_gate_nodes(struct core *core, uint64_t leader_slot, struct gate
     out->nodes.ready -= awaited < out->nodes.ready ? awaited : out->nodes.ready;
 }
 
+static void core_gate_address(struct core *core, struct gate_status *out)
+{
+    const struct peer_status *own = &core->members.own;
+    if (!own->cluster_address[0]) return;
+    out->cluster_address = gate_status_keep(out, str_of(own->cluster_address));
+    out->address_floats = own->address_floats;
+    snprintf(out->address_holder, sizeof out->address_holder, "%.15s",
+             core_member_name(core, members_address_holder(&core->members)));
+}
+
 static void core_gate_status(struct gate *gate, struct gate_status *out)
 {
     struct core *core = container_of(gate, struct core_gate, gate)->core;
@@ -214,6 +224,7 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     snprintf(out->leader, sizeof out->leader, "%s", core_member_name(core, q.leader_id));
     snprintf(out->self, sizeof out->self, "%s", core->options.name);
     core_gate_members(core, out);
+    core_gate_address(core, out);
     core_gate_nodes(core, q.leader_id, out);
     const char *reason = health_not_serving_reason(&core->health_problems);
     if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));

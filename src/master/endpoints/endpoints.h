@@ -21,6 +21,8 @@ struct endpoints {
     struct keyring *keyring;
     struct rate_limit *joining; /* Limits the rate of join requests. */
     unsigned history_query_ms;  /* The search time of a history query, or 0 for the default. */
+    /* The state of the cluster's address on this master. Use it only on the core thread. */
+    const struct cluster_address *address;
 };
 /* Registers the handlers in the options of an API server. `e` must outlive that server. */
 void endpoints_attach(struct endpoints *e, struct api_options *options);

@@ -4,7 +4,8 @@
  * /logship/join is open to unauthenticated clients:
  *
  *   GET               Returns {"authority": PEM, "masters": [{"api", "node"}]}. "authority" holds the CA
- *                     certificates, with the one that currently signs first.
+ *                     certificates, with the one that currently signs first. If the cluster has an address for
+ *                     all masters (master/address), "address" holds it.
  *   GET ?ranges=true  Returns {"podRanges", "serviceRanges"}, which a machine checks against its own network.
  *   POST              Takes {"request", "node", "token", "listedToken", "cluster", "seen", "peer", "id"}; see
  *                     struct join_request in join_rules.h. "request" is a certificate signing request for
@@ -16,7 +17,8 @@
  * /logship/join-tokens is restricted to the group system:masters:
  *
  *   POST ?role=node&seconds=N   Creates a token that is valid for N seconds, or forever if N is 0.
- *                               Returns {"token", "address"}.
+ *                               Returns {"token", "address"}. The address is the cluster's, or this
+ *                               master's if the cluster has none or no master holds it.
  *
  * Tokens are stored as Secrets, and are listed and revoked like other Secrets (proto/node/join_token.h). */
 #ifndef LOGSHIP_MASTER_JOIN_JOIN_ENDPOINT_H

@@ -44,9 +44,13 @@ static void token_on_core(struct gate_query *q, struct system *s)
 {
     struct token_job *j = container_of(q, struct token_job, query);
     struct keyring *k = j->keyring;
+    const struct peer_status *own = &k->core->members.own;
+    bool is_shared = own->cluster_address[0] &&
+                     (!own->address_floats || members_address_holder(&k->core->members));
     (void)s;
     key_list_certificate_id(&k->authority.trusted, 0, j->token.authority);
-    snprintf(j->token.address, sizeof j->token.address, "%s", k->core->members.own.api_address);
+    snprintf(j->token.address, sizeof j->token.address, "%s",
+             is_shared ? own->cluster_address : own->api_address);
     j->body = join_token_body(&j->token, j->expires_s, &k->seal);
 }
 

@@ -67,8 +67,9 @@ static bool keyring_publish(struct keyring *k)
         record_list_add(&masters, RECORD(FIELD_TEXT("api", p->api), FIELD_TEXT("node", p->node)));
         record_list_add(&apis, FIELD_TEXT(NULL, p->api));
     }
-    record_write_json(&json,
-                      RECORD(FIELD_TEXT("authority", &pem), FIELD_LIST("masters", &masters)));
+    record_write_json(
+        &json, RECORD(FIELD_TEXT("authority", &pem), FIELD_LIST("masters", &masters),
+                      OMIT_EMPTY(FIELD_TEXT("address", k->core->members.own.cluster_address))));
     record_write(&packed, FIELD_LIST(NULL, &apis));
     if (str_eq(buf_str(&json), buf_str(&k->public_json))) return false;
     pthread_mutex_lock(&k->lock);
@@ -138,7 +139,8 @@ static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
     int rc = renewal_renew_master(k->options, &k->authority, renewed, err);
     if (!rc && k->options->admin_kubeconfig)
         rc = renewal_renew_administrator(k->options->admin_kubeconfig, &k->authority, &k->places,
-                                         (unsigned)k->core->members.self, err);
+                                         (unsigned)k->core->members.self,
+                                         k->core->members.own.cluster_address, err);
     if (rc)
         health_problem_set(&k->core->health_problems, HEALTH_RENEWAL, HEALTH_NOTICE,
                            ADVICE(ADVICE_ALLOW_RENEWAL), "it cannot renew its certificates: %s",

@@ -8,6 +8,14 @@
 
 #include <inttypes.h>
 
+const char *const master_usual_names[] = {"localhost",
+                                          "127.0.0.1",
+                                          "kubernetes",
+                                          "kubernetes.default",
+                                          "kubernetes.default.svc",
+                                          "kubernetes.default.svc.cluster.local",
+                                          NULL};
+
 int holder_load(struct key_list *holder, const char *cert_file, const char *key_file,
                 struct error *err)
 {
@@ -56,23 +64,30 @@ static void put_embedded(struct buf *out, const char *field, const struct key_li
     buf_putc(out, '\n');
 }
 
+static void put_server(struct buf *clusters, struct buf *contexts, const struct authority *a,
+                       const char *name, const char *address)
+{
+    buf_printf(clusters, "- name: %s\n  cluster:\n    server: https://%s\n", name, address);
+    put_embedded(clusters, "certificate-authority", &a->trusted, key_list_put_certificates);
+    buf_printf(contexts, "- name: %s\n  context: {cluster: %s, user: admin}\n", name, name);
+}
+
 static void put_kubeconfig(struct buf *out, const struct authority *a, const struct key_list *admin,
-                           const struct master_places *places, unsigned own_slot)
+                           const struct master_places *places, unsigned own_slot,
+                           const char *cluster_address)
 {
     buf_auto struct buf contexts = BUF_INIT;
+    mem_auto char *own = mem_printf("m%" PRIu64, places->slots[own_slot - 1].id);
     buf_printf(out,
                "# The master of this machine writes this file anew when something in it changes.\n"
-               "apiVersion: v1\nkind: Config\ncurrent-context: m%" PRIu64 "\nclusters:\n",
-               places->slots[own_slot - 1].id);
+               "apiVersion: v1\nkind: Config\ncurrent-context: %s\nclusters:\n",
+               *cluster_address ? SHARED_CONTEXT : own);
+    if (*cluster_address) put_server(out, &contexts, a, SHARED_CONTEXT, cluster_address);
     for (unsigned i = 0; i < GATE_MEMBERS_MAX; i++) {
         const struct master_place *p = &places->slots[i];
         if (i + 1 != own_slot && !master_place_is_listed(p)) continue;
-        buf_printf(out, "- name: m%" PRIu64 "\n  cluster:\n    server: https://%s\n", p->id,
-                   p->api);
-        put_embedded(out, "certificate-authority", &a->trusted, key_list_put_certificates);
-        buf_printf(&contexts,
-                   "- name: m%" PRIu64 "\n  context: {cluster: m%" PRIu64 ", user: admin}\n", p->id,
-                   p->id);
+        mem_auto char *name = mem_printf("m%" PRIu64, p->id);
+        put_server(out, &contexts, a, name, p->api);
     }
     buf_printf(out, "contexts:\n%susers:\n- name: admin\n  user:\n", contexts.data);
     put_embedded(out, "client-certificate", admin, key_list_put_certificates);
@@ -81,7 +96,7 @@ static void put_kubeconfig(struct buf *out, const struct authority *a, const str
 
 int renewal_renew_administrator(const char *kubeconfig, const struct authority *a,
                                 const struct master_places *places, unsigned own_slot,
-                                struct error *err)
+                                const char *cluster_address, struct error *err)
 {
     static const char *const groups[] = {"system:masters", NULL};
     static const struct pki_request request = {.common_name = "kubernetes-admin",
@@ -97,6 +112,6 @@ int renewal_renew_administrator(const char *kubeconfig, const struct authority *
         if (!rc) trace_info("core", "has made a new certificate for %s", kubeconfig);
     }
     if (rc || !own_slot || !places->slots[own_slot - 1].id) return rc;
-    put_kubeconfig(&text, a, &admin, places, own_slot);
+    put_kubeconfig(&text, a, &admin, places, own_slot, cluster_address);
     return files_update(kubeconfig, buf_str(&text), 0600, err);
 }

@@ -7,15 +7,21 @@
 #include "master/master.h"
 #include "net/tls/authority.h"
 
+/* The name of the context for the cluster's address in the administrator's kubeconfig. */
+#define SHARED_CONTEXT "logship"
+
+/* The names that the certificate of every master has, as a NULL-terminated list. */
+extern const char *const master_usual_names[];
+
 /* Renews the CA's own certificate and the master's certificate if they are due. Sets *renewed if either was renewed. */
 int renewal_renew_master(const struct master_options *o, struct authority *a, bool *renewed,
                          struct error *err);
 /* Renews the administrator's certificate if it is due, and writes a kubeconfig with a context for each master. The
- * current context is the master in `own_slot`. The certificate and its key are also stored in the file
- * KUBECONFIG.pem. */
+ * current context is one for `cluster_address`, or the master in `own_slot` if that address is "". The certificate and
+ * its key are also stored in the file KUBECONFIG.pem. */
 int renewal_renew_administrator(const char *kubeconfig, const struct authority *a,
                                 const struct master_places *places, unsigned own_slot,
-                                struct error *err);
+                                const char *cluster_address, struct error *err);
 
 /* Loads a certificate and its private key, which may be in the same file. An unreadable key is skipped, which makes the
  * certificate due for renewal. */

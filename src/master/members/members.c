@@ -93,6 +93,21 @@ uint32_t members_gone(struct members *m, uint64_t now_ms)
     return gone;
 }
 
+/* A master that hangs still seems to be connected and to hold the address, so the most recent report counts. */
+uint64_t members_address_holder(const struct members *m)
+{
+    uint64_t holder = 0;
+    if (m->own.holds_address) return m->self;
+    for (unsigned i = 0; i < m->count; i++) {
+        const struct member *p = &m->slots[i];
+        if (members_is_peer(m, i) && p->up && p->known && p->peer_status.holds_address &&
+            strcmp(p->peer_status.cluster_address, m->own.cluster_address) == 0 &&
+            (!holder || p->heard_ms > m->slots[holder - 1].heard_ms))
+            holder = i + 1;
+    }
+    return holder;
+}
+
 uint64_t members_newest_revision(const struct members *m)
 {
     uint64_t newest = 0;

@@ -61,6 +61,8 @@ bool members_receive(struct members *m, uint64_t slot, struct str message, uint6
 /* Returns the masters that have been silent or have rejected clients for MEMBERS_GONE_MS, as a mask in which bit k-1
  * stands for slot k. Call it on every tick. */
 uint32_t members_gone(struct members *m, uint64_t now_ms);
+/* Returns the slot of the master that holds the cluster's floating address, or 0 if no connected master does. */
+uint64_t members_address_holder(const struct members *m);
 /* Returns the highest revision that any other connected master has reported. */
 uint64_t members_newest_revision(const struct members *m);
 /* Returns the highest level (proto/log/features.h) that all masters support. A master that has not sent its status

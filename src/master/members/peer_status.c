@@ -55,6 +55,11 @@ static const struct record_layout peer_status_layout = LAYOUT_MAP(peer_status,
     MEMBER(peer_status, backups.copied_ms, "backupCopied", .empty = RECORD_EMPTY_OMITTED),
     MEMBER(peer_status, backups.failed_revision, "backupFailed", .empty = RECORD_EMPTY_OMITTED),
     MEMBER(peer_status, host, "host", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(peer_status, follows_address, "followsAddress", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(peer_status, address_revision, "addressRevision", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(peer_status, cluster_address, "clusterAddress", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(peer_status, address_floats, "addressFloats", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(peer_status, holds_address, "holdsAddress", .empty = RECORD_EMPTY_OMITTED),
     MEMBER(peer_status, awaited_nodes, "awaitedNodes", .empty = RECORD_EMPTY_OMITTED));
 // clang-format on
 

@@ -58,6 +58,12 @@ struct peer_status {
     /* On the leader, the number of nodes that are stored as Ready but that it has not heard from yet. */
     uint64_t awaited_nodes;
     struct backup_status backups;
+    /* The sender applies the cluster's address setting (master/address/cluster_address.h). */
+    bool follows_address;
+    uint64_t address_revision; /* The revision of the setting that it has applied. */
+    /* The address in that setting, whether it is a floating one, and whether the sender holds it now. */
+    char cluster_address[PEER_ADDRESS_MAX];
+    bool address_floats, holds_address;
 };
 
 /* Returns whether the version that the sender runs has the feature. */

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/rate_limit.h"
 #include "base/trace.h"
+#include "master/address/address_endpoint.h"
 #include "master/audit/master_audit.h"
 #include "master/backups/backups_endpoint.h"
 #include "master/endpoints/endpoints.h"
@@ -29,6 +30,7 @@ struct edge {
     struct node_gateway *gateway;
     struct endpoints endpoints;
     struct rate_limit joining;
+    struct floating_listener floating;
     /* The task that is posted to the edge when the master stops, and back to the core once the edge's requests have
      * finished. */
     struct inbox_task stop;
@@ -70,9 +72,9 @@ static int edge_open_api(struct edge *e)
     options.front_proxy = &e->m->front_proxy;
     options.webhook_failures = &e->m->extensions.failures;
     options.metrics = e->m->request_metrics;
-    e->endpoints =
-        (struct endpoints){&e->m->core,  e->m->store, e->m->past,  &e->loop,           &e->inbox,
-                           options.gate, &e->m->keys, &e->joining, o->history_query_ms};
+    e->endpoints = (struct endpoints){&e->m->core,         e->m->store,   e->m->past,  &e->loop,
+                                      &e->inbox,           options.gate,  &e->m->keys, &e->joining,
+                                      o->history_query_ms, &e->m->address};
     endpoints_attach(&e->endpoints, &options);
     options.master_handlers[MASTER_SCHEDULED_BACKUPS] = backups_endpoint_serve;
     if (o->manages_keys) {
@@ -80,6 +82,7 @@ static int edge_open_api(struct edge *e)
         options.master_handlers[MASTER_KEYS] = keys_endpoint_serve;
         options.master_handlers[MASTER_JOIN] = join_endpoint_serve;
         options.master_handlers[MASTER_JOIN_TOKENS] = token_endpoint_serve;
+        options.master_handlers[MASTER_ADDRESS] = address_endpoint_serve;
     }
     return api_start(&e->api, &options, &e->err);
 }
@@ -148,9 +151,14 @@ struct edge *edge_start(struct master *m, unsigned number, struct error *err)
     uv_sem_init(&e->started, 0);
     uv_thread_create(&e->thread, edge_main, e);
     uv_sem_wait(&e->started);
-    if (!e->status) return e;
-    *err = e->err;
-    return NULL;
+    if (e->status) {
+        *err = e->err;
+        return NULL;
+    }
+    e->floating = (struct floating_listener){
+        .loop = &e->loop, .inbox = &e->inbox, .api = e->api, .next = m->address.holder.listeners};
+    m->address.holder.listeners = &e->floating;
+    return e;
 }
 
 /* Counts an edge whose requests have finished, and stops the master's loop after the last one. It runs on the core

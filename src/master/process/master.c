@@ -37,6 +37,8 @@ enum {
     /* How long a stopping master waits for running requests, which may spend 30 s in a webhook. The systemd unit and
      * service_stop wait longer than this. */
     STOP_PATIENCE_MS = 35 * 1000,
+    /* How long a stopping master keeps the floating address for those requests. It accepts no connections meanwhile. */
+    STOP_ADDRESS_MS = 1000,
 };
 
 /* --- The loop --- */
@@ -77,6 +79,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     wipe_stack();
     core_tick(&m->core);
     keyring_tick(&m->keys);
+    cluster_address_tick(&m->address);
     certificate_files_tick(&m->certificates, &m->core);
     master_audit_tick(m->audit, &m->core);
     authentication_watch_tick(&m->authentication, &m->core);
@@ -107,6 +110,7 @@ static void loop_signal(uv_signal_t *signal, int number)
         uv_stop(m->loop);
     } else if (!uv_is_active((uv_handle_t *)&m->stop_deadline)) {
         uv_timer_start(&m->stop_deadline, loop_give_up_requests, STOP_PATIENCE_MS, 0);
+        floating_holder_stop(&m->address.holder, STOP_ADDRESS_MS);
         for (unsigned i = 0; i < m->edge_count; i++) edge_stop(m->edges[i]);
     }
 }
@@ -285,10 +289,10 @@ static struct peer_status loop_info(const struct master *m)
     const struct master_options *o = &m->options;
     uint64_t place = quorum_slot_of(o->core.id, o->core.server_count) - 1;
     snprintf(f.node_address, sizeof f.node_address, "%s", o->core.node_addresses[place]);
-    /* If the API listens on all addresses, advertise it on the host at which nodes reach this master. */
+    /* If the API listens on all addresses or behind NAT, advertise it on the host at which nodes reach this master. */
     const char *port = strrchr(o->api.address, ':');
-    bool anywhere =
-        port && (!address_host(o->api.address).n || address_is_wildcard(o->api.address));
+    bool anywhere = port && (o->advertised_address || !address_host(o->api.address).n ||
+                             address_is_wildcard(o->api.address));
     mem_auto char *api =
         anywhere ? address_join(address_host(f.node_address), (unsigned)strtoul(port + 1, NULL, 10))
                  : mem_strdup(o->api.address);
@@ -298,15 +302,25 @@ static struct peer_status loop_info(const struct master *m)
     return f;
 }
 
+static void loop_receive(struct core *core, uint64_t from, struct str bytes)
+{
+    floating_holder_receive(&container_of(core, struct master, core)->address.holder, from, bytes);
+}
+
 static int loop_open_core(struct master *m, struct error *err)
 {
     const struct master_options *o = &m->options;
+    const char *peer =
+        o->core.servers[quorum_slot_of(o->core.id, o->core.server_count) - 1].address;
+    mem_auto char *behind_nat =
+        o->advertised_address ? address_with_host(peer, address_host(o->node_address)) : NULL;
     struct peers_options peers = {.loop = m->loop,
                                   .cluster = o->core.cluster,
                                   .id = o->core.id,
                                   .servers = o->core.servers,
                                   .server_count = o->core.server_count,
                                   .slot = quorum_stored_slot(m->store, o->core.id, o->core.joins),
+                                  .listen_address = behind_nat,
                                   .tls = m->peer_tls};
     int rc = peers_open(&m->peers, &peers, err);
     if (rc) return rc;
@@ -320,6 +334,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.peer_status = loop_info(m);
     core.peer_status.audit = o->api.audit;
     core.peer_status.backups.state = BACKUPS_NONE;
+    core.receive = loop_receive;
     core.reviewer = m->reviewer;
     core.api_caller = review_thread_caller(m->reviewer);
     core.opens_secret = seal_can_decrypt;
@@ -341,6 +356,7 @@ static int loop_open_core(struct master *m, struct error *err)
     rc = core_start(&m->core, err);
     m->keys.core = &m->core;
     m->keys.changed = loop_keys_changed;
+    if (!rc) cluster_address_open(&m->address, &m->keys, m->loop);
     if (!rc) keyring_tick(&m->keys);
     return rc;
 }
@@ -410,6 +426,9 @@ int master_run(const struct master_options *options, struct error *err)
     trace_info("core", "%s serves the API at https://%s", options->core.name, options->api.address);
     uv_run(m->loop, UV_RUN_DEFAULT);
     m->core.stopping = true;
+    /* One more iteration sends the release of the floating address, so that the next holder need not wait. */
+    floating_holder_stop(&m->address.holder, 0);
+    if (m->address.applied.floating) uv_run(m->loop, UV_RUN_NOWAIT);
     /* Every acknowledged write is on a quorum of disks, so the remaining requests can be dropped. The store stays open,
      * because a job on the thread pool may still be reading it or writing a keyframe. An unfinished keyframe is removed
      * at the next start. */

@@ -3,6 +3,7 @@
 #ifndef LOGSHIP_MASTER_PROCESS_MASTER_INTERNAL_H
 #define LOGSHIP_MASTER_PROCESS_MASTER_INTERNAL_H
 
+#include "master/address/cluster_address.h"
 #include "master/backups/backup_job.h"
 #include "master/core.h"
 #include "master/keys/keyring.h"
@@ -57,6 +58,7 @@ struct master {
     struct certificate_files certificates;
     struct tls_config *peer_tls, *api_tls, *node_tls, *node_client_tls;
     struct keyring keys;
+    struct cluster_address address;
     /* The front proxy CA that is derived from the active seal key. */
     struct derived_ca front_proxy;
     /* The front proxy CA certificates for all seal keys, which aggregated API servers trust. */

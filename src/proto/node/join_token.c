@@ -6,6 +6,7 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 enum { USUAL_API_PORT = 6443, LAST_PORT = 65535, HOST_MAX = 253 };
 
@@ -20,6 +21,12 @@ char *address_join(struct str host, unsigned port)
 {
     bool six = host.n && memchr(host.p, ':', host.n);
     return mem_printf(six ? "[%.*s]:%u" : "%.*s:%u", STR_ARGS(host), port);
+}
+
+char *address_with_host(const char *address, struct str host)
+{
+    const char *colon = strrchr(address, ':');
+    return address_join(host, colon ? (unsigned)strtoul(colon + 1, NULL, 10) : 0);
 }
 
 static bool take_digits(struct str *rest, size_t count, char *out)
@@ -40,10 +47,10 @@ static bool host_is_valid(struct str host)
     return host.n && host.n <= HOST_MAX;
 }
 
-static bool take_address(struct str text, struct join_token *out)
+bool address_complete(struct str text, unsigned default_port, char out[ADDRESS_TEXT])
 {
     struct ip ip;
-    uint64_t port = USUAL_API_PORT;
+    uint64_t port = default_port;
     if (str_starts(text, "https://")) text = (struct str){text.p + 8, text.n - 8};
     if (str_ends(text, "/")) text.n--;
     const char *colon = text.n ? memrchr(text.p, ':', text.n) : NULL;
@@ -56,7 +63,7 @@ static bool take_address(struct str text, struct join_token *out)
     if (!host_is_valid(text) || !port || port > LAST_PORT) return false;
     if (memchr(text.p, ':', text.n) && !ip_parse(text, &ip)) return false;
     mem_auto char *address = address_join(text, (unsigned)port);
-    snprintf(out->address, sizeof out->address, "%s", address);
+    snprintf(out, ADDRESS_TEXT, "%s", address);
     return true;
 }
 
@@ -75,7 +82,7 @@ int join_token_parse(struct str text, struct join_token *out, struct error *err)
             "this is no join token, or only a part of one: it has the form "
             "node.ID.SECRET.HASH or master.ID.SECRET.HASH. 'logship token create' on a "
             "master prints a new one");
-    if (address.p && !take_address(address, &read))
+    if (address.p && !address_complete(address, USUAL_API_PORT, read.address))
         return error_set(err, E_INVALID,
                          "behind the @ must be the address of a master, such as 192.0.2.1:6443");
     *out = read;

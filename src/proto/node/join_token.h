@@ -40,20 +40,27 @@
 /* The lengths of the parts of a token, in hexadecimal digits. */
 enum { JOIN_TOKEN_ID = 8, JOIN_TOKEN_SECRET = 32, JOIN_TOKEN_CA_ID = 64 };
 
+enum { ADDRESS_TEXT = 272 }; /* The buffer size for "host:port". */
+
 struct join_token {
     bool master;
     char id[JOIN_TOKEN_ID + 1], secret[JOIN_TOKEN_SECRET + 1], authority[JOIN_TOKEN_CA_ID + 1];
     /* The master's host:port, or an empty string if the token has no address. */
-    char address[272];
+    char address[ADDRESS_TEXT];
 };
 /* Parses a join token. The port defaults to 6443. The error message never quotes the text, because it is a secret. */
 int join_token_parse(struct str text, struct join_token *out, struct error *err);
 
+/* Writes an address that a user has given as HOST, HOST:PORT or an https URL in the form "host:port". Returns false if
+ * it is invalid. */
+bool address_complete(struct str text, unsigned default_port, char out[ADDRESS_TEXT]);
 /* Returns the host of "host:port", without the brackets around an IPv6 address. */
 struct str address_host(const char *address);
 /* Returns whether the host of "host:port" is 0.0.0.0 or "::". */
 bool address_is_wildcard(const char *address);
 /* Returns "host:port", with brackets around an IPv6 address. The caller frees the result with mem_free. */
 char *address_join(struct str host, unsigned port);
+/* Works like address_join, but takes the port from the "host:port" in `address`. */
+char *address_with_host(const char *address, struct str host);
 
 #endif

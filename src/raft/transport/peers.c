@@ -207,6 +207,7 @@ int peers_open(struct peers **out, const struct peers_options *options, struct e
     const char *address = NULL;
     for (unsigned i = 0; i < options->server_count; i++)
         if (options->servers[i].id == place) address = options->servers[i].address;
+    if (address && options->listen_address) address = options->listen_address;
     int rc = address ? incoming_listen(p, address, err)
                      : error_set(err, E_INVALID, "our own id is not among the masters");
     if (rc) {

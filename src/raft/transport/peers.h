@@ -29,6 +29,8 @@ struct peers_options {
     /* The member slot of this master, or 0 to derive the slot from `id`. If it is set, the quorum supplies the
      * addresses of the other masters through quorum_net.reach, and `servers` only provides the address to listen on. */
     uint64_t slot;
+    /* The address to listen on, if it differs from this master's entry in `servers`. Otherwise it is NULL. */
+    const char *listen_address;
     /* The TLS configuration for both the server and the client side. It must verify peers. */
     struct tls_config *tls;
 };

@@ -1,0 +1,165 @@
+#include "master/address/cluster_address.h"
+
+#include "actors/admission/addresses/service_range.h"
+#include "api/server/advice.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "base/trace.h"
+#include "master/keys/renewal.h"
+#include "proto/node/join_token.h"
+
+#include <stdio.h>
+
+enum { APPLY_RETRY_MS = 1000 };
+
+struct object *cluster_address_secret(struct world *w)
+{
+    return world_get(w, kind_secret, istr_of(JOIN_NAMESPACE), STR(ADDRESS_SECRET));
+}
+
+int cluster_address_read(const struct object *secret, struct address_setting *out,
+                         struct error *err)
+{
+    struct str json = STR("{}");
+    if (secret)
+        json = mp_str(mp_get(doc_path(secret->body, "metadata.annotations"), ADDRESS_ANNOTATION));
+    return address_setting_parse(json, out, err);
+}
+
+static char *applied_file(const struct cluster_address *c)
+{
+    return mem_printf("%s.address", c->keyring->options->cert_file);
+}
+
+/* Returns whether masters, nodes or pods reach this master by the name. Such a name never leaves the certificate. */
+static bool name_is_essential(const struct core *core, const char *name)
+{
+    const struct core_options *o = &core->options;
+    const struct peer_status *own = &core->members.own;
+    struct ip ip;
+    for (const char *const *usual = master_usual_names; *usual; usual++)
+        if (strcmp(name, *usual) == 0) return true;
+    if (str_is(address_host(own->api_address), name) ||
+        str_is(address_host(own->node_address), name))
+        return true;
+    if (!ip_parse(str_of(name), &ip)) return false;
+    for (unsigned i = 0; i < o->service_range_count; i++)
+        if (ip_equal(ip, ip_range_at(o->service_ranges[i], SERVICE_PLACE_MASTERS))) return true;
+    return ip_equal(ip, ip_range_at(service_range_default, SERVICE_PLACE_MASTERS));
+}
+
+static int certificate_update(const struct cluster_address *c,
+                              const struct address_setting *setting, bool *changed,
+                              struct error *err)
+{
+    const struct master_options *o = c->keyring->options;
+    key_list_auto struct key_list own = {0};
+    char host[SETTING_NAME_TEXT], old_host[SETTING_NAME_TEXT];
+    const char *wanted[SETTING_NAMES_MAX + 2], *old[SETTING_NAMES_MAX + 2];
+    size_t count = 0;
+    address_setting_list_names(setting, host, wanted);
+    address_setting_list_names(&c->applied, old_host, old);
+    for (size_t i = 0; old[i]; i++)
+        if (!name_is_essential(c->keyring->core, old[i]) &&
+            !str_is(address_host(o->api.address), old[i]))
+            old[count++] = old[i];
+    old[count] = NULL;
+    if (!count && !wanted[0]) return 0;
+    int rc = holder_load(&own, o->cert_file, o->key_file, err);
+    if (!rc) rc = authority_change_names(&c->keyring->authority, &own, old, wanted, changed, err);
+    return rc || !*changed ? rc : holder_save(&own, o->cert_file, o->key_file, err);
+}
+
+static void publish_applied(struct cluster_address *c)
+{
+    struct members *members = &c->keyring->core->members;
+    snprintf(members->own.cluster_address, sizeof members->own.cluster_address, "%s",
+             c->applied.address);
+    members->own.address_floats = c->applied.floating;
+    members_changed(members);
+}
+
+/* The certificate changes first, so that no client is directed to an address for which it is not valid. */
+static int setting_apply(struct cluster_address *c, const struct address_setting *setting,
+                         struct error *err)
+{
+    buf_auto struct buf json = BUF_INIT;
+    mem_auto char *file = applied_file(c);
+    bool differs = !address_setting_equal(setting, &c->applied), reissued = false;
+    address_setting_put_json(setting, &json);
+    int rc = certificate_update(c, setting, &reissued, err);
+    if (!rc && differs) rc = files_update(file, buf_str(&json), 0644, err);
+    if (rc) return rc;
+    if (differs) trace_info("address", "applies the setting %s", json.data);
+    c->applied = *setting;
+    publish_applied(c);
+    if (differs || reissued || c->retry_ms) rc = keyring_reload(c->keyring, err);
+    if (!rc) floating_holder_configure(&c->holder, setting);
+    return rc;
+}
+
+/* An invalid setting is reported and otherwise has no effect: the master goes on with the last valid one. */
+static void setting_follow(struct cluster_address *c, const struct object *secret)
+{
+    struct core *core = c->keyring->core;
+    struct address_setting setting = c->applied;
+    struct error invalid = {0}, err = {0};
+    cluster_address_read(secret, &setting, &invalid);
+    if (setting_apply(c, &setting, &err)) {
+        c->retry_ms = core_now_ms(core) + APPLY_RETRY_MS;
+        health_problem_set(&core->health_problems, HEALTH_ADDRESS_SETTING, HEALTH_NOTICE,
+                           ADVICE(ADVICE_ALLOW_RENEWAL),
+                           "it cannot apply the API's address and names: %s", err.text);
+        return;
+    }
+    c->retry_ms = 0;
+    c->has_applied = true;
+    core->members.own.address_revision = secret ? secret->revision : 0;
+    if (invalid.code)
+        health_problem_set(&core->health_problems, HEALTH_ADDRESS_SETTING, HEALTH_NOTICE,
+                           ADVICE(ADVICE_CHANGE_ADDRESS),
+                           "the Secret " JOIN_NAMESPACE "/" ADDRESS_SECRET " is invalid: %s",
+                           invalid.text);
+    else
+        health_problem_clear(&core->health_problems, HEALTH_ADDRESS_SETTING);
+}
+
+static void caught_up(void *arg, int status)
+{
+    struct cluster_address *c = arg;
+    c->is_catching_up = false;
+    c->has_caught_up = status == 0;
+}
+
+void cluster_address_tick(struct cluster_address *c)
+{
+    if (!c->keyring) return;
+    struct core *core = c->keyring->core;
+    if (!c->has_caught_up) {
+        if (c->is_catching_up || !quorum_status(core->quorum).leader_id) return;
+        c->is_catching_up = true;
+        quorum_read(core->quorum, caught_up, c);
+        return;
+    }
+    const struct object *secret = cluster_address_secret(core->world);
+    bool is_current = c->has_applied && !c->retry_ms &&
+                      core->members.own.address_revision == (secret ? secret->revision : 0);
+    /* A master that does not serve clients may have the wrong keys or a wrong state. */
+    if (!is_current && core_now_ms(core) >= c->retry_ms &&
+        !atomic_load(&core->gate.gate.not_serving))
+        setting_follow(c, secret);
+}
+
+void cluster_address_open(struct cluster_address *c, struct keyring *keyring, uv_loop_t *loop)
+{
+    buf_auto struct buf json = BUF_INIT;
+    struct error ignored;
+    if (!keyring->options->manages_keys) return;
+    c->keyring = keyring;
+    mem_auto char *file = applied_file(c);
+    if (!files_read_all(file, &json, NULL))
+        address_setting_parse(buf_str(&json), &c->applied, &ignored);
+    keyring->core->members.own.follows_address = true;
+    publish_applied(c);
+    floating_holder_open(&c->holder, keyring->core, loop, keyring->options->api.address);
+}
