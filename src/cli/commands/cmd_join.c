@@ -123,11 +123,12 @@ static int join_run(struct machine *m, const struct join_token *token, struct er
 {
     buf_auto struct buf answer = BUF_INIT;
     struct joining j = {token->address, NULL, token, token->master, !m->no_node};
-    if (!token->master && (m->no_node || m->names.count || m->master_words.count || m->api_port))
-        return error_set(
-            err, E_INVALID,
-            "--no-node, --api-port, --tls-san and --master-arg are for masters, and this is a "
-            "node's token. 'logship token create --master' prints one for a master");
+    if (!token->master &&
+        (m->no_node || m->names.count || m->master_words.count || m->api_port || m->advertised))
+        return error_set(err, E_INVALID,
+                         "--no-node, --api-port, --advertise-address, --tls-san and --master-arg "
+                         "are for masters, and this is a "
+                         "node's token. 'logship token create --master' prints one for a master");
     int rc = machine_open(m, err);
     if (rc) return rc;
     rc = joining_trust(token, &j.tls, err);
@@ -243,6 +244,8 @@ static int move_run(struct machine *m, struct error *err)
     if (!rc && !m->master.exists && !m->node.exists)
         return error_set(err, E_NOTFOUND, "this machine belongs to no cluster: %s has no options",
                          m->config_dir);
+    if (!rc && m->advertised && !m->master.exists)
+        return error_set(err, E_INVALID, "--advertise-address is for masters, and this is a node");
     if (!rc) rc = machine_lock(m, err);
     if (!rc) rc = m->master.exists ? move_master(m, err) : machine_find_address(m, NULL, err);
     if (rc || !m->node.exists) return rc;
@@ -259,11 +262,12 @@ static int cmd_move(int argc, char **argv)
         {.name = "address",
          OPTION_IN(m.address),
          .help = "IP  the new address (default: detected from the routing table)"},
+        MACHINE_ADVERTISE_OPTION(m),
         MACHINE_DIR_OPTIONS(m)};
     int rc = OPTIONS_PARSE("move", about_move, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
     if (move_run(&m, &err)) return cli_fail("move", &err);
-    printf("%s is at %s now.\n", m.name, m.address);
+    printf("%s is at %s now.\n", m.name, machine_public_address(&m));
     return 0;
 }
 

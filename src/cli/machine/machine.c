@@ -181,18 +181,37 @@ static bool is_own_address(struct str text, struct ip *ip)
     return ip_parse(text, ip) && memcmp(ip->bytes, any, sizeof any) != 0 && !try_to_bind(*ip, 0);
 }
 
+/* Without the option, a master keeps the address that it advertises. Giving the machine's own address ends that. */
+static int find_advertised(struct machine *m, struct ip own, struct error *err)
+{
+    const char *given =
+        m->advertised ? m->advertised : options_file_get(&m->master.options, "--advertise-address");
+    char text[IP_TEXT];
+    struct ip ip, any = {.size = own.size};
+    if (!given) return 0;
+    if (!ip_parse(str_of(given), &ip) || ip_equal(ip, any))
+        return error_set(err, E_INVALID,
+                         "--advertise-address must be an IP address, not %s. For a DNS name, use "
+                         "--tls-san",
+                         given);
+    m->advertised = ip_equal(ip, own) ? NULL : istr_of(ip_text(ip, text));
+    return 0;
+}
+
 int machine_find_address(struct machine *m, const char *other, struct error *err)
 {
     const char *known = options_file_get(&m->master.options, "--node");
     char text[IP_TEXT];
     struct ip ip = {0};
     if (m->address && !is_own_address(str_of(m->address), &ip))
-        return error_set(err, E_INVALID, "--address %s is no IP address of this machine",
+        return error_set(err, E_INVALID,
+                         "--address %s is no IP address of this machine. For a master behind NAT, "
+                         "give it as --advertise-address",
                          m->address);
     if (!m->address && !(known && is_own_address(address_host(known), &ip)))
         ip = other ? address_towards(other) : address_by_default();
     if (!ip.size)
         return error_set(err, E_NOTFOUND, "this machine's address cannot be found: give --address");
     m->address = istr_of(ip_text(ip, text));
-    return 0;
+    return find_advertised(m, ip, err);
 }

@@ -23,6 +23,8 @@ struct machine {
     /* The fields up to `node_words` come from the command line. machine_open and machine_find_address fill in what is
      * missing. */
     const char *config_dir, *data_dir, *name, *address;
+    /* Behind NAT, the address at which other machines reach the master. Otherwise it is NULL. */
+    const char *advertised;
     unsigned api_port;
     bool no_node, allows_range_overlap;
     unsigned mtu;
@@ -59,11 +61,18 @@ struct machine {
         .help = "NAME  report the errors of this check as warnings: " MACHINE_CHECK_NAMES          \
                 " or all; may be repeated"                                                         \
     }
+#define MACHINE_ADVERTISE_OPTION(m)                                                                \
+    {                                                                                              \
+        .name = "advertise-address", OPTION_IN((m).advertised),                                    \
+        .help = "IP  public address of a master behind 1:1 NAT, which other machines use instead " \
+                "of --address"                                                                     \
+    }
 #define MACHINE_OPTIONS(m)                                                                         \
     {.name = "address",                                                                            \
      OPTION_IN((m).address),                                                                       \
      .help = "IP  address at which other machines reach this one (default: detected from the "     \
              "routing table)"},                                                                    \
+        MACHINE_ADVERTISE_OPTION(m),                                                               \
         {.name = "name", OPTION_IN((m).name), .help = "NAME  node name (default: the host name)"}, \
         {.name = "no-node",                                                                        \
          OPTION_IN((m).no_node),                                                                   \
@@ -73,8 +82,8 @@ struct machine {
          .help = "PORT  API port of the master (default: 6443)"},                                  \
         {.name = "tls-san",                                                                        \
          OPTION_IN((m).names),                                                                     \
-         .help = "NAME  additional name or address for the master's certificate, such as a load "  \
-                 "balancer's; may be repeated"},                                                   \
+         .help = "NAME  additional name or address for the master's certificate, which with init " \
+                 "all masters get; may be repeated"},                                              \
         {.name = "allow-range-overlap",                                                            \
          OPTION_IN((m).allows_range_overlap),                                                      \
          .help = "continue even if the pod or Service range contains one of this machine's "       \
@@ -100,6 +109,11 @@ int machine_lock_existing(const struct machine *m, struct error *err);
  * the machine still has it. Otherwise the result is the address from which the machine reaches `other` (host:port), or
  * that of its default route if `other` is NULL. */
 int machine_find_address(struct machine *m, const char *other, struct error *err);
+/* Returns the IP address at which other machines reach this machine's master. */
+static inline const char *machine_public_address(const struct machine *m)
+{
+    return m->advertised ? m->advertised : m->address;
+}
 /* Returns E_LOCKED if the port cannot be bound, usually because another program listens on it. */
 int machine_check_port(const struct machine *m, unsigned port, struct error *err);
 /* Returns the path of a file in the config directory. */

@@ -40,8 +40,9 @@ int master_node_mark(const struct machine *m, struct error *err)
 {
     return own_node_patch(
         m, "",
-        RECORD(FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_TEXT(ROLE_LABEL, "")),
-                         FIELD_MAP("annotations", FIELD_TEXT(JOIN_MASTER_ADDRESS, m->address)))),
+        RECORD(FIELD_MAP(
+            "metadata", FIELD_MAP("labels", FIELD_TEXT(ROLE_LABEL, "")),
+            FIELD_MAP("annotations", FIELD_TEXT(JOIN_MASTER_ADDRESS, machine_public_address(m))))),
         err);
 }
 

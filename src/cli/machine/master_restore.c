@@ -58,7 +58,7 @@ static int check_old_masters(const struct machine *m, const char *const *all, si
     buf_auto struct buf running = BUF_INIT;
     size_t found = 0;
     for (size_t i = 0; i < count && found + count - i > count / 2; i++)
-        if (!str_is(address_host(all[i]), m->address) && master_listens(all[i]))
+        if (!str_is(address_host(all[i]), machine_public_address(m)) && master_listens(all[i]))
             buf_printf(&running, "%s%s", found++ ? ", " : "", all[i]);
     if (found <= count / 2) return 0;
     return error_set(err, E_CONFLICT,

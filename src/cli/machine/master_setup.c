@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "cli/access/session.h"
+#include "cli/machine/nat_check.h"
 #include "cli/machine/service.h"
 #include "cli/master/master_args.h"
 #include "master/keys/key_change.h"
@@ -29,6 +30,12 @@ const char *master_setup_option(const struct machine *m, const char *name)
 static const char *at_port(const struct machine *m, unsigned port)
 {
     mem_auto char *address = address_join(str_of(m->address), port);
+    return istr_of(address);
+}
+
+static const char *at_public_port(const struct machine *m, unsigned port)
+{
+    mem_auto char *address = address_join(str_of(machine_public_address(m)), port);
     return istr_of(address);
 }
 
@@ -87,6 +94,7 @@ int master_setup_list_masters(const struct machine *m, bool with_own, struct mas
         struct kube_access access;
         struct server_url url;
         uint64_t number;
+        if (strcmp(name, SHARED_CONTEXT) == 0) continue;
         if (*name && str_to_u64(str_of(name + 1), &number) && number > out->last_id)
             out->last_id = number;
         if ((with_own || strcmp(name, own) != 0) &&
@@ -103,9 +111,9 @@ const char *master_setup_peer(const struct machine *m)
     const struct option_list *words = &m->master.options.words;
     for (size_t i = 0; i + 1 < words->count; i++)
         if (strcmp(words->items[i], "--peer") == 0 &&
-            str_is(address_host(words->items[i + 1]), m->address))
+            str_is(address_host(words->items[i + 1]), machine_public_address(m)))
             return istr_of(words->items[i + 1]);
-    return at_port(m, MACHINE_PEER_PORT);
+    return at_public_port(m, MACHINE_PEER_PORT);
 }
 
 void master_setup_files(struct machine *m)
@@ -125,6 +133,14 @@ void master_setup_files(struct machine *m)
     options_file_remove(&m->master.options, "--api-of");
 }
 
+static void set_advertised(struct machine *m)
+{
+    if (m->advertised)
+        options_file_set(&m->master.options, "--advertise-address", m->advertised);
+    else
+        options_file_remove(&m->master.options, "--advertise-address");
+}
+
 void master_setup_member(struct machine *m, const char *cluster, uint64_t id)
 {
     struct options_file *o = &m->master.options;
@@ -135,23 +151,30 @@ void master_setup_member(struct machine *m, const char *cluster, uint64_t id)
     options_file_remove(o, "--join");
     options_file_set(o, "--dir", master_setup_dir(m, id));
     options_file_set(o, "--peer", master_setup_peer(m));
-    options_file_set(o, "--node-port-of", at_port(m, MACHINE_NODE_PORT));
+    options_file_set(o, "--node-port-of", at_public_port(m, MACHINE_NODE_PORT));
     options_file_set(o, "--node", at_port(m, MACHINE_NODE_PORT));
     options_file_set(o, "--api", master_setup_api(m));
+    set_advertised(m);
 }
 
 void master_setup_address(struct machine *m)
 {
     struct option_list *words = &m->master.options.words;
-    const char *node = master_setup_option(m, "--node");
+    const char *node = master_setup_option(m, "--node"),
+               *advertised = master_setup_option(m, "--advertise-address");
     struct str old = address_host(node ? node : "");
-    if (node && address_is_wildcard(node)) return;
+    bool is_anywhere = node && address_is_wildcard(node);
     for (size_t i = 1; i < words->count; i++) {
-        const char *word = words->items[i], *port = strrchr(word, ':');
-        if (!port || !str_eq(address_host(word), old)) continue;
-        words->items[i] = address_join(str_of(m->address), (unsigned)strtoul(port + 1, NULL, 10));
+        const char *word = words->items[i], *option = words->items[i - 1];
+        bool is_public = strcmp(option, "--peer") == 0 || strcmp(option, "--node-port-of") == 0;
+        bool is_own = is_public && advertised ? str_is(address_host(word), advertised)
+                                              : !is_anywhere && str_eq(address_host(word), old);
+        if (!is_own || !strchr(word, ':')) continue;
+        words->items[i] =
+            address_with_host(word, str_of(is_public ? machine_public_address(m) : m->address));
         mem_free((char *)word);
     }
+    set_advertised(m);
 }
 
 int master_setup_check(const struct machine *m, struct error *err)
@@ -180,7 +203,8 @@ static int check_free_ports(const struct machine *m, struct error *err)
 
 int master_setup_check_ports(const struct machine *m, struct error *err)
 {
-    return service_runs(m, &m->master) ? 0 : check_free_ports(m, err);
+    int rc = service_runs(m, &m->master) ? 0 : check_free_ports(m, err);
+    return rc ? rc : nat_check(m, err);
 }
 
 int master_setup_check_new_address(const struct machine *m, struct error *err)
@@ -188,7 +212,8 @@ int master_setup_check_new_address(const struct machine *m, struct error *err)
     const char *api = master_setup_option(m, "--api"), *node = master_setup_option(m, "--node");
     bool stays = !api || !node || address_is_wildcard(api) || address_is_wildcard(node) ||
                  str_is(address_host(api), m->address) || str_is(address_host(node), m->address);
-    return stays ? 0 : check_free_ports(m, err);
+    int rc = stays ? 0 : check_free_ports(m, err);
+    return rc ? rc : nat_check(m, err);
 }
 
 /* --- Keys --- */
@@ -253,12 +278,6 @@ static int issue_first(const struct machine *m, const struct authority *a, struc
                        struct error *err)
 {
     static const char *const groups[] = {"system:masters", NULL};
-    static const char *const usual[] = {"localhost",
-                                        "127.0.0.1",
-                                        "kubernetes",
-                                        "kubernetes.default",
-                                        "kubernetes.default.svc",
-                                        "kubernetes.default.svc.cluster.local"};
     const char *given = master_setup_option(m, "--service-cluster-ip-range");
     struct ip_range ranges[2] = {service_range_default};
     char services[2][IP_TEXT];
@@ -266,9 +285,11 @@ static int issue_first(const struct machine *m, const struct authority *a, struc
     struct option_list names = {0};
     if (given) service_ranges_parse(str_of(given), ranges, &count);
     option_list_add(&names, m->address);
+    if (m->advertised) option_list_add(&names, m->advertised);
     option_list_add(&names, m->name);
     for (size_t i = 0; i < m->names.count; i++) option_list_add(&names, m->names.items[i]);
-    for (size_t i = 0; i < COUNT_OF(usual); i++) option_list_add(&names, usual[i]);
+    for (const char *const *usual = master_usual_names; *usual; usual++)
+        option_list_add(&names, *usual);
     for (unsigned i = 0; i < count; i++)
         option_list_add(&names,
                         ip_text(ip_range_at(ranges[i], SERVICE_PLACE_MASTERS), services[i]));
@@ -290,6 +311,8 @@ int master_setup_certify(const struct machine *m, bool again, struct error *err)
         rc = issue_first(m, &a, &own, err);
     } else {
         if (!pki_names_ip(cert, m->address)) rc = authority_issue_again(&a, &own, m->address, err);
+        if (!rc && m->advertised && !pki_names_ip(cert, m->advertised))
+            rc = authority_issue_again(&a, &own, m->advertised, err);
         for (size_t i = 0; !rc && i < m->names.count; i++)
             rc = authority_issue_again(&a, &own, m->names.items[i], err);
     }
@@ -344,7 +367,7 @@ int master_setup_start(struct machine *m, bool again, struct error *err)
     if (!rc) rc = service_await(m, &m->master, MASTER_START_S, master_is_ready, err);
     if (rc) return rc;
     printf("  master m%s serves the API at https://%s\n", master_setup_option(m, "--id"),
-           master_setup_api(m));
+           at_public_port(m, m->api_port));
     show_kubeconfig(m);
     return 0;
 }
