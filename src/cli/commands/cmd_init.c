@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "cli/cluster/cluster_create.h"
+#include "cli/machine/api_address.h"
 #include "cli/machine/checks/machine_checks.h"
 #include "cli/machine/joining.h"
 #include "cli/machine/master_fetch.h"
@@ -44,6 +45,7 @@ static const char about[] =
 struct init_args {
     struct machine machine;
     const char *pod_ranges, *service_ranges, *legacy_behavior, *backup;
+    const char *floating, *balancer;
     unsigned masters;
     bool adopts;
     struct fetch_args fetch;
@@ -87,12 +89,26 @@ static void init_set_options(struct init_args *w)
     range_check_read_options(&w->machine);
 }
 
+static struct address_change init_address_change(const struct init_args *w)
+{
+    return (struct address_change){.address = w->floating ? w->floating : w->balancer,
+                                   .floating = w->floating != NULL,
+                                   .added = w->machine.names,
+                                   .unchecked = true};
+}
+
 static int init_print_tokens(const struct init_args *w, struct error *err)
 {
+    const struct address_change change = init_address_change(w);
+    mem_auto char *server = mem_printf("https://%s", master_setup_api(&w->machine));
     const struct access_options access = {
-        .kubeconfig = master_setup_option(&w->machine, "--admin-kubeconfig")};
+        .kubeconfig = master_setup_option(&w->machine, "--admin-kubeconfig"), .server = server};
     struct session *s = NULL;
     int rc = session_open(&access, "logship-init", &s, err);
+    if (!rc && w->backup && !change.address)
+        rc = api_address_restored(s, access.kubeconfig, master_setup_option(&w->machine, "--id"),
+                                  err);
+    if (!rc && (change.address || change.added.count)) rc = api_address_init(s, &change, err);
     if (!rc) printf("\nOn each machine that is to be a node, within 24 hours:\n");
     if (!rc) rc = tokens_create(s, false, NODE_TOKEN_S, "  ", err);
     if (!rc && w->masters > 1)
@@ -117,6 +133,13 @@ static int init_start(struct init_args *w, struct error *err)
     return rc ? rc : init_print_tokens(w, err);
 }
 
+/* A master that is running already may hold the floating address itself, so the address is not probed then. */
+static int init_check_address(const struct init_args *w, struct error *err)
+{
+    const struct address_change change = init_address_change(w);
+    return api_address_check(&change, !service_runs(&w->machine, &w->machine.master), err);
+}
+
 static int init_found(struct init_args *w, struct error *err)
 {
     struct machine *m = &w->machine;
@@ -130,6 +153,7 @@ static int init_found(struct init_args *w, struct error *err)
     init_set_options(w);
     rc = master_setup_check(m, err);
     if (!rc) rc = machine_checks_for_init(m, false, err);
+    if (!rc) rc = init_check_address(w, err);
     if (rc || m->checks_only) return rc;
     rc = machine_lock(m, err);
     if (!rc) rc = files_replace(machine_file(m, UNFINISHED), "", 0, 0600, true, err);
@@ -204,6 +228,7 @@ static int init_restore(struct init_args *w, struct error *err)
     char when[TIME_TEXT];
     int rc = machine_find_address(m, NULL, err);
     if (!rc) rc = machine_checks_for_init(m, true, err);
+    if (!rc) rc = init_check_address(w, err);
     if (rc || m->checks_only) return rc;
     rc = master_fetch_backup(m, &w->fetch, &w->backup, err);
     init_set_options(w);
@@ -247,6 +272,14 @@ static int cmd_init(int argc, char **argv)
          OPTION_IN(w.legacy_behavior),
          .help = "MODE  disabled: behave like Kubernetes 1.36, without token Secrets and removed "
                  "API versions; enabled (the default): keep them"},
+        {.name = "api-address",
+         OPTION_IN(w.floating),
+         .help = "IP[:PORT]  floating address for the API, which one master holds at a time; see "
+                 "'logship address --help'"},
+        {.name = "load-balancer",
+         OPTION_IN(w.balancer),
+         .help = "HOST[:PORT]  address of a load balancer in front of the masters, instead of "
+                 "--api-address"},
         MACHINE_OPTIONS(w.machine),
         {.name = "adopt",
          OPTION_IN(w.adopts),
@@ -265,9 +298,12 @@ static int cmd_init(int argc, char **argv)
     if (!w.backup && fetch_args_are_given(&w.fetch))
         rc = error_set(&err, E_INVALID,
                        "--at, --backup, --passphrase-file and the --s3 options need --restore");
-    if (w.adopts && (w.backup || w.legacy_behavior || w.masters || w.pod_ranges ||
-                     w.service_ranges || m->api_port || m->no_node || m->name ||
-                     m->node_words.count || m->mtu || m->checks_only || m->ignored_checks.count))
+    if (w.floating && w.balancer)
+        rc = error_set(&err, E_INVALID, "give either --api-address or --load-balancer");
+    if (w.adopts &&
+        (w.floating || w.balancer || m->advertised || w.backup || w.legacy_behavior || w.masters ||
+         w.pod_ranges || w.service_ranges || m->api_port || m->no_node || m->name ||
+         m->node_words.count || m->mtu || m->checks_only || m->ignored_checks.count))
         rc = error_set(&err, E_INVALID,
                        "--adopt leaves the master as it is, and sets no node up: of the other "
                        "options it takes --address, --tls-san, --master-arg and the directories");

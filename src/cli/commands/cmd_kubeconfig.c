@@ -8,6 +8,7 @@
 #include "cli/access/kubeconfig_text.h"
 #include "cli/access/new_user.h"
 #include "cli/options/print.h"
+#include "master/keys/renewal.h"
 #include "net/tls/pki.h"
 #include "proto/node/join_token.h"
 #include "proto/scalar/address.h"
@@ -83,21 +84,36 @@ static int check_kubeconfig_args(struct kubeconfig_args *w, struct error *err)
                      "with --oidc-issuer-url, the provider decides the groups and the lifetime");
 }
 
-/* Lists the masters that the caller's own kubeconfig knows, unless --address replaces them. */
-static size_t list_servers(const struct kubeconfig_args *w, struct kubeconfig *files,
-                           const struct kube_access *own,
+/* Returns the URL of the cluster's address, or NULL if it has none. */
+static const char *cluster_url(struct session *s)
+{
+    struct session_answer session_answer_auto a = {0};
+    struct error ignored; /* The next request reports the failure. */
+    session_request(s, &(struct session_call){.method = "GET", .path = JOIN_PATH}, &a, &ignored);
+    struct str address = mp_str(mp_get(mp_read_buf(&a.packed), "address"));
+    mem_auto char *url = mem_printf("https://%.*s", STR_ARGS(address));
+    return address.n ? istr_of(url) : NULL;
+}
+
+/* Lists the cluster's address and the masters that the caller's kubeconfig knows, unless --address replaces them. */
+static size_t list_servers(const struct kubeconfig_args *w, struct session *s,
+                           struct kubeconfig *files, const struct kube_access *own,
                            struct kubeconfig_server out[KUBECONFIG_SERVERS_MAX])
 {
-    size_t count = 1, at = 0;
-    out[0] =
-        (struct kubeconfig_server){.name = own->context && !w->address ? own->context : "logship",
-                                   .url = w->address ? w->address : own->server,
-                                   .tls_name = w->address ? NULL : own->tls_server_name};
-    if (w->address || w->access.server) return count;
+    const char *shared = w->address ? w->address : w->access.server ? NULL : cluster_url(s);
+    size_t count = 0, at = 0;
+    if (shared) out[count++] = (struct kubeconfig_server){.name = SHARED_CONTEXT, .url = shared};
+    if (w->address) return count;
+    const char *own_name = own->context ? own->context : SHARED_CONTEXT;
+    if (!shared || strcmp(own_name, SHARED_CONTEXT) != 0)
+        out[count++] = (struct kubeconfig_server){
+            .name = own_name, .url = own->server, .tls_name = own->tls_server_name};
+    if (w->access.server) return count;
     for (const char *name;
          count < KUBECONFIG_SERVERS_MAX && (name = access_other_master(files, own, &at));) {
         struct kube_access other;
-        if (kubeconfig_choose(files, &(struct kube_choice){.context = name}, &other, NULL))
+        if ((shared && strcmp(name, SHARED_CONTEXT) == 0) ||
+            kubeconfig_choose(files, &(struct kube_choice){.context = name}, &other, NULL))
             continue;
         out[count++] = (struct kubeconfig_server){
             .name = name, .url = other.server, .tls_name = other.tls_server_name};
@@ -171,7 +187,7 @@ static int run_kubeconfig(const struct kubeconfig_args *w, struct kubeconfig *fi
     if (!rc) rc = session_open(&w->access, "logship-kubeconfig", &s, err);
     if (rc) return rc;
     struct kubeconfig_contents c = {.servers = servers,
-                                    .server_count = list_servers(w, files, &own, servers),
+                                    .server_count = list_servers(w, s, files, &own, servers),
                                     .ca = own.ca.text.p ? own.ca.text : buf_str(&ca),
                                     .user = w->user,
                                     .ns = w->ns,
@@ -208,8 +224,8 @@ static int cmd_kubeconfig(int argc, char **argv)
          .help = "TIME  lifetime of the certificate (default: 720h; at most 8760h)"},
         {.name = "address",
          OPTION_IN(w.address),
-         .help = "URL  address at which the user reaches the API (default: the masters in your "
-                 "kubeconfig)"},
+         .help = "URL  address at which the user reaches the API (default: the cluster's "
+                 "address, and the masters in your kubeconfig)"},
         {.name = "oidc-issuer-url",
          OPTION_IN(w.issuer),
          .help = "URL  provider to log in at, instead of a certificate"},

@@ -257,6 +257,9 @@ static bool remove_reaches_another(const struct access_options *access, const ch
     bool other = !session_open(access, "logship-master", &s, &ignored) &&
                  !session_request(s, &call, &a, &ignored) && a.status == 200 &&
                  !mp_is(mp_get(mp_read_buf(&a.packed), "self"), name);
+    /* Through the cluster's address, the next connection could reach any master. */
+    struct str shared = mp_str(mp_path(mp_read_buf(&a.packed), "api.address"));
+    other = other && !(shared.n && str_ends(str_of(session_server(s)), istr_get(shared)));
     session_close(s);
     return other;
 }

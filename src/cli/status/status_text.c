@@ -247,6 +247,20 @@ static void put_backups(struct mp status, struct buf *out)
     buf_puts(out, ".\n");
 }
 
+static void put_api_address(struct mp api, struct buf *out)
+{
+    struct str address = mp_str(mp_get(api, "address")), holder = mp_str(mp_get(api, "holder"));
+    buf_auto struct buf line = BUF_INIT;
+    if (!address.n) return;
+    buf_printf(&line, "The API is at https://%.*s, ", STR_ARGS(address));
+    if (mp_bool(mp_get(api, "floating"), false))
+        buf_printf(&line, "which %.*s holds.", STR_ARGS(holder.n ? holder : STR("no master")));
+    else
+        buf_puts(&line, "a load balancer.");
+    printable_put(buf_str(&line), out);
+    buf_putc(out, '\n');
+}
+
 void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
                        struct buf *out)
 {
@@ -258,6 +272,7 @@ void status_put_screen(struct mp status, const struct time_zone *zone, bool colo
                       "nodes, disks and certificates.\n");
     else
         buf_printf(out, "\n%lld of %lld nodes are ready.\n", (long long)ready, (long long)nodes);
+    put_api_address(mp_get(status, "api"), out);
     put_history(status, out);
     put_backups(status, out);
     put_health_problems(status, zone, colours, out);
