@@ -152,8 +152,8 @@ static int init_found(struct init_args *w, struct error *err)
     master_setup_member(m, begun ? begun : cluster, 1);
     init_set_options(w);
     rc = master_setup_check(m, err);
-    if (!rc) rc = machine_checks_for_init(m, false, err);
     if (!rc) rc = init_check_address(w, err);
+    if (!rc) rc = machine_checks_for_init(m, false, err);
     if (rc || m->checks_only) return rc;
     rc = machine_lock(m, err);
     if (!rc) rc = files_replace(machine_file(m, UNFINISHED), "", 0, 0600, true, err);
@@ -227,8 +227,8 @@ static int init_restore(struct init_args *w, struct error *err)
     struct restore_result restored;
     char when[TIME_TEXT];
     int rc = machine_find_address(m, NULL, err);
-    if (!rc) rc = machine_checks_for_init(m, true, err);
     if (!rc) rc = init_check_address(w, err);
+    if (!rc) rc = machine_checks_for_init(m, true, err);
     if (rc || m->checks_only) return rc;
     rc = master_fetch_backup(m, &w->fetch, &w->backup, err);
     init_set_options(w);

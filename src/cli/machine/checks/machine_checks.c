@@ -102,7 +102,9 @@ static void check_peer_ports(struct examination *e)
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&e->listing), "masters"));
          count < PORT_PROBES_MAX && mp_iter_next(&it);) {
         struct str host = address_host(istr_get(mp_str(mp_get(it.value, "node"))));
-        if (!host.n || str_is(host, e->m->address) || str_eq(host, address_host(peer))) continue;
+        if (!host.n || str_is(host, machine_public_address(e->m)) ||
+            str_eq(host, address_host(peer)))
+            continue;
         mem_auto char *address = address_join(host, (unsigned)strtoul(port + 1, NULL, 10));
         probes[count++].address = istr_of(address);
     }
