@@ -327,7 +327,8 @@ extern "C" int json_parse_noting(const char *text, size_t n, struct buf *out, st
 {
     if (n > JSON_TEXT_MAX) return json_fail(CAPACITY, text, n, err);
     error_code code = json_convert(text, n, out, repeated);
-    if (code == NUMBER_ERROR) {
+    /* The error for an integer beyond 64 bits depends on the version of simdjson. */
+    if (code && code != DEPTH_ERROR) {
         struct buf widened = {};
         json_widen_integers(text, n, &widened);
         if (widened.len != n) code = json_convert(widened.data, widened.len, out, repeated);

@@ -256,6 +256,9 @@ static int read_blocks(const char *path)
 static int read_file(const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
     (void)st, (void)ftw;
+    /* Closing a lock file would drop this process's locks on it. The next process to open the segment would then
+     * consider itself alone, and LMDB 0.9.26 and later destroy the shared mutexes when it closes. */
+    if (str_ends(str_of(path), "-lock")) return 0;
     return type == FTW_F && (files_read_all(path, &all_files, NULL) || read_blocks(path));
 }
 
