@@ -56,7 +56,7 @@ static const struct option_row node_rows[] = {
              "free port)"},
     {.name = "images",
      OPTION_IN(node.images),
-     .help = "DIR  OCI layout directory with container images (default: 'images' in --dir)"},
+     .help = "DIR  directory with image archives or an OCI layout (default: 'images' in --dir)"},
     {.name = "pod-cidr",
      OPTION_IN(node.pod_cidr),
      .help = "CIDR[,CIDR]  IP range for this node's pods (default: assigned by the masters)"},

@@ -103,6 +103,7 @@ static int containerd_run(const struct containerd *c, const struct containerd_op
     int rc = containerd_configure(c, options, &changed, err);
     if (rc < 0) return rc;
     const char *stale = containerd_stale_variable(c);
+    if (!stale) stale = containerd_stale_trust(c);
     if (stale)
         trace_info("node", "%s has changed: containerd is restarted, and pods keep running", stale);
     if (changed || stale || !containerd_pid(c) || !containerd_is_responsive(c)) {

@@ -28,8 +28,8 @@ struct containerd_options {
 /* Returns the directory of the CNI plugins, given the value of --cni-bin or NULL. */
 const char *containerd_cni_bin(const char *given);
 /* Starts containerd unless it is running, waits until it responds, and imports the pause image. A running containerd is
- * restarted if it hangs, if its configuration has changed, or if its proxy or CA variables differ from those of this
- * process. The agent calls this again when the runtime has disappeared.
+ * restarted if it hangs, if its configuration has changed, if the machine's CAs have changed, or if its proxy or CA
+ * variables differ from those of this process. The agent calls this again when the runtime has disappeared.
  *
  * On success, *socket is the path of containerd's socket, which the caller frees with mem_free. On failure, the error
  * says what is missing and what to install. */

@@ -33,6 +33,8 @@ bool containerd_is_responsive(const struct containerd *c);
 /* Returns the name of an environment variable that affects image pulls and has a different value in this process than
  * in the running containerd, or NULL if there is none. */
 const char *containerd_stale_variable(const struct containerd *c);
+/* Returns the path of the machine's CA bundle if it has changed since containerd started, and otherwise NULL. */
+const char *containerd_stale_trust(const struct containerd *c);
 /* Starts containerd with its configuration file, and waits until it responds. */
 int containerd_start(const struct containerd *c, struct error *err);
 /* Terminates the containerd process. Its containers keep running. */

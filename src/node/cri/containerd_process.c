@@ -2,6 +2,7 @@
  * managed as a service, so that it outlives the agent. */
 #include "node/cri/containerd_internal.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
@@ -62,6 +63,24 @@ const char *containerd_stale_variable(const struct containerd *c)
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         const char *own = getenv(names[i]);
         if (!str_is(variable_in(buf_str(&environment), names[i]), own ? own : "")) return names[i];
+    }
+    return NULL;
+}
+
+/* Go reads the machine's CAs only once in a process. The PID file was written when containerd started. */
+const char *containerd_stale_trust(const struct containerd *c)
+{
+    const char *const paths[] = {getenv("SSL_CERT_FILE"), "/etc/ssl/certs/ca-certificates.crt",
+                                 "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"};
+    struct stat started, bundle;
+    if (!containerd_pid(c) || stat(c->pid_file, &started) < 0) return NULL;
+    for (size_t i = 0; i < COUNT_OF(paths); i++) {
+        if (!paths[i] || stat(paths[i], &bundle) < 0) continue;
+        /* A time in the future would cause a restart at every call. */
+        bool is_newer = bundle.st_ctim.tv_sec != started.st_mtim.tv_sec
+                            ? bundle.st_ctim.tv_sec > started.st_mtim.tv_sec
+                            : bundle.st_ctim.tv_nsec > started.st_mtim.tv_nsec;
+        return is_newer && bundle.st_ctim.tv_sec <= clock_wall_s() + 1 ? paths[i] : NULL;
     }
     return NULL;
 }

@@ -11,6 +11,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #define MANIFEST_TYPE "application/vnd.oci.image.manifest.v1+json"
@@ -56,10 +57,25 @@ static char *blob_name(struct str digest)
     return mem_printf("blobs/%.*s/%.*s", STR_ARGS(algorithm), STR_ARGS(hex));
 }
 
+/* The names in an archive may start with "./", and tar would take a file name with a colon for a remote one. */
+int layout_read_member(const char *archive, const char *name, int cancel, struct buf *out,
+                       struct error *err)
+{
+    const struct exec_options options = {.timeout_ms = IMAGE_MS, .cancel = cancel};
+    struct buf buf_auto text = BUF_INIT;
+    int rc = exec_run(
+        EXEC("tar", "--force-local", "--no-anchored", "--occurrence=1", "-xOf", archive, name),
+        &options, &text, err);
+    return rc ? rc : json_parse(text.len ? text.data : "", text.len, out, err);
+}
+
 static int blob_read(const char *layout, struct str digest, struct buf *out, struct error *err)
 {
     mem_auto char *name = blob_name(digest);
     if (!name) return error_set(err, E_CORRUPT, "%s: an invalid digest", layout);
+    struct stat st;
+    if (stat(layout, &st) == 0 && S_ISREG(st.st_mode))
+        return layout_read_member(layout, name, 0, out, err);
     mem_auto char *path = mem_printf("%s/%s", layout, name);
     int rc = json_read(path, out, err);
     return rc == E_NOTFOUND ? error_set(err, E_CORRUPT, "%s is missing", path) : rc;
@@ -99,14 +115,28 @@ int layout_find(const char *layout, const char *full, struct layout_image *out, 
     struct buf buf_auto bytes = BUF_INIT;
     mem_auto char *path = mem_printf("%s/index.json", layout);
     int rc = json_read(path, &bytes, err);
-    if (rc < 0) return rc;
+    return rc < 0 ? rc : layout_find_in_index(layout, mp_read_buf(&bytes), full, out, err);
+}
+
+/* Docker and containerd put only the tag into the OCI's annotation, and the whole name into containerd's. */
+static bool entry_is_called(struct mp entry, const char *full)
+{
+    static const char *const keys[] = {"org.opencontainers.image.ref.name",
+                                       "io.containerd.image.name"};
+    for (size_t i = 0; i < COUNT_OF(keys); i++) {
+        struct str name = mp_str(mp_get(mp_get(entry, "annotations"), keys[i]));
+        if (name.n && image_name_is_tag(full, name)) return true;
+    }
+    return false;
+}
+
+int layout_find_in_index(const char *layout, struct mp index, const char *full,
+                         struct layout_image *out, struct error *err)
+{
     struct str wanted = image_name_digest(full);
-    struct mp entries = mp_get(mp_read_buf(&bytes), "manifests");
-    for (struct mp_iter it = mp_items(entries); mp_iter_next(&it);) {
-        struct mp notes = mp_get(it.value, "annotations");
-        struct str tag = mp_str(mp_get(notes, "org.opencontainers.image.ref.name"));
+    for (struct mp_iter it = mp_items(mp_get(index, "manifests")); mp_iter_next(&it);) {
         struct str digest = mp_str(mp_get(it.value, "digest"));
-        bool named = wanted.n ? str_eq(wanted, digest) : tag.n && image_name_is_tag(full, tag);
+        bool named = wanted.n ? str_eq(wanted, digest) : entry_is_called(it.value, full);
         if (named && fits_machine(it.value)) return manifest_open(layout, digest, 0, out, err);
     }
     return error_set(err, E_NOTFOUND, "%s is not in %s", full, layout);

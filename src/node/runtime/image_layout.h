@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "node/cri/cri.h"
+#include "proto/codec/mp.h"
 
 enum {
     IMAGE_DIGEST = 160,
@@ -21,6 +22,12 @@ struct layout_image {
 /* Looks up an image in the layout by its full name, as returned by image_name_full. Returns E_NOTFOUND if the image or
  * the layout does not exist. */
 int layout_find(const char *layout, const char *full, struct layout_image *out, struct error *err);
+/* Works like layout_find with an index.json that has been read already. `layout` may also be a tar archive. */
+int layout_find_in_index(const char *layout, struct mp index, const char *full,
+                         struct layout_image *out, struct error *err);
+/* Parses a JSON file in a tar archive, which may be compressed. */
+int layout_read_member(const char *archive, const char *name, int cancel, struct buf *out,
+                       struct error *err);
 /* Copies the image into the image store of the runtime, which must be containerd. `cancel` works as in struct
  * exec_options. */
 int layout_import(const char *layout, const struct layout_image *image, const char *full,

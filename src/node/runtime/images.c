@@ -3,15 +3,16 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "node/runtime/image_layout.h"
-#include "node/runtime/image_logins.h"
 #include "node/runtime/image_name.h"
 #include "node/runtime/images_internal.h"
+#include "proto/record/record.h"
 
 struct images *images_new(const struct cri *cri, const char *layout)
 {
     struct images *im = mem_new(struct images);
     im->cri = cri;
     im->layout = mem_strdup(layout);
+    im->archives = image_archives_new(layout);
     pthread_cond_init(&im->brought, NULL);
     pthread_mutex_init(&im->lock, NULL);
     return im;
@@ -25,6 +26,8 @@ void images_free(struct images *im)
     map_free(&im->uses);
     pthread_cond_destroy(&im->brought);
     pthread_mutex_destroy(&im->lock);
+    image_archives_free(im->archives);
+    mem_free(im->node_dir);
     mem_free(im->layout);
     mem_free(im);
 }
@@ -83,37 +86,6 @@ int image_lookup(const struct images *im, const char *name, struct image *out, s
     return found ? 0 : E_NOTFOUND;
 }
 
-/* --- registries --- */
-
-static int pull_once(const struct images *im, const char *full, const struct image_login *login,
-                     int cancel, struct error *err)
-{
-    Cri__ImageSpec spec = CRI__IMAGE_SPEC__INIT;
-    Cri__AuthConfig auth = CRI__AUTH_CONFIG__INIT;
-    Cri__PullImageRequest request = CRI__PULL_IMAGE_REQUEST__INIT;
-    struct cri_options options = {.cancel = cancel};
-    spec.image = (char *)full;
-    request.image = &spec;
-    if (login) {
-        auth.username = login->username;
-        auth.password = login->password;
-        request.auth = &auth;
-    }
-    return cri_call(im->cri, CRI_PULL_IMAGE, &request, &options, NULL, err);
-}
-
-static int image_pull(const struct images *im, const struct pod_context *pod, const char *full,
-                      int cancel, struct error *err)
-{
-    struct image_logins logins;
-    image_logins_find(pod, full, &logins);
-    int rc = logins.count ? E_DENIED : pull_once(im, full, NULL, cancel, err);
-    for (size_t i = 0; i < logins.count && rc < 0 && rc != E_GONE; i++)
-        rc = pull_once(im, full, &logins.items[i], cancel, err);
-    image_logins_free(&logins);
-    return rc;
-}
-
 /* --- the policy --- */
 
 struct image_params {
@@ -140,12 +112,39 @@ static int image_from_registry(struct images *im, const struct image_params *w, 
     *reason = "ErrImagePull";
     int64_t start = (int64_t)clock_now_ms();
     if (w->request->bringing) w->request->bringing(w->request->ctx, NULL);
-    rc = image_pull(im, w->request->pod, w->full, w->request->cancel, err);
+    rc = image_pull(im, w->request, w->full, err);
     if (rc < 0) return rc;
     *pulled = (unsigned)((int64_t)clock_now_ms() - start) + 1;
     rc = image_lookup(im, w->full, out, err);
     return rc == E_NOTFOUND ? error_set(err, E_NOTFOUND, "%s was pulled but is not there", w->full)
                             : rc;
+}
+
+/* A file that could not be read may be the archive in which the user expects the missing image. */
+static int blame_archives(struct images *im, int rc, struct error *err)
+{
+    enum { PROBLEM_MAX = 150 };
+    buf_auto struct buf problem = BUF_INIT;
+    if (rc && rc != E_GONE) image_archives_put_problem(im->archives, &problem);
+    if (!problem.len) return rc;
+    return error_wrap(err, rc, "(%.*s)", PROBLEM_MAX, problem.data);
+}
+
+static int image_from_archives(struct images *im, const struct image_params *w, struct image *out,
+                               unsigned *pulled, const char **reason, struct error *err)
+{
+    struct layout_image there;
+    mem_auto char *archive = NULL;
+    int rc = image_archives_find(im->archives, w->full, w->request->cancel, &there, &archive, err);
+    if (rc == E_NOTFOUND)
+        return blame_archives(im, image_from_registry(im, w, out, pulled, reason, err), err);
+    if (rc == 0)
+        rc = image_import_from_archive(im, w->request, w->full, there.id, archive, pulled, err);
+    if (rc == E_GONE) return rc;
+    if (rc < 0)
+        return error_wrap(err, rc, "image %s in %s", w->full, archive ? archive : im->layout);
+    rc = image_lookup(im, there.id, out, err);
+    return rc == E_NOTFOUND ? error_set(err, rc, "%s was removed just now", w->full) : rc;
 }
 
 static int image_find(struct images *im, const struct image_params *w, struct image *out,
@@ -154,7 +153,7 @@ static int image_find(struct images *im, const struct image_params *w, struct im
     struct layout_image there;
     *reason = "ErrImagePull";
     int rc = layout_find(im->layout, w->full, &there, err);
-    if (rc == E_NOTFOUND) return image_from_registry(im, w, out, pulled, reason, err);
+    if (rc == E_NOTFOUND) return image_from_archives(im, w, out, pulled, reason, err);
     if (rc == 0) rc = image_import_from_layout(im, w->request, w->full, &there, pulled, err);
     if (rc == E_GONE) return rc;
     if (rc < 0) return error_wrap(err, rc, "image %s of the layout %s", w->full, im->layout);
@@ -188,4 +187,25 @@ int images_get(struct images *im, const struct image_request *request, struct im
     }
     mem_free(wanted.full);
     return rc;
+}
+
+bool images_provide_sandbox(struct images *im, int cancel, struct error *err)
+{
+    static const char complaint[] = "failed to get sandbox image \"";
+    const char *at = err ? strstr(err->text, complaint) : NULL;
+    if (!at) return false;
+    at += strlen(complaint);
+    const struct str name = {at, strcspn(at, "\"")};
+    buf_auto struct buf container = BUF_INIT;
+    record_write(&container,
+                 RECORD(FIELD_TEXT("image", name), FIELD_TEXT("imagePullPolicy", "Never")));
+    const struct image_request request = {.container = mp_read_buf(&container), .cancel = cancel};
+    struct image image = {0};
+    struct error why = {0};
+    const char *reason;
+    unsigned pulled;
+    int rc = images_get(im, &request, &image, &pulled, &reason, &why);
+    image_free(&image);
+    if (rc) error_wrap(err, err->code, "put the runtime's sandbox image into %s", im->layout);
+    return rc == 0;
 }

@@ -1,6 +1,6 @@
 /* Provides the images for containers. An image comes from the runtime's image store, from the node's OCI layout
- * (--images), or from a registry, according to imagePullPolicy. The functions block, and several threads may call them
- * concurrently. */
+ * or the archives beside it (--images), or from a registry, according to imagePullPolicy. The functions block, and
+ * several threads may call them concurrently. */
 #ifndef LOGSHIP_NODE_RUNTIME_IMAGES_H
 #define LOGSHIP_NODE_RUNTIME_IMAGES_H
 
@@ -12,6 +12,9 @@ struct images;
  * change at any time. */
 struct images *images_new(const struct cri *cri, const char *layout);
 void images_free(struct images *i);
+/* Makes pulls follow registries.yaml in the node's directory. `owns_runtime` says that the runtime is the node's own
+ * containerd, which reads certs.d in that directory. Call it before the first pull. */
+void images_use_registries(struct images *i, const char *node_dir, bool owns_runtime);
 
 struct image {
     char *ref;      /* The image's ID, for ContainerConfig.image. */
@@ -36,6 +39,9 @@ struct image_request {
 int images_get(struct images *i, const struct image_request *request, struct image *out,
                unsigned *pulled, const char **reason, struct error *err);
 void image_free(struct image *i);
+/* A runtime that the user manages pulls the image of its sandboxes by itself. If `err` reports that this has failed,
+ * the function provides that image from the node's image directory. It returns true if a retry can succeed now. */
+bool images_provide_sandbox(struct images *i, int cancel, struct error *err);
 
 /* Removes images that no container uses, least recently used first. Like the kubelet, it starts when the disk is 85%
  * full and stops at 80%; with `force`, it removes all unused images. It spares the pause image and images that arrived

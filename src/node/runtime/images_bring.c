@@ -1,5 +1,6 @@
-/* Copies images from the node's OCI layout into containerd's image store and unpacks them there. Otherwise containerd
- * would unpack the image for each container that is created from it, within the timeout of that call. */
+/* Copies images from the node's OCI layout and archives into containerd's image store and unpacks them there.
+ * Otherwise containerd would unpack the image for each container that is created from it, within the timeout of that
+ * call. */
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -158,5 +159,37 @@ int image_import_from_layout(struct images *im, const struct image_request *requ
     if (rc == 0 && !unpacked) rc = image_unpack(im, there, request->cancel, err);
     turn_end(im, there->id, rc == 0);
     if (came) *took_ms = (unsigned)(clock_now_ms() - start_ms) + 1;
+    return rc;
+}
+
+/* An archive is imported as a whole, so the pods of its other images find theirs in the store afterwards. The name may
+ * differ from the one in the archive, as with "app" and "localhost/app", so it is added in any case. */
+static int archive_bring(const struct images *im, const char *full, const char *id,
+                         const char *archive, int cancel, struct error *err)
+{
+    if (image_is(im, full, id)) return 0;
+    if (image_lookup(im, id, NULL, NULL) < 0 || image_tag(im, id, full, NULL) < 0) {
+        mem_auto char *snapshotter = snapshotter_name(im);
+        int rc = image_archive_import(archive, im->cri, snapshotter, cancel, err);
+        if (rc == 0) rc = image_await(im, id, id, err);
+        if (rc == 0 && !image_is(im, full, id)) rc = image_tag(im, id, full, err);
+        if (rc < 0) return rc;
+    }
+    return image_await(im, full, id, err);
+}
+
+int image_import_from_archive(struct images *im, const struct image_request *request,
+                              const char *full, const char *id, const char *archive,
+                              unsigned *took_ms, struct error *err)
+{
+    uint64_t start_ms = clock_now_ms();
+    if (image_is(im, full, id)) return 0;
+    int rc = layout_is_of_use(im, full, err);
+    if (rc < 0) return rc;
+    if (request->bringing) request->bringing(request->ctx, archive);
+    if (turn_take(im, archive, request->cancel) < 0) return error_set(err, E_GONE, "the pod ends");
+    rc = archive_bring(im, full, id, archive, request->cancel, err);
+    turn_end(im, archive, false);
+    *took_ms = (unsigned)(clock_now_ms() - start_ms) + 1;
     return rc;
 }

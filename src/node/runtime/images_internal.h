@@ -1,9 +1,9 @@
-/* Declarations shared by images.c, images_bring.c and images_collect.c, which manage a node's images. */
+/* Declarations shared by the images*.c files, which manage a node's images. */
 #ifndef LOGSHIP_NODE_RUNTIME_IMAGES_INTERNAL_H
 #define LOGSHIP_NODE_RUNTIME_IMAGES_INTERNAL_H
 
 #include "base/map.h"
-#include "node/runtime/image_layout.h"
+#include "node/runtime/image_archives.h"
 #include "node/runtime/images.h"
 
 #include <pthread.h>
@@ -18,7 +18,10 @@ struct image_use {
 struct images {
     const struct cri *cri;
     char *layout;
-    pthread_mutex_t lock;   /* Protects `uses`. */
+    struct image_archives *archives;
+    char *node_dir; /* The directory with registries.yaml, or NULL. */
+    bool owns_runtime;
+    pthread_mutex_t lock;   /* Protects `uses` and the generated files in certs.d. */
     pthread_cond_t brought; /* Signaled when the `coming` flag of an image is cleared. */
     struct map uses;        /* Maps image IDs to struct image_use. */
 };
@@ -39,6 +42,14 @@ int image_lookup(const struct images *i, const char *name, struct image *out, st
 int image_import_from_layout(struct images *i, const struct image_request *request,
                              const char *full, const struct layout_image *there, unsigned *took_ms,
                              struct error *err);
+
+/* Works like image_import_from_layout for the image with this ID in an archive. */
+int image_import_from_archive(struct images *i, const struct image_request *request,
+                              const char *full, const char *id, const char *archive,
+                              unsigned *took_ms, struct error *err);
+/* Pulls the image from its registry or a mirror. */
+int image_pull(struct images *i, const struct image_request *request, const char *full,
+               struct error *err);
 
 /* Returns the usage record of an image, creating it if necessary. The caller must hold the lock. */
 struct image_use *image_use_of(struct images *i, const char *id);

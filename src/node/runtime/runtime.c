@@ -149,6 +149,7 @@ int runtime_open(struct runtime **out, const struct runtime_options *options, st
         return rc;
     }
     r->images = images_new(r->cri, layout);
+    images_use_registries(r->images, real, !options->cri);
     trace_info("node", "pods run through %s, with the cgroup driver %s", r->version,
                r->cgroups.systemd ? "systemd" : "cgroupfs");
     runtime_update_cgroups(r);

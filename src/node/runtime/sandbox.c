@@ -131,6 +131,8 @@ static int sandbox_run(const struct runtime_pod *p, const struct pod_environment
     if (rc == 0 && warning) p->event(p->ctx, NULL, true, "DNSConfigForming", warning);
     request.runtime_handler = handler.data;
     if (rc == 0) rc = cri_call(p->runtime->cri, CRI_RUN_POD_SANDBOX, &request, NULL, &answer, err);
+    if (rc < 0 && images_provide_sandbox(p->runtime->images, p->cancel, err))
+        rc = cri_call(p->runtime->cri, CRI_RUN_POD_SANDBOX, &request, NULL, &answer, err);
     if (rc == 0) snprintf(out->id, sizeof out->id, "%s", answer->pod_sandbox_id);
     cri_answer_free(answer);
     arena_free(arena);

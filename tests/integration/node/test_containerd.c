@@ -172,6 +172,56 @@ static void secret_write(int port, const char *password, struct buf *needs)
     assert_int_equal(json_parse(json.data, json.len, needs, NULL), 0);
 }
 
+/* The registry in the image's name does not exist, and is never tried. */
+static void assert_mirror_is_used(struct images *images, int port)
+{
+    static const char name[] = "origin.invalid/team/app:1";
+    mem_auto char *file = mem_printf("%s/registries.yaml", node_dir), *id = NULL;
+    mem_auto char *text =
+        mem_printf("mirrors: {'*': {endpoint: ['127.0.0.1:%d'], fallback: false}}\n"
+                   "configs:\n  127.0.0.1:%d:\n"
+                   "    auth: {username: joe, password: secret}\n"
+                   "    tls: {ca_file: ../registry/ca.crt}\n",
+                   port, port);
+    struct image image;
+    const char *reason;
+    images_use_registries(images, node_dir, true);
+    assert_int_equal(path_write(file, STR("mirror: {}"), 0600, NULL), 0);
+    assert_int_equal(image_get(images, name, "Always", (struct mp){0}, &image, &reason), E_INVALID);
+    assert_int_equal(path_write(file, str_of(text), 0600, NULL), 0);
+    assert_image(images, name, "Always", &id);
+    /* The user's own certs.d for this registry is not replaced. */
+    mem_auto char *own = mem_printf("127.0.0.1:%d/team/app:1", port);
+    assert_int_equal(image_get(images, own, "Always", (struct mp){0}, &image, &reason), E_CONFLICT);
+}
+
+static void archives_provide_images(void **state)
+{
+    (void)state;
+    struct images *images = images_new(cri, layout);
+    mem_auto char *first = NULL, *second = NULL, *other = NULL;
+    struct image image;
+    const char *reason;
+    assert_int_equal(
+        shell("cd %s && for user in 1 2 3; do"
+              "  umoci config --image .:busybox --tag u$user --config.user 10$user; done &&"
+              "skopeo copy oci:.:u1 docker-archive:a.tar:saved:1 && gzip a.tar &&"
+              "touch -d 2020-01-01 a.tar.gz && skopeo copy oci:.:u2 "
+              "oci-archive:b.tar:r.invalid/b:1 &&"
+              "skopeo copy oci:.:u3 docker-archive:../c.tar:saved:1 && echo notes >README",
+              layout),
+        0);
+    assert_image(images, "saved:1", "Never", &first);
+    assert_image(images, "r.invalid/b:1", "Never", &other);
+    assert_string_not_equal(first, other);
+    assert_int_equal(shell("mv %s/c.tar %s", root, layout), 0);
+    assert_image(images, "saved:1", "Never", &second);
+    assert_string_not_equal(first, second);
+    assert_int_equal(image_get(images, "saved:2", "Never", (struct mp){0}, &image, &reason),
+                     E_NOTFOUND);
+    images_free(images);
+}
+
 static void images_are_pulled_with_secrets(void **state)
 {
     (void)state;
@@ -205,6 +255,7 @@ static void images_are_pulled_with_secrets(void **state)
     image_free(&image);
     assert_int_equal(image_get(images, name, "Never", (struct mp){0}, &image, &reason), 0);
     image_free(&image);
+    assert_mirror_is_used(images, port);
     images_free(images);
     assert_int_equal(shell("kill $(cat %s/registry/pid)", root), 0);
 }
@@ -373,12 +424,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_layout_decides_what_a_name_means),
         cmocka_unit_test(unused_images_go_but_not_at_once),
+        cmocka_unit_test(archives_provide_images),
         cmocka_unit_test(images_are_pulled_with_secrets),
         cmocka_unit_test(pods_outlive_containerd_until_it_is_stopped),
     };
     if (geteuid() != 0) return skip_all(tests, COUNT_OF(tests), "real containers need root");
-    if (shell("command -v containerd ctr umoci busybox iptables >/dev/null") < 0)
+    if (shell("command -v containerd ctr umoci skopeo busybox iptables >/dev/null") < 0)
         return skip_all(tests, COUNT_OF(tests),
-                        "containerd, umoci, busybox or iptables is missing");
+                        "containerd, umoci, skopeo, busybox or iptables is missing");
     return cmocka_run_group_tests(tests, node_open, node_close);
 }
