@@ -214,6 +214,7 @@ FOLDERS = {
         "past/bisect",
         "past/watch",
         "past",
+        "import",
         "mcp",
         "status",
         "backup",

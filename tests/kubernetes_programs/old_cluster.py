@@ -71,7 +71,9 @@ def start_control_plane(host, folder):
           f"--tls-cert-file={admin}.crt", f"--tls-private-key-file={admin}.key", f"--client-ca-file={ca}.crt",
           "--authorization-mode=Node,RBAC", "--allow-privileged", "--service-cluster-ip-range=10.96.0.0/12",
           "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
-          f"--service-account-key-file={ca}.crt", f"--service-account-signing-key-file={ca}.key")
+          f"--kubelet-client-certificate={admin}.crt", f"--kubelet-client-key={admin}.key",
+          "--kubelet-preferred-address-types=InternalIP", f"--service-account-key-file={ca}.crt",
+          f"--service-account-signing-key-file={ca}.key")
     common = f"--kubeconfig={config}", "--secure-port=0", "--leader-elect=false"
     start(host, "kube-controller-manager", *common, "--allocate-node-cidrs", "--cluster-cidr=10.244.0.0/16",
           f"--root-ca-file={ca}.crt", f"--service-account-private-key-file={ca}.key")

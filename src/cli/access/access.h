@@ -13,6 +13,9 @@ struct access_options {
         *as, *user;
     struct option_list as_groups;
     bool insecure;
+    /* The session connects through the kubeconfig's proxy-url, or else through HTTPS_PROXY. A command sets this if its
+     * cluster may be outside the local network. */
+    bool uses_proxies;
 };
 
 /* The option table rows for OPTIONS_PARSE. `a` is the struct access_options that receives the values. */

@@ -8,6 +8,7 @@
 #include "cli/access/credentials.h"
 #include "cli/options/print.h"
 #include "net/http_client/http_client.h"
+#include "net/http_client/http_proxy.h"
 #include "proto/codec/json.h"
 #include "version.h"
 
@@ -31,7 +32,8 @@ struct session {
     /* The master that the options selected, and the position of access_other_master among the others. */
     struct kube_access chosen;
     size_t next_master;
-    bool has_fixed_server;
+    bool has_fixed_server, uses_proxies;
+    struct http_proxy proxy;
     const char *agent;
     /* The request in progress, its response and its error. */
     const struct session_call *call;
@@ -50,8 +52,16 @@ static int session_connect(struct session *s, const struct kube_access *access, 
 {
     struct server_url url;
     struct credentials credentials = {0};
+    struct kube_access direct = *access;
+    const char *proxy = NULL;
     int rc = server_url_parse(access->server, &url, err);
-    if (!rc) rc = credentials_load(access, url.secure, &credentials, err);
+    if (!rc && s->uses_proxies && url.secure) {
+        proxy = access->proxy_url ? access->proxy_url : http_proxy_from_environment(url.address);
+        direct.proxy_url = NULL;
+    }
+    if (proxy && http_proxy_parse(&s->proxy, str_of(proxy), err))
+        rc = error_wrap(err, E_UNSUPPORTED, "%s", access->proxy_url ? "proxy-url" : "HTTPS_PROXY");
+    if (!rc) rc = credentials_load(&direct, url.secure, &credentials, err);
     if (rc) {
         credentials_free(&credentials);
         return rc;
@@ -63,6 +73,7 @@ static int session_connect(struct session *s, const struct kube_access *access, 
     s->url = url;
     s->credentials = credentials;
     s->client = http_client_new(&s->loop, s->url.address, s->credentials.tls);
+    if (proxy) http_client_set_dialer(s->client, &s->proxy.dialer);
     if (access->tls_server_name) http_client_set_tls_name(s->client, access->tls_server_name);
     return 0;
 }
@@ -81,6 +92,7 @@ int session_open(const struct access_options *o, const char *agent, struct sessi
     s->agent = agent;
     s->files = kubeconfig_new();
     s->has_fixed_server = o->server;
+    s->uses_proxies = o->uses_proxies;
     int rc = access_find(o, s->files, &s->chosen, err);
     if (!rc) rc = session_connect(s, &s->chosen, err);
     if (rc) {
@@ -113,6 +125,12 @@ int session_reconnect(struct session *s, struct error *err)
     return session_connect(s, &next, err);
 }
 
+int session_renew_credentials(struct session *s, struct error *err)
+{
+    const struct kube_access same = s->access;
+    return session_connect(s, &same, err);
+}
+
 void session_close(struct session *s)
 {
     if (!s) return;
@@ -124,6 +142,7 @@ void session_close(struct session *s)
     assert(busy == 0);
     credentials_free(&s->credentials);
     buf_free(&s->headers);
+    http_proxy_free(&s->proxy);
     kubeconfig_free(s->files);
     mem_free(s);
 }
@@ -139,7 +158,8 @@ const char *session_namespace(const struct session *s)
 }
 
 /* Prints the response's Warning headers as kubectl does. They have the form: Warning: 299 - "text". */
-static void session_show_warnings(struct str headers, bool quiet, struct digest *last)
+static void session_show_warnings(struct str headers, const struct session_call *call,
+                                  struct digest *last)
 {
     static const char deprecated[] = " is deprecated";
     for (struct str name, value; http_header_next(&headers, &name, &value);) {
@@ -148,7 +168,11 @@ static void session_show_warnings(struct str headers, bool quiet, struct digest 
         const char *text = memchr(value.p, '"', value.n);
         if (!text || json_parse(text, value.n - (size_t)(text - value.p), &packed, NULL)) continue;
         struct str shown = mp_str(mp_read_buf(&packed));
-        if (quiet && memmem(shown.p, shown.n, deprecated, strlen(deprecated))) continue;
+        if (call->quiet && memmem(shown.p, shown.n, deprecated, strlen(deprecated))) continue;
+        if (call->warnings) {
+            buf_printf(call->warnings, "%.*s\n", STR_ARGS(shown));
+            continue;
+        }
         struct digest said = digest_of(value.p, value.n);
         /* Each page of a paginated response repeats the warning. */
         if (digest_equal(&said, last)) continue;
@@ -190,7 +214,7 @@ static void session_on_status(struct http_call *c, int status, struct str conten
     (void)content_type;
     struct session *s = http_call_data(c);
     session_end_progress(s);
-    session_show_warnings(http_call_headers(c), s->call->quiet, &s->last_warning);
+    session_show_warnings(http_call_headers(c), s->call, &s->last_warning);
     s->answer->status = status;
 }
 

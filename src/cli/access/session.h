@@ -18,6 +18,8 @@ bool session_has_other_masters(struct session *s);
  * and the user stay the same even if the kubeconfig has changed. On failure, the session is unchanged and stays usable,
  * and the next call tries the master after that one. */
 int session_reconnect(struct session *s, struct error *err);
+/* Loads the credentials again, which runs the exec plugin, and stays with the same server. */
+int session_renew_credentials(struct session *s, struct error *err);
 /* Returns the server's URL, such as https://host:port. */
 const char *session_server(const struct session *s);
 /* Returns the namespace of the kubeconfig context, or "default". */
@@ -39,6 +41,8 @@ struct session_call {
     void (*stream)(const void *bytes, size_t n);
     /* Hides the warning that a type is deprecated, for a request about a type that the user did not ask for. */
     bool quiet;
+    /* If this is set, it receives the response's warnings, one per line, and they are not printed. */
+    struct buf *warnings;
     unsigned silence_ms; /* The idle timeout. 0 means one minute, or no timeout for a stream. */
     /* The limits on the duration of the whole request and on the size of the response body. 0 means no limit. The
      * request fails with E_TIMEOUT or E_TOOBIG if it exceeds one. */
