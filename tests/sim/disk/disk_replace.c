@@ -208,7 +208,7 @@ void disk_wipe(struct sim *s, struct sim_master *m)
 
 static void disk_rename(const char *from, const char *to)
 {
-    if (syscall(SYS_rename, from, to)) abort();
+    if (syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to)) abort();
 }
 
 void disk_unmount(struct sim_master *m)

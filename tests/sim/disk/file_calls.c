@@ -236,10 +236,10 @@ int posix_fallocate(int fd, off_t offset, off_t n)
 int rename(const char *from, const char *to)
 {
     struct medium *md = medium_by_path(from);
-    if (!md) return (int)syscall(SYS_rename, from, to);
+    if (!md) return (int)syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
     if (medium_before(md, MEDIUM_WRITES)) return fail_with(EIO);
     char *saved = medium_keep_file(md, to);
-    int rc = (int)syscall(SYS_rename, from, to);
+    int rc = (int)syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
     if (rc)
         mem_free(saved);
     else
@@ -251,10 +251,10 @@ int unlink(const char *path)
 {
     struct medium *md = medium_by_path(path);
     struct stat st;
-    if (!md || stat(path, &st)) return (int)syscall(SYS_unlink, path);
+    if (!md || stat(path, &st)) return (int)syscall(SYS_unlinkat, AT_FDCWD, path, 0);
     if (medium_before(md, MEDIUM_WRITES)) return fail_with(EIO);
     char *saved = medium_keep_file(md, path);
-    int rc = (int)syscall(SYS_unlink, path);
+    int rc = (int)syscall(SYS_unlinkat, AT_FDCWD, path, 0);
     if (rc) {
         mem_free(saved);
         return rc;

@@ -2,18 +2,19 @@
  * that undoes them. */
 #include "disk/medium.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 static void raw_unlink(const char *path)
 {
-    syscall(SYS_unlink, path);
+    syscall(SYS_unlinkat, AT_FDCWD, path, 0);
 }
 
 static void raw_rename(const char *from, const char *to)
 {
-    syscall(SYS_rename, from, to);
+    syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
 }
 
 char *medium_keep_file(struct medium *md, const char *path)
