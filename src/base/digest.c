@@ -5,6 +5,13 @@
 #include <sodium.h>
 #include <string.h>
 
+/* Older versions of clang declare the CRC intrinsics only if the whole program may use them. */
+#if defined(__aarch64__) && (!defined(__clang__) || __clang_major__ >= 16)
+#define HAS_ARM_CRC
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#endif
+
 struct digest digest_of_parts(const struct digest_part *parts, size_t count)
 {
     struct blake2b b;
@@ -105,12 +112,26 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse(uint32_t c, const u
     while (n--) c = __builtin_ia32_crc32qi(c, *p++);
     return c;
 }
+#elif defined(HAS_ARM_CRC)
+/* The CRC instructions are optional in ARMv8.0, so the caller checks for them. */
+__attribute__((target("+crc"))) static uint32_t crc32c_arm(uint32_t c, const unsigned char *p,
+                                                           size_t n)
+{
+    for (uint64_t word; n >= 8; n -= 8, p += 8) {
+        memcpy(&word, p, sizeof word);
+        c = __crc32cd(c, word);
+    }
+    while (n--) c = __crc32cb(c, *p++);
+    return c;
+}
 #endif
 
 uint32_t crc32c(uint32_t seed, const void *bytes, size_t n)
 {
 #ifdef __x86_64__
     if (__builtin_cpu_supports("sse4.2")) return ~crc32c_sse(~seed, bytes, n);
+#elif defined(HAS_ARM_CRC)
+    if (getauxval(AT_HWCAP) & HWCAP_CRC32) return ~crc32c_arm(~seed, bytes, n);
 #endif
     return ~crc32c_plain(~seed, bytes, n);
 }
