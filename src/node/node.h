@@ -43,7 +43,7 @@ struct node_options {
     const char *pod_cidr;
     /* A file with a CNI configuration list that replaces the default network, or NULL. */
     const char *cni_conf;
-    const char *cni_bin; /* The directory of the CNI plugins, or NULL for /usr/lib/cni. */
+    const char *cni_bin; /* The directory of the CNI plugins, or NULL to search the usual ones. */
     /* The OCI runtime: "runc", "crun" or a path. NULL selects the first of runc and crun that works. */
     const char *runtime;
     /* The socket of a CRI container runtime. If it is NULL, the agent runs its own containerd. */

@@ -69,7 +69,8 @@ static const struct option_row node_rows[] = {
      .help = "FILE  CNI configuration list to use instead of the cluster's network"},
     {.name = "cni-bin",
      OPTION_IN(node.cni_bin),
-     .help = "DIR  directory of the CNI plugins (default: /usr/lib/cni)"},
+     .help = "DIR  directory of the CNI plugins (default: /usr/lib/cni, /usr/libexec/cni or "
+             "/opt/cni/bin)"},
     {.name = "runtime",
      OPTION_IN(node.runtime),
      .help = "NAME  runc, crun or a path (default: the first that works here)"},

@@ -23,7 +23,7 @@ struct containerd_options {
     struct pod_network network;
     /* A file with a CNI configuration list that replaces the default network, or NULL. */
     const char *cni_conf;
-    const char *cni_bin; /* The directory of the CNI plugins, or NULL for /usr/lib/cni. */
+    const char *cni_bin; /* The directory of the CNI plugins, or NULL to search the usual ones. */
 };
 /* Returns the directory of the CNI plugins, given the value of --cni-bin or NULL. */
 const char *containerd_cni_bin(const char *given);

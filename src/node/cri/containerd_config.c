@@ -14,8 +14,6 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-#define CNI_BIN "/usr/lib/cni"
-
 /* The version of the generated config.toml. Incrementing it makes agents restart their running containerd. */
 enum { FORMAT = 1 };
 
@@ -143,6 +141,21 @@ static int config_write(const struct containerd *c, const struct containerd_opti
 
 /* --- the network --- */
 
+/* Returns the directory of the CNI plugins, which differs between distributions. Every network needs `loopback`. */
+static const char *plugins_find(void)
+{
+    static const char *const places[] = {
+        "/usr/lib/cni",     /* Debian and Ubuntu */
+        "/usr/libexec/cni", /* Fedora, Red Hat, SUSE and Alpine */
+        "/opt/cni/bin",     /* Arch, and the CNI project's own releases */
+    };
+    for (size_t i = 0; i < COUNT_OF(places); i++) {
+        mem_auto char *program = mem_printf("%s/loopback", places[i]);
+        if (path_exists(program)) return places[i];
+    }
+    return places[0];
+}
+
 static int plugin_check(const char *cni_bin, struct str type, struct error *err)
 {
     if (!type.n || memchr(type.p, '/', type.n))
@@ -211,7 +224,7 @@ static int network_write(const struct containerd *c, const struct buf *json, str
 
 const char *containerd_cni_bin(const char *given)
 {
-    return given ? given : CNI_BIN;
+    return given ? given : plugins_find();
 }
 
 int containerd_configure(const struct containerd *c, const struct containerd_options *o,
