@@ -1,9 +1,13 @@
 /* Builds a client's TLS configuration from PEM texts in memory. */
 #include "net/tls/tls_internal.h"
 
+#include "base/mem.h"
+
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 static BIO *texts_open(struct str text)
 {
@@ -59,6 +63,27 @@ static int texts_use_key(SSL_CTX *ctx, struct str text, struct error *err)
                 : error_set(err, E_INVALID, "the client key does not belong to the certificate");
 }
 
+/* Trusts the machine's CAs. OpenSSL looks for them where the distribution that built it keeps them, but a release also
+ * runs on other distributions. SSL_CERT_FILE and SSL_CERT_DIR override the search. */
+static void texts_use_system_cas(SSL_CTX *ctx)
+{
+    static const char *const bundles[] = {
+        "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Alpine and Arch */
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora and Red Hat */
+        "/etc/pki/tls/certs/ca-bundle.crt",                  /* Their older name for it */
+        "/etc/ssl/ca-bundle.pem",                            /* SUSE */
+        "/etc/ssl/cert.pem",
+    };
+    SSL_CTX_set_default_verify_paths(ctx);
+    if (getenv(X509_get_default_cert_file_env()) || getenv(X509_get_default_cert_dir_env()) ||
+        access(X509_get_default_cert_file(), R_OK) == 0 ||
+        access(X509_get_default_cert_dir(), X_OK) == 0)
+        return;
+    for (size_t i = 0; i < COUNT_OF(bundles); i++)
+        if (SSL_CTX_load_verify_file(ctx, bundles[i]) == 1) break;
+    ERR_clear_error();
+}
+
 int tls_config_from_texts(struct tls_config **out, const struct tls_client_texts *texts,
                           struct error *err)
 {
@@ -67,7 +92,7 @@ int tls_config_from_texts(struct tls_config **out, const struct tls_client_texts
     if (texts->ca.p)
         rc = texts_use_ca(ctx, texts->ca, err);
     else if (!texts->insecure)
-        SSL_CTX_set_default_verify_paths(ctx);
+        texts_use_system_cas(ctx);
     if (!rc && texts->cert.p) rc = texts_use_cert(ctx, texts->cert, err);
     if (!rc && texts->cert.p) rc = texts_use_key(ctx, texts->key, err);
     if (rc) {
