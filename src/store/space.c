@@ -76,6 +76,8 @@ int space_reserve(struct store *s, struct segment *seg, size_t bytes, struct err
     mdb_env_get_fd(seg->env, &fd);
     if (fstat(fd, &st)) return files_errno(err, "read the size of", seg->name);
     uint64_t end = (uint64_t)(info.me_last_pgno + 1) * stat.ms_psize;
+    /* `bytes` assumes pages of 4 KiB. LMDB uses larger ones if the kernel does, and a record can waste half of one. */
+    if (stat.ms_psize > 4096) bytes *= 2;
     uint64_t need = end + bytes + bytes / 8 + 32 * stat.ms_psize;
     if (need <= (uint64_t)st.st_size) return 0;
     uint64_t step = s->segment_bytes / 32;

@@ -1,5 +1,7 @@
 #include "store/scratch.h"
 
+#include "store/log/log_internal.h"
+
 static void a_new_log_is_empty_and_stays_so(void **state)
 {
     struct scratch *t = *state;
@@ -37,6 +39,28 @@ static void what_was_appended_is_there_after_a_restart(void **state)
     assert_ok(t, store_term_at(t->store, 0, &term, &t->err));
     assert_int_equal(term, 0);
     assert_int_equal(store_term_at(t->store, 151, &term, &t->err), E_NOTFOUND);
+}
+
+/* If LMDB had to extend the file itself, a full disk would look like a broken one. These entries fill just over half of
+ * the 32 KiB page that LMDB uses on a kernel with 64 KiB pages. tests/release/run emulates such a kernel. */
+static void space_is_reserved_for_entries_that_waste_half_a_page(void **state)
+{
+    enum { ENTRIES = 200 };
+    static char payload[16400];
+    struct scratch *t = *state;
+    struct record records[ENTRIES];
+    struct segment *seg;
+    scratch_open(t);
+    scratch_append(t, 1, 1, 1, 1);
+    for (size_t i = 0; i < ENTRIES; i++)
+        records[i] = (struct record){
+            .index = i + 2, .term = 1, .type = 2, .payload = {payload, sizeof payload}};
+    assert_ok(t, store_append(t->store, records, ENTRIES, &t->err));
+    assert_ok(t, segment_hold(t->store, UINT64_MAX, &seg, &t->err));
+    uint64_t used = segment_bytes_used(seg), reserved = scratch_size(seg->path);
+    segment_release(t->store, seg);
+    assert_true(used > ENTRIES * sizeof payload);
+    assert_true(reserved > used);
 }
 
 static void entries_that_do_not_follow_are_refused(void **state)
@@ -419,6 +443,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         story(a_new_log_is_empty_and_stays_so),
         story(what_was_appended_is_there_after_a_restart),
+        story(space_is_reserved_for_entries_that_waste_half_a_page),
         story(entries_that_do_not_follow_are_refused),
         story(a_long_log_spans_segments_and_reads_as_one),
         story(equal_logs_have_equal_chains_however_they_were_written),
