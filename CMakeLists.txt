@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(logship VERSION 0.1.0 LANGUAGES C CXX)
+project(logship VERSION 0.2.0 LANGUAGES C CXX)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_EXTENSIONS ON)
@@ -14,6 +14,7 @@ option(LOGSHIP_SANITIZE "Build with AddressSanitizer and UBSan" OFF)
 option(LOGSHIP_SANITIZE_THREADS "Build with ThreadSanitizer" OFF)
 option(LOGSHIP_FUZZ "Build the libFuzzer harnesses (needs clang)" OFF)
 option(LOGSHIP_GROUP_SOURCES "Compile the sources of a folder as one, which halves the time; scripts/build sets it" OFF)
+option(LOGSHIP_RELEASE "Report the plain version number instead of a development version; scripts/release sets it" OFF)
 option(LOGSHIP_COVERAGE "Count which lines and branches run (gcc; tests/sim/coverage)" OFF)
 
 # Contracts (assert) stay on in every build: a broken invariant in the log, the store or an actor
@@ -27,6 +28,11 @@ set(first_untried_GNU 15)
 set(first_untried_Clang 20)
 if(CMAKE_C_COMPILER_VERSION VERSION_LESS "${first_untried_${CMAKE_C_COMPILER_ID}}")
   add_compile_options(-Werror)
+endif()
+# All masters must compute the same state, also on different architectures. On arm64, char is unsigned by default, and
+# compilers fuse a multiplication with an addition, which rounds differently. These options select what x86-64 does.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  add_compile_options(-fsigned-char -ffp-contract=off)
 endif()
 if(LOGSHIP_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=undefined)
@@ -158,7 +164,7 @@ endif()
 
 # Version and commit, for `logship --version` and GET /version. Written when the build is configured, for tools that only
 # read the code, and again at each build.
-set(write_version ${CMAKE_COMMAND} -D SOURCE=${CMAKE_SOURCE_DIR} -D VERSION=${PROJECT_VERSION}
+set(write_version ${CMAKE_COMMAND} -D SOURCE=${CMAKE_SOURCE_DIR} -D VERSION=${PROJECT_VERSION} -D RELEASE=${LOGSHIP_RELEASE}
     -D OUTPUT=${CMAKE_BINARY_DIR}/gen/version.h -P ${CMAKE_SOURCE_DIR}/packaging/version.cmake)
 execute_process(COMMAND ${write_version} COMMAND_ERROR_IS_FATAL ANY)
 add_custom_target(version_header COMMAND ${write_version} BYPRODUCTS ${CMAKE_BINARY_DIR}/gen/version.h)

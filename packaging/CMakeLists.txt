@@ -16,8 +16,8 @@ install(FILES logship.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/
 # The manual page is the program's own help, so it is made from the built program.
 set(manual ${CMAKE_CURRENT_BINARY_DIR}/logship.1)
 add_custom_command(OUTPUT ${manual}
-                   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/manual.py $<TARGET_FILE:logship>
-                           ${PROJECT_VERSION} ${manual}
+                   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/manual.py ${PROJECT_VERSION} ${manual}
+                           ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:logship>
                    DEPENDS logship manual.py VERBATIM)
 add_custom_target(manual ALL DEPENDS ${manual})
 install(FILES ${manual} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)

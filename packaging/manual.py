@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the manual page from the program's own help: manual.py LOGSHIP VERSION OUTPUT"""
+"""Writes the manual page from the program's own help: manual.py VERSION OUTPUT [EMULATOR...] LOGSHIP"""
 
 import re
 import subprocess
@@ -30,11 +30,11 @@ def roff(text: str) -> str:
     return re.sub(r"^([.'])", r"\\&\1", text, flags=re.M)
 
 
-def help_of(program: str, *verb: str) -> str:
-    return subprocess.run([program, *verb, "--help"], capture_output=True, text=True, check=True).stdout
+def help_of(program: tuple[str, ...], *verb: str) -> str:
+    return subprocess.run([*program, *verb, "--help"], capture_output=True, text=True, check=True).stdout
 
 
-def section(program: str, *verb: str) -> str:
+def section(program: tuple[str, ...], *verb: str) -> str:
     """A verb's description and options."""
     usage, _, rest = help_of(program, *verb).partition("\n\n")
     about, _, options = rest.partition("\noptions:\n")
@@ -48,14 +48,14 @@ def section(program: str, *verb: str) -> str:
     return "\n".join(out)
 
 
-def verbs_of(program: str, *verb: str) -> list[str]:
+def verbs_of(program: tuple[str, ...], *verb: str) -> list[str]:
     return re.findall(r"^  ([a-z][a-z-]*) +\S", help_of(program, *verb), re.M)
 
 
-def main(program: str, version: str, output: str) -> None:
+def main(version: str, output: str, *program: str) -> None:
     verbs = verbs_of(program)
     if not verbs:
-        sys.exit(f"{program} --help names no verbs")
+        sys.exit(f"{program[-1]} --help names no verbs")
     page = [
         f'.TH LOGSHIP 1 "" "logship {version}" "User Commands"',
         ".SH NAME\nlogship \\- Kubernetes\\-compatible cluster manager with a replicated event log",

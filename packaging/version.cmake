@@ -37,10 +37,15 @@ endif()
 string(REGEX REPLACE "[-:Z]" "" time ${date})
 string(REPLACE T . time ${time})
 string(SUBSTRING ${commit} 0 8 short)
+# For dpkg and rpm, a version with a tilde is older than the release that it leads to.
+set(build ${VERSION}~${time}.${short})
+if(RELEASE AND state STREQUAL clean)
+  set(build ${VERSION})
+endif()
 file(CONFIGURE OUTPUT ${OUTPUT} CONTENT
 "#define LOGSHIP_VERSION \"${VERSION}\"
 #define LOGSHIP_COMMIT \"${commit}\"
 #define LOGSHIP_COMMIT_DATE \"${date}\"
-#define LOGSHIP_BUILD_VERSION \"${VERSION}+${time}.${short}\"
+#define LOGSHIP_BUILD_VERSION \"${build}\"
 #define LOGSHIP_TREE_STATE \"${state}\"
 ")

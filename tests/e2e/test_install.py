@@ -2,6 +2,7 @@
 import configparser
 import os
 import pathlib
+import re
 import shutil
 import tempfile
 import unittest
@@ -10,6 +11,8 @@ from unittest import mock
 import cluster
 import packages
 from packages import BUILD, TOP, run
+
+VERSION = re.search(r"project\(logship VERSION (\S+)", (TOP / "CMakeLists.txt").read_text())[1]
 
 
 class Installed(unittest.TestCase):
@@ -45,17 +48,17 @@ class Installed(unittest.TestCase):
     def test_version_names_the_commit(self):
         commit = run("git", "rev-parse", "HEAD", cwd=TOP).strip()
         self.assertRegex(run(self.logship, "--version"),
-                         rf"^logship 0\.1\.0 \(commit {commit}\)\nbuild 0\.1\.0\+\d{{8}}\.\d{{6}}\.{commit[:8]}\n$")
+                         rf"^logship {VERSION} \(commit {commit}\)\nbuild {VERSION}~\d{{8}}\.\d{{6}}\.{commit[:8]}\n$")
         self.assertEqual(run(self.logship, "version"), run(self.logship, "--version"))
 
     def test_help_with_a_command_prints_the_help_of_that_command(self):
         self.assertEqual(run(self.logship, "help", "up"), run(self.logship, "up", "--help"))
 
-    def package_version(self, source):
+    def package_version(self, source, *options):
         script = source / "print.cmake"
         script.write_text(f"set(CPACK_LOGSHIP_BUILD {source})\ninclude({source}/packaging/package_version.cmake)\n"
                           "message(STATUS ${CPACK_DEBIAN_PACKAGE_VERSION})")
-        run("cmake", f"-DSOURCE={source}", "-DVERSION=0.1.0", f"-DOUTPUT={source}/gen/version.h", "-P",
+        run("cmake", f"-DSOURCE={source}", "-DVERSION=0.2.0", f"-DOUTPUT={source}/gen/version.h", *options, "-P",
             source / "packaging/version.cmake")
         return run("cmake", "-P", script).split()[-1]
 
@@ -67,11 +70,14 @@ class Installed(unittest.TestCase):
             commit = run("env", "TZ=UTC", "git", "log", "-1", "--abbrev=8", "--date=format-local:%Y%m%d.%H%M%S",
                          "--format=%cd.%h", cwd=TOP).strip()
             archived = self.package_version(source)
-            self.assertEqual(archived, "0.1.0+" + commit)
+            self.assertEqual(archived, "0.2.0~" + commit)
             # A plain copy, with a later change.
             (source / "packaging/archived_commit").write_text((TOP / "packaging/archived_commit").read_text())
             run("touch", "-d", "2100-01-01", source / "packaging/archived_commit")
             run("dpkg", "--compare-versions", self.package_version(source), "gt", archived)
+            # The release is newer than all builds that lead to it.
+            self.assertEqual(self.package_version(source, "-DRELEASE=ON"), "0.2.0")
+            run("dpkg", "--compare-versions", "0.2.0", "gt", self.package_version(source))
 
     def test_manual_and_completion_have_every_command(self):
         manual = (self.prefix / "share/man/man1/logship.1").read_text()
@@ -121,8 +127,8 @@ class Installed(unittest.TestCase):
         # apt replaces an installed package only by one with a higher version.
         version = run("dpkg-deb", "-f", package, "Version").strip()
         commit = run("git", "rev-parse", "--short=8", "HEAD", cwd=TOP).strip()
-        self.assertRegex(version, rf"^0\.1\.0\+\d{{8}}\.\d{{6}}\.{commit}")
-        run("dpkg", "--compare-versions", version, "gt", "0.1.0")
+        self.assertRegex(version, rf"^{VERSION}~\d{{8}}\.\d{{6}}\.{commit}")
+        run("dpkg", "--compare-versions", version, "gt", "0.1.0+99991231.235959.ffffffff")
         files = run("dpkg-deb", "-c", package)
         self.assertIn("./usr/bin/logship\n", files)
         self.assertIn("./usr/bin/kubectl-past -> logship\n", files)

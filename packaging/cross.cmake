@@ -1,0 +1,25 @@
+# A CMake toolchain file for building with Debian's cross compiler. scripts/release sets its two variables:
+#   LOGSHIP_PROCESSOR   aarch64 or x86_64
+#   CMAKE_SYSROOT       the directory with the libraries of that architecture
+list(APPEND CMAKE_TRY_COMPILE_PLATFORM_VARIABLES LOGSHIP_PROCESSOR)
+set(CMAKE_SYSTEM_NAME Linux)
+set(CMAKE_SYSTEM_PROCESSOR ${LOGSHIP_PROCESSOR})
+set(triplet ${LOGSHIP_PROCESSOR}-linux-gnu)
+set(CMAKE_LIBRARY_ARCHITECTURE ${triplet})
+set(CMAKE_C_COMPILER ${triplet}-gcc)
+set(CMAKE_CXX_COMPILER ${triplet}-g++)
+set(CMAKE_CROSSCOMPILING_EMULATOR qemu-${LOGSHIP_PROCESSOR}-static -L ${CMAKE_SYSROOT})
+# The compiler has its own copy of glibc's headers, which does not fit those of the sysroot's newer version.
+set(CMAKE_C_FLAGS_INIT "-isystem ${CMAKE_SYSROOT}/usr/include/${triplet} -isystem ${CMAKE_SYSROOT}/usr/include")
+set(CMAKE_CXX_FLAGS_INIT ${CMAKE_C_FLAGS_INIT})
+# The linker must also find the libraries that other libraries need.
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-Wl,-rpath-link,${CMAKE_SYSROOT}/lib/${triplet}:${CMAKE_SYSROOT}/usr/lib/${triplet}")
+
+# Programs such as Python come from the build machine, and everything else from the sysroot.
+set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
+set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
+set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)
+set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
+set(ENV{PKG_CONFIG_SYSROOT_DIR} ${CMAKE_SYSROOT})
+set(ENV{PKG_CONFIG_LIBDIR} ${CMAKE_SYSROOT}/usr/lib/${triplet}/pkgconfig:${CMAKE_SYSROOT}/usr/share/pkgconfig)
+set(ENV{PKG_CONFIG_PATH} "")

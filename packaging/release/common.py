@@ -1,0 +1,42 @@
+"""The architectures of a release, and helpers for running programs."""
+import dataclasses
+import pathlib
+import subprocess
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+
+
+class ReleaseError(Exception):
+    """A failure whose message is meant for the user."""
+
+
+def output(*words: object, cwd: pathlib.Path | None = None) -> str:
+    """Runs a program and returns its standard output."""
+    done = subprocess.run([*map(str, words)], cwd=cwd, capture_output=True, text=True)
+    if done.returncode:
+        raise ReleaseError(f"{' '.join(map(str, words))} exited with {done.returncode}:\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+@dataclasses.dataclass(frozen=True)
+class Architecture:
+    name: str  # Debian, Kubernetes and container images use this name.
+    processor: str  # The kernel, GCC and QEMU use this one.
+    largest_page: int  # This is the largest page size that the kernel can be built with.
+
+    @property
+    def triplet(self) -> str:
+        return f"{self.processor}-linux-gnu"
+
+    @property
+    def is_native(self) -> bool:
+        return output("dpkg", "--print-architecture").strip() == self.name
+
+    @property
+    def emulator(self) -> list[str]:
+        """Returns the words that precede a command of this architecture."""
+        return [] if self.is_native else [f"qemu-{self.processor}-static"]
+
+
+ARCHITECTURES = {a.name: a for a in (Architecture(name="amd64", processor="x86_64", largest_page=4096),
+                                     Architecture(name="arm64", processor="aarch64", largest_page=65536))}
