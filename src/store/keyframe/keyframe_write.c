@@ -31,6 +31,17 @@ static int writer_lmdb(struct keyframe_writer *w, int rc, struct error *err)
                      mdb_strerror(code == E_FULL ? ENOSPC : rc));
 }
 
+/* A limit on the address space can prevent the full map, and so does qemu-user, which counts it as memory. A smaller
+ * map still holds any state that fits into such a process. */
+static int writer_open(struct keyframe_writer *w, struct error *err)
+{
+    for (size_t map = writer_map;; map /= 2) {
+        unlink(w->path);
+        int rc = segment_env_open(w->path, MDB_NOLOCK | MDB_NOSYNC, map, &w->env, err);
+        if (!rc || errno != ENOMEM || map <= SEGMENT_ROOM) return rc;
+    }
+}
+
 int keyframe_create(struct store *s, const struct keyframe_meta *meta, struct keyframe_writer **out,
                     struct error *err)
 {
@@ -42,8 +53,7 @@ int keyframe_create(struct store *s, const struct keyframe_meta *meta, struct ke
     w->meta.record_count = 0;
     w->configuration = mem_copy(meta->configuration.p, meta->configuration.n);
     w->meta.configuration.p = w->configuration;
-    unlink(w->path);
-    int rc = segment_env_open(w->path, MDB_NOLOCK | MDB_NOSYNC, writer_map, &w->env, err);
+    int rc = writer_open(w, err);
     if (rc == E_IO && space_is_exhausted(s->keyframe_dir)) rc = E_FULL;
     if (!rc) {
         int begun = mdb_txn_begin(w->env, NULL, 0, &w->txn);

@@ -63,7 +63,9 @@ int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out
     }
     if (rc) {
         mdb_env_close(env);
-        return error_set(err, lmdb_code(rc), "cannot open %s: %s", path, mdb_strerror(rc));
+        int code = error_set(err, lmdb_code(rc), "cannot open %s: %s", path, mdb_strerror(rc));
+        errno = rc; /* This lets a caller recognize a map that is too large. */
+        return code;
     }
     *out = env;
     return 0;

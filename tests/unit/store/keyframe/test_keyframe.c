@@ -1,5 +1,7 @@
 #include "store/scratch.h"
 
+#include <sys/resource.h>
+
 static void no_report(void *ctx, bool damage, const char *line)
 {
     if (damage && ctx) snprintf(ctx, 400, "%s", line);
@@ -103,6 +105,28 @@ static void an_abandoned_keyframe_leaves_nothing(void **state)
     assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 0);
     keyframe_abandon(w);
     assert_int_equal(scratch_count(t, "keyframes", ""), 0);
+}
+
+static void a_keyframe_is_written_with_little_address_space(void **state)
+{
+    struct scratch *t = *state;
+    struct keyframe_writer *w;
+    struct keyframe_meta meta = meta_make(5, 5);
+    struct rlimit usual;
+    unsigned long pages;
+    scratch_open(t);
+    FILE *statm = fopen("/proc/self/statm", "r");
+    assert_int_equal(fscanf(statm, "%lu", &pages), 1);
+    fclose(statm);
+    assert_int_equal(getrlimit(RLIMIT_AS, &usual), 0);
+    const struct rlimit low = {pages * (rlim_t)getpagesize() + (5ULL << 30), usual.rlim_max};
+    assert_int_equal(setrlimit(RLIMIT_AS, &low), 0);
+    int rc = keyframe_create(t->store, &meta, &w, &t->err);
+    assert_int_equal(setrlimit(RLIMIT_AS, &usual), 0);
+    assert_ok(t, rc);
+    assert_ok(t, keyframe_add(w, STR("x"), &t->err));
+    assert_ok(t, keyframe_finish(w, &t->err));
+    assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 1);
 }
 
 static void leftovers_of_a_crash_are_removed(void **state)
@@ -238,6 +262,7 @@ int main(void)
         story(a_keyframe_is_read_as_it_was_written),
         story(of_two_keyframes_of_a_revision_the_later_index_stays),
         story(an_abandoned_keyframe_leaves_nothing),
+        story(a_keyframe_is_written_with_little_address_space),
         story(leftovers_of_a_crash_are_removed),
         story(a_keyframe_is_sent_in_pieces_and_damage_on_the_way_is_refused),
         story(a_damaged_keyframe_is_skipped_and_reported),
