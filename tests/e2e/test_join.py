@@ -9,6 +9,7 @@ import unittest
 import hosts
 from advice import advised, until_well
 from cluster import eventually
+from fake_clock import FAKETIME, wall_clock_ahead
 from machines import Machines, join_lines, make_keys
 
 ROLE = "node-role.kubernetes.io/control-plane"
@@ -99,9 +100,10 @@ class Tokens(MachinesTest):
             self.assertRegex(refused.stderr, r"error: .*port 7000.*\[ports\]\n(.*\n)*error: /none lacks .*\[programs\]")
             self.assertIn("warning: /none lacks", machine.run(*containers, "--ignore-check=ports,programs").stderr)
         self.assert_refused(machine.set_up("init", "--ignore-check=port", check=False), "choose from")
-        if shutil.which("faketime"):
+        if FAKETIME:
             for skew, finding in (("+1h", "s ahead of the cluster's"), ("-1h", "s behind the cluster's")):
-                late = machine.set_up("join", self.token, check=False, prefix=("faketime", "-f", skew))
+                clock = ("env", *map("=".join, wall_clock_ahead(skew).items()))
+                late = machine.set_up("join", self.token, check=False, prefix=clock)
                 self.assert_refused(late, finding)
         self.assertFalse(machine.config.parent.exists())
 
