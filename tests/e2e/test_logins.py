@@ -254,6 +254,7 @@ class Options(WithProvider):
 
 del WithProvider
 
+
 class Proxy(unittest.TestCase):
     def test_masters_reach_the_provider_through_a_proxy_or_else_directly(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="logship-e2e-")))
