@@ -31,7 +31,7 @@ static const char *const config_names[] = {"admin.conf?(.pem)",
                                            NULL};
 static const char *const config_marks[] = {"seal.key",        "node.pem", "node",
                                            "init-unfinished", "master",   NULL};
-static const char *const data_names[] = {"@(master|node).@(pid|log)", "fetched-backup",
+static const char *const data_names[] = {"@(master|node).@(pid|log)", "fetched-backup?(.partial)",
                                          "restored-+([0-9])?(.partial)", NULL};
 static const char *const node_names[] = {"pods",       "logs",     "state",      "run",
                                          "containerd", "cni",      "network",    "kubelet",
@@ -40,9 +40,10 @@ static const char *const node_names[] = {"pods",       "logs",     "state",     
 static const char *const node_marks[] = {"agent-id", "agent.lock", NULL};
 /* A master's directory with any other name was chosen by a user, and may hold other files as well. */
 static const char *const master_dir_names[] = {"m+([0-9])?(.before-+([0-9]))", "master", NULL};
-static const char *const master_names[] = {"log",       "keyframes", "past-index", "backup-check",
-                                           "ballast",   "slots",     "committed",  "clock-steps",
-                                           "addresses", "lock",      "identity",   NULL};
+static const char *const master_names[] = {
+    "log",       "keyframes", "past-index", "backup-check-+([0-9]).partial",
+    "ballast",   "slots",     "committed",  "clock-steps",
+    "addresses", "lock",      "identity",   NULL};
 
 static istr path_in(const char *dir, const char *name)
 {
