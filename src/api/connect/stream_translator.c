@@ -7,6 +7,8 @@ enum {
     CLOSE_SIGNAL = 255, /* Sent in place of a channel number to close a channel. */
     STATUS_MAX = 1024 * 1024,
     CLIENT_PING_ID = 1,
+    /* kubectl pings every five seconds, so this passes a ping on to the runtime every five minutes. */
+    PINGS_SKIPPED = 60,
 };
 
 struct stream_translator {
@@ -19,7 +21,8 @@ struct stream_translator {
     /* The first two bytes of the client's current message, and the message's length so far. */
     unsigned char message_start[2];
     uint64_t message_length;
-    struct buf status; /* The bytes that the server has sent on CHANNEL_STATUS. */
+    struct buf status;      /* The bytes that the server has sent on CHANNEL_STATUS. */
+    unsigned pings_to_skip; /* The number of client pings that are not passed on to the runtime. */
     bool ended;
 };
 
@@ -124,12 +127,20 @@ static void pass_message_part(struct stream_translator *t, const struct websocke
     t->message_length = 0;
 }
 
-/* Answers the client's ping. For exec and attach, it also pings the runtime, which closes idle connections. */
+/* Answers the client's ping. For exec and attach, it also pings the runtime, which closes idle connections.
+ *
+ * That happens only after a long silence. A runtime closes its socket when the command ends, and a ping that arrives
+ * later makes its kernel reset the connection and drop the output that a slow network has not carried away yet. */
 static void answer_ping(struct stream_translator *t, struct str payload,
                         struct http_translated *out)
 {
     websocket_put_frame(WEBSOCKET_PONG, payload, &out->to_client);
-    if (!t->options.tunnel) spdy_put_ping(CLIENT_PING_ID, &out->to_server);
+    if (t->pings_to_skip) {
+        t->pings_to_skip--;
+    } else if (!t->options.tunnel) {
+        spdy_put_ping(CLIENT_PING_ID, &out->to_server);
+        t->pings_to_skip = PINGS_SKIPPED;
+    }
 }
 
 static void from_client(struct stream_translator *t, struct str bytes, struct http_translated *out)
@@ -170,6 +181,7 @@ static void pass_stream_event(struct stream_translator *t, const struct spdy_eve
     enum stream_channel channel = CHANNEL_STDOUT;
     while (channel <= CHANNEL_STATUS && t->stream_ids[channel] != e->id) channel++;
     if (channel > CHANNEL_STATUS || !e->id) return;
+    t->pings_to_skip = PINGS_SKIPPED;
     if (channel == CHANNEL_STATUS && t->status.len + e->data.n > STATUS_MAX) {
         fail_command(t, "the container runtime sent a result of more than 1 MiB", out);
         return;

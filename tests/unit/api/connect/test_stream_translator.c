@@ -193,6 +193,21 @@ static void pings_are_answered_on_both_sides(void **state)
     session_close(&s);
 }
 
+static void the_runtime_is_pinged_only_after_a_long_silence(void **state)
+{
+    (void)state;
+    struct session s = session_open(piped);
+    buf_auto struct buf output = BUF_INIT;
+    spdy_put_data(3, STR("output"), &output);
+    assert_true(send_bytes(&s, TRANSLATE_FROM_SERVER, buf_str(&output)));
+    for (int i = 1; i <= 130; i++) {
+        assert_true(send_frame(&s, 0x89, STR("hi")));
+        assert_bytes(&s.out.to_client, BYTES("\x8a\2hi"));
+        assert_int_equal(s.out.to_server.len > 0, i % 61 == 0);
+    }
+    session_close(&s);
+}
+
 static void malformed_frames_of_the_client_end_the_session(void **state)
 {
     (void)state;
@@ -238,6 +253,7 @@ int main(void)
         cmocka_unit_test(the_status_comes_last_and_in_one_message),
         cmocka_unit_test(a_broken_server_is_no_success),
         cmocka_unit_test(pings_are_answered_on_both_sides),
+        cmocka_unit_test(the_runtime_is_pinged_only_after_a_long_silence),
         cmocka_unit_test(malformed_frames_of_the_client_end_the_session),
         cmocka_unit_test(a_tunnel_adds_and_removes_only_frames),
     };
