@@ -9,6 +9,9 @@ enum {
     CONN_FINISH_MS = 30000,
     /* How long a closing connection waits for the peer's end of stream. */
     CONN_LINGER_MS = 2000,
+    /* Replaces both timeouts for a hop of a tunnel. */
+    CONN_TUNNEL_CLOSE_MS = 10 * 60 * 1000,
+    CONN_TUNNEL_KEEPALIVE_S = 15,
 };
 
 static void conn_on_timer(uv_timer_t *timer);
@@ -51,6 +54,22 @@ bool conn_own_ip(const struct conn *c, char out[46])
            uv_ip_name((const struct sockaddr *)&sa, out, 46) == 0;
 }
 
+unsigned conn_peer_ip(const struct conn *c, char out[46])
+{
+    struct sockaddr_storage sa = {0};
+    int n = sizeof sa;
+    if (uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&sa, &n) != 0 ||
+        uv_ip_name((const struct sockaddr *)&sa, out, 46) != 0)
+        return 0;
+    return ntohs(sa.ss_family == AF_INET6 ? ((const struct sockaddr_in6 *)&sa)->sin6_port
+                                          : ((const struct sockaddr_in *)&sa)->sin_port);
+}
+
+bool conn_is_connecting(const struct conn *c)
+{
+    return c->state == CONN_CONNECTING;
+}
+
 const struct tls_peer *conn_peer(const struct conn *c)
 {
     static const struct tls_peer anonymous;
@@ -62,6 +81,12 @@ void conn_set_tcp_options(struct conn *c)
 {
     uv_tcp_nodelay(&c->tcp, 1);
     uv_tcp_keepalive(&c->tcp, 1, 60);
+}
+
+void conn_set_tunneled(struct conn *c)
+{
+    c->tunneled = true;
+    uv_tcp_keepalive(&c->tcp, 1, CONN_TUNNEL_KEEPALIVE_S);
 }
 
 void conn_set_open(struct conn *c)
@@ -150,6 +175,11 @@ static void conn_set_reason(struct conn *c, int code, const char *format, va_lis
     vsnprintf(c->reason->text, sizeof c->reason->text, format, args);
 }
 
+static void conn_set_closing_deadline(struct conn *c, unsigned usual_ms)
+{
+    conn_set_state_deadline(c, c->tunneled ? CONN_TUNNEL_CLOSE_MS : usual_ms);
+}
+
 static void conn_start_closing(struct conn *c)
 {
     if (c->state >= CONN_FINISHING) return;
@@ -164,7 +194,7 @@ static void conn_start_closing(struct conn *c)
     buf_free(&c->held);
     /* Reading continues only to detect the peer's end of stream. Any data is dropped. */
     conn_start_reading(c);
-    conn_set_state_deadline(c, CONN_FINISH_MS);
+    conn_set_closing_deadline(c, CONN_FINISH_MS);
     conn_schedule(c);
 }
 
@@ -184,6 +214,19 @@ void conn_abort(struct conn *c, int code, const char *format, ...)
     conn_set_reason(c, code, format, args);
     va_end(args);
     conn_close_handles(c);
+}
+
+static void conn_on_discarded(struct conn *c, const struct error *reason)
+{
+    (void)c, (void)reason;
+}
+
+void conn_discard(struct conn *c)
+{
+    static const struct conn_events events = {.closed = conn_on_discarded};
+    if (!c) return;
+    conn_set_owner(c, &events, NULL);
+    conn_abort(c, E_CLOSED, "no longer needed");
 }
 
 void conn_on_eof(struct conn *c)
@@ -219,7 +262,7 @@ static void conn_on_all_sent(struct conn *c)
     int fd;
     if (uv_fileno((uv_handle_t *)&c->tcp, &fd) == 0) shutdown(fd, SHUT_WR);
     c->state = CONN_LINGERING;
-    conn_set_state_deadline(c, CONN_LINGER_MS);
+    conn_set_closing_deadline(c, CONN_LINGER_MS);
 }
 
 void conn_run(struct conn *c)
@@ -233,7 +276,7 @@ void conn_run(struct conn *c)
     }
     bool progress = conn_flush(c);
     if (c->state == CONN_FINISHING) {
-        if (progress) conn_set_state_deadline(c, CONN_FINISH_MS);
+        if (progress) conn_set_closing_deadline(c, CONN_FINISH_MS);
         if (!conn_queued(c) && !c->pending_write && !c->out.len) conn_on_all_sent(c);
     } else if (c->state == CONN_OPEN && (progress || c->sent_event)) {
         c->sent_event = false;

@@ -68,6 +68,17 @@ struct conn *conn_connect_in_process(struct uv_loop_s *loop, const struct conn_t
  * applies backpressure to the other side. */
 void conn_join(struct conn *a, struct conn *b);
 
+/* Marks an open connection as one hop of a tunnel, which is a chain of joined connections. A hop cannot tell how much
+ * of its output is still buffered further along, so when it closes it waits minutes for its peer instead of seconds.
+ * It also sends TCP keepalives often enough to hold a NAT's mapping, and to notice soon when the mapping is lost. */
+void conn_set_tunneled(struct conn *c);
+/* Makes an open connection the last hop of a tunnel, and joins it to a new socket pair. Returns the file descriptor of
+ * the pair's other end, which may be passed to another thread. If no socket pair can be created, it discards `c` and
+ * returns a negative error code. */
+int conn_join_pair(struct conn *c, struct error *err);
+/* Joins an open connection to a file descriptor from conn_join_pair, and takes ownership of both. */
+void conn_join_socket(struct conn *c, int fd);
+
 void *conn_owner(const struct conn *c);
 const struct tls_peer *conn_peer(const struct conn *c);
 const char *conn_address(const struct conn *c); /* Returns the address of the peer. */
@@ -75,6 +86,13 @@ const char *conn_address(const struct conn *c); /* Returns the address of the pe
 bool conn_speaks_http2(const struct conn *c);
 /* Writes the local IP address of the socket to `out`. Returns false if the socket is not connected. */
 bool conn_own_ip(const struct conn *c, char out[46]);
+/* Writes the peer's IP address to `out`, and returns its port. Returns 0 if the socket is not connected. */
+unsigned conn_peer_ip(const struct conn *c, char out[46]);
+/* Writes the SHA-256 of the peer's certificate in hexadecimal, or "" if it has none. Unlike conn_peer, it also covers a
+ * certificate that was not verified. The TLS handshake has proved that the peer holds the certificate's key. */
+void conn_peer_fingerprint(const struct conn *c, char out[65]);
+/* Returns whether the TCP connection has yet to be established. */
+bool conn_is_connecting(const struct conn *c);
 
 /* Returns the buffer to append output to. The buffer is valid until the owner returns to the event loop, which flushes
  * it. */
@@ -102,6 +120,8 @@ void conn_close(struct conn *c, int code, const char *format, ...)
 /* Closes the connection immediately. Queued bytes are dropped, and the peer gets a TCP reset. */
 void conn_abort(struct conn *c, int code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Aborts the connection without any further callback to its owner. `c` may be NULL. */
+void conn_discard(struct conn *c);
 
 struct conn_listener;
 struct conn_listener_options {
@@ -123,6 +143,9 @@ int conn_listen(struct conn_listener **out, const struct conn_listener_options *
                 struct error *err);
 /* Returns the address that the listener is bound to, with the actual port. */
 const char *conn_listener_address(const struct conn_listener *l);
+/* Treats a file descriptor from conn_join_pair as a newly accepted connection from `address`, and takes ownership of
+ * it. */
+void conn_listener_accept_socket(struct conn_listener *l, int fd, const char *address);
 /* Stops listening, and later calls `closed` unless it is NULL. Connections that were already accepted stay open. */
 void conn_listener_close(struct conn_listener *l, void (*closed)(void *arg), void *arg);
 

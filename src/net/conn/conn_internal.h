@@ -65,7 +65,7 @@ struct conn {
     /* The other end of an in-process connection (conn_connect_in_process). It is NULL once either end has closed. */
     struct conn *pair;
     unsigned short state, open_handles;
-    bool paused, resume, sent_event, eof, shutdown_sent, check_name;
+    bool paused, resume, sent_event, eof, shutdown_sent, check_name, tunneled;
 };
 
 struct conn *conn_new(struct conn_loop *cl, struct tls_config *tls, bool server);
@@ -95,6 +95,10 @@ bool conn_connect_skip(struct conn *c);
 /* Detaches the closing connection `c` from its in-process pair. If the other end is still in its TLS handshake, it is
  * aborted with the same reason. */
 void conn_pair_end(struct conn *c);
+
+/* Gives a new connection one end of a socket pair. If that fails, it closes `fd`, aborts the connection and returns
+ * false. */
+bool conn_open_socket(struct conn *c, int fd);
 
 /* Creates the TLS session of the connection, as a server or as a client (conn_tls.c). */
 void conn_tls_start(struct conn *c, struct tls_config *tls, bool server);

@@ -15,14 +15,19 @@ struct conn_listener {
     void *closed_arg;
 };
 
-static void listener_adopt(struct conn_listener *l, struct conn *c)
+static char *peer_address(struct conn *c)
 {
     struct sockaddr_storage sa = {0};
     char text[64];
     int n = sizeof sa;
     uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&sa, &n);
     address_format((const struct sockaddr *)&sa, text);
-    c->address = mem_strdup(text);
+    return mem_strdup(text);
+}
+
+static void listener_adopt(struct conn_listener *l, struct conn *c)
+{
+    if (!c->address) c->address = peer_address(c);
     if (!l->options.accepted(l->options.arg, c)) {
         conn_abort(c, E_BUSY, "refused");
         return;
@@ -67,6 +72,17 @@ static void listener_on_connection(uv_stream_t *stream, int status)
     if (uv_accept(stream, (uv_stream_t *)&c->tcp) != 0)
         conn_close_handles(c);
     else if (listener_has_room(c))
+        listener_adopt(l, c);
+    else
+        listener_refuse(l, c);
+}
+
+void conn_listener_accept_socket(struct conn_listener *l, int fd, const char *address)
+{
+    struct conn *c = conn_new(l->loop, l->options.tls, true);
+    c->address = mem_strdup(address);
+    if (!conn_open_socket(c, fd)) return;
+    if (listener_has_room(c))
         listener_adopt(l, c);
     else
         listener_refuse(l, c);

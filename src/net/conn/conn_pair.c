@@ -1,4 +1,5 @@
-/* Implements in-process connections (conn_connect_in_process) and copying between two connections (conn_join). */
+/* Implements in-process connections (conn_connect_in_process), copying between two connections (conn_join), and
+ * tunnels that end in this process (conn_join_pair). */
 #include "net/conn/conn_internal.h"
 
 #include <assert.h>
@@ -111,4 +112,39 @@ void conn_join(struct conn *a, struct conn *b)
     conn_set_owner(b, &events, j);
     conn_set_deadline(a, 0);
     conn_set_deadline(b, 0);
+}
+
+/* --- tunnels that end in this process --- */
+
+bool conn_open_socket(struct conn *c, int fd)
+{
+    int status = uv_tcp_open(&c->tcp, fd);
+    c->tunneled = true;
+    if (status == 0) return true;
+    close(fd);
+    conn_abort(c, E_IO, "%s: %s", c->address, uv_strerror(status));
+    return false;
+}
+
+void conn_join_socket(struct conn *c, int fd)
+{
+    struct conn *end = conn_new(c->loop, NULL, false);
+    end->address = mem_strdup(c->address);
+    conn_set_tunneled(c);
+    conn_join(c, end);
+    if (!conn_open_socket(end, fd)) return;
+    end->state = CONN_OPEN;
+    conn_start_reading(end);
+}
+
+int conn_join_pair(struct conn *c, struct error *err)
+{
+    int fds[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) != 0) {
+        error_set(err, E_IO, "no socket can be created: %s", uv_strerror(-errno));
+        conn_discard(c);
+        return E_IO;
+    }
+    conn_join_socket(c, fds[0]);
+    return fds[1];
 }

@@ -71,6 +71,11 @@ bool conn_speaks_http2(const struct conn *c)
     return c->ssl && tls_speaks_http2(c->ssl);
 }
 
+void conn_peer_fingerprint(const struct conn *c, char out[65])
+{
+    tls_fingerprint(c->ssl ? SSL_get0_peer_certificate(c->ssl) : NULL, out);
+}
+
 void conn_tls_free(struct conn *c)
 {
     SSL_free(c->ssl);

@@ -3,6 +3,7 @@
 #include "net/http_client/http_client_internal.h"
 
 #include "net/conn/conn.h"
+#include "net/http_client/http_dial.h"
 #include "net/tls/tls_internal.h"
 
 #include <assert.h>
@@ -248,6 +249,14 @@ void http_client_set_tls_name(struct http_client *hc, const char *name)
 void http_client_set_dialer(struct http_client *hc, const struct http_dialer *dialer)
 {
     hc->dialer = dialer;
+}
+
+void http_client_adopt(struct http_client *hc, struct conn *c)
+{
+    assert(!hc->conn);
+    hc->conn = c;
+    hc->opened = true;
+    conn_set_owner(c, &client_events, hc);
 }
 
 void http_client_close(struct http_client *hc)

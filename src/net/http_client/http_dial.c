@@ -177,14 +177,11 @@ static void other_on_body(struct http_call *c, const void *bytes, size_t n)
 
 static void other_on_upgraded(struct http_call *c, struct conn *conn, struct str rest)
 {
-    static const struct conn_events dropped = {.closed = dial_on_dropped};
     struct http_dial *d = http_call_data(c);
-    if (d->inner) {
+    if (d->inner)
         dial_join(d, conn, rest);
-    } else {
-        conn_set_owner(conn, &dropped, NULL);
-        conn_abort(conn, E_CLOSED, "no longer needed");
-    }
+    else
+        conn_discard(conn);
 }
 
 static void other_on_done(struct http_call *c, const struct error *err)
@@ -204,9 +201,16 @@ static void dial_through(struct http_dial *d, const struct http_route *way, unsi
     static const struct http_call_events events = {
         .status = other_on_status, .body = other_on_body, .done = other_on_done};
     d->other = http_client_new(d->loop, way->address, way->tls);
+    if (way->conn) http_client_adopt(d->other, way->conn);
     d->call = http_call(d->other, "GET", way->through, "Connection: Upgrade\r\nUpgrade: tcp\r\n",
                         NULL, 0, ms, &events, d);
     http_call_on_upgrade(d->call, other_on_upgraded);
+}
+
+unsigned http_dial_attempt_ms(const struct http_dial *d)
+{
+    uint64_t now = uv_now(d->loop), half = d->end > now ? (d->end - now) / 2 : 0;
+    return half > DIAL_LEAST_MS ? (unsigned)half : DIAL_LEAST_MS;
 }
 
 void http_dial_try(struct http_dial *d, const struct http_route *way,
@@ -214,8 +218,7 @@ void http_dial_try(struct http_dial *d, const struct http_route *way,
 {
     static const struct conn_events events = {.open = direct_on_open, .closed = direct_on_closed};
     assert(d->inner && !d->call && !d->direct);
-    uint64_t now = uv_now(d->loop), half = d->end > now ? (d->end - now) / 2 : 0;
-    unsigned ms = half > DIAL_LEAST_MS ? (unsigned)half : DIAL_LEAST_MS;
+    unsigned ms = http_dial_attempt_ms(d);
     d->then = then;
     d->arg = arg;
     d->result = (struct http_dial_result){.open = false};

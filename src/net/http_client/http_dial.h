@@ -11,6 +11,8 @@
 
 #include <stdbool.h>
 
+struct conn;
+struct http_client;
 struct http_dial; /* The state of one connection that a dialer is opening. */
 
 struct http_dialer {
@@ -34,6 +36,8 @@ struct http_route {
     const char *through;
     /* The TLS configuration for the connection to the intermediate server. */
     struct tls_config *tls;
+    /* An open connection to the intermediate server, or NULL to connect to `address`. The attempt takes ownership. */
+    struct conn *conn;
 };
 /* The outcome of one attempt by http_dial_try. */
 struct http_dial_result {
@@ -48,7 +52,13 @@ struct http_dial_result {
  * in `way` are copied. Each attempt may use half of the remaining time. */
 void http_dial_try(struct http_dial *d, const struct http_route *way,
                    void (*then)(void *arg, const struct http_dial_result *result), void *arg);
+/* Returns the time that the next attempt may use. */
+unsigned http_dial_attempt_ms(const struct http_dial *d);
 /* Gives up and frees `d`. The client's call fails with this error. */
 void http_dial_fail(struct http_dial *d, int code, const char *text);
+
+/* Gives a new client an open connection to its server, which the caller has established in some other way. The client
+ * takes ownership of the connection, and its first call must follow immediately. */
+void http_client_adopt(struct http_client *hc, struct conn *c);
 
 #endif

@@ -2,6 +2,7 @@
 #include "net/http_forward/http_forward_internal.h"
 
 #include "base/mem.h"
+#include "net/http_server/http_tunnel.h"
 
 enum { BYTES_CONNECT_MS = 10 * 1000 };
 
@@ -13,6 +14,9 @@ static void bytes_on_open(struct conn *c)
     mem_auto char *lines = mem_printf("Upgrade: %.*s\r\n", STR_ARGS(to));
     f->status = 101;
     http_join(f, c, str_of(lines), STR(""));
+    if (!f->options.is_tunnel) return;
+    conn_set_tunneled(c);
+    http_raw_set_tunneled(f->raw);
 }
 
 static void bytes_on_closed(struct conn *c, const struct error *reason)
@@ -37,7 +41,9 @@ void http_forward_bytes(struct http_exchange *x, const struct http_forward_optio
 {
     static const struct conn_events events = {.open = bytes_on_open, .closed = bytes_on_closed};
     struct http_forward *f = mem_new(struct http_forward);
-    struct conn_target target = {.address = options->address, .handshake_ms = BYTES_CONNECT_MS};
+    struct conn_target target = {.address = options->address,
+                                 .handshake_ms =
+                                     options->connect_ms ? options->connect_ms : BYTES_CONNECT_MS};
     f->options = *options;
     f->x = x;
     http_set_data(x, f, bytes_on_client_end);

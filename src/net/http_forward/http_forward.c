@@ -1,6 +1,7 @@
 #include "net/http_forward/http_forward_internal.h"
 
 #include "base/mem.h"
+#include "net/http_client/http_dial.h"
 
 void http_forward_check_end(struct http_forward *f)
 {
@@ -177,6 +178,7 @@ void http_forward(struct http_exchange *x, const struct http_forward_options *op
     f->client = options->client;
     if (!f->client) f->client = http_client_new(options->loop, options->address, options->tls);
     if (host.n && !options->client) http_client_set_host(f->client, host);
+    if (options->conn) http_client_adopt(f->client, options->conn);
     if (options->dialer) http_client_set_dialer(f->client, options->dialer);
     if (options->tls_name) http_client_set_tls_name(f->client, options->tls_name);
     f->call = http_call(f->client, method.p, options->target, headers.data, body.p, body.n,

@@ -45,6 +45,8 @@ struct http_forward_options {
      * again after the `ended` callback. */
     struct http_client *client;
     const char *address; /* The server as "host:port". */
+    /* An open connection to the server, or NULL to open one. The forwarding takes ownership of it. */
+    struct conn *conn;
     /* The dialer that finds a route to `address` (net/http_client/http_dial.h), or NULL to connect directly. */
     const struct http_dialer *dialer;
     struct tls_config *tls; /* The TLS configuration, or NULL for plain TCP. */
@@ -58,6 +60,10 @@ struct http_forward_options {
     const char *const *without;
     bool tell_client; /* If true, the client's address is appended to X-Forwarded-For. */
     unsigned idle_ms; /* The forwarding is aborted if no data is transferred for this long. */
+    /* For http_forward_bytes, the timeout for connecting. 0 selects the default of 10 seconds. */
+    unsigned connect_ms;
+    /* For http_forward_bytes, whether both connections are hops of a tunnel (conn_set_tunneled). */
+    bool is_tunnel;
     /* The protocol translation to apply, or NULL. It must outlive the forwarding. */
     const struct http_translation *translation;
 
@@ -80,7 +86,7 @@ struct http_forward_options {
 void http_forward(struct http_exchange *x, const struct http_forward_options *options);
 /* Connects a client that requests a protocol upgrade to a TCP server that does not speak HTTP. It takes over the
  * exchange like http_forward, responds with 101, and then copies bytes in both directions. It uses only the options
- * loop, address, idle_ms, ctx, refused and ended. */
+ * loop, address, idle_ms, connect_ms, is_tunnel, ctx, refused and ended. */
 void http_forward_bytes(struct http_exchange *x, const struct http_forward_options *options);
 
 /* Returns whether the client requests a protocol upgrade, and stores the protocol's name in *to. */

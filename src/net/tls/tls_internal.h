@@ -17,6 +17,8 @@ SSL *tls_new_session(struct tls_config *c, bool server);
 int tls_verify_by_signer(int good, X509_STORE_CTX *chain);
 /* Returns the Unix time at which the certificate expires, or 0 if it is unknown. */
 int64_t tls_expires(const X509 *cert);
+/* Writes the SHA-256 of the certificate in hexadecimal, or "" if `cert` is NULL. */
+void tls_fingerprint(const X509 *cert, char out[65]);
 struct tls_expiry tls_context_expiry(SSL_CTX *ctx);
 /* Makes a server session offer HTTP/2 as well as HTTP/1.1 through ALPN. */
 void tls_offer_http2(SSL *ssl);

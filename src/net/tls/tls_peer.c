@@ -1,5 +1,6 @@
 /* Reads a peer's identity from its certificate. Where a subject is ambiguous, this code interprets it as Go's
  * crypto/x509 does, because Kubernetes uses that library. */
+#include "net/tls/tls_fingerprint.h"
 #include "net/tls/tls_internal.h"
 
 #include "base/mem.h"
@@ -89,12 +90,20 @@ bool tls_peer_is_in(const struct tls_peer *peer, const char *group, int64_t now_
     return false;
 }
 
-static void tls_fingerprint(X509 *cert, char out[65])
+void tls_fingerprint(const X509 *cert, char out[65])
 {
     unsigned char digest[32];
     unsigned n = sizeof digest;
-    if (X509_digest(cert, EVP_sha256(), digest, &n) != 1) return;
+    out[0] = '\0';
+    if (!cert || X509_digest(cert, EVP_sha256(), digest, &n) != 1) return;
     for (unsigned i = 0; i < n; i++) snprintf(out + (size_t)2 * i, 3, "%02x", digest[i]);
+}
+
+void tls_config_fingerprint(struct tls_config *c, char out[65])
+{
+    SSL *session = tls_new_session(c, true);
+    tls_fingerprint(SSL_get_certificate(session), out);
+    SSL_free(session);
 }
 
 int tls_peer_of_pem(struct str pem, struct tls_peer *out, struct error *err)
