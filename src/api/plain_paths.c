@@ -57,6 +57,7 @@ const struct plain_path plain_paths[] = {
     {.path = "/logship/address", .by_master = MASTER_ADDRESS},
     {.path = "/logship/join", .by_master = MASTER_JOIN, .open = true, .takes_body = true},
     {.path = "/logship/join-tokens", .by_master = MASTER_JOIN_TOKENS},
+    {.path = "/logship/relay", .by_master = MASTER_RELAY, .open = true},
     {.path = "/logship/past/timeline",
      .by_master = MASTER_TIMELINE,
      .reads_past = true,

@@ -75,6 +75,8 @@ struct core_options {
     bool joins; /* Whether the master joins an existing cluster (see quorum.h). */
     /* The addresses to which nodes are redirected, in the same order as `servers`. */
     const char *const *node_addresses;
+    /* The address on which this master listens for nodes, or NULL if it is the advertised one. */
+    const char *node_listen_address;
     /* The masters' API addresses, for the Endpoints of the API server. */
     const char *const *api_addresses;
     unsigned api_count;

@@ -44,17 +44,18 @@ class Unpacker:
 class FakeNode:
     """Connected from the start until close()."""
 
-    def __init__(self, cluster, name):
-        self.cluster, self.name, self.socket = cluster, name, None
+    def __init__(self, cluster, name, status=None, host="127.0.0.1"):
+        self.cluster, self.name, self.status, self.socket = cluster, name, status or {}, None
+        self.host = host
         ports = [cluster.port + 200 + k for k in range(cluster.masters)]
         while not self.socket:
             self.token, self.addresses = self.join(ports.pop(0), ports)
 
     def join(self, port, others):
         context = ssl.create_default_context(cafile=self.cluster.dir / "pki/ca.crt")
-        link = context.wrap_socket(socket.create_connection(("127.0.0.1", port), 20), server_hostname="127.0.0.1")
+        link = context.wrap_socket(socket.create_connection((self.host, port), 20), server_hostname=self.host)
         join_token = (self.cluster.dir / "join-token").read_text().split()[0]
-        hello = pack([HELLO, 1, join_token, self.name, "boot", {}, {}, 1])
+        hello = pack([HELLO, 1, join_token, self.name, "boot", {}, self.status, 1])
         link.sendall(struct.pack(">I", len(hello)) + hello)
         stream = link.makefile("rb")
         while True:

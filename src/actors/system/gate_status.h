@@ -18,8 +18,11 @@ enum { GATE_MEMBERS_MAX = 9, GATE_ERROR_TEXT = sizeof((struct error *)0)->text }
 struct gate_member {
     char name[16];
     const char *host; /* The member's host name, or "" if it has not reported one yet. */
-    /* The addresses at which the member accepts other masters and API clients, respectively. */
-    const char *address, *api_address;
+    /* The addresses at which the member accepts other masters, API clients and nodes, respectively. */
+    const char *address, *api_address, *node_address;
+    /* The address at which this master reaches the member's port for nodes. For itself, that is the listen address,
+     * because a master behind NAT may be unable to connect to the address that it advertises. */
+    const char *node_port;
     bool is_learner; /* The member does not vote yet. */
     bool up;         /* The member is this master, or is connected to it. */
     /* The time since this master last heard from the member, or since it started trying to reach it. It is 0 for this

@@ -1,10 +1,12 @@
 #include "api/connect/node_call.h"
 
+#include "api/connect/node_dial.h"
 #include "api/connect/proxy_place.h"
 #include "api/connect/stream_translator.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
+#include "net/conn/conn.h"
 #include "net/http_client/http_client.h"
 #include "net/http_forward/http_forward.h"
 #include "proto/node/kubelet.h"
@@ -12,7 +14,10 @@
 #include <pthread.h>
 #include <strings.h>
 
-enum { NODE_CALL_IDLE_MS = 4 * 3600 * 1000 }; /* Kubelets use the same idle timeout. */
+enum {
+    NODE_CALL_IDLE_MS = 4 * 3600 * 1000, /* Kubelets use the same idle timeout. */
+    NODE_CALL_DIAL_MS = 10 * 1000,
+};
 
 static void call_free(void *state)
 {
@@ -141,8 +146,9 @@ static void call_on_ended(void *ctx)
 
 /* --- requests --- */
 
+/* `conn` is an open connection to `address`, or NULL to open one. */
 static void call_forward(struct request *r, const char *address, struct tls_config *tls,
-                         const char *target)
+                         struct conn *conn, const char *target)
 {
     struct node_call *c = r->state;
     struct str accept = http_header(r->x, "Accept");
@@ -152,6 +158,7 @@ static void call_forward(struct request *r, const char *address, struct tls_conf
     struct http_forward_options options = {
         .loop = r->api->options.loop,
         .address = address,
+        .conn = conn,
         .tls = tls,
         .target = target,
         .headers = c->headers,
@@ -190,22 +197,37 @@ static void call_pod_directly(struct request *r)
         return;
     }
     if (c->is_https) pthread_once(&once, pod_tls_make);
-    call_forward(r, c->peer, c->is_https ? pod_tls : NULL, c->target.data + c->prefix_length);
+    call_forward(r, c->peer, c->is_https ? pod_tls : NULL, NULL, c->target.data + c->prefix_length);
+}
+
+static void call_on_dialed(void *arg, struct conn *conn, const struct error *err)
+{
+    struct request *r = arg;
+    const struct node_call *c = r->state;
+    if (!r->x)
+        conn_discard(conn);
+    else if (!conn)
+        reply_unreachable(r, err);
+    else
+        call_forward(r, conn_address(conn), r->api->options.node_tls, conn,
+                     c->target.data + (c->to_kubelet ? c->prefix_length : 0));
+    request_unref(r);
 }
 
 static void call_with_node(struct request *r, struct fetch *f)
 {
+    const struct api_options *o = &r->api->options;
+    const struct service_dialer_options way = {o->loop, o->home, o->gate, o->node_tls};
     struct node_call *c = r->state;
-    buf_auto struct buf address = BUF_INIT;
+    struct node_place node;
     struct error err = {0};
-    bool is_kubelet = f->count && node_runs_kubelet(f->objects[0]);
-    if (is_kubelet && c->to_pod)
+    c->to_kubelet = f->count && node_runs_kubelet(f->objects[0]);
+    if (c->to_kubelet && c->to_pod)
         call_pod_directly(r);
-    else if (!f->count || node_server_address(f->objects[0], &address, &err))
+    else if (!f->count || node_place_find(f->objects[0], &node, &err))
         reply_error(r, 500, NULL, "%s", f->count ? err.text : "the pod's node is not registered");
     else
-        call_forward(r, address.data, r->api->options.node_tls,
-                     c->target.data + (is_kubelet ? c->prefix_length : 0));
+        node_dial(&way, &node, NODE_CALL_DIAL_MS, call_on_dialed, request_ref(r));
 }
 
 void node_call_start(struct request *r, struct str node)

@@ -18,6 +18,7 @@ struct node_call {
     enum node_call_kind kind;
     struct buf target; /* The path and query to request from the node. */
     istr node;         /* A stream's node, kept here while its access record is written. */
+    bool to_kubelet;   /* The node runs a kubelet instead of Logship's agent. */
     /* These two fields are set for a stream whose protocol the container runtime does not support. */
     const struct http_translation *translation;
     struct stream_translator *translator;

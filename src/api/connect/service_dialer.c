@@ -3,6 +3,7 @@
 #include "actors/system/gate.h"
 #include "api/connect/service_place.h"
 #include "base/mem.h"
+#include "net/conn/conn.h"
 #include "net/http_client/http_client.h"
 #include "net/http_client/http_dial.h"
 
@@ -52,7 +53,7 @@ static void dial_next(struct service_dial *s);
 
 static void dial_explain(struct service_dial *s, const struct http_dial_result *result)
 {
-    const char *node = s->place.node.data;
+    const char *node = s->place.through.len ? s->place.node.name : NULL;
     /* A 404 means that the node does not know the path. */
     bool old = node && result->status == 404;
     if (old)
@@ -78,6 +79,23 @@ static void dial_on_result(void *arg, const struct http_dial_result *result)
     dial_next(s);
 }
 
+static void dial_on_node(void *arg, struct conn *c, const struct error *err)
+{
+    struct service_dial *s = arg;
+    if (!c) {
+        dial_on_result(s, &(struct http_dial_result){.err = *err});
+    } else if (!http_dial_is_wanted(s->dial)) {
+        conn_discard(c);
+        dial_give_up(s);
+    } else {
+        struct http_route way = {.address = s->place.address.data,
+                                 .through = s->place.through.data,
+                                 .tls = s->dialer->options.node_tls,
+                                 .conn = c};
+        http_dial_try(s->dial, &way, dial_on_result, s);
+    }
+}
+
 /* --- resolving the service on the core thread --- */
 
 static void place_on_core(struct gate_query *q, struct system *system)
@@ -96,11 +114,12 @@ static void place_done(struct gate_query *q, int status)
         dial_give_up(s);
     } else if (s->err.code) {
         dial_next(s);
+    } else if (s->place.through.len) {
+        node_dial(&s->dialer->options, &s->place.node, http_dial_attempt_ms(s->dial), dial_on_node,
+                  s);
     } else {
-        struct http_route way = {.address = s->place.address.data,
-                                 .through = s->place.through.data,
-                                 .tls = s->place.through.data ? s->dialer->options.node_tls : NULL};
-        http_dial_try(s->dial, &way, dial_on_result, s);
+        http_dial_try(s->dial, &(struct http_route){.address = s->place.address.data},
+                      dial_on_result, s);
     }
 }
 

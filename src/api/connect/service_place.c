@@ -9,7 +9,6 @@ void service_place_free(struct service_place *p)
 {
     buf_free(&p->address);
     buf_free(&p->through);
-    buf_free(&p->node);
     *p = (struct service_place){0};
 }
 
@@ -44,9 +43,9 @@ static int place_of_pod(struct world *w, istr ns, const struct endpoint *e,
                                      .port = e->port};
         return place_direct(&own, out, err);
     }
-    if (node_server_address(node, &out->address, err)) return err->code;
+    if (node_place_find(node, &out->node, err)) return err->code;
+    buf_puts(&out->address, out->node.address);
     buf_printf(&out->through, "/connect/%s/%s/%u", pod->id->ns, pod->id->name, e->port);
-    buf_puts(&out->node, node->id->name);
     return 0;
 }
 

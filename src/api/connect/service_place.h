@@ -3,6 +3,7 @@
 #ifndef LOGSHIP_API_CONNECT_SERVICE_PLACE_H
 #define LOGSHIP_API_CONNECT_SERVICE_PLACE_H
 
+#include "api/connect/node_dial.h"
 #include "base/buf.h"
 #include "base/error.h"
 #include "base/str.h"
@@ -18,7 +19,7 @@ struct service_place {
     struct buf address;
     /* The path on the node's server that tunnels to the pod, or empty for a direct connection. */
     struct buf through;
-    struct buf node; /* The name of the node that relays the connection, or empty. */
+    struct node_place node; /* The node that relays the connection, if `through` is set. */
 };
 /* Resolves a port of a Service. `choice` is a random number that selects the endpoint, and consecutive values select
  * the other endpoints. On failure, `out` is empty. */

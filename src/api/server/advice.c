@@ -173,7 +173,8 @@ static const char *const texts[ADVICE_COUNT] = {
         "then the printed command on each of them, or correct their --master",
     /* test_status_network.Network.test_a_blocked_port_of_a_node */
     [ADVICE_OPEN_NODE_PORT] =
-        "Open that port for the masters, in the firewall of the node and on the way there",
+        "Open that port for the masters, in the firewall of the node and on the way there, or "
+        "upgrade the node's agent, which then needs no open port",
     /* test_status.Masters.test_masters_that_are_down */
     [ADVICE_START_ALL_MASTERS] = "Start them; their logs say why they ended. If they run, the "
                                  "network or a firewall blocks the way from this machine",

@@ -38,6 +38,7 @@ enum master_handler {
     MASTER_JOIN,
     MASTER_JOIN_TOKENS,
     MASTER_ADDRESS,
+    MASTER_RELAY,
     MASTER_HANDLERS
 };
 

@@ -255,7 +255,7 @@ int joining_start_node(struct machine *m, const struct joining *j, struct mp ans
     if (!rc)
         rc = join_save_ca(mp_read_buf(&public), options_file_get(&m->node.options, "--ca"), err);
     if (!rc)
-        rc = join_save_masters(mp_read_buf(&public),
+        rc = join_save_masters(mp_read_buf(&public), j->token ? j->master : NULL,
                                options_file_get(&m->node.options, "--masters-file"), err);
     if (!rc) rc = load_key(m, &own, err);
     if (!rc) rc = join_save_certificate(&own, answer, node_certificate(m), err);

@@ -174,6 +174,9 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
         m->host = gate_status_keep(out, str_of(f->host));
         m->address = gate_status_keep(out, str_of(seat.address));
         m->api_address = gate_status_keep(out, str_of(f->api_address));
+        m->node_address = gate_status_keep(out, str_of(f->node_address));
+        m->node_port = !p && core->options.node_listen_address ? core->options.node_listen_address
+                                                               : m->node_address;
         m->health_problems =
             str_of(gate_status_keep(out, p ? f->health_problems : buf_str(&own_health_problems)));
         if (p) core_gate_other(core, p, id, m);

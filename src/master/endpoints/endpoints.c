@@ -9,6 +9,7 @@ void endpoints_attach(struct endpoints *e, struct api_options *options)
         [MASTER_HEAD] = head_endpoint_serve,         [MASTER_MASTERS] = masters_endpoint_serve,
         [MASTER_TIMELINE] = timeline_endpoint_serve, [MASTER_ERASE] = erase_endpoint_serve,
         [MASTER_QUESTION] = past_endpoint_serve,     [MASTER_CAPSULE] = capsule_endpoint_serve,
+        [MASTER_RELAY] = relay_endpoint_serve,
     };
     memcpy(options->master_handlers, handlers, sizeof handlers);
     options->master_ctx = e;

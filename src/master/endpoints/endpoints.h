@@ -34,7 +34,7 @@ static inline const struct endpoints *endpoints_of(const struct request *r)
 
 request_handler backup_endpoint_serve, erase_endpoint_serve, head_endpoint_serve,
     log_endpoint_serve, masters_endpoint_serve, past_endpoint_serve, timeline_endpoint_serve;
-request_handler capsule_endpoint_serve;
+request_handler capsule_endpoint_serve, relay_endpoint_serve;
 /* Describes the current state for backup_reader_open. Call it only on the core thread. */
 struct backup_info backup_describe_core(struct core *core);
 /* Serves /logship/log on a bare HTTP exchange, without an API server. Takes ownership of `viewer`. */

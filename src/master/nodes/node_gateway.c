@@ -150,6 +150,25 @@ static void gateway_deliver(struct remote_edge *e, struct remote_batch *b)
 
 /* --- Opening and closing --- */
 
+static void gateway_remove(struct node_link *nl)
+{
+    struct node_gateway *g = nl->gateway;
+    node_tunnel_cancel(nl);
+    map_del(&g->by_id, &nl->id, sizeof nl->id);
+    list_remove(&nl->all);
+    g->beats -= !list_empty(&nl->beating);
+    list_remove(&nl->beating);
+    usage_report_unref(nl->usage);
+    mem_free(nl);
+}
+
+struct conn *gateway_detach(struct node_link *nl)
+{
+    struct conn *c = link_detach(nl->link);
+    if (c) gateway_remove(nl);
+    return c;
+}
+
 static void gateway_on_closed(struct link *link, const struct error *why)
 {
     struct node_link *nl = link_data(link);
@@ -160,12 +179,7 @@ static void gateway_on_closed(struct link *link, const struct error *why)
     } else {
         trace_debug("nodes", "%s: closed before hello: %s", link_address(link), why->text);
     }
-    map_del(&g->by_id, &nl->id, sizeof nl->id);
-    list_remove(&nl->all);
-    g->beats -= !list_empty(&nl->beating);
-    list_remove(&nl->beating);
-    usage_report_unref(nl->usage);
-    mem_free(nl);
+    gateway_remove(nl);
     gateway_finish(g);
 }
 

@@ -1,5 +1,6 @@
 /* The internals of the node gateway, shared by node_gateway.c (the listener, the links and the exchange with the core),
- * node_link.c (the protocol with one node) and node_access.c (the nodes' access to the API). */
+ * node_link.c (the protocol with one node), node_access.c (the nodes' access to the API) and node_tunnel.c (tunnels
+ * from masters to nodes). */
 #ifndef LOGSHIP_MASTER_NODES_NODE_GATEWAY_INTERNAL_H
 #define LOGSHIP_MASTER_NODES_NODE_GATEWAY_INTERNAL_H
 
@@ -30,6 +31,8 @@ struct node_link {
     uint64_t renew_ms; /* When the node needs a new API token, or 0 if it has none. */
     /* The value of options.generation when the node was last granted API access. */
     unsigned generation;
+    /* The tunnel that a master has requested on this connection, or NULL. */
+    struct node_tunnel *tunnel;
 };
 
 /* A cache entry for a recently decrypted Secret, since many pods of one service account need the same Secret. The cache
@@ -79,6 +82,10 @@ static inline size_t gateway_waiting(const struct node_gateway *g)
     return g->report_count - g->report_first;
 }
 
+/* Removes the link from the gateway, frees it, and returns its connection, on which the caller must set an owner. It
+ * does nothing and returns NULL if the link shares its connection with others. */
+struct conn *gateway_detach(struct node_link *nl);
+
 void node_link_on_frame(struct link *link, const void *bytes, size_t n);
 void node_link_deliver(struct node_link *nl, const struct remote_message *message);
 void node_link_clear_secret_cache(struct node_gateway *g);
@@ -88,5 +95,12 @@ void node_link_send(struct node_link *nl, const struct node_message *m);
 void node_access_grant(struct node_link *nl);
 /* Sends the node a new token well before its old one expires, or when the addresses or keys have changed. */
 void node_access_renew(struct node_link *nl, uint64_t now_ms);
+
+/* Handles a master's tunnel_request. It responds once the node has dialed, or is known not to. */
+void node_tunnel_request(struct node_link *nl, const struct node_message *m);
+/* Handles tunnel_dialed from an authenticated node. It may free `nl`. */
+void node_tunnel_dialed(struct node_link *nl, const struct node_message *m);
+/* Withdraws the link's request for a tunnel, if it has one. */
+void node_tunnel_cancel(struct node_link *nl);
 
 #endif

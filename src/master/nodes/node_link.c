@@ -63,7 +63,9 @@ static void node_joins(struct node_link *nl, const struct node_message *m)
     struct remote_report *report = gateway_report(nl, NODE_MESSAGE_HELLO);
     report->status = status;
     report->agent = mem_new(struct node_agent);
-    node_agent_set(report->agent, m->agent, m->boot, str_of(link_address(nl->link)));
+    /* A relayed node arrives from another master each time it reconnects, which must not make it look like a clone. */
+    node_agent_set(report->agent, m->agent, m->boot,
+                   m->address.n ? m->address : str_of(link_address(nl->link)));
     report->wants_ranges = m->wants_ranges;
     if (m->body.n && node_check_body(m->name, m->body, &report->body, &err))
         report->flaw = mem_strdup(err.text);
@@ -83,23 +85,42 @@ static bool node_is_certified(const struct node_link *nl, struct str name)
            str_is(name, peer->common_name + strlen(NODE_USER_PREFIX));
 }
 
-static void node_hello(struct node_link *nl, const struct node_message *m)
+/* Returns whether the peer may act as the node that the message names. If it may not, it is disconnected. */
+static bool node_authenticate(struct node_link *nl, const struct node_message *m)
 {
     struct node_gateway *g = nl->gateway;
+    if (node_is_certified(nl, m->name) || (g->tokens && node_tokens_allow(g->tokens, m->token)))
+        return true;
+    link_refuse(nl, E_DENIED,
+                m->token.n || !node_shows_certificate(nl)
+                    ? "the join token is wrong"
+                    : "its certificate is for another name, or this master lacks --manage-keys");
+    return false;
+}
+
+static void node_hello(struct node_link *nl, const struct node_message *m)
+{
     if (m->version != NODE_MESSAGE_VERSION) {
         link_refuse(nl, E_UNSUPPORTED, "this master speaks another version of the node protocol");
-    } else if (!node_is_certified(nl, m->name) &&
-               !(g->tokens && node_tokens_allow(g->tokens, m->token))) {
-        link_refuse(
-            nl, E_DENIED,
-            m->token.n || !node_shows_certificate(nl)
-                ? "the join token is wrong"
-                : "its certificate is for another name, or this master lacks --manage-keys");
-    } else if (name_check_dns_subdomain(m->name)) {
-        link_refuse(nl, E_INVALID, "the node's name is not a DNS subdomain");
-    } else {
-        node_joins(nl, m);
+        return;
     }
+    if (!node_authenticate(nl, m)) return;
+    if (name_check_dns_subdomain(m->name))
+        link_refuse(nl, E_INVALID, "the node's name is not a DNS subdomain");
+    else
+        node_joins(nl, m);
+}
+
+/* Tunnels are open to the same group to which a node's server grants every path. */
+static void master_requests_tunnel(struct node_link *nl, const struct node_message *m)
+{
+    const struct tls_peer *peer = link_peer(nl->link);
+    if (!peer || !tls_peer_is_in(peer, "system:masters", gate_wall_s(nl->gateway->options.gate)))
+        link_refuse(nl, E_DENIED, "only a master may request a tunnel to a node");
+    else if (name_check_dns_subdomain(m->name))
+        link_refuse(nl, E_INVALID, "the node's name is not a DNS subdomain");
+    else
+        node_tunnel_request(nl, m);
 }
 
 /* Parses the CPU and memory usage in a heartbeat. Returns false if it is malformed, after disconnecting the node. */
@@ -173,8 +194,14 @@ void node_link_on_frame(struct link *link, const void *bytes, size_t n)
     struct error err = {0};
     if (node_message_read(bytes, n, &m, &err) < 0) {
         link_refuse(nl, E_INVALID, err.text);
+    } else if (nl->tunnel) {
+        link_refuse(nl, E_INVALID, "nothing may follow a request for a tunnel");
     } else if (!nl->name && m.type == NODE_MESSAGE_HELLO) {
         node_hello(nl, &m);
+    } else if (!nl->name && m.type == NODE_MESSAGE_TUNNEL_REQUEST) {
+        master_requests_tunnel(nl, &m);
+    } else if (!nl->name && m.type == NODE_MESSAGE_TUNNEL_DIALED) {
+        if (node_authenticate(nl, &m)) node_tunnel_dialed(nl, &m);
     } else if (nl->name && m.type == NODE_MESSAGE_HEARTBEAT) {
         node_beats(nl, &m);
     } else if (nl->name && node_may_send(&m)) {
@@ -289,6 +316,8 @@ void node_link_deliver(struct node_link *nl, const struct remote_message *messag
             .ranges =
                 message->node ? doc_path(message->node, "spec.podCIDRs").raw : (struct str){0},
         };
+        if (m.type == NODE_MESSAGE_WELCOME && nl->wants_api)
+            m.address = str_of(link_address(nl->link));
         node_link_send(nl, &m);
         if (m.type == NODE_MESSAGE_WELCOME) {
             trace_info("nodes", "%s joined from %s", nl->name, link_address(nl->link));

@@ -328,6 +328,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.host = &m->host;
     core.data_dir = realpath(o->dir, NULL);
     core.manages_keys = o->manages_keys;
+    core.node_listen_address = o->node_address;
     core.token_issuer = m->keys.account ? &m->token_issuer.base : NULL;
     core.default_class = true;
     core.certificate_issuer = o->ca_key_file ? &m->certificate_issuer.base : NULL;

@@ -6,6 +6,7 @@
 #include "net/conn/conn.h"
 #include "proto/node/join_token.h"
 #include "proto/node/kubelet.h"
+#include "proto/node/tunnel.h"
 
 #include <stdio.h>
 
@@ -71,9 +72,9 @@ static void watch_master(struct reach_watch *w, struct core *core, unsigned slot
     }
 }
 
-/* Sets the address to probe, or returns false if the node has no server to probe. A node on this machine is probed only
- * at a loopback address: it may advertise the address of a network device that does not exist yet, and a connection to
- * that address would leave the machine. */
+/* Sets the address to probe, or returns false if the node has no server to probe or opens tunnels to it. A node on
+ * this machine is probed only at a loopback address: it may advertise the address of a network device that does not
+ * exist yet, and a connection to that address would leave the machine. */
 static bool node_probe_aim(struct node_probe *n, struct core *core)
 {
     const char *agent = remotes_agent_address(core->remotes, n->name);
@@ -81,7 +82,8 @@ static bool node_probe_aim(struct node_probe *n, struct core *core)
         agent ? world_get(core->world, kind_node, NULL, istr_str(n->name)) : NULL;
     buf_auto struct buf address = BUF_INIT;
     struct error err = {0};
-    if (!node || node_server_address(node, &address, &err)) return false;
+    if (!node || tunnel_fingerprint(node).n || node_server_address(node, &address, &err))
+        return false;
     if ((!agent[0] || is_loopback(agent)) && !is_loopback(address.data)) return false;
     snprintf(n->port.address, sizeof n->port.address, "%s", address.data);
     return true;

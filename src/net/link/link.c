@@ -72,9 +72,17 @@ static size_t link_assemble(struct link *l, const char *bytes, size_t n)
     return used + take;
 }
 
+static void link_free(struct link *l)
+{
+    if (l->accepted_by) link_listener_put(l->accepted_by);
+    buf_free(&l->in);
+    mem_free(l);
+}
+
 static void link_on_data(struct conn *c, const char *bytes, size_t n)
 {
     struct link *l = conn_owner(c);
+    l->receiving = true;
     while (n && !l->closing) {
         size_t size = n >= LINK_HEAD ? link_size(bytes) : 0;
         size_t used;
@@ -88,6 +96,8 @@ static void link_on_data(struct conn *c, const char *bytes, size_t n)
         bytes += used;
         n -= used;
     }
+    l->receiving = false;
+    if (!l->conn) link_free(l);
 }
 
 static void link_on_open(struct conn *c)
@@ -121,9 +131,7 @@ static void link_on_closed(struct conn *c, const struct error *reason)
     l->closing = true;
     link_complete_sends(l, UINT64_MAX, reason->code ? reason->code : E_CLOSED);
     l->events.closed(l, reason);
-    if (l->accepted_by) link_listener_put(l->accepted_by);
-    buf_free(&l->in);
-    mem_free(l);
+    link_free(l);
 }
 
 static const struct conn_events link_conn_events = {
@@ -163,6 +171,25 @@ struct link *link_connect(struct uv_loop_s *loop, const char *address,
     return l;
 }
 
+struct link *link_adopt(struct conn *c, const struct link_options *options, void *data)
+{
+    struct link *l = link_new(options, data);
+    l->conn = c;
+    conn_set_owner(c, &link_conn_events, l);
+    return l;
+}
+
+struct conn *link_detach(struct link *l)
+{
+    struct conn *c = l->conn;
+    if (l->bundle) return NULL;
+    assert(!l->waiting);
+    l->conn = NULL;
+    l->closing = true;
+    if (!l->receiving) link_free(l);
+    return c;
+}
+
 void *link_data(struct link *l)
 {
     return l->data;
@@ -181,11 +208,6 @@ uint64_t link_last_received_ms(const struct link *l)
 const char *link_address(const struct link *l)
 {
     return conn_address(l->conn);
-}
-
-bool link_own_ip(const struct link *l, char out[46])
-{
-    return conn_own_ip(l->conn, out);
 }
 
 void link_flush_all(struct link *l)
@@ -249,9 +271,7 @@ void link_listener_put(struct link_listener *ll)
 static bool link_on_accepted(void *arg, struct conn *c)
 {
     struct link_listener *ll = arg;
-    struct link *l = link_new(&ll->options, NULL);
-    l->conn = c;
-    conn_set_owner(c, &link_conn_events, l);
+    struct link *l = link_adopt(c, &ll->options, NULL);
     if (ll->options.shared) {
         l->accepted_by = ll;
         ll->users++;

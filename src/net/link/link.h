@@ -67,8 +67,6 @@ void *link_data(struct link *l);
 const struct tls_peer *link_peer(const struct link *l);
 /* Returns the address of the peer, for use in log and error messages. */
 const char *link_address(const struct link *l);
-/* Writes the local IP address of the link's connection to `out`. Returns false if it is not connected. */
-bool link_own_ip(const struct link *l, char out[46]);
 
 /* Returns the loop time at which an outgoing link's shared connection last received a frame for any link. Returns 0 for
  * an accepted link, and for a link with a dedicated connection. */
@@ -98,6 +96,15 @@ size_t link_queued(const struct link *l);
 /* Sends the queued frames, subject to a timeout, and closes the link. No further frames are delivered, and `closed` is
  * called later. It may be called more than once. */
 void link_close(struct link *l, int code, const char *why);
+
+struct conn;
+/* Creates a link over an open connection (net/conn/conn.h), and takes ownership of it. `open` is not called. */
+struct link *link_adopt(struct conn *c, const struct link_options *options, void *data);
+/* Frees the link without any further callback, and returns its connection, on which the caller must set an owner
+ * immediately. Queued frames are still sent. Received bytes that have not been delivered are dropped, so the protocol
+ * must make the peer wait. No `done` callback of link_send may be pending. For a link that shares its connection, it
+ * does nothing and returns NULL. */
+struct conn *link_detach(struct link *l);
 
 struct link_listener;
 /* Returns the address that the listener is bound to, with the actual port. Listening on "host:0" selects any free

@@ -23,6 +23,8 @@ struct link {
     /* The `done` callbacks of the frames that the kernel has not accepted yet, in order. */
     struct link_done *waiting, **last;
     bool closing;
+    /* Received bytes are being processed, so link_detach must leave it to link_on_data to free the link. */
+    bool receiving;
     /* The listener that accepted the link, if it allows multiplexing. It is cleared at the first frame. */
     struct link_listener *accepted_by;
     /* The bundle of links that are multiplexed over this link, or NULL if this link is not a carrier. */

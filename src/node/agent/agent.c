@@ -8,6 +8,7 @@
 #include "node/host/paths.h"
 #include "node/host/service_manager.h"
 #include "node/link/flags_check.h"
+#include "proto/record/record.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -86,6 +87,22 @@ static void agent_renew_tokens(struct agent *a)
     }
 }
 
+/* A node whose link is relayed sends its requests to the same API address, because it may reach no other. */
+static void agent_on_api_access(struct agent *a, const struct node_message *m)
+{
+    const char *relay = a->masters.path.route.relay;
+    buf_auto struct buf only = BUF_INIT;
+    /* The address is listed twice, so that a failed request is retried on another master behind a load balancer. */
+    record_write(&only, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, relay), FIELD_TEXT(NULL, relay)));
+    if (node_api_welcome(a->api, relay[0] ? buf_str(&only) : m->addresses, m->token))
+        agent_renew_tokens(a);
+}
+
+static void agent_on_tunnel(struct master_link *l, struct conn *c)
+{
+    node_server_accept_tunnel(agent_of(l)->server, c);
+}
+
 static void agent_on_message(struct master_link *l, const struct node_message *m)
 {
     static const struct uid zero;
@@ -105,7 +122,7 @@ static void agent_on_message(struct master_link *l, const struct node_message *m
         csi_announce(a->csi);
         break;
     case NODE_MESSAGE_API_ACCESS:
-        if (node_api_welcome(a->api, m->addresses, m->token)) agent_renew_tokens(a);
+        agent_on_api_access(a, m);
         break;
     case NODE_MESSAGE_RESEND_STATUS:
         if (about_node) {
@@ -130,6 +147,7 @@ static const struct master_link_events agent_link_events = {
     .beat = agent_on_beat,
     .renewal_changed = agent_on_renewal_changed,
     .message = agent_on_message,
+    .tunnel = agent_on_tunnel,
     .stopped = agent_on_link_stopped,
 };
 

@@ -138,7 +138,9 @@ struct agent_pod {
 
 /* The agent's view of the cluster's network (agent_network.c). */
 struct agent_network {
-    istr address; /* The node's IP address. */
+    istr address;     /* The node's IP address. */
+    struct ip api_ip; /* This and api_port are as in struct network_self. */
+    uint16_t api_port;
     /* The pod ranges in use. There are none if they are not known yet, or if the user provides the pod network. */
     struct pod_network pods;
     /* The pod ranges that the masters assigned. The node may have been unable to use them. */

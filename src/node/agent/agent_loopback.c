@@ -15,12 +15,10 @@ void agent_network_open_pod_loopback(struct agent *a, const char *text)
 void agent_network_open_loopback(struct agent *a)
 {
     struct agent_network *n = &a->network;
-    char text[IP_TEXT], device[POD_DEVICE_NAME];
-    struct ip ip;
+    char device[POD_DEVICE_NAME];
     struct error err = {0};
     struct agent_pod *p;
-    bool local =
-        link_own_ip(a->link.link, text) && ip_parse(str_of(text), &ip) && ip_is_loopback(ip);
+    bool local = ip_is_loopback(a->masters.path.own_ip);
     if (!local || n->loopback_masters || !n->pods.range_count) return;
     pod_device_name(n->pods.ranges[0], device);
     if (pod_loopback_guard(device, &err) < 0) {

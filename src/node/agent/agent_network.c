@@ -57,6 +57,8 @@ static void network_serve(struct agent *a)
     memcpy(self->ranges, n->pods.ranges, n->pods.range_count * sizeof *self->ranges);
     ip_parse(str_of(n->address), &self->ips[0]);
     if (a->info.other_address) ip_parse(str_of(a->info.other_address), &self->ips[1]);
+    self->api_ip = n->api_ip;
+    self->api_port = n->api_port;
     if (network_start(&n->thread, &options, &err) < 0)
         trace_error("node", "the cluster's network is not served here: %s", err.text);
     pthread_rwlock_unlock(&n->lock);
@@ -68,11 +70,9 @@ static istr address_find(const struct agent *a)
 {
     const struct agent_network *n = &a->network;
     char text[IP_TEXT];
-    struct ip ip;
+    struct ip ip = a->masters.path.own_ip;
     if (a->options.address) return istr_of(a->options.address);
-    if (a->link.link && link_own_ip(a->link.link, text) && ip_parse(str_of(text), &ip) &&
-        !ip_is_loopback(ip))
-        return istr_of(text);
+    if (a->link.link && ip.size && !ip_is_loopback(ip)) return istr_of(ip_text(ip, text));
     if (n->pods.range_count) return istr_of(ip_text(ip_range_at(n->pods.ranges[0], 1), text));
     return istr_of("127.0.0.1");
 }
@@ -98,7 +98,9 @@ static bool address_update(struct agent *a)
     struct agent_pod *p;
     istr address = address_find(a);
     if (address == a->network.address) return false;
-    if (node_server_move(a->server, address, &err) < 0) {
+    int rc = node_server_move(a->server, address, &err);
+    node_server_fingerprint(a->server, a->info.fingerprint);
+    if (rc < 0) {
         trace_error("node", "logs and exec are not served at %s: %s", address, err.text);
         return false;
     }
@@ -296,11 +298,26 @@ void agent_network_retry(struct agent *a)
     if (n->refused[0] && n->told.range_count && a->link.welcomed && ranges_try(a)) ranges_serve(a);
 }
 
+/* Points the Service `kubernetes` at the shared API address if the node reaches only that, and at the masters' own
+ * addresses otherwise. */
+static void api_address_update(struct agent *a)
+{
+    struct agent_network *n = &a->network;
+    bool shared = masters_need_shared_address(&a->masters);
+    struct ip ip = shared ? a->masters.path.peer_ip : (struct ip){0};
+    uint16_t port = shared ? a->masters.path.peer_port : 0;
+    if (ip_equal(ip, n->api_ip) && port == n->api_port) return;
+    n->api_ip = ip;
+    n->api_port = port;
+    network_serve(a);
+}
+
 void agent_network_welcome(struct agent *a, const struct node_message *welcome)
 {
     struct agent_network *n = &a->network;
     if (!takes_part(a) || a->distrust[0]) return;
     mtu_choose(a);
+    api_address_update(a);
     struct pod_network told = n->told = network_told(a, welcome->ranges);
     if (n->wanted_count && !ranges_equal(told.ranges, told.range_count, n->wanted, n->wanted_count))
         trace_warn("node",

@@ -261,6 +261,8 @@ int agent_server_start(struct agent *a, struct error *err)
                    .put_metrics = source_put_metrics},
     };
     int rc = node_server_start(&a->server, &options, err);
-    if (rc == 0) a->info.port = node_server_port(a->server);
-    return rc;
+    if (rc) return rc;
+    a->info.port = node_server_port(a->server);
+    node_server_fingerprint(a->server, a->info.fingerprint);
+    return 0;
 }

@@ -57,7 +57,7 @@ static int identity_ask(struct node_identity *i, const char *address, struct err
     if (!rc)
         rc = join_call(address, tls, JOIN_PATH, (struct str){0}, IDENTITY_CALL_MS, &answer, err);
     if (!rc) rc = join_save_ca(mp_read_buf(&answer), i->files.ca, err);
-    if (!rc) rc = join_save_masters(mp_read_buf(&answer), i->files.masters, err);
+    if (!rc) rc = join_save_masters(mp_read_buf(&answer), NULL, i->files.masters, err);
     if (!rc) rc = identity_renew(i, address, tls, err);
     tls_config_free(tls);
     return rc;
@@ -87,14 +87,23 @@ static void identity_note_problem(struct node_identity *i, const char *text)
         trace_error("node", "%s cannot renew its certificate: %s", i->files.name, text);
 }
 
+/* Shared addresses come first, because they may be the only ones that this node can reach. */
+static const char *api_address_at(const struct known_masters *masters, unsigned turn)
+{
+    unsigned at = turn % (masters->shared_count + masters->count);
+    return at < masters->shared_count ? masters->shared[at]
+                                      : masters->api[at - masters->shared_count];
+}
+
 static int identity_round(struct node_identity *i)
 {
     struct known_masters masters;
     struct error err = {0};
     int rc = E_CLOSED;
-    for (unsigned tries = 0; identity_load_masters(i, &masters) && rc && tries < masters.count;
+    for (unsigned tries = 0;
+         identity_load_masters(i, &masters) && rc && tries < masters.shared_count + masters.count;
          tries++) {
-        rc = identity_ask(i, masters.api[i->turn % masters.count], &err);
+        rc = identity_ask(i, api_address_at(&masters, i->turn), &err);
         if (rc) i->turn++;
     }
     struct error unusable = {0};

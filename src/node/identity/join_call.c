@@ -51,14 +51,33 @@ int join_save_ca(struct mp answer, const char *ca_file, struct error *err)
     return rc ? rc : key_list_save(&trusted, ca_file, err);
 }
 
-int join_save_masters(struct mp answer, const char *masters_file, struct error *err)
+static bool is_own_address(struct mp masters, const char *address)
+{
+    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "api"), address)) return true;
+    return false;
+}
+
+int join_save_masters(struct mp answer, const char *joined_at, const char *masters_file,
+                      struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
-    for (struct mp_iter it = mp_items(mp_get(answer, "masters")); mp_iter_next(&it);) {
+    struct mp masters = mp_get(answer, "masters");
+    struct known_masters before = {0};
+    for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);) {
         struct str api = mp_str(mp_get(it.value, "api")), node = mp_str(mp_get(it.value, "node"));
         if (api.n && node.n) buf_printf(&text, "%.*s %.*s\n", STR_ARGS(api), STR_ARGS(node));
     }
-    return text.len ? files_update(masters_file, buf_str(&text), 0644, err) : 0;
+    if (!text.len) return 0;
+    struct str cluster = mp_str(mp_get(answer, "address"));
+    if (cluster.n) buf_printf(&text, "%.*s cluster\n", STR_ARGS(cluster));
+    if (!joined_at)
+        known_masters_load(&before, masters_file, NULL);
+    else if (!is_own_address(masters, joined_at))
+        buf_printf(&text, "%s joined\n", joined_at);
+    for (unsigned i = 0; i < before.shared_count; i++)
+        if (before.is_joined[i]) buf_printf(&text, "%s joined\n", before.shared[i]);
+    return files_update(masters_file, buf_str(&text), 0644, err);
 }
 
 int known_masters_load(struct known_masters *out, const char *file, struct error *err)
@@ -66,7 +85,8 @@ int known_masters_load(struct known_masters *out, const char *file, struct error
     buf_auto struct buf text = BUF_INIT;
     int rc = text_file_read(file, &text, err);
     struct str rest = buf_str(&text), line;
-    out->count = 0;
+    unsigned joined = 0;
+    out->count = out->shared_count = 0;
     while (!rc && out->count < KNOWN_MASTERS_MAX && text_line(&rest, &line)) {
         mem_auto char *copy = mem_strndup(line.p, line.n);
         if (!line.n || *copy == '#') continue;
@@ -75,7 +95,19 @@ int known_masters_load(struct known_masters *out, const char *file, struct error
                              "%s: each line must have a master's addresses for the API and for "
                              "nodes, such as 192.0.2.1:6443 192.0.2.1:7100",
                              file);
-        out->count++;
+        bool is_joined = strcmp(out->node[out->count], "joined") == 0;
+        if (!is_joined && strcmp(out->node[out->count], "cluster") != 0) {
+            out->count++;
+            continue;
+        }
+        /* One entry is left for the cluster's address, which the masters may publish later. */
+        if (out->shared_count == KNOWN_SHARED_MAX || (is_joined && ++joined == KNOWN_SHARED_MAX))
+            return error_set(err, E_INVALID,
+                             "%s: at most %d lines may end in \"joined\", and one in \"cluster\": "
+                             "remove the others",
+                             file, KNOWN_SHARED_MAX - 1);
+        out->is_joined[out->shared_count] = is_joined;
+        memcpy(out->shared[out->shared_count++], out->api[out->count], sizeof *out->shared);
     }
     return rc || out->count ? rc : error_set(err, E_INVALID, "%s names no master", file);
 }

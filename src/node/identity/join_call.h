@@ -19,13 +19,22 @@ int join_save_certificate(struct key_list *holder, struct mp answer, const char 
                           struct error *err);
 /* Saves the CA's certificates from the response to a GET. */
 int join_save_ca(struct mp answer, const char *ca_file, struct error *err);
-/* Saves the masters from the response to a GET. Each line of the file has a master's API address and node address. */
-int join_save_masters(struct mp answer, const char *masters_file, struct error *err);
+/* Saves the masters from the response to a GET. Each line of the file has a master's API address and node address.
+ *
+ * A shared API address has a word in place of the node address, so older versions take it for an unreachable master.
+ * The word is "cluster" for the address that the masters publish, and "joined" for `joined_at`, the address in the
+ * join token. If `joined_at` is NULL, the file keeps its "joined" lines. */
+int join_save_masters(struct mp answer, const char *joined_at, const char *masters_file,
+                      struct error *err);
 
-enum { KNOWN_MASTERS_MAX = 16 };
+enum { KNOWN_MASTERS_MAX = 16, KNOWN_SHARED_MAX = 4 };
 struct known_masters {
     unsigned count;
     char api[KNOWN_MASTERS_MAX][272], node[KNOWN_MASTERS_MAX][272];
+    /* API addresses that are not a master's own, such as that of a load balancer or of a forwarded port. */
+    unsigned shared_count;
+    char shared[KNOWN_SHARED_MAX][272];
+    bool is_joined[KNOWN_SHARED_MAX]; /* The address comes from a "joined" line. */
 };
 int known_masters_load(struct known_masters *out, const char *file, struct error *err);
 

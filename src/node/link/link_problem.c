@@ -15,6 +15,13 @@ enum { AGAIN_MS = 30 * 1000, OTHER_MS = 5 * 1000 };
 static const struct {
     const char *reason, *remedy;
 } remedies[] = {
+    {.reason = "does not relay",
+     .remedy = "upgrade the masters, or let this node reach their own addresses for nodes"},
+    {.reason = "is not authenticated",
+     .remedy = "a load balancer must pass TLS through, and the node's certificate must be valid"},
+    {.reason = "by way of the API address",
+     .remedy = "check that this address leads to the API port of running masters, that their "
+               "certificates name it (--tls-san), and the network and firewalls"},
     {.reason = "certificate required", .remedy = "this is no port for nodes: " NODE_PORT},
     {.reason = "alert", .remedy = "the master refuses this connection: " NODE_PORT},
     {.reason = "hostname mismatch",

@@ -1,6 +1,8 @@
 #include "node/link/master_link.h"
 
 #include "base/trace.h"
+#include "node/link/link_tunnels.h"
+#include "proto/node/join_token.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,15 +14,15 @@ enum {
     JOINING_MAX = 1000,
     RETRY_FIRST_MS = 50,
     RETRY_MAX_MS = 2000,
-    /* The timeouts are short, because a broken network reports no error and the node must reconnect soon
-     * (net/link/link.h). */
-    CONNECT_MS = 1000,
-    UNACKED_MS = 2000,
     REFUSED_RETRY_MS = 15 * 1000,
     /* A silent master is detected at the third heartbeat, which leaves time to find another master. */
     HEARTBEATS_MISSED = 2,
     /* The longest interval between heartbeats. It is limited because heartbeats carry the CPU and memory usage. */
     USAGE_MS = 10 * 1000,
+    /* Masters cannot reach a node through a NAT that has dropped its mapping, and only the node's next heartbeat
+     * reveals the loss. A relay also acknowledges bytes for a master that is dead. Such links use these times. */
+    FRAGILE_HEARTBEAT_MS = 2000,
+    FRAGILE_SILENCE_MS = 9000,
 };
 
 struct known_addresses {
@@ -70,6 +72,7 @@ int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access
     const char *const *addresses = access->addresses;
     *m = (struct masters){.loop = loop, .addresses = addresses};
     list_init(&m->waiting);
+    list_init(&m->tunnel_dials);
     while (addresses && addresses[m->address_count]) m->address_count++;
     masters_read_boot_id(m->boot, sizeof m->boot);
     if (access->certificate_file || access->masters_file)
@@ -89,6 +92,12 @@ void masters_free(struct masters *m)
     mem_free(m->leader);
     buf_free(&m->frame);
     *m = (struct masters){0};
+}
+
+bool masters_need_shared_address(const struct masters *m)
+{
+    const char *relay = m->path.route.relay;
+    return relay[0] && !master_routes_is_own_address(&m->known->masters, relay);
 }
 
 static void masters_set_leader(struct masters *m, const char *leader, size_t n)
@@ -136,6 +145,9 @@ static void master_link_on_open(struct link *link)
         .name = str_of(l->name),
         .boot = str_of(l->masters->boot),
     };
+    char ip[IP_TEXT];
+    mem_auto char *own = address_join(str_of(ip_text(l->masters->path.own_ip, ip)), 0);
+    if (l->masters->path.route.relay[0]) hello.address = str_of(own);
     l->events->hello(l, &hello);
     /* The masters send the API access message again when the masters or keys change, which wakes the identity
      * thread. */
@@ -162,7 +174,8 @@ static void master_link_on_heartbeat(uv_timer_t *timer)
      * behind many messages for other nodes. */
     uint64_t heard = link_last_received_ms(l->link);
     uint64_t silent = uv_now(l->masters->loop) - (heard > l->heard_ms ? heard : l->heard_ms);
-    if (silent > (uint64_t)HEARTBEATS_MISSED * l->heartbeat_ms) {
+    if (silent > (uint64_t)HEARTBEATS_MISSED * l->heartbeat_ms ||
+        (l->is_fragile && silent > FRAGILE_SILENCE_MS)) {
         link_close(l->link, E_TIMEOUT, "the master fell silent");
         return;
     }
@@ -170,6 +183,26 @@ static void master_link_on_heartbeat(uv_timer_t *timer)
     l->events->beat(l, &beat);
     master_link_send(l, &beat);
     master_link_check_renewal(l);
+}
+
+/* Records the route on which the leader has accepted the node. `seen_from` is the node's address as the leader sees it,
+ * which older masters do not send. */
+static void master_link_note_route(struct master_link *l, struct str seen_from)
+{
+    struct masters *m = l->masters;
+    const char *relay = m->path.route.relay;
+    mem_auto char *seen = mem_strndup(seen_from.n ? seen_from.p : "", seen_from.n);
+    struct ip ip;
+    bool translated = m->path.own_ip.size && ip_parse(address_host(seen), &ip) &&
+                      ip.size == m->path.own_ip.size && !ip_equal(ip, m->path.own_ip);
+    l->is_fragile = relay[0] || translated;
+    m->routes.direct_works = !relay[0];
+    m->routes.failures = 0;
+    if (relay[0])
+        trace_info("node", "%s cannot connect to %s directly, and is relayed by the API at %s",
+                   l->name, link_address(l->link), relay);
+    else
+        m->routes.relay[0] = '\0';
 }
 
 static void master_link_welcomed(struct master_link *l, const struct node_message *m)
@@ -180,8 +213,10 @@ static void master_link_welcomed(struct master_link *l, const struct node_messag
         m->heartbeat_ms && m->heartbeat_ms < 3600 * 1000 ? (unsigned)m->heartbeat_ms : 10 * 1000;
     const char *address = link_address(l->link);
     masters_set_leader(l->masters, address, strlen(address));
+    master_link_note_route(l, m->address);
+    uint64_t longest = l->is_fragile ? FRAGILE_HEARTBEAT_MS : USAGE_MS;
+    uint64_t period = l->heartbeat_ms < longest ? l->heartbeat_ms : longest;
     /* A random first delay spreads the heartbeats of many nodes over the period. */
-    uint64_t period = l->heartbeat_ms < USAGE_MS ? l->heartbeat_ms : USAGE_MS;
     uint64_t first = (uint64_t)rand() % period; // NOLINT: only spreads load
     uv_timer_start(&l->timer, master_link_on_heartbeat, first, period);
     node_identity_wake(l->masters->identity);
@@ -224,6 +259,9 @@ static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
             trace_warn("node", "%s: master %s: %.*s", l->name, link_address(link),
                        STR_ARGS(m.text));
         break;
+    case NODE_MESSAGE_TUNNEL_DIAL:
+        if (l->welcomed && l->events->tunnel) link_tunnels_dial(l, &m.uid);
+        break;
     default:
         if (m.type == NODE_MESSAGE_API_ACCESS) node_identity_wake(l->masters->identity);
         if (l->welcomed) l->events->message(l, &m);
@@ -235,7 +273,7 @@ static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
 static void master_link_on_timer(uv_timer_t *timer)
 {
     struct master_link *l = timer->data;
-    if (l->link || !list_empty(&l->waiting)) return;
+    if (l->link || l->dial || !list_empty(&l->waiting)) return;
     list_push(&l->masters->waiting, &l->waiting);
     masters_connect_waiting(l->masters);
 }
@@ -278,15 +316,14 @@ static void master_link_failed(struct master_link *l, const char *address, const
     trace_debug("node", "%s: master %s: %s", l->name, address, why->text);
     if (l->refused || l->stopping || why->code == E_NOTLEADER) return;
     node_identity_wake(m->identity);
+    m->routes.failures++;
     if (++l->failures >= m->address_count)
         link_problem_report(&m->problem, l->name, address, why, uv_now(m->loop));
 }
 
-static void master_link_on_closed(struct link *link, const struct error *why)
+static void master_link_lost(struct master_link *l, const char *address, const struct error *why)
 {
-    struct master_link *l = link_data(link);
     struct masters *m = l->masters;
-    const char *address = link_address(link);
     if (l->welcomed) {
         trace_info("node", "%s: link to master %s lost: %s", l->name, address, why->text);
     } else {
@@ -304,26 +341,70 @@ static void master_link_on_closed(struct link *link, const struct error *why)
     masters_connect_waiting(m);
 }
 
+static void master_link_on_closed(struct link *link, const struct error *why)
+{
+    master_link_lost(link_data(link), link_address(link), why);
+}
+
+static struct link_options master_link_options(const struct masters *m)
+{
+    return (struct link_options){.tls = m->tls,
+                                 .frame_max = NODE_MESSAGE_FRAME_MAX,
+                                 .connect_ms = ROUTE_CONNECT_MS,
+                                 .unacked_ms = ROUTE_UNACKED_MS,
+                                 .pool = m->pool,
+                                 .events = {.open = master_link_on_open,
+                                            .frame = master_link_on_frame,
+                                            .closed = master_link_on_closed}};
+}
+
+/* Nothing else would end a relayed link whose master dies between the hello and its response. */
+static void master_link_on_no_welcome(uv_timer_t *timer)
+{
+    struct master_link *l = timer->data;
+    link_close(l->link, E_TIMEOUT, "the response to the hello timed out");
+}
+
+static void master_link_on_dialed(void *arg, const char *address, struct conn *c,
+                                  const struct master_path *path, const struct error *err)
+{
+    struct master_link *l = arg;
+    struct masters *m = l->masters;
+    struct link_options options = master_link_options(m);
+    l->dial = NULL;
+    if (!c) {
+        master_link_lost(l, address, err);
+        return;
+    }
+    m->path = *path;
+    if (path->route.relay[0]) {
+        memcpy(m->routes.relay, path->route.relay, sizeof m->routes.relay);
+        uv_timer_start(&l->timer, master_link_on_no_welcome, FRAGILE_SILENCE_MS, 0);
+    }
+    l->link = link_adopt(c, &options, l);
+    master_link_on_open(l->link);
+}
+
 static void master_link_connect(struct master_link *l)
 {
     struct masters *m = l->masters;
-    static const struct link_events events = {
-        .open = master_link_on_open,
-        .frame = master_link_on_frame,
-        .closed = master_link_on_closed,
-    };
-    struct link_options options = {.tls = m->tls,
-                                   .frame_max = NODE_MESSAGE_FRAME_MAX,
-                                   .connect_ms = CONNECT_MS,
-                                   .unacked_ms = UNACKED_MS,
-                                   .pool = m->pool,
-                                   .events = events};
     masters_learn(m);
     const char *address = m->leader ? m->leader : m->addresses[l->turn++ % m->address_count];
     l->counted = true;
     m->connecting++;
     l->heard_ms = uv_now(m->loop);
-    l->link = link_connect(m->loop, address, &options, l);
+    if (m->pool) {
+        struct link_options options = master_link_options(m);
+        l->link = link_connect(m->loop, address, &options, l);
+        return;
+    }
+    struct master_dial_options options = {.loop = m->loop,
+                                          .tls = m->tls,
+                                          .address = address,
+                                          .done = master_link_on_dialed,
+                                          .arg = l};
+    master_routes_plan(m->known ? &m->known->masters : NULL, &m->routes, address, &options.routes);
+    l->dial = master_dial_start(&options);
 }
 
 void master_link_start(struct master_link *l, struct masters *masters, const char *name,
@@ -350,6 +431,12 @@ void master_link_stop(struct master_link *l)
     l->stopping = true;
     list_remove(&l->waiting);
     uv_timer_stop(&l->timer);
+    link_tunnels_cancel(l->masters);
+    if (l->dial) {
+        master_dial_cancel(l->dial);
+        l->dial = NULL;
+        master_link_attempt_done(l);
+    }
     if (l->link) {
         link_close(l->link, E_CLOSED, "the node stops");
     } else {

@@ -10,6 +10,7 @@
 #include "net/link/link.h"
 #include "node/identity/identity.h"
 #include "node/link/link_problem.h"
+#include "node/link/master_dial.h"
 #include "node/link/node_token.h"
 #include "proto/node/node_message.h"
 
@@ -38,6 +39,10 @@ struct masters {
     struct link_problem problem;
     /* The reason why the node's certificate cannot be renewed, or an empty string. */
     char renewal[IDENTITY_PROBLEM];
+    struct route_history routes;
+    /* The path of the connection that was opened last. It is not recorded for links in a pool. */
+    struct master_path path;
+    struct list tunnel_dials; /* The connections that are being opened for tunnels. */
 };
 /* The addresses and credentials for connecting to the masters, as in struct node_options. All strings are borrowed. */
 struct masters_access {
@@ -49,6 +54,8 @@ struct masters_access {
 int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access *access,
                  struct error *err);
 void masters_free(struct masters *m);
+/* Returns whether the node reaches the masters only at a shared API address, which masters->path then describes. */
+bool masters_need_shared_address(const struct masters *m);
 
 struct master_link;
 struct master_link_events {
@@ -59,6 +66,9 @@ struct master_link_events {
     void (*beat)(struct master_link *l, struct node_message *m);
     /* Called for every other message from the masters (proto/node/node_message.h). */
     void (*message)(struct master_link *l, const struct node_message *m);
+    /* Takes ownership of a tunnel through which a master connects to the node's server. It may be NULL if the node does
+     * not report TUNNEL_CONDITION. */
+    void (*tunnel)(struct master_link *l, struct conn *c);
     /* Called when masters->renewal has changed, so that the Node's status can be updated. */
     void (*renewal_changed)(struct master_link *l);
     /* Called when master_link_stop has finished. It may be NULL. */
@@ -67,11 +77,12 @@ struct master_link_events {
 struct master_link {
     struct masters *masters;
     const struct master_link_events *events;
-    const char *name;    /* The name of the node. The string is borrowed. */
-    struct link *link;   /* The connection, or NULL if there is none. */
-    struct list waiting; /* Links this struct into masters->waiting. */
-    uv_timer_t timer;    /* Fires at the next connection attempt or the next heartbeat. */
-    uint64_t heard_ms;   /* The time of the last message from the master. */
+    const char *name;         /* The name of the node. The string is borrowed. */
+    struct link *link;        /* The connection, or NULL if there is none. */
+    struct master_dial *dial; /* The connection that is being opened, or NULL. */
+    struct list waiting;      /* Links this struct into masters->waiting. */
+    uv_timer_t timer;         /* Fires at the next connection attempt or the next heartbeat. */
+    uint64_t heard_ms;        /* The time of the last message from the master. */
     unsigned heartbeat_ms;
     unsigned tries;    /* The number of failed attempts since the last welcome message. */
     unsigned turn;     /* The index of the next address to try. */
@@ -80,6 +91,8 @@ struct master_link {
     unsigned refused_ms;
     unsigned away_ms; /* The delay before reconnecting that master_link_leave requested. */
     bool counted;     /* This link is included in masters->connecting. */
+    /* The link passes through a NAT or a relay, either of which may drop it without notice. */
+    bool is_fragile;
     bool welcomed, refused, stopping;
 };
 void master_link_start(struct master_link *l, struct masters *masters, const char *name,

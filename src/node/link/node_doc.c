@@ -1,5 +1,6 @@
 #include "node/link/node_doc.h"
 
+#include "proto/node/tunnel.h"
 #include "proto/object/pod_resize.h"
 #include "proto/record/record.h"
 #include "proto/schema/kubernetes_version.h"
@@ -72,6 +73,11 @@ static void list_conditions(const struct node_info *f, struct record_list *list)
     if (f->renewal && *f->renewal)
         add_condition(list, "CertificateNotRenewed", "True", "RenewalFailed", f->renewal,
                       f->ready_since_s);
+    if (f->fingerprint[0]) {
+        mem_auto char *message = mem_printf(TUNNEL_MESSAGE "%s", f->fingerprint);
+        add_condition(list, TUNNEL_CONDITION, "True", "AgentOpensTunnels", message,
+                      f->ready_since_s);
+    }
     add_condition(list, "Ready", f->not_ready ? "False" : "True",
                   f->not_ready ? "KubeletNotReady" : "KubeletReady",
                   f->not_ready ? f->not_ready : "the node agent is ready", f->ready_since_s);

@@ -28,6 +28,8 @@ struct node_info {
     const struct ip_range *ranges;
     unsigned range_count;
     unsigned port; /* The port of the node's server, or 0 if it has none. */
+    /* The SHA-256 of the certificate of the node's server, or "" if the node opens no tunnels to a server. */
+    char fingerprint[65];
     int64_t ready_since_s;
     /* Whether the node is under memory, disk and PID pressure, in that order. */
     bool pressure[3];

@@ -1,6 +1,8 @@
 #include "node/server/server_internal.h"
 
 #include "base/clock.h"
+#include "net/http_server/http_tunnel.h"
+#include "net/tls/tls_fingerprint.h"
 #include "proto/scalar/address.h"
 
 #include <stdlib.h>
@@ -211,6 +213,16 @@ int node_server_start(struct node_server **out, const struct node_server_options
 unsigned node_server_port(const struct node_server *s)
 {
     return s->port;
+}
+
+void node_server_fingerprint(const struct node_server *s, char out[65])
+{
+    tls_config_fingerprint(s->tls, out);
+}
+
+void node_server_accept_tunnel(struct node_server *s, struct conn *tunnel)
+{
+    http_server_accept_tunnel(s->http, tunnel);
 }
 
 void node_server_stop(struct node_server *s)

@@ -29,6 +29,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct conn;
 struct uv_loop_s;
 
 enum stream_kind { STREAM_EXEC, STREAM_ATTACH, STREAM_PORT_FORWARD };
@@ -110,6 +111,11 @@ int node_server_start(struct node_server **out, const struct node_server_options
 /* Moves the server to another address of the machine. Open connections are closed. */
 int node_server_move(struct node_server *s, const char *address, struct error *err);
 unsigned node_server_port(const struct node_server *s);
+/* Writes the SHA-256 of the certificate that the server presents, in hexadecimal. */
+void node_server_fingerprint(const struct node_server *s, char out[65]);
+/* Serves the master at the other end of a tunnel (proto/node/tunnel.h), and takes ownership of the connection. The
+ * master must authenticate itself in the same way as on the server's port. */
+void node_server_accept_tunnel(struct node_server *s, struct conn *tunnel);
 /* Reloads the certificate if its files have changed, and renews a self-signed one before it expires. Returns the Unix
  * time at which the certificate expires. If the new certificate cannot be used, it returns a negative error code and
  * the server keeps the previous one. */

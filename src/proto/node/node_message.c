@@ -16,6 +16,7 @@
 #define LATER_ARRAY(member)                                                                        \
     MEMBER_ARRAY(node_message, member, #member, .empty = RECORD_EMPTY_OMITTED)
 #define POD_UID      MEMBER_BYTES(node_message, uid, "uid")
+#define TICKET       MEMBER_BYTES(node_message, uid, "ticket")
 #define POD_IDENTITY PLAIN(ns), PLAIN(name), POD_UID, PLAIN(revision)
 #define MESSAGE(...) LAYOUT_ARRAY(node_message, PLAIN(type), __VA_ARGS__)
 
@@ -24,19 +25,26 @@ static const struct message_layout {
     struct record_layout layout;
 } layouts[] = {
     [NODE_MESSAGE_HELLO] = {.name = "hello",
-                            .layout = MESSAGE(PLAIN(version), PLAIN(token), PLAIN(name),
-                                              PLAIN(boot), MAP(body), MAP_OR_NIL(status),
-                                              LATER(wants_api), LATER(agent), LATER(wants_ranges))},
+                            .layout =
+                                MESSAGE(PLAIN(version), PLAIN(token), PLAIN(name), PLAIN(boot),
+                                        MAP(body), MAP_OR_NIL(status), LATER(wants_api),
+                                        LATER(agent), LATER(wants_ranges), LATER(address))},
     [NODE_MESSAGE_HEARTBEAT] = {.name = "beat", .layout = MESSAGE(LATER_ARRAY(usage), LATER(text))},
     [NODE_MESSAGE_NODE_STATUS] = {.name = "node status", .layout = MESSAGE(MAP(status))},
     [NODE_MESSAGE_POD_STATUS] = {.name = "pod status",
                                  .layout = MESSAGE(POD_IDENTITY, MAP(status))},
     [NODE_MESSAGE_POD_STOPPED] = {.name = "pod gone", .layout = MESSAGE(POD_IDENTITY)},
     [NODE_MESSAGE_EVENT] = {.name = "event", .layout = MESSAGE(PLAIN(ns), PLAIN(name), MAP(body))},
+    [NODE_MESSAGE_TUNNEL_DIALED] = {.name = "tunnel dialed",
+                                    .layout = MESSAGE(PLAIN(token), PLAIN(name), TICKET)},
+    [NODE_MESSAGE_TUNNEL_REQUEST] = {.name = "tunnel request",
+                                     .layout = MESSAGE(PLAIN(name), PLAIN(patience_ms))},
+    [NODE_MESSAGE_TUNNEL_OPEN] = {.name = "tunnel open",
+                                  .layout = LAYOUT_ARRAY(node_message, PLAIN(type))},
     [NODE_MESSAGE_WELCOME] = {.name = "welcome",
                               .layout = MESSAGE(PLAIN(heartbeat_ms), LATER(cluster),
                                                 LATER(revision), LATER(forget), LATER_ARRAY(ranges),
-                                                LATER(services), LATER(pods))},
+                                                LATER(services), LATER(pods), LATER(address))},
     [NODE_MESSAGE_REDIRECT] = {.name = "redirect", .layout = MESSAGE(PLAIN(address), PLAIN(text))},
     [NODE_MESSAGE_REFUSE] = {.name = "refuse", .layout = MESSAGE(PLAIN(text), LATER(retry_ms))},
     [NODE_MESSAGE_POD] = {.name = "pod",
@@ -48,6 +56,7 @@ static const struct message_layout {
     [NODE_MESSAGE_RESEND_STATUS] = {.name = "again", .layout = MESSAGE(POD_UID)},
     [NODE_MESSAGE_API_ACCESS] = {.name = "API access",
                                  .layout = MESSAGE(PLAIN(token), ARRAY(addresses))},
+    [NODE_MESSAGE_TUNNEL_DIAL] = {.name = "tunnel dial", .layout = MESSAGE(TICKET)},
 };
 
 static const struct message_layout *layout_of(int64_t type)

@@ -23,7 +23,7 @@ enum { NODE_MESSAGE_VERSION = 1, NODE_MESSAGE_FRAME_MAX = 8 * 1024 * 1024 };
 enum node_message_type {
     /* --- from node to master --- */
     /* Opens the session. Its fields are version, token, name, boot, the body and status of the Node object, wants_api,
-     * agent and wants_ranges. */
+     * agent, wants_ranges and, if a master relays the connection, the node's own `address`. */
     NODE_MESSAGE_HELLO = 1,
     /* A heartbeat, which may carry `usage`. The master echoes it without the usage. A heartbeat from the master that
      * has a `text` explains why one of the node's reports was rejected. */
@@ -36,9 +36,20 @@ enum node_message_type {
     NODE_MESSAGE_POD_STOPPED = 5,
     /* Asks the master to record the Kubernetes Event given by ns, name and body. */
     NODE_MESSAGE_EVENT = 6,
+    /* The only message on a connection that a node opens in response to tunnel_dial (tunnel.h). It has the node's
+     * token and name as in a hello, and the ticket in `uid`. */
+    NODE_MESSAGE_TUNNEL_DIALED = 7,
+
+    /* --- between any master and the leader --- */
+    /* Requests a tunnel to the node with this `name`, within patience_ms. The response is tunnel_open, redirect or
+     * refuse. */
+    NODE_MESSAGE_TUNNEL_REQUEST = 8,
+    /* Says that all further bytes on this connection are exchanged with the node's server. */
+    NODE_MESSAGE_TUNNEL_OPEN = 9,
 
     /* --- from master to node --- */
-    /* Accepts the node's hello. Its fields are heartbeat_ms, cluster, revision, forget, ranges, services and pods. */
+    /* Accepts the node's hello. Its fields are heartbeat_ms, cluster, revision, forget, ranges, services, pods, and
+     * the `address` from which the leader sees the node connect. */
     NODE_MESSAGE_WELCOME = 16,
     /* Redirects the node to the leader's `address`, which is empty if the leader is unknown. It also has a `text`. */
     NODE_MESSAGE_REDIRECT = 17,
@@ -56,6 +67,8 @@ enum node_message_type {
     /* Gives the node a `token` and the `addresses` for the Kubernetes API. It is sent only to nodes that set
      * wants_api. */
     NODE_MESSAGE_API_ACCESS = 23,
+    /* Asks the node to open a connection for a tunnel. `uid` is a random ticket that identifies the request. */
+    NODE_MESSAGE_TUNNEL_DIAL = 24,
 };
 
 struct node_message {
@@ -75,6 +88,7 @@ struct node_message {
     uint64_t forget;
     /* How long the node should wait before it sends hello again. 0 leaves the choice to the node. */
     uint64_t retry_ms;
+    uint64_t patience_ms; /* How long the sender waits for a tunnel. */
     /* Set to 1 if the node needs pod CIDRs. It asks for those in its `body`, or for any if the body has none. */
     uint64_t wants_ranges;
     /* The Node's spec.podCIDRs as an encoded array of strings. It may be empty. */

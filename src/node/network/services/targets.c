@@ -223,6 +223,14 @@ static void add_own_dns(const struct network_self *self, uint8_t ip_size, struct
     }
 }
 
+static void add_shared_api(const struct network_self *self, struct targets *out)
+{
+    mem_grow(out->at, out->count, out->cap, 1);
+    out->at[out->count] = (struct target){0};
+    out->at[out->count].ip = self->api_ip;
+    out->at[out->count++].port = self->api_port;
+}
+
 void targets_find(struct view *v, const struct network_self *self, const struct view_service *s,
                   const struct view_port *port, uint8_t ip_size, enum targets_scope scope,
                   struct targets *out)
@@ -230,6 +238,10 @@ void targets_find(struct view *v, const struct network_self *self, const struct 
     struct target_search q = {
         v, self, s, port, ip_size, scope, .own = view_find_node(v, str_of(view_own_node(v)))};
     out->count = 0;
+    if (self && self->api_ip.size == ip_size && leads_to_masters(s)) {
+        add_shared_api(self, out);
+        return;
+    }
     if (scope == TARGETS_CLUSTER) q.nearness = nearness_find(&q);
     endpoints_each(&q, target_add, out);
     q.terminating = true;

@@ -12,6 +12,10 @@ struct network_self {
     /* The node's pod CIDRs. Address 1 of each, such as 10.244.3.1 in 10.244.3.0/24, is the node's own address in that
      * network, where its DNS server listens. */
     struct ip_range ranges[2];
+    /* The address at which pods reach the API, if this node cannot reach the masters' own addresses. Otherwise api_ip
+     * has size 0. */
+    struct ip api_ip;
+    uint16_t api_port;
     const char *dir; /* The network directory, DIR/network. */
     /* The name ("lsXXXXXXXX") of an empty bridge that holds the node's own addresses in its pod CIDRs, and the routes
      * to cluster IPs. */

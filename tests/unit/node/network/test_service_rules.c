@@ -170,6 +170,21 @@ static void the_nodes_own_server_answers_for_cluster_dns(void **state)
     assert_leads(s, PATH_INSIDE, "10.96.0.10", 53, "10.244.1.1:53");
 }
 
+static void the_api_is_reached_at_the_shared_address_of_a_relayed_node(void **state)
+{
+    struct fixture *s = *state;
+    struct network_self relayed = self;
+    ip_parse(STR("203.0.113.9"), &relayed.api_ip);
+    relayed.api_port = 8443;
+    s->frontends.self = &relayed;
+    view_put_object(s->view, "services", "default", "kubernetes",
+                    "{'metadata':{},'spec':{'clusterIP':'10.96.0.1','clusterIPs':['10.96.0.1'],"
+                    "'ports':[{'port':443,'protocol':'TCP'}]}}");
+    fixture_settle(s);
+    assert_leads(s, PATH_INSIDE, "10.96.0.1", 443, "203.0.113.9:8443");
+    s->frontends.self = &self;
+}
+
 static void a_change_of_one_endpoint_needs_few_elements(void **state)
 {
     enum { COUNT = 1000 };
@@ -305,6 +320,7 @@ int main(void)
         TEST(hints_count_if_all_endpoints_have_them),
         TEST(nobody_takes_a_cluster_ip_over),
         TEST(the_nodes_own_server_answers_for_cluster_dns),
+        TEST(the_api_is_reached_at_the_shared_address_of_a_relayed_node),
         TEST(a_change_of_one_endpoint_needs_few_elements),
         TEST(load_balancers_admit_their_source_ranges),
         TEST(any_sequence_of_changes_ends_like_a_fresh_start),
