@@ -23,20 +23,21 @@ static void routes_add_relay(struct master_routes *routes, const char *relay)
 void master_routes_plan(const struct known_masters *known, const struct route_history *history,
                         const char *address, struct master_routes *out)
 {
+    const unsigned count = known ? known->count : 0;
     out->at[0] = (struct master_route){.connect_ms = history->relay[0] ? DOUBTFUL_CONNECT_MS
                                                                        : ROUTE_CONNECT_MS,
                                        .unacked_ms = ROUTE_UNACKED_MS};
     out->count = 1;
     /* After a whole round of failures, it may be the relay that is cut off. */
-    out->trusts_relays = known && history->failures < known->count;
+    out->trusts_relays = history->failures < count;
     /* When a leader dies, all nodes reconnect at once. Those with a direct route must not double the handshakes that
      * the other masters have to perform. */
-    if (!known || !known->count || (history->direct_works && out->trusts_relays)) return;
+    if (!count || (history->direct_works && out->trusts_relays)) return;
     routes_add_relay(out, history->relay);
     for (unsigned i = 0; i < known->shared_count; i++) routes_add_relay(out, known->shared[i]);
     unsigned own = 0;
-    while (own < known->count && strcmp(known->node[own], address) != 0) own++;
-    routes_add_relay(out, known->api[own < known->count ? own : history->failures % known->count]);
+    while (own < count && strcmp(known->node[own], address) != 0) own++;
+    routes_add_relay(out, known->api[own < count ? own : history->failures % count]);
 }
 
 bool master_routes_is_own_address(const struct known_masters *known, const char *api)
