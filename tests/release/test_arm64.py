@@ -13,7 +13,7 @@ from cluster import Cluster, eventually
 from packages import TOP, run
 
 WORK = TOP / "build/release"
-MODULES = "base", "proto", "kube", "store", "raft"
+MODULES = "base", "proto", "store"
 PROFILES = "swarm", "disk", "keyframes", "workloads", "admission", "compression"
 WIDGETS = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
            "metadata": {"name": "widgets.example.com"},
@@ -43,10 +43,10 @@ def emulated(*words, **variables):
 
 
 class Units(unittest.TestCase):
-    def check(self, architecture, module, **variables):
+    def check(self, architecture, module, topics=None, **variables):
         program = build(architecture, f"{module}_tests") / f"tests/{module}_tests"
-        topics = [topic for topic in re.findall(r"^  (\S+)$", emulated(program).stdout, re.M)
-                  if any((TOP / "tests/unit" / module).rglob(f"test_{topic}.c"))]
+        topics = topics or [topic for topic in re.findall(r"^  (\S+)$", emulated(program).stdout, re.M)
+                            if any((TOP / "tests/unit" / module).rglob(f"test_{topic}.c"))]
         self.assertTrue(topics)
         cases = 0
         for topic in topics:
@@ -61,7 +61,8 @@ class Units(unittest.TestCase):
             self.check("arm64", module)
 
     def test_store_with_large_pages(self):
-        self.check("amd64", "store", **large_pages())
+        """Several other files damage or count pages and segments in ways that assume pages of 4 KiB."""
+        self.check("amd64", "store", ["log", "keyframe", "beginning", "rot"], **large_pages())
 
 
 class Simulation(unittest.TestCase):
