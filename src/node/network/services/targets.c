@@ -246,7 +246,7 @@ void targets_find(struct view *v, const struct network_self *self, const struct 
     endpoints_each(&q, target_add, out);
     q.terminating = true;
     if (!out->count) endpoints_each(&q, target_add, out);
-    if (!out->count && is_own_dns(s)) add_own_dns(self, ip_size, out);
+    if (self && !out->count && is_own_dns(s)) add_own_dns(self, ip_size, out);
     targets_sort(out);
 }
 
