@@ -38,12 +38,14 @@ static const char *const node_names[] = {"pods",       "logs",     "state",     
                                          "storage",    "node.crt", "node.key",   NODE_LEAVE_FILE,
                                          "masters",    "agent-id", "agent.lock", NULL};
 static const char *const node_marks[] = {"agent-id", "agent.lock", NULL};
-/* A master's directory with any other name was chosen by a user, and may hold other files as well. */
+/* Only the first name is one that init and join choose. Any other directory may hold a user's files as well. */
 static const char *const master_dir_names[] = {"m+([0-9])?(.before-+([0-9]))", "master", NULL};
 static const char *const master_names[] = {
     "log",       "keyframes", "past-index", "backup-check-+([0-9]).partial",
     "ballast",   "slots",     "committed",  "clock-steps",
-    "addresses", "lock",      "identity",   NULL};
+    "addresses", "lives",     "past",       "members",
+    "backfill",  "erased",    "lock",       "identity",
+    NULL};
 
 static istr path_in(const char *dir, const char *name)
 {
@@ -178,7 +180,7 @@ static void find_master_dir(struct reset_files *f, const char *dir)
     const char *slash = strrchr(dir, '/');
     if (!take_link(f, dir))
         sort_entries(f, dir, master_names,
-                     name_is_among(master_dir_names, slash ? slash + 1 : dir));
+                     name_matches(master_dir_names[0], slash ? slash + 1 : dir));
 }
 
 /* Volumes are directly in the storage directory, or one level below it (proto/node/local_path.h). */
