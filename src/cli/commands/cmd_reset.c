@@ -216,10 +216,11 @@ static int reset_machine(const struct reset_cluster *c, struct reset_files *f, s
     int rc = c->verdict == RESET_LEAVES ? reset_cluster_remove_master(c, err) : 0;
     if (!rc) rc = reset_stop_services(m, f, err);
     if (rc) return rc;
-    if (m->node.exists && c->verdict != RESET_LAST)
-        reset_cluster_remove_node(c, str_not_null(f->node_dir));
     if (f->node_dir)
         rc = node_uninstall(f->node_dir, options_file_get(&m->node.options, "--cri"), err);
+    /* After a failure the node may be started again, and its name must then not be free for others. */
+    if (!rc && m->node.exists && c->verdict != RESET_LAST)
+        reset_cluster_remove_node(c, str_not_null(f->node_dir));
     /* The services may have created or removed files since the plan was made. */
     reset_files_free(f);
     reset_files_find(m, f);
