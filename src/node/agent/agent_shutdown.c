@@ -4,23 +4,29 @@
  * no inhibitor lock: on SIGTERM, it only has to find out whether the whole machine is stopping. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 #include "node/csi/csi.h"
 #include "node/host/service_manager.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
     SHUTDOWN_POLL_MS = 50,
+    LEAVE_REQUEST_S = 120,
     /* The time that the agent may need to exit after the grace period. */
     SHUTDOWN_EXIT_MS = 30 * 1000,
 };
 
-/* Removes the request that `logship reset` leaves in the node's directory, and returns whether there was one. */
+/* Removes the request that `logship reset` leaves in the node's directory, and returns whether there was a recent
+ * one. An older one is from an interrupted reset, and must not turn a restart into a shutdown. */
 static bool take_leave_request(const struct agent *a)
 {
     mem_auto char *file = mem_printf("%s/" NODE_LEAVE_FILE, a->dir);
-    return unlink(file) == 0;
+    struct stat status;
+    bool is_recent = stat(file, &status) == 0 && clock_wall_s() - status.st_mtime < LEAVE_REQUEST_S;
+    return unlink(file) == 0 && is_recent;
 }
 
 static bool pod_is_critical(const struct agent_pod *p)
