@@ -41,6 +41,7 @@ static int reset_open_machine(struct reset_args *w, struct error *err)
     /* The name is set only after both options files were read. A host name that no node could have is no obstacle. */
     if (rc && !m->name && (rc != E_INVALID || !w->force))
         return rc == E_INVALID ? error_wrap(err, rc, "repair this file, or give --force") : rc;
+    if (!m->name) m->name = options_file_get(&m->node.options, "--name");
     if (!m->name) m->name = "this machine";
     if (!m->node.verb) m->node = (struct service){.verb = "node"};
     const char *configured = reset_files_data_dir(m);

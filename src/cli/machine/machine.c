@@ -74,8 +74,9 @@ int machine_open(struct machine *m, struct error *err)
     m->data_dir = absolute(m->data_dir ? m->data_dir : MACHINE_DATA_DIR);
     m->address_is_given = m->address != NULL;
     int rc = service_open(m, &m->master, "master", "MASTER_OPTIONS", err);
-    if (!rc) rc = service_open(m, &m->node, "node", "NODE_OPTIONS", err);
-    if (rc) return rc;
+    /* `logship reset --force` needs the node's options even if the master's are broken. */
+    int node_rc = service_open(m, &m->node, "node", "NODE_OPTIONS", rc ? &(struct error){0} : err);
+    if (rc || node_rc) return rc ? rc : node_rc;
     const char *api = options_file_get(&m->master.options, "--api");
     const char *port = api ? strrchr(api, ':') : NULL;
     if (!m->api_port) m->api_port = port ? (unsigned)strtoul(port + 1, NULL, 10) : MACHINE_API_PORT;
