@@ -97,6 +97,28 @@ static int read_import_args(struct import_args *a, char **names, int count, stru
 
 /* --- the steps --- */
 
+/* Appends the UID of the kube-system namespace, which identifies a cluster, or nothing if it cannot be read. */
+static void put_cluster_uid(struct session *s, struct buf *out)
+{
+    const struct session_call call = {.method = "GET", .path = "/api/v1/namespaces/kube-system"};
+    session_answer_auto struct session_answer answer = {0};
+    if (session_request(s, &call, &answer, &(struct error){0}) || answer.status != 200) return;
+    const struct str uid = mp_str(mp_path(mp_read_buf(&answer.packed), "metadata.uid"));
+    buf_append(out, uid.p, uid.n);
+}
+
+/* `kubectl proxy` gives the source another URL. Other sources are not compared by UID, because a restored copy or a
+ * fork has the same one and is a useful source. */
+static bool source_is_target(struct import_args *a)
+{
+    buf_auto struct buf from = BUF_INIT, to = BUF_INIT;
+    if (strcmp(session_server(a->from), session_server(a->to)) == 0) return true;
+    if (!str_starts(str_of(session_server(a->from)), "http://")) return false;
+    put_cluster_uid(a->from, &from);
+    put_cluster_uid(a->to, &to);
+    return from.len && str_eq(buf_str(&from), buf_str(&to));
+}
+
 static int open_clusters(struct import_args *a, struct error *err)
 {
     /* Two contexts of one file need only --kubeconfig. */
@@ -110,7 +132,7 @@ static int open_clusters(struct import_args *a, struct error *err)
     if (rc) return error_wrap(err, rc, "the source");
     rc = session_open(&a->target, IMPORT_MANAGER, &a->to, err);
     if (rc) return error_wrap(err, rc, "the target");
-    if (strcmp(session_server(a->from), session_server(a->to)) != 0) return 0;
+    if (!source_is_target(a)) return 0;
     return error_set(err, E_INVALID,
                      "the source and the target are both %s; name the target with --context or "
                      "--kubeconfig",
