@@ -94,7 +94,9 @@ static int setting_apply(struct cluster_address *c, const struct address_setting
     c->applied = *setting;
     publish_applied(c);
     if (differs || reissued || c->retry_ms) rc = keyring_reload(c->keyring, err);
-    if (!rc) floating_holder_configure(&c->holder, setting);
+    /* After a failure the old address is given up, because this master no longer reports it. */
+    if (!rc || differs)
+        floating_holder_configure(&c->holder, rc ? &(struct address_setting){0} : setting);
     return rc;
 }
 
