@@ -33,6 +33,8 @@ void master_routes_plan(const struct known_masters *known, const struct route_hi
     /* When a leader dies, all nodes reconnect at once. Those with a direct route must not double the handshakes that
      * the other masters have to perform. */
     if (!count || (history->direct_works && out->trusts_relays)) return;
+    /* One lost packet at startup must not make a node use a relay, from which it may also derive another address. */
+    if (!history->relay[0] && !history->failures) return;
     routes_add_relay(out, history->relay);
     for (unsigned i = 0; i < known->shared_count; i++) routes_add_relay(out, known->shared[i]);
     unsigned own = 0;

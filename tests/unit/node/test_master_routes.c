@@ -34,7 +34,8 @@ static void assert_routes(const struct known_masters *masters, struct route_hist
 static void relays_are_tried_until_the_direct_route_has_worked(void **state)
 {
     (void)state;
-    assert_routes(&known, (struct route_history){0}, "b:7100", "direct lb:443 b:6443");
+    assert_routes(&known, (struct route_history){0}, "b:7100", "direct");
+    assert_routes(&known, (struct route_history){.failures = 1}, "b:7100", "direct lb:443 b:6443");
     assert_routes(&known, (struct route_history){.relay = "c:6443"}, "b:7100",
                   "direct c:6443 lb:443 b:6443");
     assert_routes(&known, (struct route_history){.direct_works = true, .failures = 2}, "b:7100",
