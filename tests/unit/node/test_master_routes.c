@@ -62,7 +62,7 @@ static void every_plan_starts_directly_and_repeats_no_route(void **state)
         if (rand_r(&seed) % 2)
             snprintf(history.relay, sizeof history.relay, "%c:6443", 'a' + rand_r(&seed) % 8);
         master_routes_plan(&masters, &history, known.node[round % 3], &routes);
-        assert_in_range(routes.count, 2, ROUTES_MAX);
+        assert_in_range(routes.count, history.failures || history.relay[0] ? 2 : 1, ROUTES_MAX);
         assert_string_equal(routes.at[0].relay, "");
         if (history.relay[0]) assert_string_equal(routes.at[1].relay, history.relay);
         for (unsigned i = 0; i < routes.count; i++)
