@@ -4,8 +4,8 @@
 #include "proto/node/tunnel.h"
 #include "proto/object/condition.h"
 
-/* A link that closes only after the ticket was sent has probably lost its NAT mapping, and the node replaces it at its
- * next heartbeat. A link that closed earlier more likely belonged to an agent that has stopped. */
+/* If a node's connection closes only after a tunnel was requested over it, it has probably lost its NAT mapping, and
+ * the node reconnects at its next heartbeat. If it closed earlier, the agent has more likely stopped. */
 static bool node_is_expected(const struct remote *remote, const struct object *node,
                              const struct tunnel_request *request)
 {

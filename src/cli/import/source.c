@@ -170,7 +170,7 @@ static int read_required(struct type_reader *r, const char *ns, struct error *er
     return 0;
 }
 
-/* Releases such as cert-manager also have objects in other namespaces, and roles in kube-system. */
+/* Helm releases such as cert-manager also have objects in other namespaces, and roles in kube-system. */
 static int read_elsewhere(struct type_reader *r, bool has_read_all, struct error *err)
 {
     const char *key = r->type->api.key;

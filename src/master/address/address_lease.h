@@ -2,8 +2,9 @@
  *
  * A candidate requests a lease from all masters. A master that grants the request promises not to grant one to anybody
  * else for LEASE_MS. The candidate has the lease while a majority of the voters has made that promise, and renews it by
- * repeating its request. It counts from the time at which it sent the request, so its lease ends before the promises.
- * Any two majorities overlap, so no two masters have the lease at once. Only the rates of the clocks must agree.
+ * repeating its request. The candidate counts its lease from the time at which it sent the request, so the lease
+ * expires before any of those promises does. Any two majorities overlap, so no two masters have the lease at once. Only
+ * the rates of the clocks must agree.
  *
  * The lease is independent of Raft's leadership. An election therefore does not move the address and break its
  * connections, and after the loss of a master that had both roles, the two are taken over in parallel. */
