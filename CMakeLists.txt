@@ -140,8 +140,22 @@ if(LOGSHIP_SANITIZE OR LOGSHIP_SANITIZE_THREADS)
     target_compile_options(module_${module} PRIVATE -O1)
   endforeach()
 endif()
-# More than half of that time goes into selecting instructions and allocating registers for the many checks. In the
-# large folders where tests spend less time, clang does both as it does without optimization. The checks stay the same.
+# The counters that guide libFuzzer make the small loops of base and proto up to twice as slow, and every test runs those
+# loops. So the two modules go without counters, and the fuzzers link a second copy of their C code that has them.
+if(LOGSHIP_FUZZ)
+  add_library(fuzzed_base_proto OBJECT EXCLUDE_FROM_ALL)
+  target_link_libraries(fuzzed_base_proto PRIVATE module_proto)
+  target_compile_options(fuzzed_base_proto PRIVATE -O1)
+  set_target_properties(fuzzed_base_proto PROPERTIES UNITY_BUILD ${LOGSHIP_GROUP_SOURCES} UNITY_BUILD_MODE GROUP)
+  foreach(module base proto)
+    get_target_property(sources module_${module} SOURCES)
+    list(FILTER sources INCLUDE REGEX "\\.c$")
+    target_sources(fuzzed_base_proto PRIVATE ${sources})
+    target_compile_options(module_${module} PRIVATE "$<$<COMPILE_LANGUAGE:C>:-O2;-fno-sanitize=fuzzer-no-link>")
+  endforeach()
+endif()
+# More than half of the optimizer's time goes into selecting instructions and allocating registers for the many checks.
+# In the large folders where tests spend less time, clang does both as without optimization. The checks stay the same.
 if(LOGSHIP_SANITIZE AND LOGSHIP_GROUP_SOURCES AND CMAKE_C_COMPILER_ID STREQUAL Clang)
   file(STRINGS ${CMAKE_BINARY_DIR}/groups.txt groups
        REGEX "^kube-(admission-po[a-z_]+|apply|cel|conversion|defaults|openapi|protobuf|table|validation)-")

@@ -90,6 +90,7 @@ foreach(source ${fuzzers})
   add_dependencies(fuzzers ${name})
   if(LOGSHIP_FUZZ)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+    target_link_libraries(${name} PRIVATE fuzzed_base_proto) # Objects take precedence over the members of a library.
     set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -fsanitize=fuzzer-no-link)
   else()
     target_sources(${name} PRIVATE fuzz/corpus_driver.c)
