@@ -8,7 +8,7 @@
 #include "kube/admission/pod_security/pod_security.h"
 #include "kube/aggregation/api_service.h"
 #include "kube/cel/rules/rules.h"
-#include "kube/crd/definition.h"
+#include "kube/crd/definition_read.h"
 #include "kube/validation/structural_validate.h"
 #include "net/http_client/http_client.h"
 
@@ -97,18 +97,6 @@ static int check_object(struct preflight *p, struct mp object, const void *versi
 }
 
 /* Compiles a CRD. Returns NULL if it cannot be compiled, in which case none of its objects can be served. */
-static struct definition *compile(struct mp crd)
-{
-    struct object_parts parts = {0};
-    struct definition *d = NULL;
-    if (object_split(kind_crd, crd, &parts, NULL)) return NULL;
-    struct object *o = object_new(ident_new(kind_crd, NULL, parts.name), parts.body, parts.status);
-    object_seal(o);
-    if (definition_compile(o, &d, NULL)) d = NULL;
-    object_unref(o);
-    return d;
-}
-
 /* Every served version lists all objects, so checking one version is enough. The storage version is preferred if it is
  * served. */
 static const struct definition_version *choose_version(const struct definition *d)
@@ -164,7 +152,7 @@ static int check_server(struct preflight *p, const char *resource, struct mp obj
 static int check_kind(struct preflight *p, struct mp crd, const void *arg, struct error *err)
 {
     (void)arg;
-    struct definition *d = compile(crd);
+    struct definition *d = definition_read(crd);
     const struct definition_version *v = d && d->established ? choose_version(d) : NULL;
     int rc = 0;
     if (v) {

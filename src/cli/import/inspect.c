@@ -7,7 +7,7 @@
 #include "cli/import/omit.h"
 #include "cli/past/restore/plan.h"
 #include "kube/cel/rules/rules.h"
-#include "kube/crd/definition.h"
+#include "kube/crd/definition_read.h"
 #include "kube/validation/structural_validate.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
@@ -115,18 +115,6 @@ struct inspection {
     struct definition *definition;
 };
 
-static struct definition *compile_crd(struct mp crd)
-{
-    struct object_parts parts = {0};
-    struct definition *d = NULL;
-    if (object_split(kind_crd, crd, &parts, NULL)) return NULL;
-    struct object *o = object_new(ident_new(kind_crd, NULL, parts.name), parts.body, parts.status);
-    object_seal(o);
-    if (definition_compile(o, &d, NULL)) d = NULL;
-    object_unref(o);
-    return d;
-}
-
 /* The target cannot try a custom resource before it has the CRD, so the same validation runs here. */
 static void validate_custom(struct inspection *n, const struct import_item *crd,
                             struct import_item *i)
@@ -134,7 +122,7 @@ static void validate_custom(struct inspection *n, const struct import_item *crd,
     struct causes causes = {0};
     if (n->crd != crd) {
         definition_unref(n->definition);
-        n->definition = compile_crd(crd->source);
+        n->definition = definition_read(crd->source);
         n->crd = crd;
     }
     const char *slash = strchr(i->type->api.api_version, '/');
