@@ -2,6 +2,7 @@
  * password, and the other two stay within their limits. */
 #include "base/mem.h"
 #include "cli/machine/checks/check_rules.h"
+#include "net/http_client/http_proxy.h"
 #include "node/pod/reservation.h"
 #include "node/pod/shutdown_plan.h"
 
@@ -18,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mem_auto char *option = mem_strndup(text.p, text.n);
     if (check_rules_proxy_address(text, &host, &port))
         assert(host.n && port && !memchr(host.p, '@', (size_t)(text.p + text.n - host.p)));
-    (void)check_rules_proxy_exempts(text, (struct ip){.size = 4, .bytes = {192, 0, 2, 1}});
+    (void)http_proxy_exempts(text, "192.0.2.1:6443");
     if (!reservation_parse(option, option, &reserved, NULL))
         for (unsigned i = 0; i < RESERVED_RESOURCES; i++) assert(reserved.amount[i] >= 0);
     if (!shutdown_periods_parse(option, NULL, true, &periods, NULL))

@@ -1,7 +1,6 @@
 #include "cli/machine/checks/check_rules.h"
 
 #include "base/mem.h"
-#include "base/text_file.h"
 
 #include <strings.h>
 
@@ -172,22 +171,4 @@ bool check_rules_proxy_address(struct str url, struct str *host, unsigned *port)
         if ((unsigned char)host->p[i] <= ' ') return false;
     *port = (unsigned)number;
     return true;
-}
-
-bool check_rules_proxy_exempts(struct str no_proxy, struct ip ip)
-{
-    for (struct str item, host; no_proxy.n && str_split(&no_proxy, ',', &item);) {
-        struct ip_range range;
-        struct ip named;
-        unsigned port;
-        item = text_trim(item);
-        if (str_is(item, "*")) return true;
-        if (ip_range_parse(item, &range)) {
-            if (ip_range_contains(range, ip)) return true;
-        } else if (ip_parse(item, &named) ||
-                   (check_rules_proxy_address(item, &host, &port) && ip_parse(host, &named))) {
-            if (ip_equal(named, ip)) return true;
-        }
-    }
-    return ip_is_loopback(ip);
 }

@@ -41,7 +41,5 @@ void check_rules_mtu(const struct mtu_state *s, struct check_report *r);
 /* Extracts the host and port from the value of a variable such as HTTPS_PROXY, which may omit the scheme. Returns false
  * if containerd could not use the value. */
 bool check_rules_proxy_address(struct str url, struct str *host, unsigned *port);
-/* Returns whether a value of NO_PROXY exempts the IP address. */
-bool check_rules_proxy_exempts(struct str no_proxy, struct ip ip);
 
 #endif

@@ -5,6 +5,7 @@
 #include "cli/machine/checks/check_rules.h"
 #include "cli/machine/checks/network_probe.h"
 #include "cli/machine/proxy_variables.h"
+#include "net/http_client/http_proxy.h"
 #include "proto/node/join_token.h"
 
 static void check_proxy_responds(const char *name, const char *url, struct check_report *r)
@@ -55,10 +56,9 @@ static void check_proxy_is_not_lost(const struct machine *m, struct check_report
 void proxy_check(const struct machine *m, bool as_master, bool pulls_images, struct check_report *r)
 {
     const char *https = proxy_variables_get(PROXY_HTTPS), *http = proxy_variables_get(PROXY_HTTP);
-    struct ip own = {0};
-    ip_parse(str_of(m->address), &own);
+    mem_auto char *api = address_join(str_of(m->address), m->api_port);
     if (as_master && https &&
-        !check_rules_proxy_exempts(str_of(proxy_variables_get(PROXY_EXCEPTIONS)), own))
+        !http_proxy_exempts(str_of(proxy_variables_get(PROXY_EXCEPTIONS)), api))
         check_report_add(r, CHECK_PROXY, FINDING_WARNING,
                          "kubectl in this shell would send its requests for this master to the "
                          "proxy. Add %s to NO_PROXY",

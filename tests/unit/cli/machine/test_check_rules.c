@@ -103,11 +103,6 @@ static void a_proxy_address_has_no_password(void **state)
                          cases[i].host != NULL);
         if (cases[i].host) assert_true(str_is(host, cases[i].host) && port == cases[i].port);
     }
-    struct ip ip;
-    assert_true(ip_parse(STR("192.0.2.1"), &ip));
-    assert_true(check_rules_proxy_exempts(STR(".example, 192.0.2.0/24"), ip));
-    assert_true(check_rules_proxy_exempts(STR("192.0.2.1:6443"), ip));
-    assert_false(check_rules_proxy_exempts(STR("192.0.2.10,,10.0.0.0/8"), ip));
 }
 
 int main(void)

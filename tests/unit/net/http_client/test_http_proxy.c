@@ -24,6 +24,9 @@ static void no_proxy_exempts_what_go_exempts(void **state)
         if (http_proxy_exempts(str_of(list), proxied[i])) fail_msg("%s", proxied[i]);
         assert_true(http_proxy_exempts(STR("*"), proxied[i]));
     }
+    assert_true(http_proxy_exempts(STR(".example, 192.0.2.0/24"), "192.0.2.1:6443"));
+    assert_true(http_proxy_exempts(STR("192.0.2.1:6443"), "192.0.2.1:6443"));
+    assert_false(http_proxy_exempts(STR("192.0.2.1:443,192.0.2.10"), "192.0.2.1:6443"));
 }
 
 static void a_url_gives_the_address_and_the_login(void **state)
