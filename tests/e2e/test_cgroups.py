@@ -117,7 +117,8 @@ class SystemdDriver(unittest.TestCase):
         self.check_shutdown(pods)
 
     def check_shutdown(self, pods):
-        """A restart of the agent leaves pods alone, and a poweroff terminates critical pods last."""
+        """A restart of the agent leaves pods alone, even if a reset was interrupted long ago. A poweroff terminates
+        critical pods last."""
         events = self.dir / "events"
         for name, priority in (("critical", "system-node-critical"), ("regular", "")):
             pod = copy.deepcopy(POD)
@@ -131,9 +132,12 @@ class SystemdDriver(unittest.TestCase):
             self.api(pods, "--json", json.dumps(pod))
         for name in ("critical", "regular"):
             eventually(lambda: self.api(f"{pods}/{name}/log"))
+        left_by_a_reset = self.dir / "n1/leaving"
+        self.host.run("touch", "--date=1 hour ago", left_by_a_reset)
         self.host.run("systemctl", "restart", "agent")
         eventually(lambda: (self.dir / "agent.log").read_text().count("joined through") > 1)
         self.assertFalse(events.exists())
+        self.assertFalse(left_by_a_reset.exists())
         self.host.stop_units()
         self.assertEqual(events.read_text(), "regular preStop\nregular TERM\ncritical preStop\ncritical TERM\n")
         status = json.loads(self.api(f"{pods}/regular"))["status"]

@@ -5,6 +5,7 @@ import shutil
 import signal
 import socket
 import unittest
+import uuid
 
 import hosts
 from advice import advised, until_well
@@ -129,6 +130,25 @@ class Tokens(MachinesTest):
         self.assertEqual([f.name for f in machine.config.iterdir()], ["notes"])
         self.assertTrue(outside.exists())
         self.assertEqual(self.first.call("GET", "/api/v1/nodes/leaver")[0], 404)
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root may remove the pods of a node")
+    def test_a_reset_that_cannot_remove_the_pods_keeps_the_name_of_the_node(self):
+        machine, node = self.machines.add("stuck"), "/api/v1/nodes/stuck"
+        machine.set_up("join", self.token)
+        self.addCleanup(self.first.call, "DELETE", node)
+        machine.kill()
+        options, runtime = machine.config / "node", machine.data / "stopped.sock"
+        options.write_text(options.read_text().replace('NODE_OPTIONS="', f'NODE_OPTIONS="--cri {runtime} '))
+        (machine.data / "node/pods" / str(uuid.uuid4())).mkdir(parents=True)
+        reset = "reset", "--yes", *machine.dirs
+        self.assert_refused(machine.run(*reset, check=False), f"start the container runtime at {runtime}")
+        self.assertNotIn("node.logship/released-key", self.first.get(node)["metadata"].get("annotations", {}))
+        # Options of a master that cannot be read must not hide those of the node.
+        (machine.config / "master").write_text('MASTER_OPTIONS="--id 1')
+        self.assert_refused(machine.run(*reset, check=False), "repair this file, or give --force")
+        forced = machine.run(*reset, "--force", check=False)
+        self.assert_refused(forced, f"start the container runtime at {runtime}")
+        self.assertIn("Resetting stuck", forced.stdout)
 
     def test_an_init_that_failed_can_be_repeated(self):
         machine = self.machines.add("repeated")
