@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 import import_shop as shop
-from cluster import LOGSHIP, Cluster, eventually
+from cluster import LOGSHIP, Cluster, eventually, kubectl_current
 from connect_proxy import ConnectProxy
 from import_shop import apply, make, merge, path_of, service
 
@@ -163,6 +163,20 @@ class Import(unittest.TestCase):
                 (["default", "--exclude", "a//b"], 2, "write TYPE"), (["default", "--wait", "soon"], 2, "a duration")):
             self.assertIn(text, self.run_import(*args, status=status))
         self.assertIn("are both", self.run_import("default", source=self.new.kubeconfig, status=1))
+
+    def test_the_target_is_recognized_behind_kubectl_proxy(self):
+        with subprocess.Popen([kubectl_current(), "proxy", "--port=0", "--kubeconfig", self.new.kubeconfig],
+                              stdout=subprocess.PIPE, text=True) as proxy:
+            try:
+                command = [LOGSHIP, "import", "--from-server", "http://" + proxy.stdout.readline().split()[-1],
+                           "kube-node-lease", "--dry-run", "--kubeconfig"]
+                same, other = (subprocess.run([*command, target.kubeconfig], capture_output=True, text=True)
+                               for target in (self.new, self.old))
+            finally:
+                proxy.kill()
+        self.assertEqual(1, same.returncode, same.stdout)
+        self.assertIn("are both", same.stderr)
+        self.assertEqual(0, other.returncode, other.stdout + other.stderr)
 
 
 if __name__ == "__main__":
