@@ -87,6 +87,18 @@ static struct str split_name(const char *text, istr *ns)
     return name;
 }
 
+/* Returns whether split_name would split `text` into this namespace and name. It interns nothing, because a new leader
+ * compares every default role with every row of the tables. */
+static bool has_name(const char *text, istr ns, struct str name)
+{
+    if (ns) {
+        size_t n = strlen(ns);
+        if (strncmp(text, ns, n) != 0 || text[n] != '/') return false;
+        text += n + 1;
+    }
+    return str_is(name, text);
+}
+
 void default_roles_each(default_role_fn *fn, void *ctx)
 {
     istr ns;
@@ -155,8 +167,7 @@ static struct doc *role_body(istr ns, struct str name)
         part_of = str_is(name, "edit") ? STR("admin") : STR("edit");
     record_list_auto struct record_list rules = {0};
     for (unsigned i = 0; i < schema_role_rule_count; i++) {
-        istr where;
-        if (!str_eq(split_name(schema_role_rules[i].role, &where), name) || where != ns) continue;
+        if (!has_name(schema_role_rules[i].role, ns, name)) continue;
         aggregated = !*schema_role_rules[i].verbs;
         if (aggregated) break;
         add_rule(&rules, &schema_role_rules[i]);
@@ -202,8 +213,7 @@ static struct doc *body_without_edition(const struct kind *kind, istr ns, struct
 {
     if (is_role(kind)) return role_body(ns, name);
     for (unsigned i = 0; i < BINDING_COUNT; i++) {
-        istr where;
-        if (!str_eq(split_name(bindings[i].name, &where), name) || where != ns) continue;
+        if (!has_name(bindings[i].name, ns, name)) continue;
         return binding_body(ns, str_of(bindings[i].role), str_of(bindings[i].subjects));
     }
     char account[128];
@@ -217,9 +227,7 @@ static struct doc *body_without_edition(const struct kind *kind, istr ns, struct
 static bool addition_is_for(const struct role_addition *a, const struct kind *kind, istr ns,
                             struct str name)
 {
-    istr where;
-    return is_role(kind) == !a->subject && str_eq(split_name(a->rule.role, &where), name) &&
-           where == ns;
+    return is_role(kind) == !a->subject && has_name(a->rule.role, ns, name);
 }
 
 static bool has_additions_after(unsigned edition, const struct kind *kind, istr ns, struct str name)
