@@ -285,14 +285,14 @@ static inline int64_t ref_cost(const struct ref_world *w, const struct ref_pod *
 /* Both for all nodes: what the best node is chosen by. */
 struct ref_answer {
     bool allowed[REF_NODES];
-    int64_t cost[REF_NODES];
+    int64_t cost[REF_NODES]; /* only that of an allowed node has a meaning */
 };
 static inline void ref_answer(const struct ref_world *w, const struct ref_pod *pod,
                               struct ref_answer *a)
 {
     for (int n = 0; n < REF_NODES; n++) {
         a->allowed[n] = w->nodes[n] && ref_allows(w, pod, n);
-        a->cost[n] = w->nodes[n] ? ref_cost(w, pod, n) : 0;
+        a->cost[n] = a->allowed[n] ? ref_cost(w, pod, n) : 0;
     }
     for (struct mp_iter it = mp_items(pod->spreads); mp_iter_next(&it);) {
         struct ref_spread s = ref_spread(w, pod, it.value);
