@@ -10,7 +10,6 @@ import re
 import shutil
 import signal
 import socket
-import ssl
 import subprocess
 import tempfile
 import time
@@ -18,7 +17,7 @@ import unittest
 import zlib
 
 import account_keys
-from connections import Connections
+from connections import Connections, client_context
 
 HERE = pathlib.Path(__file__).resolve().parent
 LOGSHIP = os.environ.get("LOGSHIP", str(HERE.parent.parent / "build" / "logship"))
@@ -261,7 +260,7 @@ class Cluster:
     tls_made = None, None
 
     def new_tls(self, *protocols):
-        context = ssl.create_default_context(cafile=self.dir / "pki/ca.crt")
+        context = client_context(cafile=self.dir / "pki/ca.crt")
         context.load_cert_chain(self.dir / "pki/admin.crt", self.dir / "pki/admin.key")
         if protocols:
             context.set_alpn_protocols(protocols)
@@ -276,7 +275,7 @@ class Cluster:
 
     def anonymous(self):
         """A context without a certificate, which would count instead of a token."""
-        return ssl.create_default_context(cafile=self.dir / "pki/ca.crt")
+        return client_context(cafile=self.dir / "pki/ca.crt")
 
     def connect(self, master=None, timeout=20, tls=None):
         return http.client.HTTPSConnection("127.0.0.1", self.port + (master or self.entry) - 1,

@@ -1,15 +1,24 @@
-"""Keeps HTTP connections for a moment, because a TLS handshake takes as much CPU time as ten requests."""
+"""Makes TLS handshakes cheap and rare, because one takes as much CPU time as ten requests."""
 import collections
 import contextlib
 import select
+import ssl
 import time
 
 # A server closes no connection this early for being idle, and a change of its certificates is soon noticed.
 REUSED_FOR_SECONDS = 1.0
 
 
+def client_context(**authority):
+    """Returns a TLS context that trusts `cafile` or `cadata`, and exchanges keys on the curve P-256. A system may be set
+    to prefer P-384, for which OpenSSL 3.0 has no fast code: a handshake then takes four times as long on both sides."""
+    context = ssl.create_default_context(**authority)
+    context.set_ecdh_curve("prime256v1")
+    return context
+
+
 class Connections:
-    """Several threads may use one instance."""
+    """Keeps HTTP connections for a moment. Several threads may use one instance."""
 
     def __init__(self):
         self.idle = collections.defaultdict(list)  # (connection, the time at which it was opened), by key

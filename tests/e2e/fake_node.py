@@ -2,8 +2,9 @@
 import http.client
 import json
 import socket
-import ssl
 import struct
+
+from connections import client_context
 
 HELLO, REDIRECT, REFUSE, API_ACCESS = 1, 17, 18, 23
 
@@ -52,7 +53,7 @@ class FakeNode:
             self.token, self.addresses = self.join(ports.pop(0), ports)
 
     def join(self, port, others):
-        context = ssl.create_default_context(cafile=self.cluster.dir / "pki/ca.crt")
+        context = client_context(cafile=self.cluster.dir / "pki/ca.crt")
         link = context.wrap_socket(socket.create_connection((self.host, port), 20), server_hostname=self.host)
         join_token = (self.cluster.dir / "join-token").read_text().split()[0]
         hello = pack([HELLO, 1, join_token, self.name, "boot", {}, self.status, 1])
@@ -73,7 +74,7 @@ class FakeNode:
 
     def call(self, method, path, body=None, address=None):
         """Calls the API as the node. Returns (status, decoded JSON)."""
-        context = ssl.create_default_context(cafile=self.cluster.dir / "pki/ca.crt")
+        context = client_context(cafile=self.cluster.dir / "pki/ca.crt")
         connection = http.client.HTTPSConnection(address or self.addresses[0], context=context, timeout=20)
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         try:

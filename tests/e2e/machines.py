@@ -9,11 +9,11 @@ import random
 import re
 import shutil
 import signal
-import ssl
 import subprocess
 import tempfile
 
 from cluster import LOGSHIP, alive, eventually
+from connections import client_context
 
 
 def join_lines(output):
@@ -42,7 +42,7 @@ def tls_of(kubeconfig, scratch):
     """A client's TLS context from the text of a kubeconfig that a master wrote."""
     def data(name):
         return base64.b64decode(re.search(rf"{name}-data: (\S+)", kubeconfig)[1]).decode()
-    tls = ssl.create_default_context(cadata=data("certificate-authority"))
+    tls = client_context(cadata=data("certificate-authority"))
     with tempfile.NamedTemporaryFile("w", dir=scratch) as file:
         file.write(data("client-certificate") + data("client-key"))
         file.flush()
@@ -93,7 +93,7 @@ class Machine:
                         token)
 
     def anonymous(self):
-        return ssl.create_default_context(cafile=self.config / "ca.crt")
+        return client_context(cafile=self.config / "ca.crt")
 
     def get(self, path):
         status, answer = self.call("GET", path)

@@ -8,6 +8,7 @@ import ssl
 import time
 
 from cluster import HERE
+from connections import client_context
 
 MEDIA = "application/vnd.kubernetes.protobuf"
 MAGIC = b"k8s\0"
@@ -132,7 +133,7 @@ class Client:
     """With a token, on one connection. Custom kinds have no protobuf form."""
 
     def __init__(self, cluster, token):
-        context = ssl.create_default_context(cafile=cluster.dir / "pki/ca.crt")
+        context = client_context(cafile=cluster.dir / "pki/ca.crt")
         self.connect = lambda: http.client.HTTPSConnection("127.0.0.1", cluster.port, context=context, timeout=60)
         self.connection = self.connect()
         self.headers = {"Authorization": f"Bearer {token}", "Accept": MEDIA}

@@ -6,12 +6,12 @@ import gzip
 import json
 import os
 import shutil
-import ssl
 import subprocess
 import unittest
 import urllib.request
 
 from cluster import HERE, PATIENT_QUERIES, Cluster, ClusterTest, config_map, eventually
+from connections import client_context
 from identity_provider import Key, Provider
 
 UI = HERE.parent.parent / "ui"
@@ -51,7 +51,7 @@ class Page(ClusterTest):
                         "-subj", f"/O=system:masters/CN={user}", "-CA", pki / "ca.crt", "-CAkey", pki / "ca.key",
                         "-addext", "basicConstraints=CA:FALSE", "-keyout", f"{own}.key", "-out", own],
                        check=True, capture_output=True)
-        tls = ssl.create_default_context(cafile=pki / "ca.crt")
+        tls = client_context(cafile=pki / "ca.crt")
         tls.load_cert_chain(own, f"{own}.key")
         return tls
 
