@@ -316,6 +316,6 @@ void reply_warn(struct request *r, struct str text)
     if (n < text.n) buf_puts(&shown, "...");
     status_put_warning(buf_str(&shown), &line);
     /* Skip duplicates: a restarted request, such as an apply that turns into a create, repeats its warnings. */
-    if (!r->headers.len || !strstr(r->headers.data, line.data))
+    if (!r->headers.len || !memmem(r->headers.data, r->headers.len, line.data, line.len))
         buf_append(&r->headers, line.data, line.len);
 }

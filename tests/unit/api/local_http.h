@@ -27,7 +27,7 @@ struct response {
     bool done;
     struct error err;
     struct buf body, doc; /* doc: the body as msgpack, when it is JSON */
-    struct buf type;
+    struct buf type, headers;
 };
 
 static void response_status(struct http_call *call, int status, struct str type)
@@ -35,6 +35,7 @@ static void response_status(struct http_call *call, int status, struct str type)
     struct response *a = http_call_data(call);
     a->status = status;
     buf_append(&a->type, type.p, type.n);
+    buf_append(&a->headers, http_call_headers(call).p, http_call_headers(call).n);
 }
 
 static void response_body(struct http_call *call, const void *bytes, size_t n)
@@ -76,6 +77,7 @@ static void response_free(struct local_cluster *c, struct response *a)
     buf_free(&a->body);
     buf_free(&a->doc);
     buf_free(&a->type);
+    buf_free(&a->headers);
     mem_free(a);
 }
 

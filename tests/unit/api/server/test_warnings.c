@@ -1,4 +1,4 @@
-/* Clients refuse long headers, so the length of all Warning headers of an answer is limited. */
+/* Warning headers. Clients refuse long headers, so the length of all warnings of an answer is limited. */
 #include "api/local_http.h"
 
 #include "api/server/reply.h"
@@ -41,12 +41,40 @@ static void a_warning_is_a_quoted_string_of_http(void **state)
     buf_free(&r.headers);
 }
 
+/* Makes the next command conflict, as if a controller had changed its object first. */
+static void lose_one_race(struct gate *g, struct command *command, struct inbox *home)
+{
+    g->command = local_command;
+    command->revision--;
+    local_command(g, command, home);
+}
+
+static void a_patch_that_is_tried_again_keeps_its_warning(void **state)
+{
+    struct local_cluster *c = *state;
+    request(
+        c, "POST", SETS,
+        "{\"metadata\":{\"name\":\"web\"},\"spec\":{\"selector\":{\"matchLabels\":{\"a\":\"b\"}},"
+        "\"template\":{\"metadata\":{\"labels\":{\"a\":\"b\"}},"
+        "\"spec\":{\"containers\":[{\"name\":\"main\",\"image\":\"busybox\"}]}}}}");
+    assert_int_equal(last_response->status, 201);
+    c->gate.command = lose_one_race;
+    request_patch(c, "merge-patch", SETS "/web",
+                  "{\"spec\":{\"template\":{\"spec\":{\"hostUsers\":false}}}}");
+    assert_int_equal(last_response->status, 200);
+    const char *warning = strstr(last_response->headers.data, "its pods will be refused");
+    assert_non_null(warning);
+    assert_null(strstr(warning, "Warning:"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(long_warnings_are_cut_between_characters),
         cmocka_unit_test(many_warnings_end_after_the_first_ones),
         cmocka_unit_test(a_warning_is_a_quoted_string_of_http),
+        cmocka_unit_test_setup_teardown(a_patch_that_is_tried_again_keeps_its_warning, local_setup,
+                                        local_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
