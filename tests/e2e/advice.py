@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import tempfile
 
-from cluster import HERE, LOGSHIP, eventually, kubectl_current
+from cluster import CHEAP_KUBECTL, HERE, LOGSHIP, eventually, kubectl_current
 
 STRING = r'"(?:[^"\\]|\\.)*"'
 TEXTS = {name: "".join(map(json.loads, re.findall(STRING, strings))) for name, strings in re.findall(
@@ -19,7 +19,8 @@ def run(place, words, check=True, prefix=()):
     """Runs `logship` or `kubectl` with the kubeconfig of that place."""
     program = LOGSHIP if words[0] == "logship" else kubectl_current()
     done = subprocess.run([*prefix, program, *map(str, words[1:])], capture_output=True, text=True, timeout=120,
-                          env={**os.environ, "KUBECONFIG": str(place.kubeconfig), "HOME": str(place.kubeconfig.parent)})
+                          env={**os.environ, **CHEAP_KUBECTL, "KUBECONFIG": str(place.kubeconfig),
+                               "HOME": str(place.kubeconfig.parent)})
     assert not check or done.returncode == 0, f"{words}: {done.returncode}\n{done.stdout}{done.stderr}"
     return done
 

@@ -29,6 +29,9 @@ STEADY_ELECTION_MS = 15000
 PATIENT_QUERIES = "--history-query-ms", "60000"
 # For tests that pause the leader, cut it off, or wait until a master notices that it has no quorum.
 QUICK_ELECTIONS = "--election-ms", "1000"
+# These variables each save a tenth or more of kubectl's CPU time. With the last one, it parses its small catalog of
+# French messages instead of the large English one. Apart from a few lines of the help, its output stays English.
+CHEAP_KUBECTL = {"GOMAXPROCS": "1", "GOGC": "off", "LC_MESSAGES": "fr_FR.UTF-8"}
 
 
 def seed():
@@ -359,7 +362,7 @@ class Cluster:
         done = subprocess.run([kubectl or kubectl_current(), *context, *map(str, args)],
                               capture_output=True, text=True, timeout=timeout, input=stdin,
                               env={**os.environ, "KUBECONFIG": str(self.kubeconfig), "HOME": str(self.dir),
-                                   "GOMAXPROCS": "1", "GOGC": "off"})  # each saves a tenth of its CPU time
+                                   **CHEAP_KUBECTL})
         if check and done.returncode:
             raise AssertionError(f"kubectl {args}: {done.returncode}\n{done.stdout}{done.stderr}")
         return done
