@@ -128,7 +128,7 @@ def e2e_jobs() -> Iterator[Job]:
         old_kubectl = ["setup/kubectl-1.20"] if "kubectl_120" in file.read_text() else []
         yield Job(name, (*PYTHON_TESTS, "tests/e2e", file.stem), Kind.REAL_TIME,
                   ("release:logship", "setup/kubectl", *old_kubectl, *needs_of(name)),
-                  quick="quick" in traits(name), seconds=30, cpu_seconds=15)
+                  in_memory="in-memory" in traits(name), quick="quick" in traits(name), seconds=30, cpu_seconds=15)
 
 
 def fault_job(name: str, seed: str) -> Job:

@@ -23,6 +23,7 @@ class Job:
     env: tuple[tuple[str, str], ...] = ()
     is_test: bool = True  # a step that succeeds is not counted as a test
     isolated: bool = True  # in network and mount namespaces of its own
+    in_memory: bool = False  # its temporary directory is a tmpfs, if it is isolated
     quick: bool = False  # part of scripts/test without options
     full: bool = True  # part of scripts/test --full
     seconds: float = 1.0  # the expected wall time

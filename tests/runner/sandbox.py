@@ -100,6 +100,8 @@ def supervise(job: Job, log: pathlib.Path, scratch: str, isolated: bool) -> NoRe
         os.chdir(TOP)
         if isolated:
             enter_namespaces()
+        if isolated and job.in_memory and not os.environ.get("KEEP"):
+            check(libc.mount(b"scratch", scratch.encode(), b"tmpfs", ctypes.c_ulong(0), None))
         check(libc.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0))
         check(libc.prctl(PR_SET_PDEATHSIG, signal.SIGTERM, 0, 0, 0))
         if job.kind is Kind.COMPUTE:

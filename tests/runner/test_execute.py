@@ -39,6 +39,12 @@ class Execute(unittest.TestCase):
         output = self.run_jobs(shell("job", "readlink /proc/self/ns/net"))["job"].output
         self.assertEqual(output.strip() != os.readlink("/proc/self/ns/net"), sandbox.has_namespaces())
 
+    def test_a_job_in_memory_has_its_own_temporary_filesystem_where_the_system_allows_it(self):
+        script = 'mountpoint -q "$TMPDIR" && echo mounted; true'
+        results = self.run_jobs(shell("memory", script, in_memory=True), shell("disk", script))
+        self.assertEqual(bool(results["memory"].output), sandbox.has_namespaces() and not os.environ.get("KEEP"))
+        self.assertEqual(results["disk"].output, "")
+
 
 class Schedule(unittest.TestCase):
     def test_random_jobs_all_start_after_their_steps_and_within_the_limits(self):
