@@ -34,7 +34,7 @@ bool past_is_origin(const struct txn *txn, const struct event *e);
 /* Matches the origins made by people, including people who impersonated another user. */
 past_term term_of_people(void);
 /* Returns whether the user is a person or a person's program, rather than a cluster component such as a node, a
- * controller or any other service account in kube-system. */
+ * controller or any other service account in kube-system except that of Argo CD. */
 bool past_is_person(struct str user);
 
 /* Returns whether the client behind this change may have impersonated the user, in which case the caller document has

@@ -85,11 +85,14 @@ struct str past_impersonator(struct caller_finder *f, const struct txn *txn)
     return str_eq(user, txn->user) ? (struct str){0} : user;
 }
 
-/* Kubernetes reserves the prefix "system:", but some of those names are used by people and their programs. */
+/* Kubernetes reserves the prefix "system:", but some of those names are used by people and their programs. Argo CD
+ * deploys to other clusters through an account in kube-system. The index depends on the result, so a change here needs
+ * a new INDEX_FORMAT. */
 bool past_is_person(struct str user)
 {
     if (!str_starts(user, "system:")) return user.n > 0;
     return str_is(user, "system:admin") || str_is(user, "system:anonymous") ||
+           str_is(user, "system:serviceaccount:kube-system:argocd-manager") ||
            (str_starts(user, "system:serviceaccount:") &&
             !str_starts(user, "system:serviceaccount:kube-system:"));
 }

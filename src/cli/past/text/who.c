@@ -1,11 +1,12 @@
 #include "cli/past/text/who.h"
 
-#define ACCOUNT     "system:serviceaccount:"
-#define CONTROLLERS ACCOUNT "kube-system:"
+#include "history/index/past_index.h"
+
+#define CONTROLLERS "system:serviceaccount:kube-system:"
 
 bool who_is_cluster(struct str who)
 {
-    return str_starts(who, ACCOUNT) ? str_starts(who, CONTROLLERS) : str_starts(who, "system:");
+    return who.n && !past_is_person(who);
 }
 
 struct str who_short(struct str who)

@@ -448,6 +448,7 @@ static void people_are_told_from_the_cluster(void **state)
     } users[] = {{"carol", true},
                  {"system:admin", true},
                  {"system:serviceaccount:ci:deployer", true},
+                 {"system:serviceaccount:kube-system:argocd-manager", true},
                  {"system:serviceaccount:kube-system:node-controller", false},
                  {"system:node:n1", false},
                  {"system:kube-scheduler", false},
