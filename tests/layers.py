@@ -213,6 +213,8 @@ FOLDERS = {
         "past/undo",
         "past/bisect",
         "past/watch",
+        "past/clusters",
+        "past/compare",
         "past",
         "import",
         "mcp",

@@ -43,7 +43,7 @@ static char *default_path(void)
     return mem_printf("%s/.kube/config", user ? user->pw_dir : home ? home : "");
 }
 
-static int add_files(const struct access_options *o, struct kubeconfig *files, unsigned *count,
+int access_add_files(const struct access_options *o, struct kubeconfig *files, unsigned *count,
                      struct error *err)
 {
     const char *list = getenv("KUBECONFIG");
@@ -120,7 +120,7 @@ int access_find(const struct access_options *o, struct kubeconfig *files, struct
 {
     unsigned count = 0;
     const struct kube_choice choice = {o->context, o->cluster, o->user};
-    int rc = add_files(o, files, &count, err);
+    int rc = access_add_files(o, files, &count, err);
     if (!rc) rc = kubeconfig_choose(files, &choice, out, err);
     if (rc && !(is_plain(o) && !o->kubeconfig && !o->context && !o->cluster)) return rc;
     if (!count && !o->server && find_pod_account(out)) return 0;

@@ -54,6 +54,9 @@ struct access_options {
         .help = "GROUP  group to impersonate, together with --as; may be repeated"                 \
     }
 
+/* Loads the kubeconfig files that kubectl would use, and adds their number to *count. */
+int access_add_files(const struct access_options *o, struct kubeconfig *files, unsigned *count,
+                     struct error *err);
 /* Loads the kubeconfig files into `files`, and selects the cluster and the credentials. *out points into `files`, which
  * must outlive it. */
 int access_find(const struct access_options *o, struct kubeconfig *files, struct kube_access *out,

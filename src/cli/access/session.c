@@ -45,6 +45,7 @@ struct session {
     uv_timer_t deadline, progress;
     const char *progress_text;
     bool progress_shown;
+    int64_t lag_ms, clock_offset_ms;
 };
 
 /* Replaces the client with one for this master. It changes nothing on failure. */
@@ -181,6 +182,30 @@ static void session_show_warnings(struct str headers, const struct session_call 
     }
 }
 
+static void session_read_times(struct session *s, struct str headers)
+{
+    enum { LAG_MAX_S = 1000 * 1000 * 1000 };
+    for (struct str name, value; http_header_next(&headers, &name, &value);) {
+        mem_auto char *key = mem_strndup(name.p, name.n), *text = mem_strndup(value.p, value.n);
+        struct tm date = {0};
+        if (!strcasecmp(key, "Date") && strptime(text, "%a, %d %b %Y %H:%M:%S GMT", &date))
+            s->clock_offset_ms = (int64_t)timegm(&date) * 1000 + 500 - clock_wall_ms();
+        double lag_s = strcasecmp(key, "Logship-Lag-Seconds") ? 0 : strtod(text, NULL);
+        if (lag_s > LAG_MAX_S) lag_s = LAG_MAX_S;
+        if (lag_s * 1000 > (double)s->lag_ms) s->lag_ms = (int64_t)(lag_s * 1000);
+    }
+}
+
+int64_t session_lag_ms(const struct session *s)
+{
+    return s->lag_ms;
+}
+
+int64_t session_clock_offset_ms(const struct session *s)
+{
+    return s->clock_offset_ms;
+}
+
 void session_show_progress(struct session *s, const char *text)
 {
     const char *terminal = getenv("TERM");
@@ -215,6 +240,7 @@ static void session_on_status(struct http_call *c, int status, struct str conten
     struct session *s = http_call_data(c);
     session_end_progress(s);
     session_show_warnings(http_call_headers(c), s->call, &s->last_warning);
+    session_read_times(s, http_call_headers(c));
     s->answer->status = status;
 }
 

@@ -24,6 +24,10 @@ int session_renew_credentials(struct session *s, struct error *err);
 const char *session_server(const struct session *s);
 /* Returns the namespace of the kubeconfig context, or "default". */
 const char *session_namespace(const struct session *s);
+/* Returns the largest lag that a follower has reported in its responses, or 0 for a leading cluster. */
+int64_t session_lag_ms(const struct session *s);
+/* Returns how far the server's clock was ahead of this machine's in the last response, to within a second. */
+int64_t session_clock_offset_ms(const struct session *s);
 /* Adds a header to all later requests. */
 void session_add_header(struct session *s, const char *name, struct str value);
 /* Shows `text` and the elapsed time on stderr whenever a later request takes more than a second. It does nothing unless

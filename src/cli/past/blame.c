@@ -2,6 +2,7 @@
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/ask/past_list.h"
+#include "cli/past/past.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"

@@ -2,6 +2,7 @@
 #include "base/mem.h"
 #include "cli/options/print.h"
 #include "cli/past/ask/past_list.h"
+#include "cli/past/clusters/clusters.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
 #include "cli/past/text/releases_text.h"
@@ -23,6 +24,7 @@ static const char changes_about[] =
     "    kubectl past changes cm/web-config\n"
     "    kubectl past changes deployments --since 2h -A\n"
     "    kubectl past changes -A --people\n"
+    "    kubectl past changes deploy/web --clusters east,west\n"
     "    kubectl past changes pod web-0 --since 00:05 --until 00:10 -o json";
 
 static const char audit_about[] =
@@ -109,13 +111,15 @@ static int ask_by_shown_name(struct changes_args *w, struct buf *packed, struct 
     return ask(w, account.data, packed, err);
 }
 
-static void changes_show(const struct changes_args *w, struct mp list)
+static void changes_show(void *ctx, struct mp list)
 {
+    const struct changes_args *w = ctx;
     struct grid g = {0};
     buf_auto struct buf text = BUF_INIT;
     const struct changes_style style = {.zone = w->past.zone,
                                         .wide = w->past.wide,
                                         .one_object = w->target.name != NULL,
+                                        .clusters = w->past.clusters != NULL,
                                         .namespaces = w->past.all,
                                         .releases = is_condensed(w) && !w->target.name};
     changes_put_header(&g, &style);
@@ -183,6 +187,33 @@ static int changes_run(struct changes_args *w, struct error *err)
     return rc;
 }
 
+static int changes_of_site(void *ctx, const struct site *s, struct error *err)
+{
+    struct changes_args *w = ctx;
+    buf_auto struct buf packed = BUF_INIT;
+    (void)s;
+    int rc = past_cli_resolve(&w->past, &w->target, err);
+    if (!rc) rc = ask_by_shown_name(w, &packed, err);
+    bool is_empty = !items_of(&packed).count;
+    if (!rc && is_empty && w->target.name) rc = past_cli_check_existed(&w->past, &w->target, err);
+    if (rc) return rc;
+    if (is_empty) say_nothing_found(w, mp_read_buf(&packed));
+    if (is_condensed(w)) mention_details(w, items_of(&packed));
+    site_reply(&packed);
+    return 0;
+}
+
+static int changes_of_clusters(struct changes_args *w, struct error *err)
+{
+    const struct clusters_query q = {
+        .past = &w->past, .since = w->since, .until = w->until, .work = changes_of_site, .ctx = w};
+    int rc = past_cli_prepare(&w->past, err);
+    const struct merge_options merge = {.oldest_first = w->reverse,
+                                        .limit = w->limit,
+                                        .groups_releases = is_condensed(w) && !w->target.name};
+    return rc ? rc : clusters_print_merged(&q, &merge, changes_show, err);
+}
+
 static int changes_main(const char *verb, const char *about, struct changes_args *w, int argc,
                         char **argv)
 {
@@ -215,6 +246,7 @@ static int changes_main(const char *verb, const char *about, struct changes_args
         {.name = "limit",
          OPTION_IN(w->limit),
          .help = "N  maximum number of changes to show (default: 1000; 0: no limit)"},
+        CLUSTERS_OPTIONS(w->past),
         PAST_OPTIONS(w->past),
     };
     struct error err = {0};
@@ -224,10 +256,10 @@ static int changes_main(const char *verb, const char *about, struct changes_args
     if (rc) return rc > 0 ? 0 : 2;
     if (w->past.ns) w->past.all = false;
     rc = past_target_parse(argv + 1, words, &w->target, &err);
-    if (!rc) rc = changes_run(w, &err);
+    if (!rc) rc = w->past.clusters ? changes_of_clusters(w, &err) : changes_run(w, &err);
     past_target_free(&w->target);
     past_cli_close(&w->past);
-    return rc ? cli_fail(verb, &err) : 0;
+    return rc < 0 ? cli_fail(verb, &err) : rc;
 }
 
 int past_verb_changes(int argc, char **argv)

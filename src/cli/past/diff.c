@@ -1,6 +1,8 @@
-/* `logship past diff` shows what differs between two points in time, and who changed it. */
+/* `logship past diff` shows what differs between two points in time or two clusters, and who changed it. */
 #include "base/mem.h"
 #include "cli/past/ask/past_list.h"
+#include "cli/past/clusters/clusters.h"
+#include "cli/past/compare/comparison.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
 #include "cli/past/text/who.h"
@@ -13,7 +15,12 @@ static const char about[] =
     "'reverted'. Specify a TYPE or TYPE/NAME to limit the output to those objects. Status\n"
     "changes are shown with -o wide.\n\n"
     "    kubectl past diff --since 00:05 --until 00:10\n"
-    "    kubectl past diff deployments --since 1d -A";
+    "    kubectl past diff deployments --since 1d -A\n\n"
+    "With two --clusters and no --since, show how those clusters differ in an object, a workload\n"
+    "and what it depends on, a namespace, or everything (-A). The exit status is then 1 if there\n"
+    "are differences. -n A,B compares namespaces of different names.\n\n"
+    "    kubectl past diff deploy/web --clusters staging,prod\n"
+    "    kubectl past diff -n shop --clusters east,west --as-of 03:00";
 
 /* Returns the users who changed the object. Masters that do not report impersonation send only "who", without
  * "actors". */
@@ -104,53 +111,83 @@ static void diff_show(const struct past_cli *p, struct mp items, bool no_consequ
     grid_free(&g);
 }
 
-static int diff_run(struct past_cli *p, struct past_target *t, const char *since, const char *until,
-                    bool no_consequences, struct error *err)
+struct diff_args {
+    struct past_cli past;
+    struct past_target target;
+    const char *since, *until, *as_of;
+    bool no_consequences;
+};
+
+static int diff_work(void *ctx, const struct site *s, struct error *err)
 {
+    struct diff_args *w = ctx;
+    struct past_cli *p = &w->past;
+    struct past_target *t = &w->target;
+    (void)s;
     buf_auto struct buf target = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_open(p, err);
     if (!rc) rc = past_cli_resolve(p, t, err);
     buf_puts(&target, "/logship/past/diff");
     if (!rc) past_cli_target_params(p, t, &target);
-    if (!rc) rc = past_cli_moment_param(p, &target, "since", since, err);
-    if (!rc) rc = past_cli_moment_param(p, &target, "until", until, err);
+    if (!rc) rc = past_cli_moment_param(p, &target, "since", w->since, err);
+    if (!rc) rc = past_cli_moment_param(p, &target, "until", w->until, err);
     if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
     if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
     struct mp items = mp_get(mp_read_buf(&answer.packed), "items");
     if (items.count)
-        diff_show(p, items, no_consequences);
+        diff_show(p, items, w->no_consequences);
     else if (!t->name || !(rc = past_cli_check_existed(p, t, err)))
         fputs("Nothing differs.\n", stderr);
     return rc;
 }
 
+/* Returns a message if the options mix the two kinds of diff, or select neither. */
+static const char *diff_mistake(const struct diff_args *w)
+{
+    if (w->since)
+        return w->as_of ? "--as-of compares two clusters; with --since, use --until" : NULL;
+    if (!w->past.clusters)
+        return "option --since is required, unless --clusters names two clusters to compare";
+    if (w->until || w->no_consequences)
+        return "--until and --no-consequences need --since; to compare two clusters at an earlier "
+               "time, use --as-of";
+    return NULL;
+}
+
 int past_verb_diff(int argc, char **argv)
 {
-    struct past_cli p = {0};
-    struct past_target t = {0};
-    const char *since = NULL, *until = NULL;
-    bool no_consequences = false;
+    struct diff_args w = {0};
     int words = 0;
     const struct option_row rows[] = {
-        {.name = "since",
-         OPTION_IN(since),
-         .help = "TIME  the earlier time or revision",
-         .required = true},
+        {.name = "since", OPTION_IN(w.since), .help = "TIME  the earlier time or revision"},
         {.name = "until",
-         OPTION_IN(until),
+         OPTION_IN(w.until),
          .help = "TIME  the later time or revision (default: now)"},
         {.name = "no-consequences",
-         OPTION_IN(no_consequences),
+         OPTION_IN(w.no_consequences),
          .help = "omit objects that only controllers and nodes changed"},
-        PAST_OPTIONS(p),
+        {.name = "as-of",
+         OPTION_IN(w.as_of),
+         .help = "TIME  compare two clusters as they were at this time (default: now)"},
+        CLUSTERS_OPTIONS(w.past),
+        PAST_OPTIONS(w.past),
     };
     struct error err = {0};
     int rc = OPTIONS_PARSE("past diff", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
-    rc = past_target_parse(argv + 1, words, &t, &err);
-    if (!rc) rc = diff_run(&p, &t, since, until, no_consequences, &err);
-    past_target_free(&t);
-    past_cli_close(&p);
-    return rc ? cli_fail("past diff", &err) : 0;
+    const char *mistake = diff_mistake(&w);
+    const struct clusters_query q = {
+        .past = &w.past, .since = w.since, .until = w.until, .work = diff_work, .ctx = &w};
+    rc = mistake ? error_set(&err, E_INVALID, "%s", mistake)
+                 : past_target_parse(argv + 1, words, &w.target, &err);
+    if (!rc)
+        rc = w.since ? clusters_print_sections(&q, &err)
+                     : comparison_run(&w.past, &w.target, w.as_of, &err);
+    past_target_free(&w.target);
+    past_cli_close(&w.past);
+    if (rc >= 0) return rc;
+    cli_fail("past diff", &err);
+    /* In a comparison, as in `kubectl diff`, 1 means that there are differences. */
+    return mistake || !w.since ? 2 : 1;
 }

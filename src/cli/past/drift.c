@@ -2,6 +2,7 @@
 #include "base/mem.h"
 #include "cli/manifests/manifests.h"
 #include "cli/past/ask/catalog.h"
+#include "cli/past/clusters/clusters.h"
 #include "cli/past/drift/compare.h"
 #include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
@@ -170,23 +171,30 @@ static void drift_show(const struct drift_args *w, struct mp items)
     grid_free(&g);
 }
 
-static int drift_run(struct drift_args *w, struct error *err)
+/* Returns an error, or whether there are differences. */
+static int drift_work(void *ctx, const struct site *s, struct error *err)
 {
+    struct drift_args *w = ctx;
     buf_auto struct buf all = BUF_INIT;
     int rc = past_cli_open(&w->past, err);
     if (!rc) rc = catalog_load(&w->types, w->past.session, "", err);
     for (size_t i = 0; !rc && i < w->files.count; i++) {
         unsigned before = w->seen;
+        if (s && !strcmp(w->files.items[i], "-"))
+            return error_set(err, E_INVALID,
+                             "--clusters reads the manifests once for each cluster, so save them "
+                             "in a file instead of using -f -");
         rc = manifests_read(w->files.items[i], w->recursive, take_object, w, err);
         if (!rc && w->seen == before)
             rc = error_set(err, E_INVALID, "%s has no manifests%s", w->files.items[i],
                            w->recursive ? "" : "; with -R, folders below are read too");
     }
-    if (rc) return rc;
+    /* A missing file or namespace is a failure here, and not an object that this cluster lacks. */
+    if (rc) return rc == E_NOTFOUND ? E_INVALID : rc;
     record_write(&all, RECORD(FIELD_TEXT("kind", "DriftList"), FIELD_LIST("items", &w->items)));
-    if (past_cli_print_document(&w->past, buf_str(&all))) return 0;
-    if (w->items.count) drift_show(w, mp_get(mp_read_buf(&all), "items"));
-    return 0;
+    if (!past_cli_print_document(&w->past, buf_str(&all)) && w->items.count)
+        drift_show(w, mp_get(mp_read_buf(&all), "items"));
+    return w->items.count > 0;
 }
 
 int past_verb_drift(int argc, char **argv)
@@ -201,19 +209,20 @@ int past_verb_drift(int argc, char **argv)
          OPTION_IN(w.recursive),
          .help = "read the directories in --filename recursively"},
         {.name = "R", OPTION_IN(w.recursive), .help = "same as --recursive"},
+        CLUSTERS_OPTIONS(w.past),
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};
     int rc = OPTIONS_PARSE("past drift", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
-    rc = w.files.count ? drift_run(&w, &err)
+    const struct clusters_query q = {.past = &w.past, .work = drift_work, .ctx = &w};
+    rc = w.files.count ? clusters_print_sections(&q, &err)
                        : error_set(&err, E_INVALID, "name the manifests with -f");
     catalog_free(&w.types);
-    bool differs = w.items.count;
     record_list_free(&w.items);
     mem_free(w.files.items);
     past_cli_close(&w.past);
-    if (!rc) return differs;
+    if (rc >= 0) return rc;
     cli_fail("past drift", &err);
     return 2;
 }

@@ -2,6 +2,8 @@
 #include "base/mem.h"
 #include "cli/past/ask/catalog.h"
 #include "cli/past/ask/past_list.h"
+#include "cli/past/clusters/clusters.h"
+#include "cli/past/text/cluster_column.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/pager.h"
@@ -19,7 +21,14 @@ static const char about[] =
     "    kubectl past outages svc/web --since 1d\n"
     "    kubectl past outages -A --since 20:00";
 
-static void put_time(const struct past_cli *p, struct grid *g, struct mp moment)
+struct outages_args {
+    struct past_cli past;
+    struct past_target service;
+    const char *since, *until;
+};
+
+/* `marked` is the outage if the time is the one by which the rows are ordered, and otherwise MP_END. */
+static void put_time(const struct past_cli *p, struct grid *g, struct mp moment, struct mp marked)
 {
     buf_auto struct buf text = BUF_INIT;
     struct str time = mp_str(mp_get(moment, "time"));
@@ -27,6 +36,7 @@ static void put_time(const struct past_cli *p, struct grid *g, struct mp moment)
         put_local_text(p->zone, time, &text);
     else
         buf_puts(&text, "(still)");
+    cluster_mark_time(marked, &text);
     grid_cell(g, GRID_PLAIN, buf_str(&text));
 }
 
@@ -39,7 +49,8 @@ struct outage_table {
 static void put_below(struct outage_table *t, enum grid_style style, struct str text)
 {
     enum { COLUMNS_BEFORE = 3 };
-    for (int i = 0; i < COLUMNS_BEFORE + t->of_all; i++) grid_cell(&t->grid, GRID_PLAIN, STR(""));
+    for (int i = 0; i < COLUMNS_BEFORE + t->of_all + (t->cli->clusters != NULL); i++)
+        grid_cell(&t->grid, GRID_PLAIN, STR(""));
     grid_cell(&t->grid, style, text);
     grid_end_row(&t->grid);
 }
@@ -87,11 +98,12 @@ static void put_outage(struct outage_table *t, struct mp outage)
         ns = mp_str(mp_get(outage, "namespace")), name = mp_str(mp_get(outage, "name"));
     value_text(mp_get(outage, "seconds"), &seconds);
     put_local_sentence(p->zone, told.n ? told : STR("unknown"), &what);
+    cluster_put_cell(g, outage);
     if (t->of_all)
         grid_printf(g, GRID_PLAIN, "%.*s%s%.*s", p->all ? (int)ns.n : 0, ns.n ? ns.p : "",
                     p->all ? "/" : "", STR_ARGS(name));
-    put_time(p, g, mp_get(outage, "from"));
-    put_time(p, g, mp_get(outage, "to"));
+    put_time(p, g, mp_get(outage, "from"), outage);
+    put_time(p, g, mp_get(outage, "to"), (struct mp){0});
     grid_cell(g, mp_i64(mp_get(outage, "ready"), 0) ? GRID_YELLOW : GRID_RED, buf_str(&seconds));
     grid_cell(g, GRID_PLAIN, buf_str(&what));
     grid_end_row(g);
@@ -103,20 +115,30 @@ static int64_t beginning(const struct mp_iter *it, bool has_one)
     return has_one ? mp_i64(mp_path(it->value, "from.revision"), 0) : INT64_MAX;
 }
 
-/* Prints total and partial outages together, in chronological order. */
-static void outages_show(struct past_cli *p, struct mp root, bool of_all)
+/* Appends a document whose `items` are the total and partial outages together, in chronological order. */
+static void put_all_outages(struct mp root, struct buf *out)
 {
-    static const char *const titles[] = {"SERVICE", "FROM", "TO", "SECONDS", "WHAT HAPPENED"};
-    struct outage_table t = {.cli = p, .of_all = of_all};
+    record_list_auto struct record_list items = {0};
     struct mp_iter lists[] = {mp_items(mp_get(root, "items")), mp_items(mp_get(root, "partial"))};
     bool more[] = {mp_iter_next(&lists[0]), mp_iter_next(&lists[1])};
-    buf_auto struct buf text = BUF_INIT;
-    grid_titles(&t.grid, titles + !of_all, COUNT_OF(titles) - !of_all);
     while (more[0] || more[1]) {
         int i = !more[0] || beginning(&lists[1], more[1]) < beginning(&lists[0], more[0]);
-        put_outage(&t, lists[i].value);
+        record_list_add(&items, FIELD_VALUE(NULL, lists[i].value));
         more[i] = mp_iter_next(&lists[i]);
     }
+    record_write(out, RECORD(FIELD_LIST("items", &items)));
+}
+
+static void outages_show(void *ctx, struct mp list)
+{
+    static const char *const titles[] = {"SERVICE", "FROM", "TO", "SECONDS", "WHAT HAPPENED"};
+    const struct outages_args *w = ctx;
+    struct outage_table t = {.cli = &w->past, .of_all = !w->service.name};
+    buf_auto struct buf text = BUF_INIT;
+    if (w->past.clusters) grid_cell(&t.grid, GRID_BOLD, STR("CLUSTER"));
+    grid_titles(&t.grid, titles + !t.of_all, COUNT_OF(titles) - !t.of_all);
+    for (struct mp_iter it = mp_items(mp_get(list, "items")); mp_iter_next(&it);)
+        put_outage(&t, it.value);
     grid_write(&t.grid, output_has_colors(), &text);
     output_show(buf_str(&text));
     grid_free(&t.grid);
@@ -130,22 +152,29 @@ static void mention_older(struct str before)
         fprintf(stderr, "There were more before: --until %.*s shows them.\n", STR_ARGS(before));
 }
 
-static int outages_run(struct past_cli *p, const struct past_target *service, const char *since,
-                       const char *until, struct error *err)
+/* Prints the result, or passes it on for merging if there is a site. */
+static int outages_work(void *ctx, const struct site *s, struct error *err)
 {
-    buf_auto struct buf target = BUF_INIT;
+    struct outages_args *w = ctx;
+    struct past_cli *p = &w->past;
+    const struct past_target *service = &w->service;
+    buf_auto struct buf target = BUF_INIT, all = BUF_INIT;
     session_answer_auto struct session_answer answer = {0};
     int rc = past_cli_open(p, err);
     buf_puts(&target, "/logship/past/outages");
     past_cli_param(&target, "name", service->name);
     if (!rc) past_cli_param(&target, "namespace", past_cli_namespace(p, service));
-    if (!rc) rc = past_cli_moment_param(p, &target, "since", since, err);
-    if (!rc) rc = past_cli_moment_param(p, &target, "until", until, err);
+    if (!rc) rc = past_cli_moment_param(p, &target, "since", w->since, err);
+    if (!rc) rc = past_cli_moment_param(p, &target, "until", w->until, err);
     if (!rc) rc = past_cli_ask(p, target.data, &answer, err);
-    if (rc || past_cli_print_document(p, buf_str(&answer.packed))) return rc;
-    struct mp root = mp_read_buf(&answer.packed), items = mp_get(root, "items");
-    if (items.count || mp_get(root, "partial").count)
-        outages_show(p, root, !service->name);
+    if (rc || (!s && past_cli_print_document(p, buf_str(&answer.packed)))) return rc;
+    struct mp root = mp_read_buf(&answer.packed);
+    put_all_outages(root, &all);
+    bool any = mp_get(mp_read_buf(&all), "items").count;
+    if (any && s)
+        site_reply(&all);
+    else if (any)
+        outages_show(w, mp_read_buf(&all));
     else if (!service->name)
         fputs(mp_i64(mp_get(root, "hidden"), 0) ? "No Service that you may see lost endpoints.\n"
                                                 : "No Service lost endpoints.\n",
@@ -181,23 +210,27 @@ static int read_service(char *const *words, int count, struct past_target *out, 
 
 int past_verb_outages(int argc, char **argv)
 {
-    struct past_cli p = {0};
-    struct past_target service = {0};
-    const char *since = NULL, *until = NULL;
+    struct outages_args w = {0};
     int words = 0;
     const struct option_row rows[] = {
-        {.name = "since", OPTION_IN(since), .help = "TIME  start at this time or revision"},
-        {.name = "until", OPTION_IN(until), .help = "TIME  end at this time or revision"},
-        PAST_OPTIONS(p),
+        {.name = "since", OPTION_IN(w.since), .help = "TIME  start at this time or revision"},
+        {.name = "until", OPTION_IN(w.until), .help = "TIME  end at this time or revision"},
+        CLUSTERS_OPTIONS(w.past),
+        PAST_OPTIONS(w.past),
     };
     struct error err = {0};
     int rc = OPTIONS_PARSE("past outages", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
-    rc = read_service(argv + 1, words, &service, &err);
-    if (!rc && p.all && service.name)
+    rc = read_service(argv + 1, words, &w.service, &err);
+    if (!rc && w.past.all && w.service.name)
         rc = error_set(&err, E_INVALID, "name the namespace of the Service, with -n");
-    if (!rc) rc = outages_run(&p, &service, since, until, &err);
-    past_target_free(&service);
-    past_cli_close(&p);
-    return rc ? cli_fail("past outages", &err) : 0;
+    const struct clusters_query q = {
+        .past = &w.past, .since = w.since, .until = w.until, .work = outages_work, .ctx = &w};
+    const struct merge_options merge = {.oldest_first = true, .moment = "from"};
+    if (!rc)
+        rc = w.past.clusters ? clusters_print_merged(&q, &merge, outages_show, &err)
+                             : outages_work(&w, NULL, &err);
+    past_target_free(&w.service);
+    past_cli_close(&w.past);
+    return rc < 0 ? cli_fail("past outages", &err) : rc;
 }

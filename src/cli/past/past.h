@@ -9,6 +9,13 @@
 /* Runs a subcommand and returns the exit status. argv[0] is "past". */
 int past_cli_main(int argc, char **argv);
 
+/* past_cli_object_verb runs a subcommand of the form `COMMAND TYPE/NAME [--as-of TIME]` and returns the exit status.
+ * This callback does the work. Its `as_of` is NULL for the current state. */
+typedef int past_object_fn(struct past_cli *p, struct past_target *t, const char *as_of,
+                           struct error *err);
+int past_cli_object_verb(const char *verb, const char *about, past_object_fn *run, int argc,
+                         char **argv);
+
 int past_verb_changes(int argc, char **argv);
 int past_verb_audit(int argc, char **argv);
 int past_verb_blame(int argc, char **argv);

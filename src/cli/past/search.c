@@ -3,6 +3,7 @@
 
 #include "cli/past/ask/past_list.h"
 #include "cli/past/ask/unrecorded.h"
+#include "cli/past/clusters/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/occurrences_text.h"
 #include "cli/past/text/pager.h"
@@ -30,6 +31,7 @@ struct search_args {
     const char *since, *until;
     unsigned long long limit;
     struct past_target target;
+    struct buf header; /* The text to find, in base64. */
 };
 
 static int put_header(const char *word, struct buf *header, struct error *err)
@@ -62,18 +64,18 @@ static void search_show(const struct search_args *w, struct mp answer)
     output_show(buf_str(&text));
 }
 
-static int search_run(struct search_args *w, const char *word, struct error *err)
+static int search_work(void *ctx, const struct site *s, struct error *err)
 {
-    buf_auto struct buf header = BUF_INIT, target = BUF_INIT, packed = BUF_INIT;
-    int rc = put_header(word, &header, err);
-    if (!rc) rc = past_cli_open(&w->past, err);
+    struct search_args *w = ctx;
+    buf_auto struct buf target = BUF_INIT, packed = BUF_INIT;
+    int rc = past_cli_open(&w->past, err);
     if (!rc) rc = past_cli_resolve(&w->past, &w->target, err);
     if (rc) return rc;
     buf_puts(&target, "/logship/past/search");
     past_cli_target_params(&w->past, &w->target, &target);
     rc = past_cli_moment_param(&w->past, &target, "since", w->since, err);
     if (!rc) rc = past_cli_moment_param(&w->past, &target, "until", w->until, err);
-    session_add_header(w->past.session, SEARCH_HEADER, buf_str(&header));
+    session_add_header(w->past.session, SEARCH_HEADER, buf_str(&w->header));
     if (!rc) rc = past_cli_list(&w->past, target.data, w->limit, &packed, err);
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed), next = mp_get(answer, "continue");
@@ -82,9 +84,9 @@ static int search_run(struct search_args *w, const char *word, struct error *err
     past_cli_warn_hidden(answer, "hiddenSecrets", "Not searched: old values of Secrets");
     if (next.type == MP_STR)
         fprintf(stderr,
-                "The search is not complete: the same command with --continue %.*s goes on, and "
+                "The search is not complete: the same command%s with --continue %.*s goes on, and "
                 "--limit 0 shows all.\n",
-                STR_ARGS(next.s));
+                s ? " for this cluster alone" : "", STR_ARGS(next.s));
     return 0;
 }
 
@@ -105,6 +107,7 @@ int past_verb_search(int argc, char **argv)
         {.name = "continue",
          OPTION_IN(w.past.resume),
          .help = "PLACE  resume a search from the position that it printed when it stopped"},
+        CLUSTERS_OPTIONS(w.past),
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};
@@ -113,8 +116,15 @@ int past_verb_search(int argc, char **argv)
     if (!w.past.ns) w.past.all = true;
     rc = words ? past_target_parse(argv + 2, words - 1, &w.target, &err)
                : error_set(&err, E_INVALID, "name the text, or - to read it from standard input");
-    if (!rc) rc = search_run(&w, argv[1], &err);
+    if (!rc && w.past.clusters && w.past.resume)
+        rc = error_set(&err, E_INVALID,
+                       "--continue is a place in one cluster: use --context instead of --clusters");
+    if (!rc) rc = put_header(argv[1], &w.header, &err);
+    const struct clusters_query q = {
+        .past = &w.past, .since = w.since, .until = w.until, .work = search_work, .ctx = &w};
+    if (!rc) rc = clusters_print_sections(&q, &err);
+    buf_free(&w.header);
     past_target_free(&w.target);
     past_cli_close(&w.past);
-    return rc ? cli_fail(w.past.verb, &err) : 0;
+    return rc < 0 ? cli_fail(w.past.verb, &err) : rc;
 }

@@ -3,6 +3,7 @@
 #include "cli/options/print.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/ask/unrecorded.h"
+#include "cli/past/clusters/clusters.h"
 #include "cli/past/past.h"
 #include "cli/past/text/pager.h"
 #include "cli/past/text/user_actions_text.h"
@@ -57,23 +58,33 @@ static void show_user_actions(const struct user_actions_args *w, struct mp answe
                                           struct buf *))
 {
     buf_auto struct buf text = BUF_INIT;
-    put(answer, &(struct user_actions_style){w->past.zone, w->past.wide, output_has_colors()},
-        &text);
+    const struct user_actions_style style = {.zone = w->past.zone,
+                                             .wide = w->past.wide,
+                                             .colours = output_has_colors(),
+                                             .clusters = w->past.clusters && !w->past.site};
+    put(answer, &style, &text);
     output_show(buf_str(&text));
 }
 
-static void say_what_is_left_out(const struct user_actions_args *w, struct mp answer)
+static void say_what_is_left_out(const struct user_actions_args *w, struct mp answer,
+                                 bool is_merged)
 {
     past_cli_warn_hidden(answer, "hidden", "Not shown, since they are about objects");
-    if (mp_get(answer, "continue").type == MP_STR)
+    if (mp_get(answer, "continue").type == MP_STR && !is_merged)
         fprintf(stderr, "Only the newest %llu shown: --limit 0 shows all.\n", w->limit);
 }
 
-static int access_run(struct user_actions_args *w, char **words, int count, struct error *err)
+static void access_show(void *ctx, struct mp answer)
 {
+    show_user_actions(ctx, answer, accesses_put);
+}
+
+/* Prints the result, or passes it on for merging if there is a site. */
+static int access_work(void *ctx, const struct site *s, struct error *err)
+{
+    struct user_actions_args *w = ctx;
     buf_auto struct buf packed = BUF_INIT;
-    int rc = past_target_parse(words, count, &w->target, err);
-    if (!rc) rc = ask_user_actions(w, "/logship/past/access", &packed, err);
+    int rc = ask_user_actions(w, "/logship/past/access", &packed, err);
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed);
     const char *key = w->target.key, *ns = past_cli_namespace(&w->past, &w->target);
@@ -81,18 +92,28 @@ static int access_run(struct user_actions_args *w, char **words, int count, stru
     if (w->target.name && mp_get(answer, "notKept").type == MP_END)
         rc = past_cli_check_existed(&w->past, &w->target, err);
     if (rc) return rc;
-    bool printed = past_cli_print_document(&w->past, buf_str(&packed));
-    if (!printed && mp_get(answer, "items").count)
-        show_user_actions(w, answer, accesses_put);
-    else if (!printed)
+    if (s) site_reply(&packed);
+    bool printed = !s && past_cli_print_document(&w->past, buf_str(&packed));
+    bool any = mp_get(answer, "items").count;
+    if (!printed && any && !s) access_show(w, answer);
+    if (!printed && !any)
         fprintf(stderr, "No access is recorded%s%s%s.\n", ns ? " in the namespace " : "",
                 ns ? ns : "",
                 mp_get(answer, "notKept").type == MP_STR ? ", in the past that is kept" : "");
     bool secrets = key && strcmp(key, "secrets") == 0;
-    say_what_is_left_out(w, answer);
+    say_what_is_left_out(w, answer, s != NULL);
     past_cli_warn_unrecorded(&w->past, (secrets || !key ? AUDIT_SECRET_READS : 0) |
                                            (secrets ? 0 : AUDIT_SHELLS | AUDIT_PORT_FORWARDS));
     return 0;
+}
+
+static int access_run(struct user_actions_args *w, char **words, int count, struct error *err)
+{
+    const struct clusters_query q = {
+        .past = &w->past, .since = w->since, .until = w->until, .work = access_work, .ctx = w};
+    int rc = past_target_parse(words, count, &w->target, err);
+    if (rc || !w->past.clusters) return rc ? rc : access_work(w, NULL, err);
+    return clusters_print_merged(&q, &(struct merge_options){.limit = w->limit}, access_show, err);
 }
 
 static void say_steps_left_out(struct mp answer)
@@ -110,13 +131,11 @@ static void say_steps_left_out(struct mp answer)
                 skipped);
 }
 
-static int trail_run(struct user_actions_args *w, char **words, int count, struct error *err)
+static int trail_work(void *ctx, const struct site *s, struct error *err)
 {
+    struct user_actions_args *w = ctx;
     buf_auto struct buf packed = BUF_INIT;
-    if (count + (w->user != NULL) != 1)
-        return error_set(err, E_INVALID, "name one user, as in: %s past trail carol", cli_program);
-    if (count) w->user = words[0];
-    w->past.all = !w->past.ns;
+    (void)s;
     int rc = ask_user_actions(w, "/logship/past/trail", &packed, err);
     if (rc) return rc;
     struct mp answer = mp_read_buf(&packed);
@@ -132,10 +151,21 @@ static int trail_run(struct user_actions_args *w, char **words, int count, struc
                   "are kept longer"
                 : "");
     say_steps_left_out(answer);
-    say_what_is_left_out(w, answer);
+    say_what_is_left_out(w, answer, false);
     past_cli_warn_unrecorded(&w->past, AUDIT_TOKENS | AUDIT_SHELLS | AUDIT_PORT_FORWARDS |
                                            AUDIT_SECRET_READS);
     return 0;
+}
+
+static int trail_run(struct user_actions_args *w, char **words, int count, struct error *err)
+{
+    const struct clusters_query q = {
+        .past = &w->past, .since = w->since, .until = w->until, .work = trail_work, .ctx = w};
+    if (count + (w->user != NULL) != 1)
+        return error_set(err, E_INVALID, "name one user, as in: %s past trail carol", cli_program);
+    if (count) w->user = words[0];
+    w->past.all = !w->past.ns;
+    return clusters_print_sections(&q, err);
 }
 
 static int user_actions_main(const char *verb, const char *about,
@@ -155,6 +185,7 @@ static int user_actions_main(const char *verb, const char *about,
         {.name = "limit",
          OPTION_IN(w.limit),
          .help = "N  maximum number of lines to show (default: 1000; 0: no limit)"},
+        CLUSTERS_OPTIONS(w.past),
         PAST_OPTIONS(w.past),
     };
     struct error err = {0};
@@ -163,7 +194,7 @@ static int user_actions_main(const char *verb, const char *about,
     rc = run(&w, argv + 1, words, &err);
     past_target_free(&w.target);
     past_cli_close(&w.past);
-    return rc ? cli_fail(verb, &err) : 0;
+    return rc < 0 ? cli_fail(verb, &err) : rc;
 }
 
 int past_verb_access(int argc, char **argv)

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/ask/pod_logs.h"
+#include "cli/past/clusters/clusters.h"
 #include "cli/past/text/pager.h"
 #include "cli/past/text/symptoms_text.h"
 #include "cli/past/watch/watch.h"
@@ -79,33 +80,48 @@ static int what_broke_run(struct past_cli *p, struct past_target *t, const char 
     return 0;
 }
 
+struct what_broke_args {
+    struct past_cli past;
+    struct past_target target;
+    const char *since, *until;
+    struct incident_watch_options watch;
+};
+
+static int what_broke_work(void *ctx, const struct site *s, struct error *err)
+{
+    struct what_broke_args *w = ctx;
+    (void)s;
+    return w->watch.enabled ? what_broke_watch(&w->past, &w->target, &w->watch, err)
+                            : what_broke_run(&w->past, &w->target, w->since, w->until, err);
+}
+
 int past_verb_what_broke(int argc, char **argv)
 {
-    struct past_cli p = {0};
-    struct past_target t = {0};
-    const char *since = NULL, *until = NULL;
-    struct incident_watch_options watch = {.settle_s = INCIDENT_SETTLE_S};
+    struct what_broke_args w = {.watch.settle_s = INCIDENT_SETTLE_S};
     int words = 0;
     const struct option_row rows[] = {
         {.name = "since",
-         OPTION_IN(since),
+         OPTION_IN(w.since),
          .help =
              "TIME  omit problems that ended before this time (default: one hour before --until)"},
         {.name = "until",
-         OPTION_IN(until),
+         OPTION_IN(w.until),
          .help = "TIME  use only what was known at this time or revision (default: now)"},
-        INCIDENT_WATCH_OPTIONS(watch),
-        PAST_OPTIONS(p),
+        INCIDENT_WATCH_OPTIONS(w.watch),
+        CLUSTERS_OPTIONS(w.past),
+        PAST_OPTIONS(w.past),
     };
     struct error err = {0};
     int rc = OPTIONS_PARSE("past what-broke", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
-    rc = past_target_parse(argv + 1, words, &t, &err);
-    if (!rc) rc = incident_watch_check_options(&watch, since || until, p.output, &err);
+    rc = past_target_parse(argv + 1, words, &w.target, &err);
+    if (!rc) rc = incident_watch_check_options(&w.watch, w.since || w.until, w.past.output, &err);
+    const struct clusters_query q = {
+        .past = &w.past, .since = w.since, .until = w.until, .work = what_broke_work, .ctx = &w};
     if (!rc)
-        rc = watch.enabled ? what_broke_watch(&p, &t, &watch, &err)
-                           : what_broke_run(&p, &t, since, until, &err);
-    past_target_free(&t);
-    past_cli_close(&p);
-    return rc ? cli_fail("past what-broke", &err) : 0;
+        rc = w.watch.enabled && w.past.clusters ? clusters_watch(&q, &err)
+                                                : clusters_print_sections(&q, &err);
+    past_target_free(&w.target);
+    past_cli_close(&w.past);
+    return rc < 0 ? cli_fail("past what-broke", &err) : rc;
 }

@@ -1,5 +1,6 @@
 /* `logship past why` explains the chain of causes that led to an object's state. */
 #include "cli/past/ask/past_list.h"
+#include "cli/past/past.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/pager.h"
 

@@ -80,6 +80,13 @@ const struct api_type *catalog_find_by_kind(const struct catalog *c, struct str 
     return NULL;
 }
 
+bool catalog_is_first_version(const struct catalog *c, const struct api_type *t)
+{
+    for (const struct api_type *earlier = c->types; earlier < t; earlier++)
+        if (strcmp(earlier->key, t->key) == 0) return false;
+    return true;
+}
+
 void catalog_free(struct catalog *c)
 {
     if (c->texts) arena_free(c->texts);
@@ -115,6 +122,9 @@ int catalog_load(struct catalog *c, struct session *s, const char *prefix, struc
             buf_printf(&path, "%s/apis/%.*s", prefix, STR_ARGS(version));
             rc = get(s, path.data, &types, err);
             if (!rc) catalog_add(c, mp_read_buf(&types.packed));
+            if (!c->unavailable || types.status < 500) continue;
+            buf_printf(c->unavailable, "%.*s\n", STR_ARGS(mp_str(mp_get(group.value, "name"))));
+            rc = 0;
         }
     return rc;
 }

@@ -25,6 +25,8 @@ struct catalog {
     struct arena *texts;
     struct api_type *types;
     size_t count, cap;
+    /* If this is set, catalog_load appends a line with each group whose API is unavailable, and does not fail. */
+    struct buf *unavailable;
 };
 
 /* Adds the types in an APIResourceList, except for subresources. It does no I/O. */
@@ -35,6 +37,8 @@ const struct api_type *catalog_find_by_name(const struct catalog *c, const char 
 /* Finds a type by a manifest's apiVersion and kind. Returns NULL if there is none. */
 const struct api_type *catalog_find_by_kind(const struct catalog *c, struct str api_version,
                                             struct str kind);
+/* Returns whether `t` is the first version of its resource. The other versions serve the same objects. */
+bool catalog_is_first_version(const struct catalog *c, const struct api_type *t);
 void catalog_free(struct catalog *c);
 
 /* Fetches the discovery documents and adds their types. `prefix` is "" for the current state, or "/logship/at/MOMENT"

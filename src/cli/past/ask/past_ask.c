@@ -15,17 +15,27 @@
 #include "proto/scalar/time_zone.h"
 #include "proto/schema/schema.h"
 
-int past_cli_open(struct past_cli *p, struct error *err)
+int past_cli_prepare(struct past_cli *p, struct error *err)
 {
+    if (p->now_ms) return 0;
     struct str format = str_of(p->output ? p->output : "");
     p->json = str_is(format, "json");
     p->yaml = str_is(format, "yaml");
     p->wide = str_is(format, "wide");
     if (p->output && !p->json && !p->yaml && !p->wide)
         return error_set(err, E_INVALID, "--output can be json, yaml or wide, not %s", p->output);
+    if (p->connect_timeout_s && !p->clusters)
+        return error_set(err, E_INVALID, "--connect-timeout needs --clusters");
     p->now_ms = clock_wall_ms();
     p->zone = p->utc ? NULL : local_zone();
-    int rc = session_open(&p->access, PAST_AGENT, &p->session, err);
+    return 0;
+}
+
+int past_cli_open(struct past_cli *p, struct error *err)
+{
+    if (p->session) return 0;
+    int rc = past_cli_prepare(p, err);
+    if (!rc) rc = session_open(&p->access, PAST_AGENT, &p->session, err);
     if (!rc) session_show_progress(p->session, "Waiting for the master");
     return rc;
 }
@@ -56,6 +66,7 @@ int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *er
     }
     int rc = catalog_load(&now, p->session, "", err);
     const struct api_type *type = rc ? NULL : catalog_find_by_name(&now, t->type);
+    p->lacks_type = !rc && !type && !kind;
     if (type) t->cluster_wide = !type->namespaced;
     if (type || kind) /* A custom resource's CRD may have been deleted. */
         t->key = mem_strdup(type ? type->key : kind->key);

@@ -16,6 +16,10 @@ struct past_cli {
     struct access_options access;
     const char *ns, *output;
     bool all, utc;
+    const char *clusters; /* The value of --clusters, or NULL. */
+    unsigned connect_timeout_s;
+    const char
+        *site; /* The name of the cluster that this process queries for --clusters, or NULL. */
 
     struct session *session;
     struct time_zone *zone; /* The user's time zone, or NULL for UTC. */
@@ -23,6 +27,7 @@ struct past_cli {
     bool json, yaml, wide;
     /* Whether past_cli_ask hides the server's warnings about deprecated types. */
     bool quiet;
+    bool lacks_type; /* Whether past_cli_resolve has failed because the cluster has no such type. */
     /* The `continue` token at which past_cli_list starts, or NULL to start at the beginning. */
     const char *resume;
 };
@@ -46,7 +51,10 @@ struct past_cli {
 /* Rewrites --dry-run=client and --dry-run=server, which people know from kubectl, to --dry-run. Call it before parsing
  * the options. */
 void past_cli_accept_dry_run(int argc, char **argv);
-/* Opens the session with the cluster. Returns an error if the options are invalid or the cluster cannot be found. */
+/* Checks the output format, and reads the clock and the time zone, unless that has been done. */
+int past_cli_prepare(struct past_cli *p, struct error *err);
+/* Calls past_cli_prepare and opens the session with the cluster, unless it is open. Returns an error if the options are
+ * invalid or the cluster cannot be found. */
 int past_cli_open(struct past_cli *p, struct error *err);
 void past_cli_close(struct past_cli *p);
 struct past_target;
@@ -85,12 +93,5 @@ int past_cli_resolve(struct past_cli *p, struct past_target *t, struct error *er
 /* Appends the query parameters that identify the target: resource, name and namespace. */
 void past_cli_target_params(const struct past_cli *p, const struct past_target *t,
                             struct buf *target);
-
-/* past_cli_object_verb runs a subcommand of the form `COMMAND TYPE/NAME [--as-of TIME]` and returns the exit status.
- * This callback does the work. Its `as_of` is NULL for the current state. */
-typedef int past_object_fn(struct past_cli *p, struct past_target *t, const char *as_of,
-                           struct error *err);
-int past_cli_object_verb(const char *verb, const char *about, past_object_fn *run, int argc,
-                         char **argv);
 
 #endif

@@ -19,12 +19,18 @@ static bool overlap(struct str a, struct str b)
     return shorter.n == longer.n || longer.p[shorter.n] == '.' || longer.p[shorter.n] == '[';
 }
 
+bool drift_change_touches(struct mp change, struct str path)
+{
+    for (struct mp_iter it = mp_items(mp_get(change, "fields")); mp_iter_next(&it);)
+        if (overlap(mp_str(mp_get(it.value, "path")), path)) return true;
+    return false;
+}
+
 /* Returns the newest change of the field, or MP_END if there is none. */
 static struct mp find_change(struct mp changes, struct str path)
 {
     for (struct mp_iter it = mp_items(changes); mp_iter_next(&it);)
-        for (struct mp_iter f = mp_items(mp_get(it.value, "fields")); mp_iter_next(&f);)
-            if (overlap(mp_str(mp_get(f.value, "path")), path)) return it.value;
+        if (drift_change_touches(it.value, path)) return it.value;
     return (struct mp){0};
 }
 

@@ -15,6 +15,8 @@ struct drift_question {
     struct mp changes; /* The object's changes, newest first. */
 };
 
+/* Returns whether the change, an item of /logship/past/changes, sets the field, a part of it, or what contains it. */
+bool drift_change_touches(struct mp change, struct str path);
 /* Appends a list of the differing fields and returns their number. Each has the keys path, old (the manifest's value),
  * new (the live value), who, time and revision. A field that the manifest does not mention counts only if a person
  * added it after the object was created. */

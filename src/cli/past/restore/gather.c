@@ -143,14 +143,6 @@ static int add_type(struct restore_from *f, const struct api_type *t, const char
     return rc;
 }
 
-/* Only the first version of each resource is restored, because the other versions serve the same objects. */
-static bool is_first_version(const struct catalog *c, size_t i)
-{
-    for (size_t k = 0; k < i; k++)
-        if (strcmp(c->types[k].key, c->types[i].key) == 0) return false;
-    return true;
-}
-
 /* Records a type that the user may not read, so that the rest of the namespace can still be restored. Types that only
  * controllers write are skipped silently, because nothing is lost without them. */
 static int go_on_without(struct restore_from *f, const struct api_type *t)
@@ -168,7 +160,7 @@ static bool is_wanted(const struct catalog *c, size_t i)
     const struct api_type *t = &c->types[i];
     /* The resources in the "extensions" group are also served in newer groups. */
     bool unwanted = strcmp(t->resource, "events") == 0 || strcmp(t->group, "extensions") == 0;
-    return t->namespaced && t->listed && t->created && !unwanted && is_first_version(c, i);
+    return t->namespaced && t->listed && t->created && !unwanted && catalog_is_first_version(c, t);
 }
 
 /* Adds the objects of types that did not exist at the restore point. Permission errors are ignored, because these types

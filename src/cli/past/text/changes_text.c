@@ -1,10 +1,12 @@
 #include "cli/past/text/changes_text.h"
 
 #include "base/mem.h"
+#include "cli/past/text/cluster_column.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/releases_text.h"
 #include "cli/past/text/values.h"
 #include "cli/past/text/who.h"
+#include "proto/codec/lookup.h"
 #include "proto/log/erasure.h"
 
 #include <ctype.h>
@@ -26,6 +28,7 @@ void put_object_name(struct mp object, struct buf *out)
 
 void changes_put_header(struct grid *g, const struct changes_style *style)
 {
+    if (style->clusters) grid_cell(g, GRID_BOLD, STR("CLUSTER"));
     grid_cell(g, GRID_BOLD, STR("REVISION"));
     grid_cell(g, GRID_BOLD, STR("TIME"));
     grid_cell(g, GRID_BOLD, STR("WHO"));
@@ -65,6 +68,8 @@ static void put_time_and_author(struct grid *g, struct mp item, struct mp typica
 {
     buf_auto struct buf time = BUF_INIT, who = BUF_INIT;
     put_local_text(style->zone, text_at(item, "time"), &time);
+    cluster_mark_time(item, &time);
+    cluster_put_cell(g, item);
     grid_printf(g, GRID_YELLOW, "%" PRId64, mp_i64(mp_get(item, "revision"), 0));
     grid_cell(g, GRID_DIM, buf_str(&time));
     who_put(typical, style->wide, &who);
@@ -129,6 +134,7 @@ static void put_release_note(struct grid *g, struct mp item, const struct change
 
 struct listed_change {
     struct mp item;
+    struct str cluster;
     int64_t release; /* The ID of the release in whose row the change appears, or 0. */
     bool shown;
 };
@@ -141,7 +147,8 @@ static void put_release(struct grid *g, struct listed_change *list, size_t count
     mem_auto struct mp *changes = mem_alloc(count * sizeof *changes);
     size_t n = 0;
     for (size_t i = 0; i < count; i++) {
-        if (list[i].release != list[0].release) continue;
+        if (list[i].release != list[0].release || !str_eq(list[i].cluster, list[0].cluster))
+            continue;
         changes[n++] = list[i].item;
         list[i].shown = true;
     }
@@ -156,27 +163,40 @@ static void put_release(struct grid *g, struct listed_change *list, size_t count
     grid_end_row(g);
 }
 
+/* Marks where the object was recreated. `uids` holds the last UID of each cluster. */
+static void put_separator(struct grid *g, const struct listed_change *change, struct lookup *uids)
+{
+    struct mp uid = mp_get(change->item, "uid");
+    uint32_t at = lookup_find(uids, change->cluster);
+    if (!mp_str(uid).n) return;
+    if (at >= uids->count) {
+        lookup_add(uids, change->cluster, uid);
+        return;
+    }
+    if (mp_same(uids->items[at].value, uid)) return;
+    uids->items[at].value = uid;
+    grid_printf(g, GRID_BOLD, "-- another object of this name%s%.*s, with uid %.*s:",
+                change->cluster.n ? " in " : "", STR_ARGS(change->cluster), STR_ARGS(uid.s));
+    grid_end_row(g);
+}
+
 void changes_put(struct grid *g, struct mp items, const struct changes_style *style)
 {
-    struct str uid = {0};
+    struct lookup lookup_auto uids = {0};
     mem_auto struct listed_change *list = NULL;
     size_t count = 0, cap = 0;
     for (struct mp_iter it = mp_items(items); mp_iter_next(&it);) {
         mem_grow(list, count, cap, 64);
-        list[count++] = (struct listed_change){
-            .item = it.value, .release = style->releases ? release_id_of(it.value) : 0};
+        list[count++] =
+            (struct listed_change){.item = it.value,
+                                   .cluster = text_at(it.value, "cluster"),
+                                   .release = style->releases ? release_id_of(it.value) : 0};
     }
     for (size_t i = 0; i < count; i++) {
         if (list[i].release && !list[i].shown) put_release(g, &list[i], count - i, style);
         if (list[i].shown) continue;
         struct mp item = list[i].item;
-        struct str own = text_at(item, "uid");
-        if (style->one_object && uid.n && own.n && !str_eq(uid, own)) {
-            grid_printf(g, GRID_BOLD,
-                        "-- another object of this name, with uid %.*s:", STR_ARGS(own));
-            grid_end_row(g);
-        }
-        if (own.n) uid = own;
+        if (style->one_object) put_separator(g, &list[i], &uids);
         put_item(g, item, style);
         put_changers(g, item, style);
         put_release_note(g, item, style);

@@ -14,6 +14,7 @@ struct changes_style {
     /* The table is about a single object name. It has no OBJECT column, and a separator row marks where the object was
      * recreated. */
     bool one_object;
+    bool clusters;   /* Show a CLUSTER column. Every item must then have a `cluster`. */
     bool namespaces; /* Show a NAMESPACE column. */
     bool releases;   /* Show one row for all changes of a release. */
 };

@@ -2,12 +2,11 @@
 
 #include "base/map.h"
 #include "base/mem.h"
-#include "base/printable.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/local_time.h"
+#include "cli/past/text/suggestions.h"
 #include "cli/past/text/who.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 
 /* One continuous occurrence of the text in a field. Pagination may have split it into several items, from `first` to
@@ -24,31 +23,14 @@ struct found_object {
     struct found_object *next;
 };
 
-/* Appends the word, quoted for a shell if necessary. */
-static void put_word(struct str word, struct buf *out)
-{
-    buf_auto struct buf printable = BUF_INIT;
-    bool plain = word.n > 0;
-    for (size_t i = 0; i < word.n; i++)
-        plain &= isalnum((unsigned char)word.p[i]) || (word.p[i] && strchr("./-_:@", word.p[i]));
-    printable_put(word, &printable);
-    if (!plain) buf_putc(out, '\'');
-    for (size_t i = 0; i < printable.len; i++)
-        if (printable.data[i] == '\'')
-            buf_puts(out, "'\\''");
-        else
-            buf_putc(out, printable.data[i]);
-    if (!plain) buf_putc(out, '\'');
-}
-
 static void put_object_key(struct mp item, struct buf *key)
 {
     buf_auto struct buf name = BUF_INIT;
     struct str ns = mp_str(mp_get(item, "namespace"));
     put_object_name(item, &name);
-    put_word(buf_str(&name), key);
+    suggestions_put_word(buf_str(&name), key);
     if (ns.n) buf_puts(key, " -n ");
-    if (ns.n) put_word(ns, key);
+    if (ns.n) suggestions_put_word(ns, key);
 }
 
 static void add_stretch(struct found_object *o, struct mp item)
@@ -145,7 +127,7 @@ static void put_field_option(struct str field, struct buf *options)
 {
     buf_auto struct buf option = BUF_INIT;
     buf_puts(&option, " --field ");
-    put_word(field, &option);
+    suggestions_put_word(field, &option);
     buf_putc(&option, ' ');
     if (options->len && strstr(options->data, option.data)) return;
     if (options->len) options->len--;
@@ -172,6 +154,7 @@ static void put_command(const struct found_object *o, const char *program, struc
     if (!erasable) return;
     buf_printf(out, "  %s past erase %s", program, o->key.data);
     if (!whole && fields.len) buf_append(out, fields.data, fields.len - 1);
+    suggestions_put_cluster(out);
     buf_puts(out, present ? "   # it still holds the text: change or delete it first\n" : "\n");
 }
 

@@ -9,8 +9,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+static bool colors_are_kept;
+
+void output_keep_colors(void)
+{
+    colors_are_kept = output_has_colors();
+}
+
 bool output_has_colors(void)
 {
+    if (colors_are_kept) return true;
     const char *off = getenv("NO_COLOR"), *terminal = getenv("TERM");
     return isatty(STDOUT_FILENO) && !(off && *off) && terminal && strcmp(terminal, "dumb") != 0;
 }

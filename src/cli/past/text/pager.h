@@ -6,6 +6,8 @@
 
 /* Returns whether to use colors, which is the case if stdout is a capable terminal and NO_COLOR is not set. */
 bool output_has_colors(void);
+/* Keeps the colors on in child processes, whose output reaches the terminal through a pipe. */
+void output_keep_colors(void);
 /* Writes the text to the pager or to stdout. With a pager, it returns after the user has quit the pager. */
 void output_show(struct str text);
 

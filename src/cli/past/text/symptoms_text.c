@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "cli/past/text/local_time.h"
+#include "cli/past/text/suggestions.h"
 #include "proto/scalar/timefmt.h"
 
 #include <inttypes.h>
@@ -95,6 +96,7 @@ static void put_command(struct symptom_page *p, struct mp undo, const char *labe
     if (undo.type != MP_MAP) return;
     buf_puts(&text, label);
     put_field(undo, "command", &text);
+    suggestions_put_cluster(&text);
     put_line(p, GRID_PLAIN, &text);
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/printable.h"
+#include "cli/past/text/cluster_column.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/who.h"
@@ -28,11 +29,13 @@ static void time_cell(struct grid *g, const struct user_actions_style *style, st
     struct str when = mp_str(mp_get(item, "firstTimestamp"));
     if (!when.n) when = mp_str(mp_get(item, "time"));
     put_local_text(style->zone, when.n ? when : STR(""), &time);
+    cluster_mark_time(item, &time);
     grid_cell(g, GRID_DIM, buf_str(&time));
 }
 
 static void put_titles(struct grid *g, const struct user_actions_style *style, bool steps)
 {
+    if (style->clusters) grid_cell(g, GRID_BOLD, STR("CLUSTER"));
     grid_cell(g, GRID_BOLD, STR("REVISION"));
     grid_cell(g, GRID_BOLD, STR("TIME"));
     if (steps) grid_cell(g, GRID_BOLD, STR("STEP"));
@@ -50,6 +53,7 @@ static void put_user_action(struct grid *g, const struct user_actions_style *sty
     buf_auto struct buf who = BUF_INIT, what = BUF_INIT;
     struct str text = mp_str(mp_get(item, "text"));
     int64_t count = mp_i64(mp_get(item, "count"), 1);
+    cluster_put_cell(g, item);
     number_cell(g, mp_get(item, "revision"));
     time_cell(g, style, item);
     if (steps) number_cell(g, mp_get(item, "step"));

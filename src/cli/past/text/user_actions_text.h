@@ -11,6 +11,7 @@ struct user_actions_style {
     const struct time_zone *zone;
     bool wide; /* Also show the client's address and credential. */
     bool colours;
+    bool clusters; /* Show a CLUSTER column. Every item must then have a `cluster`. */
 };
 
 void accesses_put(struct mp answer, const struct user_actions_style *style, struct buf *out);

@@ -34,6 +34,10 @@ void notice_put_text(const struct time_zone *zone, const struct incident_notice 
 {
     record_list_auto struct record_list shown = {0};
     struct grid g = {0};
+    if (n->cluster) {
+        grid_printf(&g, GRID_BOLD, "== %s ==", n->cluster);
+        grid_end_row(&g);
+    }
     if (n->ended)
         notice_put_end(zone, n, &g);
     else
@@ -49,7 +53,8 @@ void notice_put_text(const struct time_zone *zone, const struct incident_notice 
 static void notice_id(const struct incident_notice *n, char out[DIGEST_HEX])
 {
     mem_auto char *from = object_text(n->first, "from.time"),
-                  *key = mem_printf("%s %s %d", n->id, from, n->ended);
+                  *key =
+                      mem_printf("%s %s %d%s", n->id, from, n->ended, n->cluster ? n->cluster : "");
     struct digest digest = digest_of(key, strlen(key));
     digest_hex(&digest, out);
     out[32] = 0;
@@ -74,8 +79,8 @@ void notice_put_json(const struct time_zone *zone, const struct incident_notice 
     record_write_json(
         out,
         RECORD(FIELD_TEXT("event", n->ended ? "ended" : "started"), FIELD_TEXT("id", id),
-               FIELD_TEXT("incident", n->id), FIELD_TEXT("text", text_trim(buf_str(&text))),
-               FIELD_OTHERS(n->first),
+               OMIT_EMPTY(FIELD_TEXT("cluster", n->cluster)), FIELD_TEXT("incident", n->id),
+               FIELD_TEXT("text", text_trim(buf_str(&text))), FIELD_OTHERS(n->first),
                FIELD_IF(n->ended, FIELD_MAP("to", FIELD_TIME_MS("time", n->ended_ms))),
                FIELD_COPY("verdict", cause), FIELD_COPY("summary", cause),
                FIELD_COPY("undo", cause), FIELD_IF(!n->ended, FIELD_VALUE("items", symptoms))));

@@ -34,6 +34,7 @@ struct incident_notice {
     /* The incident's items in the response, of which the first has the cause. */
     struct mp symptoms;
     int64_t ended_ms;
+    const char *cluster; /* The name of the cluster if several are watched, and otherwise NULL. */
 };
 typedef void incident_notice_fn(void *ctx, const struct incident_notice *n);
 

@@ -10,6 +10,7 @@
 #include "cli/past/watch/delivery.h"
 #include "cli/past/watch/notice.h"
 #include "cli/past/watch/pace.h"
+#include "net/http_client/http_client.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -63,7 +64,9 @@ static void report_notice(void *ctx, const struct incident_notice *n)
 {
     struct incident_watch *w = ctx;
     buf_auto struct buf answer = BUF_INIT, shown = BUF_INIT, json = BUF_INIT;
-    struct incident_notice with_logs = *n;
+    struct incident_notice named = *n;
+    named.cluster = w->past->site;
+    struct incident_notice with_logs = named;
     record_write(&answer, RECORD(OMIT_EMPTY(FIELD_VALUE("items", n->symptoms))));
     /* The time for logs is counted from the end of the diagnosis, so that many incidents do not add up delays. */
     pod_logs_add(w->past->session, w->pace.asked_ms, &answer);
@@ -75,7 +78,7 @@ static void report_notice(void *ctx, const struct incident_notice *n)
     puts(shown.data);
     fflush(stdout);
     if (!w->has_webhook || (n->ended && !w->options->sends_ends)) return;
-    notice_put_json(w->past->zone, w->options->sends_logs ? &with_logs : n, true, &json);
+    notice_put_json(w->past->zone, w->options->sends_logs ? &with_logs : &named, true, &json);
     delivery_queue(&w->state, buf_str(&json));
 }
 
@@ -244,7 +247,12 @@ static int open_webhook(struct incident_watch *w, struct buf *url, struct error 
  * incidents. */
 static int open_state(struct incident_watch *w, struct str url, struct error *err)
 {
-    if (w->options->state_file) return incident_state_open(&w->state, w->options->state_file, err);
+    if (w->options->state_file) {
+        buf_auto struct buf file = BUF_INIT;
+        buf_printf(&file, "%s%s", w->options->state_file, w->past->site ? "." : "");
+        http_put_escaped(str_of(w->past->site), "", &file);
+        return incident_state_open(&w->state, file.data, err);
+    }
     if (!w->has_webhook) return 0;
     url = text_trim(url);
     mem_auto char *identity =

@@ -1,0 +1,14 @@
+/* Turns the value of --clusters into a list of sites, by reading the kubeconfig files. */
+#ifndef LOGSHIP_CLI_PAST_CLUSTERS_CHOOSE_H
+#define LOGSHIP_CLI_PAST_CLUSTERS_CHOOSE_H
+
+#include "cli/past/ask/past_cli.h"
+#include "cli/past/clusters/sites.h"
+
+enum { SITES_MAX = 100 };
+
+/* Adds the sites of p->clusters, a comma-separated list. An entry is a context, a pattern such as "prod-*", "all", or
+ * NAME=FILE for the current context of another kubeconfig. */
+int sites_choose(const struct past_cli *p, struct site_list *out, struct error *err);
+
+#endif
