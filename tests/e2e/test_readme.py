@@ -12,6 +12,8 @@ from doc_examples import PAGES, TOP, manifests
 FOLDERS = ("/tmp/logship-demo",)  # of the cluster that these commands start
 # These examples are configuration files of the masters, not objects of the API.
 MASTER_FILES = ("apiVersion: audit.k8s.io/", "apiVersion: apiserver.config.k8s.io/")
+# These examples need the CRDs of Argo CD, so tests/argocd/run applies them.
+ARGO_CD = "apiVersion: argoproj.io/"
 # A namespace of its own for everything: the ports are free, and nothing outlives the test.
 SANDBOX = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 PREPARE = "; ".join(["set -euo pipefail", "ip link set lo up",
@@ -74,7 +76,7 @@ class Manifests(unittest.TestCase):
         for page in PAGES:
             examples = manifests(page)
             self.assertEqual("".join(examples).count("apiVersion: "), page.read_text().count("apiVersion: "), page)
-            objects = "---\n".join(text for text in examples if not text.startswith(MASTER_FILES))
+            objects = "---\n".join(text for text in examples if not text.startswith((*MASTER_FILES, ARGO_CD)))
             if objects:
                 done = cluster.kubectl("create", "--dry-run=server", "-o", "name", "-f", "-", stdin=objects)
                 self.assertEqual((len(done.stdout.split()), done.stderr),
