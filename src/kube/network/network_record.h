@@ -38,7 +38,7 @@ enum network_type {
 };
 /* The version of the record format, which the writer reports in each NETWORK_REVISION record. It increases with each
  * new type, and with each new member that nodes also need for objects that have not changed. */
-enum { NETWORK_VERSION = NETWORK_TYPES + 1 };
+enum { NETWORK_VERSION = NETWORK_TYPES + 2 };
 
 /* A node that has this label with the value "true" acts as a proxy for Ingresses. Nodes cannot set the label
  * themselves. */
@@ -172,6 +172,10 @@ struct network_slice {
     struct str packed;
     /* Additional entries for the endpoints that have a hostname or hints. */
     struct mp entry_list;
+    /* For an imported slice, the cluster that has the endpoints, and whether they get connections only while no others
+     * are ready. A node that does not know these members treats the endpoints of all clusters equally. */
+    struct str cluster;
+    bool is_fallback;
     /* The number of endpoints and the index of the next one. network_slice_read initializes this iteration state, along
      * with `records` and `record`. */
     uint32_t endpoint_count, next;

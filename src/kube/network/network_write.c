@@ -3,6 +3,7 @@
 
 #include "base/map.h"
 #include "kube/gateway/gateway.h"
+#include "kube/multicluster/clusterset.h"
 #include "kube/network/service_spec.h"
 #include "proto/node/kubelet.h"
 #include "proto/object/condition.h"
@@ -201,6 +202,11 @@ static void put_slice(const struct object *o, struct buf *out)
         .packed = buf_str(&packed),
         .entry_list = record_list_end(&records),
     };
+    if (clusterset_is_imported(o)) {
+        slice.cluster = mp_str(mp_get(object_labels(o), CLUSTERSET_SOURCE_LABEL));
+        slice.is_fallback =
+            slice.cluster.n && mp_is(mp_get(object_labels(o), CLUSTERSET_FALLBACK_LABEL), "true");
+    }
     record_write(out, FIELD_STRUCT(NULL, &network_slice_layout, &slice));
     map_free(&nodes.indices);
     record_list_free(&nodes.names);

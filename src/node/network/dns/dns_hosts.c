@@ -32,6 +32,7 @@ static struct dns_hosts *hosts_make(const struct view_service *s)
             struct dns_host *host = &h->items[h->count++];
             map_put(&seen, &e->ip, sizeof e->ip, host);
             host->service = s;
+            host->cluster = slice->cluster;
             host->ip = e->ip;
             dns_host_label(e, host->name);
             host->same_name = map_put(&h->by_name, host->name, strlen(host->name), host);
@@ -73,6 +74,8 @@ void dns_hosts_update(struct view_service *s, struct map *reverse)
     struct dns_hosts *h = dns_hosts_of(s);
     for (unsigned i = 0; i < h->count; i++) {
         struct dns_host *host = &h->items[i];
+        /* An imported endpoint has no reverse name, so a local pod keeps that of its own Service. */
+        if (host->cluster) continue;
         /* Delete any existing entry first, because its key points into another Service's memory. */
         map_del(reverse, &host->ip, sizeof host->ip);
         map_put(reverse, &host->ip, sizeof host->ip, host);

@@ -9,6 +9,7 @@ enum { DNS_HOST_LABEL = 64 };
 struct dns_host {
     const struct view_service *service;
     struct dns_host *same_name; /* The next endpoint with the same name. */
+    istr cluster;               /* The endpoint's cluster if it is imported, and NULL otherwise. */
     struct ip ip;
     char name[DNS_HOST_LABEL];
 };

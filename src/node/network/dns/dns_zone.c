@@ -1,6 +1,7 @@
 #include "node/network/dns/dns_zone.h"
 
 #include "base/mem.h"
+#include "kube/multicluster/clusterset.h"
 #include "node/network/dns/dns_hosts.h"
 
 #include <ctype.h>
@@ -11,7 +12,7 @@ struct dns_zone {
     struct view *view;
     /* Maps a struct ip to its struct dns_host, for the endpoints of headless Services. */
     struct map reverse;
-    struct dns_name domain;
+    struct dns_name domain, clusterset_domain;
 };
 
 /* The query that is being answered, and the response that is being built for it. */
@@ -20,6 +21,8 @@ struct zone_question {
     const struct dns_question *q;
     struct dns_answer *a;
     struct dns_name *alias;
+    bool in_clusterset; /* The name is in CLUSTERSET_DOMAIN. */
+    struct str service; /* The Service's label in the name, once that Service has been found. */
 };
 
 /* The result of a lookup. ALIASED means that the caller must go on to resolve a CNAME. */
@@ -36,6 +39,7 @@ struct dns_zone *dns_zone_new(struct view *view)
     z->view = view;
     z->listener.service = zone_on_service;
     dns_name_from(STR(DNS_DOMAIN), &z->domain);
+    dns_name_from(STR(CLUSTERSET_DOMAIN), &z->clusterset_domain);
     view_listen(view, &z->listener);
     return z;
 }
@@ -60,20 +64,24 @@ static bool wants_ip(const struct zone_question *k, struct ip ip)
     return ip.size && wants(k, ip.size == 4 ? DNS_A : DNS_AAAA);
 }
 
-static void service_name(const struct view_service *s, struct dns_name *out)
+static void service_name(const struct zone_question *k, const struct view_service *s,
+                         struct dns_name *out)
 {
     *out = (struct dns_name){.size = 1};
-    dns_name_add(out, str_of(s->name));
+    dns_name_add(out, k->in_clusterset ? k->service : str_of(s->name));
     dns_name_add(out, istr_str(s->ns));
-    dns_name_add(out, STR("svc." DNS_DOMAIN));
+    dns_name_add(out, k->in_clusterset ? STR("svc." CLUSTERSET_DOMAIN) : STR("svc." DNS_DOMAIN));
 }
 
-static void host_name(const struct dns_host *h, struct dns_name *out)
+/* `cluster` is the endpoint's cluster, or NULL if it is not imported. */
+static void host_name(const struct zone_question *k, const struct dns_host *h, istr cluster,
+                      struct dns_name *out)
 {
     struct dns_name service;
-    service_name(h->service, &service);
+    service_name(k, h->service, &service);
     *out = (struct dns_name){.size = 1};
     dns_name_add(out, str_of(h->name));
+    if (k->in_clusterset && cluster) dns_name_add(out, istr_str(cluster));
     if (out->size + service.size > DNS_NAME_MAX) return;
     memcpy(out->bytes + out->size - 1, service.bytes, service.size);
     out->size = (uint8_t)(out->size + service.size - 1);
@@ -120,14 +128,24 @@ static bool port_matches(const struct view_port *p, struct str name, struct str 
     return *p->name && str_is(name, p->name) && str_is(protocol, own);
 }
 
+/* An SRV record has no protocol, so ports with one number would give equal records, which RFC 2181 forbids. That can
+ * happen only in a query for all ports, which has no `name`. */
+static bool port_is_repeated(const struct view_port *ports, unsigned i, struct str name)
+{
+    for (unsigned earlier = 0; !name.p && earlier < i; earlier++)
+        if (ports[earlier].port == ports[i].port) return true;
+    return false;
+}
+
 static bool answer_ports(struct zone_question *k, const struct view_service *s, struct str name,
                          struct str protocol)
 {
     struct dns_name target;
     bool found = false;
-    service_name(s, &target);
+    service_name(k, s, &target);
     for (unsigned i = 0; i < s->port_count; i++) {
-        if (!port_matches(&s->ports[i], name, protocol)) continue;
+        if (!port_matches(&s->ports[i], name, protocol) || port_is_repeated(s->ports, i, name))
+            continue;
         found = true;
         if (wants(k, DNS_SRV)) put_target(k, s->ports[i].port, &target);
     }
@@ -152,7 +170,7 @@ static bool slice_ports(struct zone_question *k, struct view_service *s,
         dns_host_label(e, label);
         struct dns_host *h = dns_hosts_find(hosts, str_of(label));
         if (!h) continue;
-        host_name(h, &target);
+        host_name(k, h, slice->cluster, &target);
         bool fits = additional ? dns_answer_put_ip(k->a, DNS_ADDITIONAL, &target, DNS_TTL_S, e->ip)
                                : put_target(k, port->port, &target);
         if (!fits) return false;
@@ -168,7 +186,9 @@ static bool answer_headless_ports(struct zone_question *k, struct view_service *
         {
             const struct view_slice *slice = container_of(it, struct view_slice, link);
             for (unsigned i = 0; i < slice->port_count; i++) {
-                if (!port_matches(&slice->ports[i], name, protocol)) continue;
+                if (!port_matches(&slice->ports[i], name, protocol) ||
+                    port_is_repeated(slice->ports, i, name))
+                    continue;
                 found = true;
                 if (!wants(k, DNS_SRV)) return true;
                 if (!slice_ports(k, s, slice, &slice->ports[i], additional)) return true;
@@ -203,15 +223,46 @@ static enum outcome answer_host(struct zone_question *k, struct view_service *s,
     return FOUND;
 }
 
+static enum outcome answer_imported_host(struct zone_question *k, struct view_service *s,
+                                         struct str label, struct str cluster)
+{
+    enum outcome outcome = NO_NAME;
+    if (s->type != SERVICE_HEADLESS) return NO_NAME;
+    for (struct dns_host *h = dns_hosts_find(dns_hosts_of(s), label); h; h = h->same_name) {
+        if (!h->cluster || !str_is(cluster, h->cluster)) continue;
+        outcome = FOUND;
+        if (wants_ip(k, h->ip)) dns_answer_put_ip(k->a, DNS_ANSWER, NULL, DNS_TTL_S, h->ip);
+    }
+    return outcome;
+}
+
+/* The name CLUSTER.SERVICE has no records. It must exist nevertheless, because resolvers may conclude from a missing
+ * name that all names below it are missing too (RFC 8020). */
+static enum outcome answer_imported_cluster(const struct view_service *s, struct str cluster)
+{
+    list_each(it, &s->slices)
+    {
+        istr own = container_of(it, struct view_slice, link)->cluster;
+        if (s->type == SERVICE_HEADLESS && own && str_is(cluster, own)) return FOUND;
+    }
+    return NO_NAME;
+}
+
 /* Answers a name under "svc". `labels` are the labels that precede "svc". */
 static enum outcome answer_svc(struct zone_question *k, const struct str *labels, unsigned n)
 {
     if (n == 0) return FOUND;
     if (n == 1) return view_find_namespace(k->zone->view, labels[0]) ? FOUND : NO_NAME;
-    struct view_service *s = view_find_service(k->zone->view, labels[n - 1], labels[n - 2]);
+    char derived[CLUSTERSET_NAME];
+    k->service = labels[n - 2];
+    struct str name = k->in_clusterset ? clusterset_derived_name(k->service, derived) : k->service;
+    struct view_service *s = view_find_service(k->zone->view, labels[n - 1], name);
     if (!s) return NO_NAME;
     if (n == 2) return answer_service(k, s);
     if (s->type == SERVICE_EXTERNAL_NAME || n > 4) return NO_NAME;
+    if (k->in_clusterset && labels[0].p[0] != '_')
+        return n == 3 ? answer_imported_cluster(s, labels[0])
+                      : answer_imported_host(k, s, labels[0], labels[1]);
     if (n == 3) return labels[0].p[0] == '_' ? FOUND : answer_host(k, s, labels[0]);
     if (labels[0].p[0] != '_' || labels[1].p[0] != '_') return NO_NAME;
     struct str port = {labels[0].p + 1, labels[0].n - 1};
@@ -267,10 +318,9 @@ static void put_authority(struct dns_answer *a, enum dns_section section,
 
 static enum outcome answer_version(struct zone_question *k)
 {
-    static const char text[] = "\5"
-                               "1.1.0";
+    const char *text = k->in_clusterset ? "\0051.0.0" : "\0051.1.0";
     if (wants(k, DNS_TXT))
-        dns_answer_put(k->a, DNS_ANSWER, NULL, DNS_TXT, DNS_TTL_S, text, sizeof text - 1);
+        dns_answer_put(k->a, DNS_ANSWER, NULL, DNS_TXT, DNS_TTL_S, text, strlen(text));
     return FOUND;
 }
 
@@ -281,7 +331,7 @@ static enum outcome answer_name(struct zone_question *k, const struct str *label
         return FOUND;
     }
     if (str_is(labels[n - 1], "svc")) return answer_svc(k, labels, n - 1);
-    if (str_is(labels[n - 1], "pod")) return answer_pod(k, labels, n - 1);
+    if (str_is(labels[n - 1], "pod") && !k->in_clusterset) return answer_pod(k, labels, n - 1);
     return n == 1 && str_is(labels[0], "dns-version") ? answer_version(k) : NO_NAME;
 }
 
@@ -312,12 +362,13 @@ static bool ip_from_reverse(const struct str *labels, unsigned n, struct ip *out
     return true;
 }
 
-static bool name_of_ip(const struct dns_zone *z, struct ip ip, struct dns_name *out)
+static bool name_of_ip(const struct zone_question *k, struct ip ip, struct dns_name *out)
 {
+    const struct dns_zone *z = k->zone;
     const struct view_service *s = view_find_cluster_ip(z->view, ip);
     const struct dns_host *h = s ? NULL : map_get(&z->reverse, &ip, sizeof ip);
-    if (s) service_name(s, out);
-    if (h) host_name(h, out);
+    if (s) service_name(k, s, out);
+    if (h) host_name(k, h, NULL, out);
     return s || h;
 }
 
@@ -329,7 +380,7 @@ static enum dns_zone_result ask_reverse(struct zone_question *k, const struct st
 {
     struct dns_name name;
     struct ip ip;
-    if (!ip_from_reverse(labels, n, &ip) || !name_of_ip(k->zone, ip, &name)) return ZONE_FOREIGN;
+    if (!ip_from_reverse(labels, n, &ip) || !name_of_ip(k, ip, &name)) return ZONE_FOREIGN;
     dns_answer_begin(k->a, k->q, message, over_tcp, out);
     if (wants(k, DNS_PTR))
         dns_answer_put(k->a, DNS_ANSWER, NULL, DNS_PTR, DNS_TTL_S, name.bytes, name.size);
@@ -337,20 +388,37 @@ static enum dns_zone_result ask_reverse(struct zone_question *k, const struct st
     return ZONE_ANSWERED;
 }
 
+/* Returns whether the name ends with the domain, and if so stores the number of labels before it. */
+static bool is_in_domain(const struct str *labels, unsigned n, const struct dns_name *domain,
+                         unsigned *before)
+{
+    struct str own[DNS_LABELS_MAX];
+    unsigned count = dns_name_labels(domain, own);
+    if (n < count) return false;
+    for (unsigned i = 0; i < count; i++)
+        if (!str_eq(labels[n - count + i], own[i])) return false;
+    *before = n - count;
+    return true;
+}
+
 enum dns_zone_result dns_zone_resolve(struct dns_zone *z, const struct dns_question *q,
                                       struct str message, bool over_tcp, struct buf *out,
                                       struct dns_answer *a, struct dns_name *alias)
 {
-    struct str labels[DNS_LABELS_MAX], domain[DNS_LABELS_MAX];
-    unsigned n = dns_name_labels(&q->name, labels), own = dns_name_labels(&z->domain, domain);
-    struct zone_question k = {z, q, a, alias};
-    bool ours = n >= own;
-    for (unsigned i = 0; ours && i < own; i++) ours = str_eq(labels[n - own + i], domain[i]);
-    if (!ours) return ask_reverse(&k, labels, n, message, over_tcp, out);
+    struct str labels[DNS_LABELS_MAX];
+    unsigned n = dns_name_labels(&q->name, labels), before = 0;
+    struct zone_question k = {.zone = z, .q = q, .a = a, .alias = alias};
+    /* Outside a cluster set, an upstream server may answer for that domain on behalf of another implementation. */
+    k.in_clusterset =
+        is_in_domain(labels, n, &z->clusterset_domain, &before) &&
+        view_find_service(z->view, STR(CLUSTERSET_NAMESPACE), STR(CLUSTERSET_MARKER_SERVICE));
+    if (!k.in_clusterset && !is_in_domain(labels, n, &z->domain, &before))
+        return ask_reverse(&k, labels, n, message, over_tcp, out);
     dns_answer_begin(a, q, message, over_tcp, out);
-    enum outcome outcome = answer_name(&k, labels, n - own);
+    enum outcome outcome = answer_name(&k, labels, before);
     if (outcome == ALIASED) return ZONE_ALIAS;
-    if (!a->counts[DNS_ANSWER] && !a->truncated) put_authority(a, DNS_AUTHORITY, &z->domain);
+    if (!a->counts[DNS_ANSWER] && !a->truncated)
+        put_authority(a, DNS_AUTHORITY, k.in_clusterset ? &z->clusterset_domain : &z->domain);
     dns_answer_end(a, outcome == NO_NAME ? DNS_NO_SUCH_NAME : DNS_OK, true);
     return ZONE_ANSWERED;
 }

@@ -7,8 +7,10 @@
  *   10-1-2-3.NS.pod.DOMAIN                  the address in the name
  *   dns-version.DOMAIN                      TXT
  *
- * It also answers reverse (PTR) queries for cluster IPs and for the endpoints of headless Services. All answers come
- * from the node's view of the cluster, without I/O. */
+ * It also answers reverse (PTR) queries for cluster IPs and for the endpoints of headless Services. In a member of a
+ * cluster set, the names of Services and ports also exist in clusterset.local, where they stand for imported Services.
+ * An endpoint of a headless one is HOST.CLUSTER.SERVICE.NS.svc.clusterset.local. All answers come from the node's view
+ * of the cluster, without I/O. */
 #ifndef LOGSHIP_NODE_NETWORK_DNS_DNS_ZONE_H
 #define LOGSHIP_NODE_NETWORK_DNS_DNS_ZONE_H
 

@@ -17,6 +17,7 @@ struct target_search {
     const struct view_node *own;
     enum nearness nearness;
     bool terminating; /* Search for terminating endpoints, because none is ready. */
+    bool fallback;    /* Search the slices of other clusters instead of this cluster's. */
 };
 
 static uint16_t slice_port(const struct target_search *q, const struct view_slice *slice)
@@ -123,6 +124,7 @@ static void endpoints_each(const struct target_search *q, endpoint_fn *each, voi
     list_each(it, &q->service->slices)
     {
         const struct view_slice *slice = container_of(it, struct view_slice, link);
+        if (slice->is_fallback != q->fallback) continue;
         uint16_t port = slice->ip_size == q->ip_size ? slice_port(q, slice) : 0;
         for (unsigned i = 0; port && i < slice->endpoint_count; i++)
             each(q, &slice->endpoints[i], port, arg);
@@ -242,10 +244,13 @@ void targets_find(struct view *v, const struct network_self *self, const struct 
         add_shared_api(self, out);
         return;
     }
-    if (scope == TARGETS_CLUSTER) q.nearness = nearness_find(&q);
-    endpoints_each(&q, target_add, out);
-    q.terminating = true;
-    if (!out->count) endpoints_each(&q, target_add, out);
+    /* A ready endpoint in another cluster is better than a terminating one in this cluster. */
+    for (unsigned choice = 0; choice < 4 && !out->count; choice++) {
+        q.fallback = choice % 2;
+        q.terminating = choice >= 2;
+        if (scope == TARGETS_CLUSTER && !q.terminating) q.nearness = nearness_find(&q);
+        endpoints_each(&q, target_add, out);
+    }
     if (self && !out->count && is_own_dns(s)) add_own_dns(self, ip_size, out);
     targets_sort(out);
 }

@@ -27,8 +27,9 @@ enum targets_scope {
 };
 
 /* Stores the ready endpoints in the scope in *out. If there are none, it takes those that are terminating but still
- * serving. For kube-system/kube-dns, the last resort is the node's own DNS server. default/kubernetes leads to
- * self->api_ip instead, if that is set. */
+ * serving. At each step, the fallback endpoints of an imported Service count only if there are no others. For
+ * kube-system/kube-dns, the last resort is the node's own DNS server. default/kubernetes leads to self->api_ip instead,
+ * if that is set. */
 void targets_find(struct view *v, const struct network_self *self, const struct view_service *s,
                   const struct view_port *port, uint8_t ip_size, enum targets_scope scope,
                   struct targets *out);

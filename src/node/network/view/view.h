@@ -74,6 +74,9 @@ struct view_slice {
     unsigned port_count, endpoint_count;
     char *hostnames; /* The storage for the endpoints' `hostname` strings. */
     istr *hints;
+    /* The cluster that has the endpoints if the slice is imported, and NULL otherwise. */
+    istr cluster;
+    bool is_fallback; /* The endpoints get connections only while no others are ready. */
 };
 enum view_service_type { SERVICE_CLUSTER_IP, SERVICE_HEADLESS, SERVICE_EXTERNAL_NAME };
 enum { VIEW_USER_SERVICES, VIEW_USER_DNS, VIEW_USER_POLICIES, VIEW_USERS };

@@ -158,6 +158,8 @@ bool view_parse_slice(struct view_slice *s, struct mp body, struct str *service)
     if (!network_slice_read(body, &slice)) return false;
     *service = slice.service;
     s->ip_size = slice.ip_size;
+    s->cluster = slice.cluster.n ? istr_get(slice.cluster) : NULL;
+    s->is_fallback = slice.is_fallback;
     s->ports = parse_ports(slice.ports, &s->port_count);
     parse_endpoints(s, slice);
     return true;

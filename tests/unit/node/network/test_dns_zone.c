@@ -1,4 +1,5 @@
 /* Names of the cluster, against Kubernetes' specification of DNS-based service discovery. */
+#include "kube/multicluster/clusterset.h"
 #include "node/network/dns/dns_zone.h"
 #include "node/network/view_helper.h"
 
@@ -194,11 +195,86 @@ static void long_answers_are_marked_as_cut(void **state)
     view_free(v);
 }
 
+static void put_imported_slice(struct view *v, const char *service, const char *cluster,
+                               const char *ip)
+{
+    mem_auto char *json = mem_printf(
+        "{'metadata':{'labels':{'kubernetes.io/service-name':'%s','logship.io/imported':'true',"
+        "'multicluster.kubernetes.io/source-cluster':'%s'}},'addressType':'IPv4','ports':[{'name':"
+        "'sql','protocol':'TCP','port':5433},{'name':'fast','protocol':'UDP','port':5433}],"
+        "'endpoints':[{'addresses':['%s'],'hostname':'db-0'}]}",
+        service, cluster, ip);
+    view_put_object(v, "endpointslices.discovery.k8s.io", "shop", cluster, json);
+}
+
+static void imported_services_have_names_in_a_member_of_a_cluster_set(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        uint16_t type;
+        const char *answer;
+    } cases[] = {
+        {"web.shop.svc.clusterset.local", DNS_A, "0 10.96.7.7"},
+        {"web.shop.svc.clusterset.local", DNS_AAAA, "0 fd00::7"},
+        {"web.shop.svc.cluster.local", DNS_A, "0 10.96.0.9"},
+        {"mail.shop.svc.clusterset.local", DNS_A, "3 SOA"},
+        {"web.shop.svc.clusterset.local", DNS_SRV,
+         "0 53:web.shop.svc.clusterset.local 10.96.7.7 fd00::7"},
+        {"_b._udp.web.shop.svc.clusterset.local", DNS_SRV,
+         "0 53:web.shop.svc.clusterset.local 10.96.7.7 fd00::7"},
+        {"east.web.shop.svc.clusterset.local", DNS_A, "3 SOA"},
+        {"db.shop.svc.clusterset.local", DNS_A, "0 10.1.1.7 10.9.0.1"},
+        {"db-0.west.db.shop.svc.clusterset.local", DNS_A, "0 10.9.0.1"},
+        {"db-0.east.db.shop.svc.clusterset.local", DNS_A, "0 10.1.1.7"},
+        {"db-0.north.db.shop.svc.clusterset.local", DNS_A, "3 SOA"},
+        {"db-0.db.shop.svc.clusterset.local", DNS_A, "3 SOA"},
+        {"west.db.shop.svc.clusterset.local", DNS_A, "0 SOA"},
+        {"db.shop.svc.clusterset.local", DNS_SRV,
+         "0 5433:db-0.east.db.shop.svc.clusterset.local "
+         "5433:db-0.west.db.shop.svc.clusterset.local "
+         "10.1.1.7 10.9.0.1"},
+        {"10-9-8-7.shop.pod.clusterset.local", DNS_A, "3 SOA"},
+        {"dns-version.clusterset.local", DNS_TXT, "0 1.0.0"},
+        {"7.1.1.10.in-addr.arpa", DNS_PTR, "0 db-0.db.shop.svc.cluster.local"},
+        {"1.0.9.10.in-addr.arpa", DNS_PTR, "foreign"},
+    };
+    struct view *v = view_new(istr_of("n1"));
+    struct dns_zone *z = dns_zone_new(v);
+    struct buf buf_auto got = BUF_INIT;
+    char web[CLUSTERSET_NAME], db[CLUSTERSET_NAME];
+    const char *headless = "{'metadata':{},'spec':{'clusterIP':'None'}}";
+    fill(v);
+    clusterset_derived_name(STR("web"), web);
+    clusterset_derived_name(STR("db"), db);
+    /* Masters and nodes of different versions must agree on this name. */
+    assert_string_equal(web, "imported-web-ht6hrch8db");
+    view_put_object(v, "services", "shop", web,
+                    "{'metadata':{},'spec':{'clusterIPs':['10.96.7.7','fd00::7'],'ports':[{'name':"
+                    "'a','port':53,'protocol':'TCP'},{'name':'b','port':53,'protocol':'UDP'}]}}");
+    view_put_object(v, "services", "shop", db, headless);
+    put_imported_slice(v, db, "east", "10.1.1.7");
+    put_imported_slice(v, db, "west", "10.9.0.1");
+    view_tell_revision(v, 2);
+    ask(z, cases[0].name, DNS_A, &got);
+    assert_string_equal(got.data, "foreign");
+    view_put_object(v, "services", CLUSTERSET_NAMESPACE, CLUSTERSET_MARKER_SERVICE, headless);
+    view_tell_revision(v, 3);
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        ask(z, cases[i].name, cases[i].type, &got);
+        if (strcmp(got.data, cases[i].answer) != 0)
+            fail_msg("%s: %s, expected %s", cases[i].name, got.data, cases[i].answer);
+    }
+    dns_zone_free(z);
+    view_free(v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_are_answered_as_specified),
         cmocka_unit_test(headless_answers_begin_with_another_endpoint_each),
+        cmocka_unit_test(imported_services_have_names_in_a_member_of_a_cluster_set),
         cmocka_unit_test(long_answers_are_marked_as_cut),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -309,6 +309,35 @@ static void any_sequence_of_changes_ends_like_a_fresh_start(void **state)
     assert_int_equal(s->frontends.frontends.count, 0);
 }
 
+static void remote_slice_put(struct fixture *s, const char *labels, const char *endpoints)
+{
+    mem_auto char *json = mem_printf(
+        "{'metadata':{'labels':{'kubernetes.io/service-name':'web','logship.io/imported':'true',"
+        "'multicluster.kubernetes.io/source-cluster':'west'%s}},'addressType':'IPv4','ports':%s,"
+        "'endpoints':%s}",
+        labels, http, endpoints);
+    view_put_object(s->view, "endpointslices.discovery.k8s.io", "shop", "web-west", json);
+    fixture_settle(s);
+}
+
+static void other_clusters_get_connections_only_while_no_local_endpoint_is_ready(void **state)
+{
+    struct fixture *s = *state;
+    const char *fallback = ",'logship.io/fallback':'true'",
+               *remote = "[{'addresses':['10.9.0.1']}]";
+    service_put(s, "web", "10.96.0.9", "");
+    view_put_slice(s->view, "shop", "web", "web-1", http, "[{'addresses':['10.244.3.8']}]");
+    remote_slice_put(s, "", remote);
+    assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.244.3.8:8080 10.9.0.1:8080");
+    remote_slice_put(s, fallback, remote);
+    assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.244.3.8:8080");
+    view_put_slice(s->view, "shop", "web", "web-1", http, "[" ENDING("10.244.3.8", "n3") "]");
+    fixture_settle(s);
+    assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.9.0.1:8080");
+    remote_slice_put(s, fallback, "[" ENDING("10.9.0.1", "far") "]");
+    assert_leads(s, PATH_INSIDE, "10.96.0.9", 80, "10.244.3.8:8080");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -316,6 +345,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_service_leads_to_its_ready_endpoints),
         TEST(endpoints_that_terminate_serve_while_there_is_no_other),
+        TEST(other_clusters_get_connections_only_while_no_local_endpoint_is_ready),
         TEST(policy_local_takes_endpoints_of_this_node_or_machine),
         TEST(hints_count_if_all_endpoints_have_them),
         TEST(nobody_takes_a_cluster_ip_over),
