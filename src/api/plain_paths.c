@@ -5,6 +5,7 @@
 #include "api/auth/oidc/oidc.h"
 #include "api/discovery/handlers.h"
 #include "api/encoding/status.h"
+#include "api/multicluster/handlers.h"
 #include "api/network/handlers.h"
 #include "api/overview/handlers.h"
 #include "api/page/page.h"
@@ -39,6 +40,8 @@ const struct plain_path plain_paths[] = {
     {.path = "/logship/at/", .serve = past_enter},
     {.path = "/logship/digest", .serve = logship_digest},
     {.path = "/logship/network", .serve = serve_network, .shows_objects = true, .streams = true},
+    {.path = "/logship/clusterset", .serve = serve_clusterset, .shows_objects = true},
+    {.path = "/logship/exports", .serve = serve_exports, .open = true},
     {.path = "/logship/overview",
      .serve = serve_overview,
      .checks_permissions = true,

@@ -76,6 +76,7 @@ static const struct controller *const all_controllers[] = {
     &node_ipam_controller,
     &node_dns_controller,
     &kubelet_usage_controller,
+    &multicluster_controller,
 };
 #define SCHEDULER "scheduler"
 enum { CONTROLLER_COUNT = COUNT_OF(all_controllers) };

@@ -52,6 +52,9 @@ void api_call_end(struct api_call *c)
     if (c->done) c->done(c);
     for (int i = 0; i < API_CALL_PARAMS; i++) buf_free(&c->params[i].value);
     object_unref(c->service);
+    object_unref(c->peer.member);
+    object_unref(c->peer.secret);
+    doc_unref(c->peer.known);
     doc_unref(c->answer);
     mem_free(c->kubelet);
     mem_free(c->path);

@@ -1,6 +1,6 @@
-/* HTTP calls that controllers make to aggregated API servers and to kubelets. The core thread does no I/O, so it hands
- * each call to another thread and receives the response like any other input. The log records only what the controller
- * does with the response. */
+/* HTTP calls that controllers make to aggregated API servers, kubelets and other clusters. The core thread does no I/O,
+ * so it hands each call to another thread and receives the response like any other input. The log records only what the
+ * controller does with the response. */
 #ifndef LOGSHIP_ACTORS_SYSTEM_API_CALL_H
 #define LOGSHIP_ACTORS_SYSTEM_API_CALL_H
 
@@ -9,11 +9,21 @@
 /* The user name under which the masters make their own calls. */
 #define API_CALL_AGGREGATOR "system:kube-aggregator"
 
+/* A request for the exports of another cluster. The call owns the references. */
+struct peer_request {
+    struct object *member; /* The cluster's ClusterSetMember, or NULL for any other call. */
+    struct object *secret; /* The encrypted Secret with the token. */
+    unsigned address;      /* The index of the member's address to connect to. */
+    struct doc *known;     /* The table of exports to resume from, or NULL. */
+    size_t received;       /* The size of the response, which the call fills in. */
+};
+
 enum { API_CALL_PARAMS = 2 };
 struct api_call {
     struct object *service; /* A reference to the APIService to call. */
     /* The host:port of a kubelet to call instead of a service. `path` is then the whole request target. */
     char *kubelet;
+    struct peer_request peer;
     const char *method;
     char *path; /* The request path, without percent-encoding. */
     struct {

@@ -3,6 +3,7 @@
 #include "api/aggregation/api_calls.h"
 #include "api/connect/kubelet_call.h"
 #include "api/connect/service_dialer.h"
+#include "api/multicluster/peer_call.h"
 #include "api/webhooks/webhooks.h"
 #include "base/mem.h"
 #include "base/wipe.h"
@@ -26,6 +27,7 @@ struct review_thread {
     struct inbox inbox;
     struct webhooks *webhooks;
     struct backends *backends;
+    struct peer_calls peers;
 };
 
 static void thread_wake(void *arg)
@@ -67,6 +69,8 @@ static void thread_start(struct review_thread *t)
     const struct service_dialer_options way = {&t->loop, &t->inbox, o->gate, o->node_tls};
     struct service_dialer *dialer = service_dialer_new(&way);
     t->backends = backends_new(&way, o->front_proxy);
+    t->peers = (struct peer_calls){.loop = &t->loop, .seal_key = o->seal_key};
+    list_init(&t->peers.idle);
     t->webhooks = webhooks_new(&(struct webhooks_options){.loop = &t->loop,
                                                           .home = &t->inbox,
                                                           .gate = o->gate,
@@ -115,7 +119,7 @@ static void thread_put_metrics(struct reviewer *v, struct buf *out)
     if (t->started) webhooks_put_metrics(t->webhooks, out);
 }
 
-/* --- a call to an aggregated API or a kubelet, and its result --- */
+/* --- a call to an aggregated API, a kubelet or another cluster, and its result --- */
 
 static void call_answer(struct inbox_task *task)
 {
@@ -135,6 +139,8 @@ static void call_begin(struct inbox_task *task)
     struct review_thread *t = c->caller;
     if (c->kubelet)
         kubelet_call(&t->loop, t->options.node_tls, c, call_done);
+    else if (c->peer.member)
+        peer_call(&t->peers, c, call_done);
     else
         api_calls_make(t->backends, c, call_done);
 }

@@ -178,12 +178,14 @@ void node_ranges_restored(struct node_ranges *n)
     }
 }
 
+const struct ip_range node_ranges_default = {{4, {10, 244}}, 16};
+
 void node_ranges_init(struct node_ranges *n, struct world *w, const struct ip_range *ranges,
                       unsigned count)
 {
     *n = (struct node_ranges){.world = w, .used = {.compare = range_compare}};
     n->cluster_count = count ? count : 1;
-    ip_range_parse(STR("10.244.0.0/16"), &n->cluster[0].range);
+    n->cluster[0].range = node_ranges_default;
     for (unsigned i = 0; i < count; i++) n->cluster[i].range = ranges[i];
     list_init(&n->holds);
     node_ranges_restored(n);

@@ -75,6 +75,7 @@ extern const struct controller ip_addresses_controller;
 extern const struct controller job_controller;
 extern const struct controller kubelet_usage_controller;
 extern const struct controller load_balancer_controller;
+extern const struct controller multicluster_controller;
 extern const struct controller namespace_controller;
 extern const struct controller node_dns_controller;
 extern const struct controller node_ipam_controller;

@@ -1,0 +1,17 @@
+/* What a cluster says about itself in a cluster set. The controller and the API's handlers both read it, on the core
+ * thread. */
+#ifndef LOGSHIP_ACTORS_CONTROLLERS_MULTICLUSTER_OWN_CLUSTER_H
+#define LOGSHIP_ACTORS_CONTROLLERS_MULTICLUSTER_OWN_CLUSTER_H
+
+#include "actors/system/system.h"
+#include "kube/multicluster/import.h"
+
+/* Returns the cluster's ID if it is a member of a cluster set, and an empty string otherwise. A cluster is a member if
+ * it has a ClusterSetMember with its own ID as the name. The result is valid until the world changes. */
+struct str own_cluster_id(struct world *w);
+/* Returns the ranges of --cluster-cidr. Nodes that choose their own ranges, as those of `logship up` do, add the /16 or
+ * /48 around them. If all nodes do, --cluster-cidr is left out. The call visits all nodes. */
+struct import_ranges own_cluster_pod_ranges(struct system *s);
+struct import_ranges own_cluster_service_ranges(const struct system *s);
+
+#endif
