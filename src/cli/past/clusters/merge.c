@@ -123,7 +123,8 @@ static void mark_uncertain(struct merge *m, int64_t uncertainty_ms)
 static void put_result(struct merge *m, struct merged_list *out)
 {
     bool has_ended = false;
-    for (const struct merge_item *item = m->items; item < m->items + m->count; item++) {
+    for (size_t i = 0; i < m->count; i++) {
+        const struct merge_item *item = &m->items[i];
         buf_auto struct buf key = BUF_INIT;
         int64_t release = m->options->groups_releases ? release_id_of(item->value) : 0;
         buf_printf(&key, "%zu %" PRId64, item->site->cluster, release);

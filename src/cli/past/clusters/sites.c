@@ -193,7 +193,8 @@ void site_add_record(const struct site_list *l, const struct site *s, struct mp 
 
 void sites_free(struct site_list *l)
 {
-    for (struct site *s = l->items; s < l->items + l->count; s++) {
+    for (size_t i = 0; i < l->count; i++) {
+        struct site *s = &l->items[i];
         mem_free(s->name);
         mem_free(s->context);
         mem_free(s->kubeconfig);

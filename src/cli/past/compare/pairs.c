@@ -151,7 +151,8 @@ void pair_add_record(const struct object_pair *p, const char *const names[SIDES]
                      struct record_list *out)
 {
     record_list_auto struct record_list fields = {0};
-    for (const struct pair_row *row = p->rows; row < p->rows + p->row_count; row++) {
+    for (size_t i = 0; i < p->row_count; i++) {
+        const struct pair_row *row = &p->rows[i];
         record_list_auto struct record_list sides = {0};
         for (int k = 0; k < SIDES; k++) add_side(p, row, k, names[k], &sides);
         record_list_add(&fields,
