@@ -10,8 +10,8 @@ REUSED_FOR_SECONDS = 1.0
 
 
 def client_context(**authority):
-    """Returns a TLS context that trusts `cafile` or `cadata`, and exchanges keys on the curve P-256. A system may be set
-    to prefer P-384, for which OpenSSL 3.0 has no fast code: a handshake then takes four times as long on both sides."""
+    """Returns a TLS context that trusts `cafile` or `cadata`, and exchanges keys on the curve P-256. A system may
+    prefer P-384, for which OpenSSL 3.0 has no fast code, so that a handshake takes several times as long."""
     context = ssl.create_default_context(**authority)
     context.set_ecdh_curve("prime256v1")
     return context
