@@ -300,6 +300,8 @@ static void dispatch_audit(struct request *r, const struct account_user *account
 {
     char word[METHOD_TEXT];
     if (!r->api->options.audit_trail) return;
+    /* Replication between sites is no more audited than that within a site. */
+    if (r->plain && r->plain->by_master == MASTER_SITE_LINK && request_is_from_master(r)) return;
     uint32_t verb = r->route.type == ROUTE_RESOURCE ? dispatch_verb(r) : 0;
     struct rbac_access a = access_of_request(r, verb, word);
     caller_audit(r, account, &a, open);

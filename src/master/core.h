@@ -32,6 +32,8 @@ struct remotes;
 struct retention_job;
 struct scheduler;
 struct scrub_job;
+struct site_options;
+struct sites;
 
 /* A long job that runs off the core thread. `work` runs on any thread, and then `done` runs on the core thread, with
  * the status E_CLOSED if `work` never ran. The submitter owns the job. */
@@ -113,6 +115,8 @@ struct core_options {
     struct disk *disk;
     struct quorum_net *net;
     struct bulk *bulk;
+    /* How the master deals with other sites (sites/sites.h). If it is NULL, the cluster must have only one. */
+    const struct site_options *sites;
     /* In this and the remaining fields, 0 selects the default unless their comment says otherwise. */
     unsigned heartbeat_ms, election_ms;
     uint64_t keyframe_entries, keyframe_bytes;
@@ -169,6 +173,11 @@ struct core {
     struct inbox *inbox;
     struct store *store; /* The store that belongs to options.disk. */
     struct quorum *quorum;
+    struct sites *sites; /* It is NULL without options.sites. */
+    /* The master follows another site. Its quorum is idle, and has no other members. */
+    bool follows;
+    /* The term in which Raft has made this master the leader, or 0 if it does not lead. */
+    uint64_t elected_term;
     struct world *world;
     struct system *system;
     struct core_gate gate;
@@ -179,6 +188,7 @@ struct core {
     struct core_counts counts;
     struct disk_check disk_check;
     struct lag_check lag_check;
+    uint64_t behind_ms;     /* The last result of that check. */
     uint64_t files_seen_ms; /* When the master's files were last confirmed to be in place. */
     struct key_check seal_check, account_check;
     struct state_check state_check;

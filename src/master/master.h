@@ -29,6 +29,7 @@ struct master_options {
     const char *advertised_address;
     unsigned edges;            /* The number of edge threads. 0 means 1. */
     unsigned history_query_ms; /* The search time of a history query, or 0 for the default. */
+    unsigned max_lag_ms; /* The lag above which a follower is not ready, or 0 for the default. */
     const char *ca_file, *cert_file, *key_file;
     /* The CA key that signs approved certificates. If NULL, this master signs none. */
     const char *ca_key_file;
@@ -49,10 +50,11 @@ struct master_options {
     unsigned node_mtu; /* The MTU that joining nodes give their pods, or 0 if none is set. */
 };
 
-enum { MASTER_REMOVED = 1 };
+enum { MASTER_REMOVED = 1, MASTER_CHANGES_ROLE };
 /* Runs the master until SIGTERM, which lets running requests finish, or SIGINT, which does not. Returns only if the
  * master cannot start. The result is an error code, or MASTER_REMOVED if the cluster has removed this master, so that
- * it can never start again. */
+ * it can never start again. It also returns, with MASTER_CHANGES_ROLE, when a site has taken over and the master must
+ * start again as a voter or follower. Its threads still run then, so the caller must replace the process. */
 int master_run(const struct master_options *options, struct error *err);
 
 #endif

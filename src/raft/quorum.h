@@ -105,6 +105,9 @@ struct quorum_options {
     /* The master joins an existing cluster. If its directory is empty, it waits until that cluster adds it, and
      * `servers` needs only its own address. */
     bool joins;
+    /* The master follows another site, so quorum_start is never called. The quorum ignores the data directory, and
+     * describes this master as its only member. */
+    bool is_idle;
 };
 
 /* Returns the member slot of master `id` according to the member list in its data directory. Returns 0 if it does not
@@ -115,6 +118,9 @@ int quorum_open(struct quorum **out, const struct quorum_options *options, struc
 /* Bootstraps the log if it is empty, loads it, restores the state, and starts taking part in the cluster. fsm.restore
  * is called from inside this function, and so is fsm.apply if there is only one master. */
 int quorum_start(struct quorum *q, struct error *err);
+/* Makes the master ignore all further ticks and frames, as if it had crashed. Proposals and reads in progress may never
+ * complete. */
+void quorum_halt(struct quorum *q);
 void quorum_close(struct quorum *q, void (*closed)(void *arg), void *arg);
 
 /* On every connection, masters exchange a handshake message called the hello before any frame. It shows whether a disk
@@ -185,6 +191,8 @@ int quorum_replace(struct quorum *q, uint64_t lost, int64_t time_ms, uint64_t *o
                    quorum_done_fn *done, void *arg, struct error *err);
 /* Returns the ID of the master that holds the slot, or 0 if the slot is free or does not exist. */
 uint64_t quorum_member(const struct quorum *q, uint64_t slot);
+/* Returns the highest master ID in this master's log, including changes that are not committed yet. */
+uint64_t quorum_last_id(const struct quorum *q);
 
 /* quorum_change_members changes the membership of a running cluster (members/roster.h), one change at a time:
  *   QUORUM_ADD     Adds a master at `address`, which first receives the log and then becomes a voter. Its ID is

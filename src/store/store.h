@@ -27,6 +27,8 @@
  *   past-index/      The index of the log (history/index/past_index.h), which can be deleted at any time.
  *   ballast          Reserved space that is freed when the disk is full, so that writes in progress still fit.
  *                    It is reserved again when there is enough space.
+ *   site             Whether the master votes or follows another site (history/sites/site_file.h).
+ *   lost-N/          A backup with the changes that were lost when another site was promoted.
  *   backup           Exists only in a backup and describes its contents (history/backup/backup_info.h). A backup
  *                    can be read, but no master can run on it.
  *
@@ -110,6 +112,8 @@ void store_close(struct store *s);
  * returns E_CONFLICT if a different one is stored. */
 int store_identity_get(struct store *s, struct store_identity *out, struct error *err);
 int store_identity_set(struct store *s, const struct store_identity *identity, struct error *err);
+/* Changes the server ID in the identity, for a follower that becomes a voter. */
+int store_identity_renumber(struct store *s, uint64_t server_id, struct error *err);
 /* The format versions of the data directory. Higher values, from 5 on, are the formats of the log (proto/log/event.h).
  * store_identity_raise_format raises the stored version to `format`. From then on, versions of Logship that do not know
  * that format refuse to open the directory, before they change anything. */
@@ -156,6 +160,10 @@ uint64_t store_appended_bytes(const struct store *s);
 /* Removes the entries from from_index to the end. A crash at any point leaves a prefix of the log. Does nothing if
  * from_index is last_index + 1. Returns E_INVALID if the entry is committed, and otherwise fails like store_append. */
 int store_truncate(struct store *s, uint64_t from_index, struct error *err);
+/* Removes the entries and keyframes after `index` even if they are committed, or the whole log if `index` is 0. It is
+ * for a master whose branch of the log was abandoned. Nothing else may use the store meanwhile, and the call must be
+ * repeated if it is interrupted. */
+int store_rewind(struct store *s, uint64_t index, struct error *err);
 /* Starts a new segment, unless the newest one is empty. It has the same threading rules and errors as store_append. */
 int store_roll(struct store *s, struct error *err);
 /* store_rewrite rewrites the segment that contains entry `index`. For each record, `fn` appends the new payload to
@@ -238,6 +246,10 @@ struct stale_disk_evidence {
 int store_stale_disk_get(struct store *s, struct stale_disk_evidence *out, struct error *err);
 int store_stale_disk_set(struct store *s, const struct stale_disk_evidence *evidence,
                          uint64_t version, struct error *err);
+
+/* Replaces the evidence with that of a master that knows no peer yet, and that has applied the entry `slot_entry`,
+ * which gave it its member slot. Only the count of starts is kept. Call it before Raft starts. */
+int store_stale_disk_begin(struct store *s, uint64_t slot_entry, struct error *err);
 
 /* The random start IDs of this master's most recent starts. store_incarnations_get returns E_NOTFOUND or E_CORRUPT if
  * none is known. store_incarnations_set is durable and needs free disk space. */

@@ -30,6 +30,8 @@ struct remotes_options {
     unsigned heartbeat_ms;
     /* Returns the "host:port" at which nodes can reach the leader, or NULL if it is unknown. */
     const char *(*leader)(void *ctx);
+    /* Appends the text of this site's branch path (proto/node/branch_path.h). It may be NULL. */
+    void (*put_branch)(void *ctx, struct buf *text);
     void *ctx;
     /* Called for each heartbeat from a node's agent. */
     void (*beat)(void *beats, istr node, uint64_t now_ms);
@@ -61,6 +63,8 @@ struct remote_message {
     /* In a welcome message, the cluster's Service and pod CIDR ranges. The message owns both strings, and either may be
      * NULL. */
     char *services, *pods;
+    char *
+        branch; /* In a welcome message, the text of the branch path, or NULL. The message owns it. */
     struct remote_reference *references;
     size_t reference_count;
     /* The leader's address in a redirect, and a human-readable explanation. The message owns both strings, and either

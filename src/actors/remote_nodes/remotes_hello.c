@@ -106,11 +106,13 @@ static void hello_put_cluster(struct remotes *r, const struct remote *remote,
     welcome->forget = node ? remotes_forget_revision(node) : 0;
     welcome->node = node ? doc_ref(node->body) : NULL;
     const struct system_options *options = system_get_options(r->options.system);
-    buf_auto struct buf services = BUF_INIT, pods = BUF_INIT;
+    buf_auto struct buf services = BUF_INIT, pods = BUF_INIT, branch = BUF_INIT;
     ip_ranges_write(options->service_ranges, options->service_range_count, &services);
     welcome->services = mem_strndup(services.data, services.len);
     ip_ranges_write(options->pod_ranges, options->pod_range_count, &pods);
     if (pods.len) welcome->pods = mem_strndup(pods.data, pods.len);
+    if (r->options.put_branch) r->options.put_branch(r->options.ctx, &branch);
+    if (branch.len) welcome->branch = buf_detach(&branch);
 }
 
 static void hello_welcome(struct remotes *r, struct remote *remote, struct remote_edge *e,

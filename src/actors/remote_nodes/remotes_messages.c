@@ -20,6 +20,7 @@ static void message_free(struct remote_message *m)
     mem_free(m->text);
     mem_free(m->services);
     mem_free(m->pods);
+    mem_free(m->branch);
 }
 
 void remote_batch_free(struct remote_batch *b)

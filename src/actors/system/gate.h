@@ -17,6 +17,8 @@ struct gate_query {
     struct inbox_task task;
     struct inbox *home; /* The inbox of the thread that posts the query. */
     enum freshness freshness;
+    /* A master of a follower site waits a few seconds for its state to reach this revision. Others ignore it. */
+    uint64_t awaited_revision;
     void (*on_core)(struct gate_query *a, struct system *s); /* Called on the core thread. */
     /* Called on the home thread. `status` is E_TIMEOUT or E_NOTLEADER if no leader confirmed that the state is
      * current. */
@@ -155,6 +157,11 @@ struct gate {
     atomic_llong correction_ms; /* The offset that gate_wall_us adds to this machine's clock. */
     /* This master temporarily serves neither reads nor writes of objects. gate_status.not_serving_reason says why. */
     atomic_bool not_serving;
+    /* This master follows another site, so even linearizable queries see a state that may be behind. */
+    bool follows;
+    /* On such a master, the monotonic time up to which its state is known to have every change. */
+    atomic_llong current_ms;
+    unsigned max_lag_ms; /* The lag above which such a master is not ready. */
     /* The set of features that not all masters have yet, during an upgrade. Read it with gate_has_feature. */
     atomic_uint missing_features;
     /* The filter for requests that the rules of admission webhooks and policies may match (admission/rule_index.h). If
@@ -170,6 +177,13 @@ struct gate {
 static inline bool gate_has_feature(const struct gate *g, enum feature f)
 {
     return !(atomic_load(&g->missing_features) & feature_bit(f));
+}
+
+/* Returns how far a master of a follower site may be behind the leading site. Any thread may call it. */
+static inline int64_t gate_lag_ms(struct gate *g)
+{
+    int64_t lag_ms = (int64_t)clock_now_ms() - atomic_load(&g->current_ms);
+    return lag_ms > 0 ? lag_ms : 0;
 }
 
 static inline struct world *gate_live(const struct gate *g, struct system *s)

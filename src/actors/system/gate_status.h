@@ -113,6 +113,9 @@ struct gate_status {
     const char *cluster_address;
     bool address_floats;     /* The masters hold that address themselves. */
     char address_holder[16]; /* The name of the master that holds it, or "". */
+    /* If the cluster has several sites, their description as JSON and their problems, one per line. Otherwise both are
+     * NULL. */
+    const char *sites_json, *site_problems;
     const char *data_dir;
     bool manages_keys; /* The cluster was set up by `logship init`. */
     char **texts;      /* The strings that gate_status_keep has allocated. */

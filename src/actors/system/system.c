@@ -1,5 +1,6 @@
 /* Routes commands through the actors' mailboxes and decides them, on the leader. */
 #include "actors/admission/addresses/service_range.h"
+#include "actors/system/sites_secret.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -275,6 +276,10 @@ void system_send(struct system *s, struct command *c)
 {
     if (strlen(c->name) > ACTOR_NAME_MAX) {
         command_refuse(c, 404, "NotFound", "no object has a name that is so long");
+    } else if (c->api_version && sites_secret_is_target(s->world, c)) {
+        command_refuse(c, 403, "Forbidden",
+                       "this Secret lists the cluster's sites, so only 'logship follow', 'switch', "
+                       "'promote' and 'site' change it");
     } else if (c->dry_run) {
         system_route(s, c); /* A dry run writes nothing, so any master may decide it. */
     } else if (!s->leads) {

@@ -158,6 +158,18 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_aggregation.Aggregation.test_status_names_an_api_that_is_not_available */
     [ADVICE_REPAIR_API_SERVICE] =
         "Repair its server. If it is no longer needed, run 'kubectl delete apiservice {}'",
+    /* test_sites.Mishaps.test_followers_that_are_down_removed_and_cut_off */
+    [ADVICE_START_FOLLOWER] =
+        "Start it, or repair the network between the sites. If it is gone for "
+        "good, run 'logship site remove {}'",
+    /* test_sites.Mishaps.test_followers_that_are_down_removed_and_cut_off */
+    [ADVICE_FOLLOW_AGAIN] = "Run 'logship token create --follower' at the leading site, and the "
+                            "printed command on the follower's machine",
+    /* test_sites.Mishaps.test_followers_that_are_down_removed_and_cut_off */
+    [ADVICE_PROMOTE] = "Start that site, or repair the network between the sites. If the site is "
+                       "lost, 'logship promote' makes this one take over",
+    /* test_sites.Mishaps.test_two_sites_are_promoted */
+    [ADVICE_YIELD] = "Choose the site that is to go on, and run 'logship site yield' at the other",
     /* test_status.Nodes.test_nodes_that_are_silent */
     [ADVICE_START_AGENT] =
         "Start its machine and its agent; if the agent runs, its log says why it does not reach "

@@ -39,6 +39,8 @@ enum master_handler {
     MASTER_JOIN_TOKENS,
     MASTER_ADDRESS,
     MASTER_RELAY,
+    MASTER_SITES,
+    MASTER_SITE_LINK,
     MASTER_HANDLERS
 };
 

@@ -163,9 +163,17 @@ static unsigned put_address(const struct gate_status *s, struct buf *lines)
     return 1;
 }
 
+static unsigned put_sites(const struct gate_status *s, struct buf *lines)
+{
+    unsigned count = 0;
+    for (const char *c = str_not_null(s->site_problems); *c; c++) count += *c == '\n';
+    if (count) buf_puts(lines, s->site_problems);
+    return count;
+}
+
 unsigned cluster_health_put(const struct gate_status *s, struct buf *lines)
 {
     unsigned own = put_of_masters(s, lines), down = put_down_masters(s, lines);
-    unsigned address = put_address(s, lines);
-    return own + down + address + put_nodes(&s->nodes, lines);
+    unsigned address = put_address(s, lines), sites = put_sites(s, lines);
+    return own + down + address + sites + put_nodes(&s->nodes, lines);
 }

@@ -104,9 +104,14 @@ struct readiness {
 static void health_answer(struct request *r, bool quorum, bool bootstrapped,
                           const char *health_problem)
 {
+    struct gate *gate = r->api->options.gate;
+    bool is_behind = gate->follows && gate_lag_ms(gate) > gate->max_lag_ms;
     const struct health_check checks[] = {
         {.name = "ping", .failure = NULL},
-        {.name = "etcd", .failure = quorum ? NULL : "no leader confirms reads"},
+        {.name = "etcd",
+         .failure = is_behind                 ? "this follower is too far behind the leading site"
+                    : quorum || gate->follows ? NULL
+                                              : "no leader confirms reads"},
         {.name = "masters-agree", .failure = health_problem},
         {.name = "poststarthook/bootstrap-controller",
          .failure = !quorum || bootstrapped ? NULL : "the first objects are being made"},

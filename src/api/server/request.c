@@ -6,6 +6,7 @@
 #include "api/server/request_metrics.h"
 #include "base/mem.h"
 #include "proto/object/legacy_behavior.h"
+#include "proto/scalar/timefmt.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -77,6 +78,29 @@ struct request_id request_next_id(struct request *r)
     return id;
 }
 
+/* Every response of a follower says how old its data may be. kubectl shows the warning. */
+static void request_tell_lag(struct request *r)
+{
+    enum { WARNS_ABOVE_MS = 10 * 1000 };
+    buf_auto struct buf lines = BUF_INIT;
+    int64_t lag_ms = gate_lag_ms(r->api->options.gate);
+    buf_printf(&lines, "Logship-Lag-Seconds: %.3f\r\n", (double)lag_ms / 1000);
+    if (lag_ms > WARNS_ABOVE_MS) {
+        buf_puts(&lines, "Warning: 299 - \"this master follows another site, and may lack the "
+                         "changes of the last ");
+        time_put_age(lag_ms / 1000, &lines);
+        buf_puts(&lines, "\"\r\n");
+    }
+    http_add_headers(r->x, buf_str(&lines));
+}
+
+bool request_is_from_master(const struct request *r)
+{
+    return r->masters && !r->impersonates && r->user &&
+           str_starts(str_of(r->user), "logship-master") &&
+           strcmp(r->user, http_peer(r->x)->common_name) == 0;
+}
+
 struct request *request_new(struct api *a, struct http_exchange *x)
 {
     struct request *r = mem_new(struct request);
@@ -90,6 +114,7 @@ struct request *request_new(struct api *a, struct http_exchange *x)
     list_init(&r->task.link);
     http_set_data(x, r, request_disconnected);
     request_begins(r);
+    if (a->options.gate->follows) request_tell_lag(r);
     return r;
 }
 

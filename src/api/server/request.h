@@ -89,6 +89,8 @@ struct request {
 
 /* Creates a request that is routed but not yet authenticated. The exchange holds the only reference. */
 struct request *request_new(struct api *a, struct http_exchange *x);
+/* Returns whether the client has presented the certificate of a master. */
+bool request_is_from_master(const struct request *r);
 struct request *request_ref(struct request *r);
 void request_unref(struct request *r);
 /* Returns the ID for the request's next command. It equals the request's ID except for the last REQUEST_ID_COUNTER

@@ -10,5 +10,7 @@
  * An administrator's own setting takes precedence: with glibc.malloc.hugetlb=0 in GLIBC_TUNABLES, normal pages are
  * used. */
 void large_pages_use(int argc, char **argv);
+/* Replaces the process by the same program with the arguments of a subcommand. It returns only if that fails. */
+void program_start_again(int argc, char **argv);
 
 #endif

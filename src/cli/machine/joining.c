@@ -125,9 +125,7 @@ static int put_request(const struct machine *m, const struct joining *j, struct 
     int rc = load_key(m, &own, err);
     if (!rc) rc = csr_make(&own, user, (const char *const[]){NODE_GROUP, NULL}, &request, err);
     if (rc) return rc;
-    if (t)
-        buf_printf(&token, "%s.%s.%s.%s", t->master ? "master" : "node", t->id, t->secret,
-                   t->authority);
+    if (t) buf_printf(&token, "%s.%s.%s.%s", join_token_role(t), t->id, t->secret, t->authority);
     node_token_open(&listed, options_file_get(node, "--token"),
                     options_file_get(node, "--token-file"), NULL);
     masters_seen_load(&seen, seen_file, NULL);

@@ -9,6 +9,7 @@
 #include "cli/machine/service.h"
 #include "cli/master/master_args.h"
 #include "master/keys/key_change.h"
+#include "master/keys/key_transfer.h"
 #include "master/keys/renewal.h"
 #include "net/http_client/http_client.h"
 #include "node/identity/join_call.h"
@@ -267,11 +268,11 @@ int master_setup_make_keys(const struct machine *m, struct error *err)
 
 int master_setup_save_keys(const struct machine *m, struct mp keys, struct error *err)
 {
-    int rc = save_seal_keys(m, mp_str(mp_get(keys, "seal")), err);
-    if (!rc) rc = save_account_keys(m, mp_str(mp_get(keys, "account")), err);
-    return rc ? rc
-              : save_authority(m, mp_str(mp_get(keys, "authority")), mp_str(mp_get(keys, "ca")),
-                               err);
+    const struct key_files files = {.ca = master_setup_option(m, "--ca"),
+                                    .ca_key = master_setup_option(m, "--ca-key"),
+                                    .account_key = master_setup_option(m, "--account-key"),
+                                    .seal_key = master_setup_option(m, "--seal-key")};
+    return key_transfer_save(&files, keys, err);
 }
 
 static int issue_first(const struct machine *m, const struct authority *a, struct key_list *own,

@@ -288,6 +288,10 @@ static const struct option_row rows[] = {
     {.name = "node-grace-ms",
      OPTION_IN(o.core.times.node_grace_ms),
      .help = "MS  time without a heartbeat before a node is marked not ready (default: 40000)"},
+    {.name = "max-lag-ms",
+     OPTION_IN(o.max_lag_ms),
+     .help = "MS  lag above which /readyz fails while the master follows another site (default: "
+             "60000)"},
     {.name = "autoscaler-sync-ms",
      OPTION_IN(o.core.times.autoscaler_sync_ms),
      .help = "MS  interval between evaluations of a HorizontalPodAutoscaler (default: 15000)"},
@@ -415,7 +419,8 @@ static const char *const *shared_options(void)
                                         "heartbeat-ms",       "election-ms",
                                         "node-grace-ms",      "kubernetes-version",
                                         "autoscaler-sync-ms", "keep-past",
-                                        "legacy-behavior",    "node-mtu"};
+                                        "legacy-behavior",    "node-mtu",
+                                        "max-lag-ms"};
     static struct arg_list shared;
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         const char *value = option_text(options_find(master_rows, str_of(names[i])));

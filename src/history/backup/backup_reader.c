@@ -96,20 +96,21 @@ static int reader_chunk(struct backup_reader *r, struct buf *out, struct error *
     return 0;
 }
 
-static int reader_records(struct backup_reader *r, struct buf *out, struct error *err)
+int backup_put_records(struct store_cursor *cursor, uint64_t *next, uint64_t last, size_t bytes,
+                       struct buf *out, struct error *err)
 {
     buf_auto struct buf records = BUF_INIT;
     size_t begin = mp_begin(&records);
-    uint64_t first = r->next;
+    uint64_t first = *next;
     uint32_t count = 0;
-    while (r->next <= r->info.index && records.len < PIECE_BYTES && count < WIRE_ENTRIES_MAX) {
+    while (*next <= last && records.len < bytes && count < WIRE_ENTRIES_MAX) {
         struct record record;
-        int rc = store_cursor_next(r->cursor, &record, err);
+        int rc = store_cursor_next(cursor, &record, err);
         if (rc == E_NOTFOUND)
-            rc = error_set(err, E_CORRUPT, "the log ends before entry %" PRIu64, r->info.index);
+            rc = error_set(err, E_CORRUPT, "the log ends before entry %" PRIu64, last);
         if (rc) return rc;
         wire_put_record(&records, &record);
-        r->next++;
+        ++*next;
         count++;
     }
     mp_end_array(&records, begin, count);
@@ -131,7 +132,9 @@ int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *e
     if (!r->begun)
         backup_info_write(&r->info, out);
     else
-        rc = r->keyframe ? reader_chunk(r, out, err) : reader_records(r, out, err);
+        rc = r->keyframe
+                 ? reader_chunk(r, out, err)
+                 : backup_put_records(r->cursor, &r->next, r->info.index, PIECE_BYTES, out, err);
     r->begun = true;
     length = htole32((uint32_t)(out->len - begin - sizeof length));
     memcpy(out->data + begin, &length, sizeof length);

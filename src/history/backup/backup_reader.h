@@ -36,4 +36,9 @@ const struct keyframe_meta *backup_reader_start(const struct backup_reader *r);
 int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *err);
 void backup_reader_close(struct backup_reader *r);
 
+/* Appends one RECORDS frame, without its length, with about `bytes` of the entries from *next to `last`, and advances
+ * *next. The cursor must be at *next. */
+int backup_put_records(struct store_cursor *cursor, uint64_t *next, uint64_t last, size_t bytes,
+                       struct buf *out, struct error *err);
+
 #endif

@@ -8,6 +8,7 @@
 #include "history/backup/earlier_runs.h"
 #include "history/backup/revision_bound.h"
 #include "history/backup/schedule_secret.h"
+#include "history/site_view/site_view.h"
 #include "raft/wire/wire.h"
 
 #include <assert.h>
@@ -63,6 +64,11 @@ static int restore_choose_ids(struct restore *r, struct error *err)
         return error_set(err, E_CONFLICT, "this is of a cluster with %u masters, not with %u",
                          out->masters, r->options.masters);
     if (last_master < out->info.last_master) last_master = out->info.last_master;
+    /* The log may end with a handover to masters that are in no member list yet. */
+    mem_auto struct site_view *sites = mem_new(struct site_view);
+    if (!site_view_of_world(replay_world(r->first->replay), sites, NULL) &&
+        last_master < sites->last_id)
+        last_master = sites->last_id;
     uint64_t round = last_master ? (last_master - 1) / out->masters + 1 : 1;
     for (unsigned i = 0; i < out->masters; i++) out->ids[i] = round * out->masters + i + 1;
     return 0;
@@ -132,6 +138,22 @@ static int restore_pause_backups(struct restore *r, struct error *err)
     return restore_add_entry(r, &writer, err);
 }
 
+/* The restored cluster may be only a rehearsal, and must then neither feed nor fence the original cluster's sites. */
+static int restore_forget_sites(struct restore *r, struct error *err)
+{
+    struct world *world = replay_world(r->first->replay);
+    struct entry_writer writer;
+    if (!sites_secret_find(world)) return 0;
+    entry_begin(&writer);
+    writer.format = world->format;
+    entry_txn(&writer, &(struct txn){.user = STR("system:logship-restore")});
+    entry_event(&writer, &(struct event){.type = EVENT_REMOVED,
+                                         .kind = kind_secret,
+                                         .ns = STR(SITES_NAMESPACE),
+                                         .name = STR(SITES_SECRET)});
+    return restore_add_entry(r, &writer, err);
+}
+
 /* Starts the restored cluster's history: sets a new term, appends the entries that replace every master and skip
  * revisions, and saves the resulting state. The term is above those of the lost masters and depends on the time, so
  * that directories from two restores, if mixed by mistake, do not hold different entries with the same term. */
@@ -144,6 +166,7 @@ static int restore_found_quorum(struct restore *r, struct error *err)
     for (unsigned k = 1; !rc && k <= r->result.masters; k++) rc = restore_replace(r, k, err);
     if (!rc) rc = restore_skip_revisions(r, err);
     if (!rc) rc = restore_pause_backups(r, err);
+    if (!rc) rc = restore_forget_sites(r, err);
     return rc ? rc : backup_writer_save_state(w, err);
 }
 
@@ -211,22 +234,28 @@ static int restore_ask_caller(const struct restore *r, struct error *err)
     return rc;
 }
 
-/* A state before the end of the original log can have objects whose content was erased later. */
-static int restore_check_erased(struct world *w, struct error *err)
+const struct object *restore_find_erased(struct world *w)
 {
     for (unsigned k = 0; k < w->kind_count; k++) {
         const struct kind *kind = w->kinds[k].objects ? kind_at(k) : NULL;
         for (struct actor *a = kind ? world_first(w, kind, NULL) : NULL; a;
              a = world_next(a, NULL)) {
             const struct doc *status = a->object->status.form; /* An erased status is not split. */
-            if (a->object->body->stored || (status && status->stored))
-                return error_set(err, E_GONE,
-                                 "the content that %s %.*s had at that time was erased later; "
-                                 "restore a later state, or use a backup from before the erasure",
-                                 kind->kind, STR_ARGS(object_name(a->object)));
+            if (a->object->body->stored || (status && status->stored)) return a->object;
         }
     }
-    return 0;
+    return NULL;
+}
+
+/* A state before the end of the original log can have objects whose content was erased later. */
+static int restore_check_erased(struct world *w, struct error *err)
+{
+    const struct object *o = restore_find_erased(w);
+    if (!o) return 0;
+    return error_set(err, E_GONE,
+                     "the content that %s %.*s had at that time was erased later; "
+                     "restore a later state, or use a backup from before the erasure",
+                     o->id->kind->kind, STR_ARGS(object_name(o)));
 }
 
 static int restore_write(struct restore *r, const struct backup_source *from, struct error *err)

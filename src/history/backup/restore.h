@@ -8,6 +8,7 @@
  *   - An entry without events, which skips every revision that the lost cluster could have issued since the
  *     backup, including after other restores (revision_bound.h, proto/log/event.h).
  *   - If the cluster has scheduled backups, an entry that pauses them (schedule_secret.h).
+ *   - If the cluster has several sites, an entry that removes their list (history/site_view/site_view.h).
  *
  * The cluster's ID is preserved, and so are the UIDs of all objects. */
 #ifndef LOGSHIP_HISTORY_BACKUP_RESTORE_H
@@ -15,6 +16,7 @@
 
 #include "history/backup/backup_source.h"
 
+struct object;
 struct world;
 
 struct restore_preview {
@@ -51,6 +53,8 @@ struct restore_options {
  * nothing is overwritten. */
 int restore_masters(const struct backup_source *from, const struct restore_options *options,
                     struct restore_result *out, struct error *err);
+/* Returns an object whose current content was erased, or NULL. No cluster can continue from a state that has one. */
+const struct object *restore_find_erased(struct world *w);
 #define RESTORE_PAUSED_NOTE                                                                        \
     "scheduled backups are paused; unless this is a rehearsal, run 'logship backup resume'"
 /* Warns on stderr if the clock is behind the last restored change, in which case revisions may repeat. */

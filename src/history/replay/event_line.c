@@ -236,11 +236,9 @@ static void put_replacement(struct str payload, bool json, struct buf *out)
 
 static void put_members(struct str payload, bool json, struct buf *out)
 {
-    static const char *const steps[] = {[MEMBER_ADDED] = "Added",
-                                        [MEMBER_PROMOTED] = "Promoted",
-                                        [MEMBER_REMOVED] = "Removed",
-                                        [MEMBER_MOVED] = "Moved",
-                                        [MEMBER_REPLACED] = "Replaced"};
+    static const char *const steps[] = {
+        [MEMBER_ADDED] = "Added", [MEMBER_PROMOTED] = "Promoted", [MEMBER_REMOVED] = "Removed",
+        [MEMBER_MOVED] = "Moved", [MEMBER_REPLACED] = "Replaced", [MEMBER_FOUNDED] = "TookOver"};
     struct member_list l;
     if (member_list_read(payload, &l, NULL) || !l.step) return;
     put_member_change(l.time_ms, steps[l.step], l.subject,

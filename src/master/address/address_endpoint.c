@@ -25,6 +25,7 @@ struct address_job {
     bool changes;
     struct address_setting wanted;
     uint64_t revision;
+    istr secret_name;
     struct object *secret;
     /* The floating address of `wanted` if it is new and must be probed. Otherwise its size is 0. */
     struct floating_ip floating;
@@ -125,7 +126,9 @@ static void address_on_core(struct gate_query *q, struct system *s)
     struct address_job *j = container_of(q, struct address_job, query);
     struct address_setting stored = j->own->applied;
     struct error invalid = {0};
-    j->secret = object_ref(cluster_address_secret(system_world(s)));
+    (void)s;
+    j->secret = object_ref(cluster_address_secret(j->core));
+    j->secret_name = cluster_address_secret_name(j->core);
     cluster_address_read(j->secret, &stored, &invalid);
     if (j->changes)
         address_check_change(j, &stored, &j->err);
@@ -166,7 +169,7 @@ static void address_finish(struct address_job *j)
         keys_reply(r, &j->json, &j->err);
     } else if (r->x) {
         struct command *c = command_new(j->secret ? COMMAND_UPDATE : COMMAND_CREATE, kind_secret,
-                                        istr_of(JOIN_NAMESPACE), STR(ADDRESS_SECRET), r->user);
+                                        istr_of(JOIN_NAMESPACE), istr_str(j->secret_name), r->user);
         c->body = address_secret_body(j);
         c->revision = j->revision;
         caller_record(r, j->secret ? STR("update") : STR("create"));

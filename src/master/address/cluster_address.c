@@ -6,15 +6,26 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "master/keys/renewal.h"
+#include "master/sites/sites.h"
 #include "proto/node/join_token.h"
 
 #include <stdio.h>
 
 enum { APPLY_RETRY_MS = 1000 };
 
-struct object *cluster_address_secret(struct world *w)
+istr cluster_address_secret_name(const struct core *core)
 {
-    return world_get(w, kind_secret, istr_of(JOIN_NAMESPACE), STR(ADDRESS_SECRET));
+    const char *site = sites_own_site(core->sites);
+    if (!*site || strcmp(site, sites_view(core->sites)->first_site) == 0)
+        return istr_of(ADDRESS_SECRET);
+    mem_auto char *name = mem_printf(ADDRESS_SECRET "-%s", site);
+    return istr_of(name);
+}
+
+struct object *cluster_address_secret(const struct core *core)
+{
+    return world_get(core->world, kind_secret, istr_of(JOIN_NAMESPACE),
+                     istr_str(cluster_address_secret_name(core)));
 }
 
 int cluster_address_read(const struct object *secret, struct address_setting *out,
@@ -120,8 +131,8 @@ static void setting_follow(struct cluster_address *c, const struct object *secre
     if (invalid.code)
         health_problem_set(&core->health_problems, HEALTH_ADDRESS_SETTING, HEALTH_NOTICE,
                            ADVICE(ADVICE_CHANGE_ADDRESS),
-                           "the Secret " JOIN_NAMESPACE "/" ADDRESS_SECRET " is invalid: %s",
-                           invalid.text);
+                           "the Secret " JOIN_NAMESPACE "/%s is invalid: %s",
+                           cluster_address_secret_name(core), invalid.text);
     else
         health_problem_clear(&core->health_problems, HEALTH_ADDRESS_SETTING);
 }
@@ -143,7 +154,7 @@ void cluster_address_tick(struct cluster_address *c)
         quorum_read(core->quorum, caught_up, c);
         return;
     }
-    const struct object *secret = cluster_address_secret(core->world);
+    const struct object *secret = cluster_address_secret(core);
     bool is_current = c->has_applied && !c->retry_ms &&
                       core->members.own.address_revision == (secret ? secret->revision : 0);
     /* A master that does not serve clients may have the wrong keys or a wrong state. */
@@ -162,6 +173,7 @@ void cluster_address_open(struct cluster_address *c, struct keyring *keyring, uv
     if (!files_read_all(file, &json, NULL))
         address_setting_parse(buf_str(&json), &c->applied, &ignored);
     keyring->core->members.own.follows_address = true;
-    publish_applied(c);
+    /* Followers have no quorum that could agree on a holder, so a floating address rests until their site leads. */
+    if (!keyring->core->follows || !c->applied.floating) publish_applied(c);
     floating_holder_open(&c->holder, keyring->core, loop, keyring->options->api.address);
 }

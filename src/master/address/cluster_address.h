@@ -24,8 +24,10 @@ struct cluster_address {
 void cluster_address_open(struct cluster_address *c, struct keyring *keyring, uv_loop_t *loop);
 void cluster_address_tick(struct cluster_address *c);
 
-/* Returns the Secret that stores the setting, or NULL if there is none. */
-struct object *cluster_address_secret(struct world *w);
+/* Returns the name of the Secret that stores the setting. Each site has its own, because it has its own network. */
+istr cluster_address_secret_name(const struct core *core);
+/* Returns that Secret, or NULL if there is none. */
+struct object *cluster_address_secret(const struct core *core);
 /* Parses the setting in that Secret. If `secret` is NULL, the setting is empty. */
 int cluster_address_read(const struct object *secret, struct address_setting *out,
                          struct error *err);

@@ -96,6 +96,9 @@ static void agreement_update_features(struct core *core)
     uint64_t supported = core->options.guards_off & GUARD_FORMATS
                              ? core->members.own.format
                              : members_supported_level(&core->members);
+    /* Only a cluster with followers gives up the ability to roll back to a version without sites. */
+    if (level_has_feature(supported, FEATURE_SITES) && !sites_are_used(core->sites))
+        supported = feature_level(FEATURE_SITES) - 1;
     system_set_supported_level(core->system, retention_job_limit_level(core->retention, supported));
     uint32_t features =
         members_features(&core->members, system_level(core->system), core_now_ms(core));
@@ -107,7 +110,8 @@ static void agreement_update_features(struct core *core)
 void agreement_tick(struct core *core)
 {
     uint32_t off = core->options.guards_off;
-    if (!(off & GUARD_STATES)) agreement_check_state(core);
+    /* A follower compares its state with that of its source instead (sites/site_copy.c). */
+    if (!(off & GUARD_STATES) && !core->follows) agreement_check_state(core);
     if (core->options.opens_secret && !(off & GUARD_KEYS)) {
         agreement_check_seal_key(core);
         agreement_check_account_key(core);

@@ -63,8 +63,14 @@ static void client_command_refuse(struct client_command *x, int http, const char
 
 static void client_command_give_up(struct client_command *x)
 {
-    x->core->counts.failed_proposals++;
-    if (x->undecided)
+    const char *refusal = sites_write_refusal(x->core->sites);
+    x->core->counts.failed_proposals += !refusal;
+    if (refusal && !x->undecided) {
+        /* There is no Retry-After, because this master will refuse the next attempt too. */
+        x->result = (struct result){0};
+        result_refuse(&x->result, 503, "ServiceUnavailable", "%s", refusal);
+        client_command_finish(x);
+    } else if (x->undecided)
         client_command_refuse(x, 504, "Timeout",
                               "no leader has confirmed this: it may have been done, or may yet be; "
                               "look before you repeat it");
@@ -92,6 +98,13 @@ static void client_command_finish_if_applied(struct client_command *x)
 {
     struct world *w = x->core->world;
     if (x->result.http < 400 && !x->c->dry_run && w->revision < x->result.revision) return;
+    if (x->result.http < 400 && !x->c->dry_run &&
+        !sites_keep_revision(x->core->sites, x->result.revision)) {
+        client_command_refuse(x, 504, "Timeout",
+                              "another site has taken over, and does not have this change; look "
+                              "there before you repeat it");
+        return;
+    }
     if (!x->object && x->result.http < 400) x->object = object_ref(client_command_object(x, w));
     client_command_finish(x);
 }
@@ -153,6 +166,10 @@ static void client_command_send(struct client_command *x)
 {
     struct core *core = x->core;
     struct quorum_status q = quorum_status(core->quorum);
+    if (!x->c->dry_run && sites_write_refusal(core->sites)) {
+        client_command_give_up(x);
+        return;
+    }
     x->sent_ms = core_now_ms(core);
     x->sent_term = q.term;
     if (q.leads || x->c->dry_run) {

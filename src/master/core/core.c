@@ -38,6 +38,7 @@ static int core_restore(void *ctx, struct keyframe *k, struct error *err)
     int rc =
         core_adopt_folded(core, keyframe_meta(k)) ? 0 : replay_load_keyframe(core->world, k, err);
     state_check_folded(&core->state_check, core->world->revision, &core->world->digest);
+    if (!rc) sites_folded(core->sites);
     if (!rc) client_commands_applied(&core->gate);
     /* Free all idle replays, because the log that they read may be gone. */
     history_tick(core, UINT64_MAX);
@@ -55,6 +56,15 @@ static void core_keyframe(void *ctx, const struct keyframe_meta *meta)
         keyframe_job_start(core, meta);
 }
 
+/* An elected master acts as the leader only while its site is the leading one. */
+static void core_update_leading(struct core *core)
+{
+    bool leads = core->elected_term && sites_allow_writes(core->sites);
+    if (leads == system_leads(core->system)) return;
+    system_lead(core->system, leads);
+    if (leads) leader_record(core, core->elected_term);
+}
+
 static void core_lead(void *ctx, bool leads, uint64_t term)
 {
     struct core *core = ctx;
@@ -63,8 +73,8 @@ static void core_lead(void *ctx, bool leads, uint64_t term)
                leads ? "leads in term %llu at revision %llu"
                      : "does not lead any more (term %llu, revision %llu)",
                (unsigned long long)term, (unsigned long long)core->world->revision);
-    system_lead(core->system, leads);
-    if (leads) leader_record(core, term);
+    core->elected_term = leads ? term : 0;
+    core_update_leading(core);
 }
 
 static void core_receive(void *ctx, uint64_t from, struct str bytes)
@@ -117,11 +127,20 @@ static const char *core_leader_node_address(void *ctx)
 {
     struct core *core = ctx;
     uint64_t leader = quorum_status(core->quorum).leader_id;
+    if (sites_write_refusal(core->sites)) return sites_leader_node_address(core->sites);
+    /* A leader that does not act as one yet must not send nodes back to itself. */
+    if (leader == core->options.id && !sites_allow_writes(core->sites)) return NULL;
     const struct member *p = members_get(&core->members, leader);
     if (p && p->peer_status.node_address[0]) return p->peer_status.node_address;
     for (unsigned i = 0; !core->options.joins && i < core->options.server_count; i++)
         if (core->options.servers[i].id == leader) return core->options.node_addresses[i];
     return NULL;
+}
+
+static void core_put_branch(void *ctx, struct buf *text)
+{
+    const struct branch_path path = site_view_path(sites_view(((struct core *)ctx)->sites));
+    branch_path_put(&path, text);
 }
 
 static void core_beat(void *beats, istr node, uint64_t now_ms)
@@ -132,6 +151,7 @@ static void core_beat(void *beats, istr node, uint64_t now_ms)
 bool core_turn(struct core *core)
 {
     late_work_turn(core);
+    sites_turn(core->sites);
     leader_actors_turn(core);
     system_turn(core->system, core_now_ms(core));
     struct system_load load = system_load(core->system);
@@ -145,8 +165,11 @@ bool core_turn(struct core *core)
 
 uint64_t core_wake_in_ms(struct core *core)
 {
-    uint64_t held = system_held_until(core->system), late = core->late.due_ms;
-    uint64_t due = held && (!late || held < late) ? held : late;
+    const uint64_t times[] = {system_held_until(core->system), core->late.due_ms,
+                              sites_due_ms(core->sites)};
+    uint64_t due = 0;
+    for (size_t i = 0; i < COUNT_OF(times); i++)
+        if (times[i] && (!due || times[i] < due)) due = times[i];
     if (!due) return 0;
     uint64_t now = core_now_ms(core);
     return due > now ? due - now : 1;
@@ -162,6 +185,7 @@ void core_tick(struct core *core)
     founding_wait_tick(core);
     core_clock_tick(core);
     disk_space_tick(core);
+    sites_tick(core->sites);
     agreement_tick(core); /* This acts on the health problems that the calls above have set. */
     client_commands_tick(&core->gate, core_now_ms(core));
     usage_requests_tick(&core->gate, core_now_ms(core));
@@ -212,6 +236,7 @@ static void core_open_actors(struct core *core)
     core->remotes = remotes_new(&(struct remotes_options){.system = core->system,
                                                           .heartbeat_ms = times.node_grace_ms / 4,
                                                           .leader = core_leader_node_address,
+                                                          .put_branch = core_put_branch,
                                                           .ctx = core,
                                                           .beat = core_beat,
                                                           .beats = core});
@@ -223,7 +248,8 @@ int core_open(struct core *core, const struct core_options *options, struct erro
     *core = (struct core){.options = *options,
                           .host = options->host,
                           .inbox = options->inbox,
-                          .store = options->disk->store};
+                          .store = options->disk->store,
+                          .follows = options->sites && options->sites->start.file.follows};
     corrected_clock_init(&core->clock, core->host, !(options->guards_off & GUARD_CLOCK));
     core_open_actors(core);
     core->scrub = scrub_job_new(core);
@@ -238,6 +264,7 @@ int core_open(struct core *core, const struct core_options *options, struct erro
         .servers = options->servers,
         .server_count = options->server_count,
         .joins = options->joins,
+        .is_idle = core->follows,
         .host = options->host,
         .disk = options->disk,
         .net = options->net,
@@ -264,12 +291,18 @@ int core_open(struct core *core, const struct core_options *options, struct erro
     core->members.own.erased = store_erased_get(core->store);
     for (enum feature f = 0; f < FEATURE_COUNT; f++)
         core->members.own.announced[f] = feature_table[f].announced != ANNOUNCED_NEVER;
+    static const struct site_hooks hooks = {.fold = late_fold_entry,
+                                            .fold_deferred = late_fold_now,
+                                            .restore = core_restore,
+                                            .write_keyframe = keyframe_job_start,
+                                            .writes_changed = core_update_leading};
+    if (options->sites) core->sites = sites_new(core, &hooks);
     return 0;
 }
 
 int core_start(struct core *core, struct error *err)
 {
-    int rc = quorum_start(core->quorum, err);
+    int rc = core->follows ? sites_start(core->sites, err) : quorum_start(core->quorum, err);
     world_free(core->options.folded);
     core->options.folded = NULL;
     late_fold_now(core);

@@ -47,14 +47,17 @@ static void query_on_core(struct inbox_task *n)
 {
     struct posted_query *p = container_of(n, struct posted_query, task);
     struct gate_query *a = p->query;
-    if (a->freshness == FRESH_ANY) {
+    if (a->freshness == FRESH_ANY && !a->awaited_revision) {
         late_fold_now(p->core);
         if (a->on_core) a->on_core(a, p->core->system);
         query_answer(a, 0);
     } else {
         struct waiting_query *r = mem_new(struct waiting_query);
         *r = (struct waiting_query){a, p->core};
-        quorum_read(p->core->quorum, query_at_read_point, r);
+        if (p->core->follows)
+            sites_await_revision(p->core->sites, a->awaited_revision, query_at_read_point, r);
+        else
+            quorum_read(p->core->quorum, query_at_read_point, r);
     }
     mem_free(p);
 }
@@ -170,7 +173,8 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
         m->certificate_s = f->certificate_s;
         m->authority_s = f->authority_s;
         struct quorum_seat seat = quorum_seat(core->quorum, id);
-        m->is_learner = !seat.votes;
+        m->is_learner = !seat.votes || core->follows;
+        if (core->follows) snprintf(m->name, sizeof m->name, "%s", core->options.name);
         m->host = gate_status_keep(out, str_of(f->host));
         m->address = gate_status_keep(out, str_of(seat.address));
         m->api_address = gate_status_keep(out, str_of(f->api_address));
@@ -203,6 +207,17 @@ static void core_gate_address(struct core *core, struct gate_status *out)
              core_member_name(core, members_address_holder(&core->members)));
 }
 
+static void core_gate_sites(struct core *core, struct gate_status *out)
+{
+    buf_auto struct buf json = BUF_INIT, problems = BUF_INIT;
+    if (!sites_view(core->sites)->origin) return;
+    sites_put_json(core->sites, false, &json);
+    sites_put_problems(core->sites, &problems);
+    out->sites_json = gate_status_keep(out, buf_str(&json));
+    out->site_problems = gate_status_keep(out, buf_str(&problems));
+    if (core->follows) out->role = "site-follower";
+}
+
 static void core_gate_status(struct gate *gate, struct gate_status *out)
 {
     struct core *core = container_of(gate, struct core_gate, gate)->core;
@@ -228,6 +243,7 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     snprintf(out->self, sizeof out->self, "%s", core->options.name);
     core_gate_members(core, out);
     core_gate_address(core, out);
+    core_gate_sites(core, out);
     core_gate_nodes(core, q.leader_id, out);
     const char *reason = health_not_serving_reason(&core->health_problems);
     if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));

@@ -6,6 +6,7 @@
 #include "actors/system/gate_status.h"
 #include "api/server/advice.h"
 #include "master/core.h"
+#include "master/sites/sites.h"
 
 /* The feed publisher (feed_publisher.c) sends all committed changes to the edge threads in batches, and caches the most
  * recent ones. */
@@ -26,6 +27,8 @@ struct object *feed_publisher_recent(struct feed_publisher *f, uint64_t revision
 enum { LATE_MS = 10 };
 /* Folds a committed entry, either immediately or together with others after a short delay (late_fold.c). */
 void late_fold_add(struct core *core, uint64_t index, struct str entry);
+/* Folds a committed entry immediately. No entry may be deferred. */
+void late_fold_entry(struct core *core, uint64_t index, struct str entry);
 /* Folds all deferred entries. Call it before reading the state for a client. */
 void late_fold_now(struct core *core);
 /* Records that work was deferred, so that late_work_turn does it after at most LATE_MS. */
@@ -129,6 +132,7 @@ uint64_t retention_job_limit_level(const struct retention_job *job, uint64_t kno
  * majority without it; otherwise a backup must be restored. */
 static inline struct advice core_advice_for_lost_data(const struct core *core)
 {
+    if (core->follows) return (struct advice){.id = ADVICE_FOLLOW_AGAIN};
     enum advice_id replace = core->options.manages_keys ? ADVICE_JOIN_AGAIN : ADVICE_REPLACE_MASTER;
     return (struct advice){.id = core->members.voters > 2 ? replace : ADVICE_RESTORE_BACKUP,
                            .subject = core->options.name};

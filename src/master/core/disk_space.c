@@ -58,6 +58,7 @@ static void disk_lag_tick(struct core *core, bool is_low)
     enum { FULL_MS = 5000, SLOW_MS = 30 * 1000 };
     uint64_t lag_ms = lag_check_update(&core->lag_check, core->world->revision,
                                        members_newest_revision(&core->members), core_now_ms(core));
+    core->behind_ms = lag_ms;
     if (is_low && lag_ms >= FULL_MS)
         health_problem_set(&core->health_problems, HEALTH_BEHIND, HEALTH_NOT_SERVING,
                            ADVICE(ADVICE_ROOM_TO_CATCH_UP),

@@ -50,7 +50,10 @@ static void keyframe_job_end(struct keyframe_job *job, int status)
         trace_info("keyframe", "revision %llu written, %zu objects",
                    (unsigned long long)job->meta.revision, job->image->count);
     core->keyframe_running = false;
-    if (!core->stopping) quorum_keyframe_done(core->quorum, &job->meta, job->bytes, status);
+    if (core->follows)
+        sites_keyframe_done(core->sites, job->bytes, status);
+    else if (!core->stopping)
+        quorum_keyframe_done(core->quorum, &job->meta, job->bytes, status);
     /* Do not prune while files are being rewritten: a new base keyframe is indistinguishable from any old keyframe
      * until the log has been truncated to start after it. */
     if (!status && !core->rewrites_files)

@@ -16,10 +16,11 @@ struct late_entry {
     char bytes[];
 };
 
-static void fold(struct core *core, uint64_t index, struct str entry)
+void late_fold_entry(struct core *core, uint64_t index, struct str entry)
 {
     system_committed(core->system, index, entry);
     state_check_folded(&core->state_check, core->world->revision, &core->world->digest);
+    sites_folded(core->sites);
     client_commands_applied(&core->gate);
     erasure_job_applied(core->erasure, entry);
 }
@@ -38,7 +39,7 @@ void late_fold_add(struct core *core, uint64_t index, struct str entry)
 {
     if (!may_wait(core, index, entry.n)) {
         late_fold_now(core);
-        fold(core, index, entry);
+        late_fold_entry(core, index, entry);
         return;
     }
     struct late_entry *e = mem_alloc(sizeof *e + entry.n);
@@ -53,7 +54,7 @@ void late_fold_now(struct core *core)
 {
     for (struct list *it; (it = list_shift(&core->late.entries));) {
         struct late_entry *e = container_of(it, struct late_entry, link);
-        fold(core, e->index, (struct str){e->bytes, e->len});
+        late_fold_entry(core, e->index, (struct str){e->bytes, e->len});
         mem_free(e);
     }
     core->late.bytes = 0;

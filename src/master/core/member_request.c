@@ -93,7 +93,9 @@ static void change_make(struct core *core, const struct member_request *r, uint6
     struct error err = {0};
     if (r->verb == MEMBER_REMOVE) change.kind = QUORUM_REMOVE;
     if (r->verb == MEMBER_MOVE) change.kind = QUORUM_MOVE;
-    int rc = r->verb == MEMBER_REPLACE
+    int rc = !sites_allow_member_changes(core->sites)
+                 ? error_set(&err, E_BUSY, "the sites of the cluster are being changed; try again")
+             : r->verb == MEMBER_REPLACE
                  ? quorum_replace(core->quorum, r->named, now, &c->member, change_done, c, &err)
                  : quorum_change_members(core->quorum, &change, &c->member, change_done, c, &err);
     /* The change affects the leader itself, so the next leader must make it. */
@@ -121,8 +123,10 @@ static void request_try(struct member_request *r)
                                        FIELD_UINT(NULL, r->named), FIELD_TEXT(NULL, r->address)));
     if (leader && !quorum_send(core->quorum, leader, (struct str){message.data, message.len}))
         return;
-    error_set(&r->err, E_NOTLEADER, "the masters have no leader now; try again");
-    request_answered(r, E_NOTLEADER);
+    const char *refusal = sites_write_refusal(core->sites);
+    request_answered(
+        r, refusal ? error_set(&r->err, E_CONFLICT, "%s", refusal)
+                   : error_set(&r->err, E_NOTLEADER, "the masters have no leader now; try again"));
 }
 
 void member_request_start(struct core *core, struct member_request *r)

@@ -9,6 +9,13 @@
 
 struct viewer;
 
+/* The backup with the changes that this master had when another site was promoted (history/sites/site_rewind.h). */
+struct lost_log {
+    struct store *store; /* It is NULL if there is no such backup. */
+    char *dir;
+    uint64_t after_revision;
+};
+
 /* The context that the handlers need. Each edge has its own instance. */
 struct endpoints {
     struct core *core;
@@ -23,6 +30,7 @@ struct endpoints {
     unsigned history_query_ms;  /* The search time of a history query, or 0 for the default. */
     /* The state of the cluster's address on this master. Use it only on the core thread. */
     const struct cluster_address *address;
+    const struct lost_log *lost; /* It may be NULL. */
 };
 /* Registers the handlers in the options of an API server. `e` must outlive that server. */
 void endpoints_attach(struct endpoints *e, struct api_options *options);

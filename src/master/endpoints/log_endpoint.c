@@ -1,9 +1,11 @@
 /* GET /logship/log streams the events in this master's log, one per line, for `logship log --server`. The parameters
- * are since and until (revisions or times), kind, name, namespace, user, request, output (json or text) and follow. A
- * client sees only the events of objects that it currently has permission to list. */
+ * are since and until (revisions or times), kind, name, namespace, user, request, output (json or text) and follow.
+ * With lost=true, it streams the changes that this master had when another site was promoted. A client sees only the
+ * events of objects that it currently has permission to list. */
 #include "master/endpoints/endpoints.h"
 
 #include "api/auth/viewer.h"
+#include "base/files.h"
 #include "base/mem.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
@@ -22,6 +24,8 @@ enum { LOG_TURN_NS = 5 * 1000 * 1000 };
 struct log_reading {
     uv_timer_t timer;
     const struct endpoints *edge;
+    struct store *store;
+    uint64_t first_revision; /* Earlier events are left out, whatever the client asks for. */
     struct http_exchange *x; /* The HTTP exchange, or NULL once the client has disconnected. */
     struct event_filter filter;
     /* The client's read permissions, or NULL if it may read everything. */
@@ -81,10 +85,10 @@ static int reading_fill(struct log_reading *r)
     struct error err = {0};
     if (!viewer_is_ready(r->viewer)) return E_BUSY;
     if (r->kept.keyframe) return reading_fill_kept(r);
-    if (r->index > store_committed_get(r->edge->store)) return E_NOTFOUND;
-    int rc = store_cursor_open(r->edge->store, r->index, &cursor, &err);
+    if (r->index > store_committed_get(r->store)) return E_NOTFOUND;
+    int rc = store_cursor_open(r->store, r->index, &cursor, &err);
     if (rc) return rc;
-    uint64_t committed = store_committed_get(r->edge->store);
+    uint64_t committed = store_committed_get(r->store);
     for (int n = 0; !rc && n < LOG_ENTRIES_A_TURN && r->index <= committed; n++) {
         /* Check the time, because one entry may hold thousands of events. */
         if (n && uv_hrtime() > r->turn_end_ns) break;
@@ -167,13 +171,12 @@ static int param_moment(struct log_reading *r, const char *name, enum moment_sid
 {
     mem_auto char *text = params_text(r->x, name);
     if (!text || !*text) return 0;
-    return replay_find_moment(r->edge->store, text, moment, gate_wall_ms(r->edge->gate), out, NULL,
-                              err);
+    return replay_find_moment(r->store, text, moment, gate_wall_ms(r->edge->gate), out, NULL, err);
 }
 
 static int reading_begin(struct log_reading *r, bool none, struct error *err)
 {
-    struct store *s = r->edge->store;
+    struct store *s = r->store;
     int rc = kept_past_open_since(&r->kept, s, r->filter.since, &r->index, err);
     if (!rc && r->kept.keyframe) {
         event_line_not_kept(&r->kept, r->json, &r->lines);
@@ -190,11 +193,12 @@ static int reading_begin(struct log_reading *r, bool none, struct error *err)
 static bool reading_bounds(struct log_reading *r)
 {
     struct error err = {0};
-    r->index = store_bounds(r->edge->store).first_index;
+    r->index = store_bounds(r->store).first_index;
     int rc = param_moment(r, "since", MOMENT_BEGIN, &r->filter.since, &err);
     if (!rc) rc = param_moment(r, "until", MOMENT_END, &r->filter.until, &err);
     bool none = rc == E_NOTFOUND; /* `until` is before the first event. */
     if (none) rc = 0;
+    if (r->filter.since < r->first_revision) r->filter.since = r->first_revision;
     if (!rc) rc = event_filter_check(&r->filter, &err);
     mem_auto char *request = params_text(r->x, "request");
     if (!rc) rc = event_filter_set_request(&r->filter, request, &err);
@@ -207,7 +211,14 @@ static bool reading_bounds(struct log_reading *r)
 void log_endpoint_stream(const struct endpoints *edge, struct http_exchange *x,
                          struct viewer *viewer)
 {
-    if (!params_are_known(x, " since until kind name namespace user request output follow ")) {
+    if (!params_are_known(x, " since until kind name namespace user request output follow lost ")) {
+        viewer_free(viewer);
+        return;
+    }
+    const struct lost_log *lost = str_is(http_param(x, "lost"), "true") ? edge->lost : NULL;
+    if (str_is(http_param(x, "lost"), "true") &&
+        (!lost || !lost->store || !files_exists(lost->dir))) {
+        plain_path_refuse(x, 410, "this master keeps no lost changes");
         viewer_free(viewer);
         return;
     }
@@ -215,7 +226,8 @@ void log_endpoint_stream(const struct endpoints *edge, struct http_exchange *x,
     r->edge = edge;
     r->x = x;
     r->viewer = viewer;
-    r->callers.store = edge->store;
+    r->callers.store = r->store = lost ? lost->store : edge->store;
+    r->first_revision = lost ? lost->after_revision + 1 : 0;
     r->filter.kind = params_text(x, "kind");
     r->filter.name = params_text(x, "name");
     r->filter.ns = params_text(x, "namespace");

@@ -1,5 +1,5 @@
 /* Handles a join request in the following steps, skipping those that its plan does not need: decide the request (on the
- * core), mark the token as used, record the node's key, change the membership (on the core), build the response (on the
+ * core), mark the token as used, record the node's key or list the follower, change the membership (on the core), build the response (on the
  * core), and record in the token which master it has created. If a step fails, the earlier steps are not undone, and a
  * repeated request finds them already done. */
 #include "master/join/join_endpoint.h"
@@ -13,9 +13,11 @@
 #include "base/trace.h"
 #include "master/endpoints/endpoints.h"
 #include "master/join/join_rules.h"
+#include "master/keys/key_transfer.h"
 #include "master/keys/keyring.h"
 #include "master/keys/keys_endpoint.h"
 #include "master/nodes/node_tokens.h"
+#include "master/sites/sites.h"
 #include "net/tls/csr.h"
 #include "node/host/interface.h"
 #include "proto/codec/json.h"
@@ -25,6 +27,7 @@
 
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <uv.h>
 
 struct join_job {
@@ -38,6 +41,11 @@ struct join_job {
     struct join_request asked;
     struct join_plan plan;
     struct object *token, *holder;
+    /* For a follower, its entry in the list of sites, the sites Secret if there is one, and its next body. */
+    struct site_master follower;
+    char first_site[SITE_NAME_MAX];
+    struct object *sites;
+    struct doc *sites_body;
     struct member_request change;
     bool has_answer;
     struct buf json;
@@ -53,6 +61,8 @@ static void join_job_free(void *state)
     csr_free(j->csr);
     object_unref(j->token);
     object_unref(j->holder);
+    object_unref(j->sites);
+    doc_unref(j->sites_body);
     mem_free(j->change.address);
     mem_free(j);
 }
@@ -68,24 +78,6 @@ static void join_end(struct join_job *j)
 
 /* --- The response, on the core thread --- */
 
-/* Appends the cluster's keys for a new master. They are read only after the master was added, because from then on it
- * takes part in every key rotation and cannot miss one. */
-static int put_keys(const struct keyring *k, struct buf *packed, struct error *err)
-{
-    buf_auto struct buf trusted = BUF_INIT, signing = BUF_INIT, accounts = BUF_INIT,
-                        seal = BUF_INIT;
-    key_list_auto struct key_list list = {0};
-    int rc = key_list_load(&list, k->options->account_key_file, err);
-    key_list_put_keys(&list, &accounts);
-    key_list_put_certificates(&k->authority.trusted, &trusted);
-    key_list_put_certificates(&k->authority.signing, &signing);
-    key_list_put_keys(&k->authority.signing, &signing);
-    seal_list_put(&(struct seal_file){k->seal, k->sealed_since}, &seal);
-    record_write(packed, RECORD(FIELD_TEXT("authority", &trusted), FIELD_TEXT("ca", &signing),
-                                FIELD_TEXT("account", &accounts), FIELD_TEXT("seal", &seal)));
-    return rc ? E_IO : 0;
-}
-
 /* Adds the --peer and --node-port-of options for a replacement master. Until a master is added or removed, the cluster
  * has no stored member list, so the replacement needs the same options as the other masters. */
 static void add_first_lists(const struct keyring *k, struct record_list *options)
@@ -99,6 +91,15 @@ static void add_first_lists(const struct keyring *k, struct record_list *options
     }
 }
 
+static int put_view(struct core *core, struct buf *packed, struct error *err)
+{
+    mem_auto struct site_view *view = mem_new(struct site_view);
+    if (site_view_of_world(core->world, view, err) || site_view_lacks_fork(view))
+        return error_set(err, E_BUSY, "the leading site is changing; try again");
+    record_write(packed, FIELD_STRUCT(NULL, &site_view_layout, view));
+    return 0;
+}
+
 static uint64_t join_member(const struct join_job *j)
 {
     return j->plan.verb ? j->change.member : j->plan.id;
@@ -108,13 +109,16 @@ static int join_put_answer(struct join_job *j, struct error *err)
 {
     static const struct csr_grant grant = {.valid_s = AUTHORITY_ISSUES_DAYS * 24L * 3600};
     const struct keyring *k = j->keyring;
-    buf_auto struct buf certificate = BUF_INIT, keys = BUF_INIT;
+    buf_auto struct buf certificate = BUF_INIT, keys = BUF_INIT, view = BUF_INIT;
     record_list_auto struct record_list options = {0};
     bool gets_keys = j->asked.token && j->asked.token->master;
     struct csr_ca *ca = csr_ca_of(&k->authority);
     int rc = j->asked.wants_node ? csr_sign(ca, j->csr, &grant, &certificate, err) : 0;
     csr_ca_free(ca);
-    if (!rc && gets_keys) rc = put_keys(k, &keys, err);
+    /* The keys are read only after the master was added, because from then on it takes part in every key rotation and
+     * cannot miss one. */
+    if (!rc && gets_keys) rc = key_transfer_put(k, &keys, err);
+    if (!rc && j->asked.follows) rc = put_view(k->core, &view, err);
     if (rc) return rc;
     for (const char *const *word = k->options->shared; word && *word; word++)
         record_list_add(&options, FIELD_TEXT(NULL, *word));
@@ -128,7 +132,8 @@ static int join_put_answer(struct join_job *j, struct error *err)
                         FIELD_GROUP(FIELD_TEXT("cluster", k->options->core.cluster),
                                     FIELD_BOOL("new", j->plan.verb == MEMBER_ADD ||
                                                           j->plan.verb == MEMBER_REPLACE),
-                                    FIELD_LIST("options", &options), FIELD_VALUE("keys", &keys)))));
+                                    FIELD_LIST("options", &options), FIELD_VALUE("keys", &keys),
+                                    OMIT_EMPTY(FIELD_VALUE("sites", &view))))));
     return 0;
 }
 
@@ -236,6 +241,10 @@ static void join_go_on(struct join_job *j)
     } else if (j->plan.holds_name) {
         j->plan.holds_name = false;
         join_hold_name(j);
+    } else if (j->sites_body) {
+        struct doc *body = j->sites_body;
+        j->sites_body = NULL;
+        join_write(j, j->sites, STR(SITES_SECRET), body);
     } else {
         j->task.run = join_change_on_core;
         inbox_post(j->keyring->core->inbox, &j->task);
@@ -283,7 +292,17 @@ static void join_decide_on_core(struct gate_query *q, struct system *s)
                                      .masters = &masters,
                                      .system_uid = uid,
                                      .data = compare_data(core, &j->asked)};
-    join_decide(&j->asked, &state, &j->plan, &j->err);
+    /* A follower renews the certificates of nodes, which needs no write. Everything else is for the leading site. */
+    const char *refusal =
+        j->asked.token || j->asked.peer.n ? sites_write_refusal(core->sites) : NULL;
+    if (refusal)
+        error_set(&j->err, E_CONFLICT, "%s", refusal);
+    else
+        join_decide(&j->asked, &state, &j->plan, &j->err);
+    if (j->err.code || !j->asked.follows) return;
+    j->sites = object_ref(sites_secret_find(w));
+    sites_plan_follower(core->sites, &j->follower, j->first_site[0] ? j->first_site : NULL,
+                        &j->sites_body, &j->err);
 }
 
 static void join_decided(struct gate_query *q, int status)
@@ -331,6 +350,22 @@ static bool is_listed_token(const struct keyring *k, struct str token)
     return listed;
 }
 
+static int join_read_follower(struct join_job *j, struct mp follower, struct error *err)
+{
+    struct site_master *m = &j->follower;
+    struct str site = mp_str(mp_get(follower, "site")),
+               first = mp_str(mp_get(follower, "leadingSite"));
+    j->asked.follows = follower.type == MP_MAP;
+    if (!j->asked.follows) return 0;
+    if (site_name_check(site, err) || (first.n && site_name_check(first, err))) return E_INVALID;
+    snprintf(m->site, sizeof m->site, "%.*s", STR_ARGS(site));
+    snprintf(j->first_site, sizeof j->first_site, "%.*s", STR_ARGS(first));
+    snprintf(m->api, sizeof m->api, "%.*s", STR_ARGS(mp_str(mp_get(follower, "api"))));
+    snprintf(m->node, sizeof m->node, "%.*s", STR_ARGS(mp_str(mp_get(follower, "node"))));
+    snprintf(m->peer, sizeof m->peer, "%.*s", STR_ARGS(j->asked.peer));
+    return 0;
+}
+
 static int join_read(struct join_job *j, struct str json, struct error *err)
 {
     int rc = json_parse(json.n ? json.p : "", json.n, &j->body, err);
@@ -351,7 +386,8 @@ static int join_read(struct join_job *j, struct str json, struct error *err)
     j->asked.id = (uint64_t)mp_i64(mp_get(body, "id"), 0);
     j->asked.index = (uint64_t)mp_i64(mp_get(body, "index"), 0);
     j->asked.term = (uint64_t)mp_i64(mp_get(body, "term"), 0);
-    if (j->asked.peer.n < PEER_ADDRESS_MAX) return 0;
+    if (j->asked.peer.n < PEER_ADDRESS_MAX)
+        return join_read_follower(j, mp_get(body, "follower"), err);
     return error_set(err, E_INVALID, "the address is too long");
 }
 

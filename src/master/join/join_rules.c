@@ -20,7 +20,7 @@ static void token_digest(const struct join_token *t, struct str expires, const u
 {
     buf_auto struct buf text = BUF_INIT;
     unsigned char digest[crypto_generichash_BYTES];
-    buf_printf(&text, "logship join token %d %s %s ", t->master, t->id, t->secret);
+    buf_printf(&text, "logship join token %d %s %s ", t->master + t->follower, t->id, t->secret);
     buf_append(&text, expires.p, expires.n);
     crypto_generichash(digest, sizeof digest, (unsigned char *)text.data, text.len, key,
                        SEAL_KEY_BYTES);
@@ -35,11 +35,10 @@ struct doc *join_token_body(const struct join_token *token, int64_t expires_s,
     if (expires_s) time_format_s(expires_s, expires);
     token_digest(token, str_of(expires), keys->keys[0], digest);
     record_write(
-        &body, RECORD(FIELD_MAP("metadata",
-                                FIELD_MAP("annotations",
-                                          FIELD_TEXT(JOIN_ROLE, token->master ? "master" : "node"),
-                                          OMIT_EMPTY(FIELD_TEXT(JOIN_EXPIRES, expires)),
-                                          FIELD_TEXT(JOIN_DIGEST, digest))),
+        &body, RECORD(FIELD_MAP("metadata", FIELD_MAP("annotations",
+                                                      FIELD_TEXT(JOIN_ROLE, join_token_role(token)),
+                                                      OMIT_EMPTY(FIELD_TEXT(JOIN_EXPIRES, expires)),
+                                                      FIELD_TEXT(JOIN_DIGEST, digest))),
                       FIELD_TEXT("type", JOIN_TOKEN_TYPE)));
     return doc_from_buf(&body);
 }
@@ -75,7 +74,7 @@ static int decide_token(const struct join_request *q, const struct join_state *s
                         struct join_plan *plan, struct error *err)
 {
     const struct join_token *t = q->token;
-    const char *option = t->master ? " --master" : "";
+    const char *option = t->follower ? " --follower" : t->master ? " --master" : "";
     struct str expires = annotation(s->token, JOIN_EXPIRES), key = annotation(s->token, JOIN_KEY),
                user = annotation(s->token, JOIN_USED_BY);
     if (!token_is_known(t, s))
@@ -89,14 +88,16 @@ static int decide_token(const struct join_request *q, const struct join_state *s
             "token %s has expired at %.*s. 'logship token create%s' on a master prints "
             "a new one",
             t->id, STR_ARGS(expires), option);
-    if (t->master != (q->peer.n > 0))
+    if (t->master != (q->peer.n > 0) || t->follower != q->follows || (q->follows && q->wants_node))
         return error_set(err, E_DENIED, "token %s is for %s only", t->id,
-                         t->master ? "a master" : "nodes");
+                         t->follower ? "a follower"
+                         : t->master ? "a master"
+                                     : "nodes");
     if (t->master && key.n && (!str_eq(key, q->key) || member_is_removed(s)))
         return error_set(err, E_DENIED,
-                         "token %s works once, and was used by %.*s. 'logship token create "
-                         "--master' on a master prints a new one",
-                         t->id, STR_ARGS(user));
+                         "token %s works once, and was used by %.*s. 'logship token create%s' on a "
+                         "master prints a new one",
+                         t->id, STR_ARGS(user), option);
     plan->uses_token = t->master && !key.n;
     return 0;
 }
@@ -191,7 +192,7 @@ int join_decide(const struct join_request *q, const struct join_state *s, struct
     struct join_plan plan = {0};
     bool heir = false;
     int rc = q->token ? decide_token(q, s, &plan, err) : 0;
-    if (!rc && !q->token && !q->administrator && (q->peer.n || !q->wants_node))
+    if (!rc && !q->token && (q->follows || (!q->administrator && (q->peer.n || !q->wants_node))))
         rc = error_set(err, E_DENIED, "this needs a token");
     if (!rc && q->cluster.n && !str_is(q->cluster, s->cluster))
         rc = error_set(err, E_CONFLICT,
@@ -202,7 +203,7 @@ int join_decide(const struct join_request *q, const struct join_state *s, struct
         rc = error_set(err, E_CONFLICT,
                        "this machine's node has the files of another cluster. To leave that "
                        "cluster, run 'logship reset' first");
-    if (!rc && q->peer.n) rc = decide_master(q, s, &plan, &heir, err);
+    if (!rc && q->peer.n && !q->follows) rc = decide_master(q, s, &plan, &heir, err);
     if (!rc && q->wants_node) rc = decide_name(q, s, heir, &plan, err);
     if (!rc) *out = plan;
     return rc;

@@ -60,7 +60,7 @@ static void token_stored(struct request *r, const struct result *result)
     buf_auto struct buf json = BUF_INIT;
     struct error err = {0};
     mem_auto char *text =
-        mem_printf("%s.%s.%s.%s", t->master ? "master" : "node", t->id, t->secret, t->authority);
+        mem_printf("%s.%s.%s.%s", join_token_role(t), t->id, t->secret, t->authority);
     if (result->http >= 300) error_set(&err, E_CLOSED, "%s", result->message);
     record_write_json(&json, RECORD(FIELD_TEXT("token", text), FIELD_TEXT("address", t->address)));
     keys_reply(r, &json, &err);
@@ -87,7 +87,7 @@ static void token_made(struct gate_query *q, int status)
 void token_endpoint_serve(struct request *r)
 {
     struct str role = http_param(r->x, "role");
-    bool master = str_is(role, "master");
+    bool follower = str_is(role, "follower"), master = follower || str_is(role, "master");
     uint64_t seconds = 0;
     if (!r->masters || r->impersonates) {
         reply_error(r, 403, NULL, "join tokens are made by members of the group system:masters");
@@ -95,7 +95,8 @@ void token_endpoint_serve(struct request *r)
         reply_no_such_method(r);
     } else if ((!master && !str_is(role, "node")) ||
                !str_to_u64(http_param(r->x, "seconds"), &seconds) || seconds > NODE_TOKEN_MAX_S) {
-        reply_error(r, 400, NULL, "give ?role=node or ?role=master, and &seconds= up to 20 years");
+        reply_error(r, 400, NULL,
+                    "give ?role=node, master or follower, and &seconds= up to 20 years");
     } else if (master && (!seconds || seconds > JOIN_MASTER_TOKEN_MAX_S)) {
         reply_error(r, 400, NULL,
                     "a master's token yields all keys of the cluster, so it lasts an hour at most");
@@ -105,6 +106,7 @@ void token_endpoint_serve(struct request *r)
         j->keyring = endpoints_of(r)->keyring;
         j->request = request_ref(r);
         j->token.master = master;
+        j->token.follower = follower;
         j->expires_s = seconds ? gate_wall_s(r->api->options.gate) + (int64_t)seconds : 0;
         random_digits(j->token.id, JOIN_TOKEN_ID);
         random_digits(j->token.secret, JOIN_TOKEN_SECRET);

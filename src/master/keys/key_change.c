@@ -3,6 +3,7 @@
 #include "base/trace.h"
 #include "history/archive/schedule.h"
 #include "history/backup/schedule_secret.h"
+#include "master/sites/sites.h"
 
 #include <openssl/evp.h>
 #include <sodium.h>
@@ -191,5 +192,13 @@ int key_change_retire(struct keyring *k, enum key_kind kind, struct error *err)
     if (old) return error_set(err, E_BUSY, "%zu Secrets are still sealed with an old key", old);
     if (kind == KEYS_SEAL && schedule_needs_old_key(k))
         return error_set(err, E_BUSY, "the backup schedule is still encrypted with an old key");
+    const char *follower =
+        sites_find_outdated_follower(k->core->sites, world_changed(k->core->world, kind_secret));
+    if (follower)
+        return error_set(
+            err, E_BUSY,
+            "follower %s does not have the new key and the latest Secrets yet. If it is "
+            "gone for good, run 'logship site remove %s'",
+            follower, follower);
     return key_edit_make(k, kind, &(struct key_edit){.step = STEP_RETIRE}, err);
 }

@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "master/keys/renewal.h"
+#include "master/sites/sites.h"
 #include "net/tls/jwt.h"
 #include "proto/record/record.h"
 
@@ -55,6 +56,21 @@ void keyring_put_status(const struct keyring *k, struct peer_status *f)
     f->account_key = f->keys[KEYS_ACCOUNT][0];
 }
 
+/* Nodes also learn the masters of the other sites, which direct them to the leader after a switch or promotion. */
+static void add_other_sites(const struct keyring *k, struct record_list *masters)
+{
+    const struct site_view *v = sites_view(k->core->sites);
+    for (unsigned i = 0; i < v->master_count && masters->count < SITE_MASTERS_MAX; i++) {
+        const struct site_master *m = &v->masters[i];
+        bool is_listed = false;
+        for (unsigned slot = 0; slot < GATE_MEMBERS_MAX; slot++)
+            is_listed |= strcmp(k->places.slots[slot].api, m->api) == 0;
+        if (!is_listed)
+            record_list_add(masters, RECORD(FIELD_TEXT("api", m->api), FIELD_TEXT("node", m->node),
+                                            FIELD_TEXT("site", m->site)));
+    }
+}
+
 /* Rebuilds the public information (CA certificates and addresses). Returns true if it has changed. */
 static bool keyring_publish(struct keyring *k)
 {
@@ -67,6 +83,7 @@ static bool keyring_publish(struct keyring *k)
         record_list_add(&masters, RECORD(FIELD_TEXT("api", p->api), FIELD_TEXT("node", p->node)));
         record_list_add(&apis, FIELD_TEXT(NULL, p->api));
     }
+    add_other_sites(k, &masters);
     record_write_json(
         &json, RECORD(FIELD_TEXT("authority", &pem), FIELD_LIST("masters", &masters),
                       OMIT_EMPTY(FIELD_TEXT("address", k->core->members.own.cluster_address))));
@@ -219,6 +236,8 @@ void keyring_tick(struct keyring *k)
     bool moved = memcmp(&now, &k->places, sizeof now) != 0;
     memcpy(&k->places, &now, sizeof now);
     if (moved) keyring_save_places(k);
+    moved = moved || k->sites_revision != sites_view(k->core->sites)->revision;
+    k->sites_revision = sites_view(k->core->sites)->revision;
     keyring_note_signers(k);
     keyring_check_files(k);
     if (!(moved && keyring_publish(k)) && core_now_ms(k->core) < k->due_ms) return;

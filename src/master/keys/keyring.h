@@ -31,6 +31,7 @@ struct keyring {
     /* Called after the key or certificate files have changed, so that their other users can reload them. */
     void (*changed)(struct keyring *k);
     struct master_places places;
+    uint64_t sites_revision; /* The revision of the list of sites that was last published. */
     /* The contents of the `addresses` file in the master's data directory. */
     struct buf saved_places;
     /* The fingerprint of the CA key with which each other master signs. */

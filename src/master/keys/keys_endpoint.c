@@ -155,6 +155,9 @@ void keys_endpoint_serve(struct request *r)
         reply_error(r, 403, NULL, "keys are for members of the group system:masters");
     } else if (!post && !str_is(http_method(r->x), "GET")) {
         reply_no_such_method(r);
+    } else if (post && r->api->options.gate->follows) {
+        reply_error(r, 409, NULL,
+                    "a follower gets its keys from the leading site: change them there");
     } else if (post && !keys_read_step(r->x, &asked)) {
         reply_error(r, 400, NULL,
                     "give ?add=KIND, ?use=KIND&key=FINGERPRINT or ?retire=KIND, with ca, account "

@@ -49,7 +49,9 @@ enum health_problem {
     HEALTH_WEBHOOKS, /* Webhooks or aggregated APIs are failing. */
     /* The authentication configuration is invalid, or the keys of an issuer cannot be fetched. */
     HEALTH_AUTHENTICATION,
-    HEALTH_BACKUPS, /* Scheduled backups fail, are damaged, too old or paused. */
+    HEALTH_BACKUPS,   /* Scheduled backups fail, are damaged, too old or paused. */
+    HEALTH_COPY,      /* This follower of another site cannot copy the log. */
+    HEALTH_SITE_KEYS, /* This follower has other keys than the leading site. */
     HEALTH_COUNT
 };
 

@@ -13,6 +13,7 @@
 #include "master/join/join_endpoint.h"
 #include "master/keys/keys_endpoint.h"
 #include "master/nodes/node_gateway.h"
+#include "master/site_endpoints/sites_endpoint.h"
 #include "net/tls/tls.h"
 
 #include <stdio.h>
@@ -72,11 +73,13 @@ static int edge_open_api(struct edge *e)
     options.front_proxy = &e->m->front_proxy;
     options.webhook_failures = &e->m->extensions.failures;
     options.metrics = e->m->request_metrics;
-    e->endpoints = (struct endpoints){&e->m->core,         e->m->store,   e->m->past,  &e->loop,
-                                      &e->inbox,           options.gate,  &e->m->keys, &e->joining,
-                                      o->history_query_ms, &e->m->address};
+    e->endpoints = (struct endpoints){&e->m->core,         e->m->store,    e->m->past,  &e->loop,
+                                      &e->inbox,           options.gate,   &e->m->keys, &e->joining,
+                                      o->history_query_ms, &e->m->address, &e->m->lost};
     endpoints_attach(&e->endpoints, &options);
     options.master_handlers[MASTER_SCHEDULED_BACKUPS] = backups_endpoint_serve;
+    options.master_handlers[MASTER_SITES] = sites_endpoint_serve;
+    options.master_handlers[MASTER_SITE_LINK] = site_link_serve;
     if (o->manages_keys) {
         e->joining = rate_limit_full(JOINS_PER_SECOND, JOINS_BURST);
         options.master_handlers[MASTER_KEYS] = keys_endpoint_serve;

@@ -94,9 +94,19 @@ static void loop_heartbeat(uv_timer_t *timer)
 
 static void loop_give_up_requests(uv_timer_t *timer)
 {
-    trace_warn("core", "stops although requests are still running after %d s",
-               STOP_PATIENCE_MS / 1000);
+    if (!container_of(timer, struct master, stop_deadline)->changes_role)
+        trace_warn("core", "stops although requests are still running after %d s",
+                   STOP_PATIENCE_MS / 1000);
     uv_stop(timer->loop);
+}
+
+bool master_begin_stop(struct master *m, unsigned patience_ms)
+{
+    if (uv_is_active((uv_handle_t *)&m->stop_deadline)) return false;
+    uv_timer_start(&m->stop_deadline, loop_give_up_requests, patience_ms, 0);
+    floating_holder_stop(&m->address.holder, STOP_ADDRESS_MS);
+    for (unsigned i = 0; i < m->edge_count; i++) edge_stop(m->edges[i]);
+    return true;
 }
 
 /* After SIGTERM, the master stays in the quorum while its requests finish. A leader does not resign first, because the
@@ -106,13 +116,11 @@ static void loop_signal(uv_signal_t *signal, int number)
 {
     struct master *m = signal->data;
     trace_info("core", "stops on signal %d", number);
-    if (number == SIGINT) {
+    m->changes_role = false;
+    if (number == SIGINT)
         uv_stop(m->loop);
-    } else if (!uv_is_active((uv_handle_t *)&m->stop_deadline)) {
-        uv_timer_start(&m->stop_deadline, loop_give_up_requests, STOP_PATIENCE_MS, 0);
-        floating_holder_stop(&m->address.holder, STOP_ADDRESS_MS);
-        for (unsigned i = 0; i < m->edge_count; i++) edge_stop(m->edges[i]);
-    }
+    else
+        master_begin_stop(m, STOP_PATIENCE_MS);
 }
 
 /* SIGHUP is only logged. It is sent when a terminal closes, and by operators who expect a daemon to reload its
@@ -180,12 +188,10 @@ static int loop_open_store(struct master *m, struct error *err)
 {
     struct store_options options = {.dir = m->options.dir, .create = true};
     int rc = store_open(&m->store, &options, err);
+    if (!rc) rc = site_role_open(m, err);
     if (rc) return rc;
-    struct store_identity identity = {.server_id = m->options.core.id};
-    snprintf(identity.cluster, sizeof identity.cluster, "%s", m->options.core.cluster);
-    rc = store_identity_set(m->store, &identity, err);
-    if (rc) return error_wrap(err, rc, "%s belongs to another cluster or master", m->options.dir);
-    if (keyframe_catch_up(m->store, CATCH_UP_EVENTS, &m->options.core.folded, err))
+    if (!m->site.start.file.follows &&
+        keyframe_catch_up(m->store, CATCH_UP_EVENTS, &m->options.core.folded, err))
         trace_warn("keyframe", "none is written at the start, which then takes longer: %s",
                    err->text);
     *err = (struct error){0};
@@ -322,7 +328,8 @@ static int loop_open_core(struct master *m, struct error *err)
                                   .slot = quorum_stored_slot(m->store, o->core.id, o->core.joins),
                                   .listen_address = behind_nat,
                                   .tls = m->peer_tls};
-    int rc = peers_open(&m->peers, &peers, err);
+    bool follows = m->site.start.file.follows;
+    int rc = follows ? 0 : peers_open(&m->peers, &peers, err);
     if (rc) return rc;
     struct core_options core = o->core;
     core.host = &m->host;
@@ -347,13 +354,14 @@ static int loop_open_core(struct master *m, struct error *err)
     }
     core.inbox = &m->inbox;
     core.disk = m->disk;
-    core.net = peers_net(m->peers);
+    core.net = follows ? NULL : peers_net(m->peers);
+    core.sites = &m->site;
     core.bulk = &m->bulk;
     core.scrub_bytes_s = SCRUB_BYTES_S;
     core.compression_limits = &compression_default_limits;
     rc = core_open(&m->core, &core, err);
     if (rc) return rc;
-    peers_attach(m->peers, m->core.quorum);
+    if (!follows) peers_attach(m->peers, m->core.quorum);
     rc = core_start(&m->core, err);
     m->keys.core = &m->core;
     m->keys.changed = loop_keys_changed;
@@ -436,5 +444,6 @@ int master_run(const struct master_options *options, struct error *err)
     committer_stop(m->disk);
     master_audit_close(m->audit);
     fflush(NULL);
+    if (m->changes_role) return MASTER_CHANGES_ROLE;
     _exit(0);
 }

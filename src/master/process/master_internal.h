@@ -6,6 +6,7 @@
 #include "master/address/cluster_address.h"
 #include "master/backups/backup_job.h"
 #include "master/core.h"
+#include "master/endpoints/endpoints.h"
 #include "master/keys/keyring.h"
 #include "master/master.h"
 #include "master/process/authentication_watch.h"
@@ -16,6 +17,7 @@
 #include "master/process/extension_watch.h"
 #include "master/process/reach_watch.h"
 #include "master/process/room_job.h"
+#include "master/process/site_client.h"
 #include "master/process/spare_memory.h"
 #include "master/process/token_issuer.h"
 #include "net/tls/derived_ca.h"
@@ -66,7 +68,20 @@ struct master {
     struct reviewer *reviewer;
     struct master_token_issuer token_issuer;
     struct master_certificate_issuer certificate_issuer;
+    struct site_options site;
+    struct site_client site_client;
+    struct lost_log lost;
+    /* The storage for the options that site_role_open replaces. */
+    struct quorum_server own_server;
+    char name[24];
+    bool changes_role; /* The master stops in order to start again in another role. */
 };
+
+/* Lets running requests finish for at most `patience_ms`, and then ends the master's loop. Returns false if the master
+ * is stopping already. */
+bool master_begin_stop(struct master *m, unsigned patience_ms);
+/* Prepares the open store for the master's role, and adjusts m->options to that role (site_role.c). */
+int site_role_open(struct master *m, struct error *err);
 
 /* Starts an edge thread (edge.c) and waits until it is listening. Returns NULL and sets `err` if that fails. */
 struct edge *edge_start(struct master *m, unsigned number, struct error *err);

@@ -86,7 +86,9 @@ static void submit(struct http_exchange *x, const struct http_head *head, const 
     struct http2 *h = st->connection;
     struct fields f = {0};
     char status[8], number[24];
-    mem_auto char *lines = mem_strdup(head->headers ? head->headers : "");
+    mem_auto char *lines = x->added_headers
+                               ? mem_printf("%s%s", str_not_null(head->headers), x->added_headers)
+                               : mem_strdup(str_not_null(head->headers));
     x->status = head->status;
     snprintf(status, sizeof status, "%d", head->status);
     put(&f, STR(":status"), str_of(status));

@@ -46,11 +46,17 @@ struct buf *http_write_head(struct http_session *s, const struct http_head *head
     }
     buf_puts(out, "\r\n");
     if (head->headers) buf_puts(out, head->headers);
+    if (s->x && s->x->added_headers) buf_puts(out, s->x->added_headers);
     if (head->close)
         buf_puts(out, "Connection: close\r\n");
     else if (s->x && s->x->http10)
         buf_puts(out, "Connection: keep-alive\r\n");
     return out;
+}
+
+void http_add_headers(struct http_exchange *x, struct str lines)
+{
+    x->added_headers = memcpy(http_alloc(x, lines.n + 1), lines.p, lines.n);
 }
 
 bool http_has_no_body(int status)

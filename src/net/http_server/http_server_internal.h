@@ -68,6 +68,7 @@ struct http_exchange {
     /* The WebSocket state, or NULL if the response is not a WebSocket. */
     struct http_websocket *websocket;
     struct http_observer *observer; /* The observer from http_observe, or NULL. */
+    const char *added_headers;      /* The lines from http_add_headers, or NULL. */
     const char *method; /* A static string, or NULL until the method has been received. */
     enum http_stage stage;
     int status;        /* The status code of the response, or 0 if no response has started. */

@@ -25,6 +25,8 @@ void agent_masters_save(struct agent *a)
 {
     struct error err = {0};
     if (a->seen.revision == a->saved_seen.revision &&
+        a->seen.branch.origin == a->saved_seen.branch.origin &&
+        a->seen.branch.generation == a->saved_seen.branch.generation &&
         strcmp(a->seen.cluster, a->saved_seen.cluster) == 0)
         return;
     if (masters_seen_save(&a->seen, a->seen_file, &err))

@@ -6,8 +6,10 @@
 
 typedef unsigned long long ull;
 
-static void seen_take(struct masters_seen *seen, const struct node_message *welcome)
+static void seen_take(struct masters_seen *seen, const struct node_message *welcome,
+                      const struct branch_path *branch)
 {
+    seen->branch = *branch;
     if (!str_is(welcome->cluster, "none"))
         snprintf(seen->cluster, sizeof seen->cluster, "%.*s", STR_ARGS(welcome->cluster));
     seen->revision = welcome->revision;
@@ -19,12 +21,21 @@ bool masters_seen_trust(struct masters_seen *seen, const char *node,
     if (!welcome->cluster.n) return true;
     bool same = str_is(welcome->cluster, seen->cluster);
     bool allowed = welcome->forget && welcome->forget >= seen->revision;
-    if (!seen->cluster[0] || allowed || (same && welcome->revision >= seen->revision)) {
-        seen_take(seen, welcome);
+    struct branch_path branch = {0};
+    branch_path_parse(welcome->branch, &branch);
+    enum branch_relation relation = branch_path_compare(&seen->branch, &branch);
+    bool is_other_site = relation == BRANCH_ANCESTOR || relation == BRANCH_SIBLING;
+    if (!seen->cluster[0] || allowed ||
+        (same && !is_other_site && welcome->revision >= seen->revision)) {
+        seen_take(seen, welcome, &branch);
         return true;
     }
     char what[96] = "another cluster than these masters have";
-    if (same)
+    if (same && is_other_site)
+        snprintf(what, sizeof what, "a site that %s",
+                 relation == BRANCH_ANCESTOR ? "has taken over from these masters"
+                                             : "was promoted as well as these masters");
+    else if (same)
         snprintf(what, sizeof what, "this cluster, whose masters are only at %llu",
                  (ull)welcome->revision);
     snprintf(
@@ -39,15 +50,17 @@ bool masters_seen_trust(struct masters_seen *seen, const char *node,
 int masters_seen_load(struct masters_seen *seen, const char *file, struct error *err)
 {
     struct buf buf_auto text = BUF_INIT;
-    *seen = (struct masters_seen){{0}, 0};
+    *seen = (struct masters_seen){0};
     int rc = path_read(file, &text, err);
     if (rc == E_NOTFOUND) return 0;
     if (rc) return rc;
-    struct str rest = {text.data, text.len}, cluster = {0}, revision = {0};
+    struct str rest = {text.data, text.len}, cluster = {0}, revision = {0}, branch = {0};
     str_split(&rest, ' ', &cluster);
     str_split(&rest, '\n', &revision);
+    str_split(&rest, '\n', &branch);
     struct uid uid;
-    if (!uid_parse(cluster, &uid) || !str_to_u64(revision, &seen->revision))
+    if (!uid_parse(cluster, &uid) || !str_to_u64(revision, &seen->revision) ||
+        !branch_path_parse(branch, &seen->branch))
         return error_set(err, E_CORRUPT,
                          "%s is damaged: it tells which masters this node belongs to. If you are "
                          "sure that --master names the right ones, remove it",
@@ -61,5 +74,7 @@ int masters_seen_save(const struct masters_seen *seen, const char *file, struct 
     struct buf buf_auto text = BUF_INIT;
     if (!seen->cluster[0]) return 0;
     buf_printf(&text, "%s %llu\n", seen->cluster, (ull)seen->revision);
+    branch_path_put(&seen->branch, &text);
+    if (seen->branch.origin) buf_putc(&text, '\n');
     return path_replace(file, buf_str(&text), 0600, err);
 }

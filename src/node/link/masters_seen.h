@@ -5,16 +5,21 @@
  * cluster without pods, or one that was restored to an older state. Following them would terminate every pod on the
  * node. The node therefore leaves its containers alone until it finds masters that have reached its revision, or until
  * an operator confirms these masters. The operator does so with the Node's annotation node.logship/forget-revision,
- * which applies if the node has seen no revision above the annotation's value. */
+ * which applies if the node has seen no revision above the annotation's value.
+ *
+ * In a cluster with several sites, the node also remembers the branch of the log that it has obeyed. It ignores the
+ * masters of a site that has since been replaced, and those of a site that was promoted at the same time as its own. */
 #ifndef LOGSHIP_NODE_MASTERS_SEEN_H
 #define LOGSHIP_NODE_MASTERS_SEEN_H
 
+#include "proto/node/branch_path.h"
 #include "proto/node/node_message.h"
 
 struct masters_seen {
     /* The cluster's ID, or empty if the node has not joined a cluster yet. */
     char cluster[UID_TEXT];
     uint64_t revision;
+    struct branch_path branch;
 };
 
 /* Returns whether the node may trust the masters that sent this welcome message. If so, it records them in *seen;

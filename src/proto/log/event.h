@@ -18,9 +18,9 @@
  * An entry from which documents have been erased has a different encoding (erased_entry.h), but the same functions read
  * it.
  *
- * An entry without events is written when a cluster is restored from a copy. It skips the revisions between the last
- * event and its first_revision, because they may have been assigned after the copy was made and no longer mean
- * anything.
+ * An entry without events is written when a cluster is restored from a copy, or when a follower site is promoted. It
+ * skips the revisions between the last event and its first_revision, because they may have been assigned after the
+ * copy was made and no longer mean anything.
  *
  * A log of any age must stay readable, so never change the meaning of an existing type or field. To add a field, append
  * it to the payload as an optional element and raise the event's version in event.c. */

@@ -18,7 +18,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 6 };
+enum { LEVEL_FIRST = 1, LEVEL_NEWEST = 7 };
 
 enum feature {
     FEATURE_NOMINATION,
@@ -32,6 +32,7 @@ enum feature {
     FEATURE_MEMBER_LISTS,
     FEATURE_DROPS,
     FEATURE_SHARED_ERASURES,
+    FEATURE_SITES,
     FEATURE_COUNT
 };
 
@@ -75,6 +76,9 @@ static const struct feature_row feature_table[FEATURE_COUNT] = {
     [FEATURE_DROPS] = {.level = 6},
     /* An erasure may cover a document that several objects share (erasure.h). Only some versions of level 6 have it. */
     [FEATURE_SHARED_ERASURES] = {.level = 7, .announced = ANNOUNCED_BY_ALL_MASTERS},
+    /* An entry may hand the cluster over to another site, after which the old masters must write nothing more
+     * (history/site_view/site_view.h). A cluster moves to this level only when it gets its first follower. */
+    [FEATURE_SITES] = {.level = 7},
 };
 
 static inline uint64_t feature_level(enum feature f)

@@ -73,7 +73,8 @@ int join_token_parse(struct str text, struct join_token *out, struct error *err)
     struct str address = text_trim(text), token = {0}, role = {0};
     str_split(&address, '@', &token);
     str_split(&token, '.', &role);
-    read.master = str_is(role, "master");
+    read.follower = str_is(role, "follower");
+    read.master = read.follower || str_is(role, "master");
     if ((!read.master && !str_is(role, "node")) || !take_digits(&token, JOIN_TOKEN_ID, read.id) ||
         !take_digits(&token, JOIN_TOKEN_SECRET, read.secret) ||
         !take_digits(&token, JOIN_TOKEN_CA_ID, read.authority) || token.p)

@@ -1,7 +1,7 @@
 /* Parses the join token that is passed to `logship join`, which has the form ROLE.ID.SECRET.AUTHORITY@HOST:PORT. These
  * functions do no I/O.
  *
- *   ROLE        Either "node" or "master".
+ *   ROLE        One of "node", "master" and "follower".
  *   ID          Identifies the token in lists and in the log. It is not secret.
  *   AUTHORITY   The ID of the CA's key (net/tls/key_list.h). The joining machine sends the token only to a
  *               server whose certificate this CA has signed.
@@ -43,11 +43,16 @@ enum { JOIN_TOKEN_ID = 8, JOIN_TOKEN_SECRET = 32, JOIN_TOKEN_CA_ID = 64 };
 enum { ADDRESS_TEXT = 272 }; /* The buffer size for "host:port". */
 
 struct join_token {
-    bool master;
+    /* A follower of another site gets the same keys as a master, so its token has both flags. */
+    bool master, follower;
     char id[JOIN_TOKEN_ID + 1], secret[JOIN_TOKEN_SECRET + 1], authority[JOIN_TOKEN_CA_ID + 1];
     /* The master's host:port, or an empty string if the token has no address. */
     char address[ADDRESS_TEXT];
 };
+static inline const char *join_token_role(const struct join_token *t)
+{
+    return t->follower ? "follower" : t->master ? "master" : "node";
+}
 /* Parses a join token. The port defaults to 6443. The error message never quotes the text, because it is a secret. */
 int join_token_parse(struct str text, struct join_token *out, struct error *err);
 

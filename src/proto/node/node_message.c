@@ -42,9 +42,10 @@ static const struct message_layout {
     [NODE_MESSAGE_TUNNEL_OPEN] = {.name = "tunnel open",
                                   .layout = LAYOUT_ARRAY(node_message, PLAIN(type))},
     [NODE_MESSAGE_WELCOME] = {.name = "welcome",
-                              .layout = MESSAGE(PLAIN(heartbeat_ms), LATER(cluster),
-                                                LATER(revision), LATER(forget), LATER_ARRAY(ranges),
-                                                LATER(services), LATER(pods), LATER(address))},
+                              .layout =
+                                  MESSAGE(PLAIN(heartbeat_ms), LATER(cluster), LATER(revision),
+                                          LATER(forget), LATER_ARRAY(ranges), LATER(services),
+                                          LATER(pods), LATER(address), LATER(branch))},
     [NODE_MESSAGE_REDIRECT] = {.name = "redirect", .layout = MESSAGE(PLAIN(address), PLAIN(text))},
     [NODE_MESSAGE_REFUSE] = {.name = "refuse", .layout = MESSAGE(PLAIN(text), LATER(retry_ms))},
     [NODE_MESSAGE_POD] = {.name = "pod",

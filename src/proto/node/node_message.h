@@ -48,8 +48,8 @@ enum node_message_type {
     NODE_MESSAGE_TUNNEL_OPEN = 9,
 
     /* --- from master to node --- */
-    /* Accepts the node's hello. Its fields are heartbeat_ms, cluster, revision, forget, ranges, services, pods, and
-     * the `address` from which the leader sees the node connect. */
+    /* Accepts the node's hello. Its fields are heartbeat_ms, cluster, revision, forget, ranges, services, pods, the
+     * `address` from which the leader sees the node connect, and branch. */
     NODE_MESSAGE_WELCOME = 16,
     /* Redirects the node to the leader's `address`, which is empty if the leader is unknown. It also has a `text`. */
     NODE_MESSAGE_REDIRECT = 17,
@@ -83,6 +83,8 @@ struct node_message {
     struct str agent;
     /* The UID of the kube-system namespace, which identifies the cluster. It is "none" until that namespace exists. */
     struct str cluster;
+    /* The text of the masters' branch path (branch_path.h). It is empty if the cluster has only ever had one site. */
+    struct str branch;
     /* An operator's override that lets the node trust masters that are behind what it has seen. It applies only if the
      * node has seen no revision above this one (node/link/masters_seen.h). */
     uint64_t forget;

@@ -75,6 +75,8 @@ enum {
     GUARD_S9 = 1 << 20,
     /* A member list stops being in effect when its entry is truncated. */
     GUARD_MEMBERS_CUT = 1 << 19,
+    /* Masters of different branches of the log do not connect (wire/member_list.h). */
+    GUARD_MEMBERS_BRANCH = 1 << 22,
 };
 /* Returns whether the rule is enforced, which it is unless its bit is set in guards_off. */
 bool guard_rule_is_enabled(const struct quorum *q, uint32_t rule);

@@ -133,6 +133,7 @@ uint64_t quorum_stored_slot(struct store *s, uint64_t id, bool joins)
 int roster_open(struct quorum *q, struct error *err)
 {
     buf_auto struct buf bytes = BUF_INIT;
+    if (q->options.is_idle) return 0;
     int rc = store_members_get(q->options.disk->store, &bytes, err);
     if (rc && (rc != E_NOTFOUND || !q->options.joins)) return rc == E_NOTFOUND ? 0 : rc;
     if (rc) {
@@ -292,6 +293,15 @@ void roster_current(const struct quorum *q, struct member_list *out)
     }
 }
 
+uint64_t quorum_last_id(const struct quorum *q)
+{
+    const struct member_list *l = member_history_last(&q->history);
+    uint64_t last = l && l->last_id > q->members.last_id ? l->last_id : q->members.last_id;
+    for (unsigned i = 0; i < q->options.server_count; i++)
+        if (q->peers[i].member > last) last = q->peers[i].member;
+    return last;
+}
+
 bool roster_may_campaign(const struct quorum *q)
 {
     const struct member_list *l = member_history_last(&q->history);
@@ -327,6 +337,11 @@ int roster_learn(struct quorum *q, struct str bytes, uint64_t *known_as, struct 
 {
     struct member_list l;
     if (roster_read_hello(bytes, &l)) return error_set(err, E_INVALID, "damaged hello");
+    /* A master that is joining belongs to no branch yet. */
+    bool joins = q->lists_members && !q->members.index;
+    if (l.index && !joins && l.branch != q->members.branch &&
+        guard_rule_is_enabled(q, GUARD_MEMBERS_BRANCH))
+        return error_set(err, E_DENIED, "it has followed another switch or promotion of a site");
     *known_as = l.slots[q->self].id;
     if (l.index && (!q->lists_members || l.index > q->members.index)) {
         mark(q, MARK_members_told);

@@ -47,7 +47,7 @@ static void quorum_tick_libraft(struct quorum *q)
 
 void quorum_tick(struct quorum *q)
 {
-    if (!q->started || q->closing) return;
+    if (!q->started || q->halted || q->closing) return;
     dispatch_begin(q);
     io_release_payloads(q);
     bool stalled = quorum_stalled(q, now_ms(q));
@@ -71,7 +71,7 @@ void quorum_tick(struct quorum *q)
 
 void quorum_deliver(struct quorum *q, uint64_t from, const void *bytes, size_t n)
 {
-    if (!q->started || q->closing) return;
+    if (!q->started || q->halted || q->closing) return;
     struct peer *peer = peer_find(q, from);
     if (!peer || !membership_is_admitted(q, peer)) {
         mark(q, MARK_unknown_sender);
@@ -88,7 +88,7 @@ void quorum_peer_up(struct quorum *q, uint64_t id, bool up)
     if (q->closing || !peer || peer->up == up) return;
     peer->up = up;
     peer->lost = !up;
-    if (!q->started) return;
+    if (!q->started || q->halted) return;
     dispatch_begin(q);
     if (up) libraft_send_soon(q->raft, id);
     if (up)
@@ -96,6 +96,11 @@ void quorum_peer_up(struct quorum *q, uint64_t id, bool up)
     else
         election_peer_lost(q, id);
     dispatch_end(q);
+}
+
+void quorum_halt(struct quorum *q)
+{
+    q->halted = true;
 }
 
 void quorum_allow_founding(struct quorum *q)

@@ -139,7 +139,7 @@ struct quorum {
 
     /* --- Dispatching events and callbacks (dispatch.h) --- */
     unsigned depth, in_raft;
-    bool started, closing, event_requested;
+    bool started, halted, closing, event_requested;
     bool founds; /* quorum_allow_founding has been called (founding.h). */
     struct list deferred;
     unsigned jobs; /* The number of outstanding disk jobs of any type. */

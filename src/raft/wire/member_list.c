@@ -6,7 +6,9 @@
 
 /* A list is encoded as a msgpack array:
  *
- *     [format, index, last id, time, step, subject, [[slot, id, role, replaces, address], ...]] */
+ *     [format, index, last id, time, step, subject, [[slot, id, role, replaces, address], ...], branch]
+ *
+ * The branch is omitted if it is 0. */
 enum { LIST_FORMAT = 1, LIST_FIELDS = 7, MEMBER_FIELDS = 5 };
 
 typedef unsigned long long ull;
@@ -160,7 +162,7 @@ bool member_list_is_step(const struct member_list *l, const struct member_list *
 
 void member_list_write(const struct member_list *l, struct buf *out)
 {
-    mp_put_array(out, LIST_FIELDS);
+    mp_put_array(out, LIST_FIELDS + (l->branch != 0));
     mp_put_uint(out, LIST_FORMAT);
     mp_put_uint(out, l->index);
     mp_put_uint(out, l->last_id);
@@ -181,6 +183,7 @@ void member_list_write(const struct member_list *l, struct buf *out)
         count++;
     }
     mp_end_array(out, begin, count);
+    if (l->branch) mp_put_uint(out, l->branch);
 }
 
 static bool member_read(struct mp item, struct member_list *out)
@@ -205,7 +208,8 @@ int member_list_read(struct str bytes, struct member_list *out, struct error *er
     struct member_list l = {0};
     struct mp root =
         bytes.n <= MEMBER_LIST_BYTES_MAX ? mp_read(bytes.p, bytes.n) : (struct mp){.type = MP_END};
-    if (root.type != MP_ARRAY || root.raw.n != bytes.n || root.count != LIST_FIELDS)
+    if (root.type != MP_ARRAY || root.raw.n != bytes.n || root.count < LIST_FIELDS ||
+        root.count > LIST_FIELDS + 1)
         return error_set(err, E_INVALID, "list of masters: not one");
     struct fields f = {mp_items(root), true};
     uint64_t format = fields_number(&f);
@@ -215,7 +219,8 @@ int member_list_read(struct str bytes, struct member_list *out, struct error *er
     uint64_t step = fields_number(&f);
     l.subject = fields_number(&f);
     struct mp members = fields_next(&f);
-    if (!f.ok || format != LIST_FORMAT || step > MEMBER_REPLACED || members.type != MP_ARRAY)
+    if (root.count > LIST_FIELDS) l.branch = fields_number(&f);
+    if (!f.ok || format != LIST_FORMAT || step > MEMBER_FOUNDED || members.type != MP_ARRAY)
         return error_set(err, E_INVALID, "list of masters: fields");
     l.step = (enum member_step)step;
     for (struct mp_iter it = mp_items(members); mp_iter_next(&it);)

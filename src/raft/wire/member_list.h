@@ -28,7 +28,9 @@ enum member_step {
     MEMBER_PROMOTED,
     MEMBER_REMOVED,
     MEMBER_MOVED,
-    MEMBER_REPLACED
+    MEMBER_REPLACED,
+    /* The masters of another site have taken over. This is not a step that Raft makes (history/sites). */
+    MEMBER_FOUNDED,
 };
 
 struct member_seat {
@@ -45,6 +47,9 @@ struct member_list {
     uint64_t index;
     uint64_t last_id; /* The highest ID that was ever assigned. */
     int64_t time_ms;
+    /* The branch of the log whose masters these are (proto/node/branch_path.h), or 0 before the first change of site.
+     * Masters of different branches never form a quorum, although their IDs may be equal. */
+    uint64_t branch;
     /* The change that produced this list, or 0 for the cluster's initial list, which is in no log entry. */
     enum member_step step;
     uint64_t subject;                       /* The ID of the master that `step` affected. */

@@ -96,6 +96,18 @@ int store_identity_raise_format(struct store *s, uint64_t format, struct error *
     return identity_change_format(s, format, 0, 0, err);
 }
 
+int store_identity_renumber(struct store *s, uint64_t server_id, struct error *err)
+{
+    struct store_identity now;
+    uint64_t format = 0;
+    pthread_mutex_lock(&s->identity_lock);
+    int rc = identity_read_format(s->dir, &now, &format, err);
+    now.server_id = server_id;
+    if (!rc) rc = identity_write(s, &now, format, err);
+    pthread_mutex_unlock(&s->identity_lock);
+    return rc;
+}
+
 /* The directory is synced even if the mark is there already, because the call that wrote it may have failed to. */
 int identity_set_compressed(struct store *s, bool compressed, struct error *err)
 {

@@ -125,3 +125,15 @@ int store_stale_disk_set(struct store *s, const struct stale_disk_evidence *evid
     pthread_mutex_unlock(&s->evidence_lock);
     return rc;
 }
+
+int store_stale_disk_begin(struct store *s, uint64_t slot_entry, struct error *err)
+{
+    struct stale_disk_evidence old = {0};
+    int rc = store_stale_disk_get(s, &old, err);
+    if (rc && rc != E_NOTFOUND && rc != E_CORRUPT) return rc;
+    const struct stale_disk_evidence evidence = {
+        .incarnation = old.incarnation, .slot_entry = slot_entry, .slot_entry_applied = 1};
+    rc = store_stale_disk_set(s, &evidence, 1, err);
+    s->evidence_version = 0; /* Raft numbers its own versions from 1. */
+    return rc;
+}

@@ -1,0 +1,25 @@
+/* The HTTP endpoints for the sites of a cluster (master/sites/sites.h). The handlers run on an edge thread.
+ *
+ * /logship/site-link takes the calls of other sites' masters (master/sites/site_message.h). Its responses may hold the
+ * cluster's keys, so it is open only to the certificates of masters.
+ *
+ * /logship/sites:
+ *
+ *   GET                  Describes the sites, as "sites" in /logship/status does, and adds the "view".
+ *   POST ?switch=SITE    On the leader, hands the cluster over to SITE.
+ *   POST ?remove=NAME    On the leader, removes a site, or the follower with this API address.
+ *   POST ?promote=true   On a follower, makes its site the leading one.
+ *   POST ?yield=true     Makes this master follow the site that was promoted as well as its own.
+ *
+ * POST is restricted to the group system:masters, and with &dryRun=All it only checks the change. Its response has the
+ * "site", the ID of the new "branch", the revision "afterRevision" at which it forks, and the number of its
+ * "founders". The client may retry after 409 with the reason "Busy". */
+#ifndef LOGSHIP_MASTER_SITE_ENDPOINTS_SITES_ENDPOINT_H
+#define LOGSHIP_MASTER_SITE_ENDPOINTS_SITES_ENDPOINT_H
+
+struct request;
+
+void site_link_serve(struct request *r);
+void sites_endpoint_serve(struct request *r);
+
+#endif

@@ -1,0 +1,77 @@
+/* The one call that masters of different sites make to each other. The request and the response have the same form, a
+ * msgpack map whose unknown fields are ignored. This code does no I/O.
+ *
+ * Both carry the sender's report, and its view of the sites if the receiver may have another one. A follower also asks
+ * one master, its source, for the entries after its last one. The source holds that request until it has such entries,
+ * for at most SITE_HOLD_MS, so that the follower can tell an idle cluster from a silent one. */
+#ifndef LOGSHIP_MASTER_SITES_SITE_MESSAGE_H
+#define LOGSHIP_MASTER_SITES_SITE_MESSAGE_H
+
+#include "history/sites/site_file.h"
+#include "master/members/peer_status.h"
+
+#define SITE_LINK_PATH "/logship/site-link"
+
+enum {
+    SITE_HOLD_MS = 500,
+    SITE_PIECE_BYTES = 1 << 20, /* The bytes of entries or of a keyframe in one response. */
+    /* One entry can be much larger than SITE_PIECE_BYTES. */
+    SITE_RESPONSE_MAX = 16 << 20,
+    SITE_PROBLEMS_MAX = 1024,
+    /* The lag of a master that has no idea how far behind it is, which is a year. */
+    SITE_LAG_UNKNOWN_S = 365 * 24 * 3600,
+};
+
+struct site_report {
+    char cluster[37];
+    struct site_master at; /* The sender's addresses and key. Its site is not sent. */
+    char host[PEER_HOST_MAX], build[64];
+    /* The sender's current branch, and the revision of its view. */
+    uint64_t origin, generation, branch, view_revision;
+    uint64_t last_id; /* The highest master ID that the sender knows. */
+    bool follows, leads, has_leader, serves;
+    /* The last committed entry of the sender's branch that it can send. */
+    uint64_t index;
+    /* The sender's state: its revision, the time of its last change, and its digest. */
+    uint64_t revision;
+    int64_t time_ms;
+    struct digest digest;
+    uint64_t lag_ms;    /* How long ago the sender's state was known to have every change. */
+    uint64_t erased;    /* The last erasure that the sender has applied to its files. */
+    struct digest keys; /* A digest of the fingerprints of all its keys. */
+    struct site_loss loss;
+    char problems[SITE_PROBLEMS_MAX]; /* A follower's health problems, one per line. */
+};
+
+/* What a message asks for or delivers, besides the report. */
+enum site_cargo {
+    SITE_CARGO_NONE,
+    /* A request for the entries after `after`, where the sender's hash chain is `chain`. If it is receiving a
+     * keyframe, the state fields say where to continue. */
+    SITE_CARGO_ASK,
+    /* `bytes` is a RECORDS frame (raft/wire/wire.h), or empty if there are no new entries. `chain` is the value of the
+     * hash chain after them. */
+    SITE_CARGO_RECORDS,
+    /* The source has dropped the requested entries, so `bytes` is a piece of its base keyframe. */
+    SITE_CARGO_STATE,
+    SITE_CARGO_DIFFERS, /* The source has another hash chain value at `after`. */
+    SITE_CARGO_FAILED,  /* The source cannot read its log, and `bytes` says why. */
+};
+
+/* After site_message_read, the slices and msgpack values point into the encoded message. */
+struct site_message {
+    struct site_report report;
+    struct mp view; /* Its type is MP_END if there is none. */
+    enum site_cargo cargo;
+    uint64_t after;
+    struct digest chain;
+    uint64_t state_revision, state_offset, state_size;
+    struct str bytes;
+    uint64_t held_ms; /* In a response, the time between the request's arrival and the report. */
+    struct mp keys;   /* In a response, the cluster's keys if the follower has others. */
+};
+
+void site_message_write(const struct site_message *m, struct buf *out);
+int site_message_read(struct str bytes, struct site_message *out, struct error *err);
+
+#endif

@@ -1,0 +1,284 @@
+/* Exchanges reports and views with the masters of other sites.
+ *
+ * A follower calls every other master once a second. A voter calls a follower only after that has been silent, so that
+ * followers behind NAT work too, and so that a voter still learns of a promotion if only its own calls get through. */
+#include "master/sites/sites_internal.h"
+
+#include "base/trace.h"
+
+#include <stdio.h>
+
+enum {
+    CALL_PERIOD_MS = 1000,
+    VOTER_CALLS_AFTER_MS = 1500,
+    LOSS_PERIOD_MS = 10 * 1000,
+    CALL_TIMEOUT_MS = 3000,
+    /* The pause after the first failure. It is short because masters start again whenever their role changes. */
+    FIRST_RETRY_MS = 200,
+    /* A follower that has caught up asks at most this often, so that a busy source sends many entries at once. */
+    ASK_PERIOD_MS = 10,
+};
+
+struct site_peer *site_peer_find(struct sites *s, const char *api)
+{
+    for (unsigned i = 0; i < s->peer_count; i++)
+        if (strcmp(s->peers[i].at.api, api) == 0) return &s->peers[i];
+    return NULL;
+}
+
+void site_peers_refresh(struct sites *s)
+{
+    const struct site_view *v = &s->file.view;
+    mem_auto struct site_peer *peers = mem_zalloc(sizeof s->peers);
+    unsigned count = 0;
+    for (unsigned i = 0; i < v->master_count; i++) {
+        const struct site_peer *old = site_peer_find(s, v->masters[i].api);
+        if (strcmp(v->masters[i].api, sites_own_api(s)) == 0) continue;
+        peers[count] =
+            old ? *old : (struct site_peer){.known_ms = core_now_ms(s->core), .needs_news = true};
+        peers[count++].at = v->masters[i];
+    }
+    memcpy(s->peers, peers, sizeof s->peers);
+    s->peer_count = count;
+}
+
+bool site_peer_is_live(const struct sites *s, const struct site_peer *p)
+{
+    return p->heard_ms && core_now_ms(s->core) - p->heard_ms < SITE_SILENT_MS;
+}
+
+bool site_peer_shares_branch(const struct sites *s, const struct site_peer *p)
+{
+    return p->heard_ms && p->report.branch == site_view_branch(&s->file.view)->id;
+}
+
+const char *sites_leader_node_address(const struct sites *s)
+{
+    for (unsigned i = 0; s && i < s->peer_count; i++) {
+        const struct site_peer *p = &s->peers[i];
+        if (p->report.leads && site_peer_is_live(s, p) && site_peer_shares_branch(s, p))
+            return p->report.at.node;
+    }
+    return NULL;
+}
+
+/* --- This master's report --- */
+
+uint64_t sites_last_index(const struct sites *s)
+{
+    uint64_t last = s->copy.index;
+    if (!s->core->follows) {
+        const struct quorum_status q = quorum_status(s->core->quorum);
+        last = q.applied_index < q.stored_index ? q.applied_index : q.stored_index;
+    }
+    if (s->file.rewind_step) return last < s->file.rewind_to.index ? last : s->file.rewind_to.index;
+    return s->is_closed ? 0 : last;
+}
+
+uint64_t sites_own_lag_ms(const struct sites *s)
+{
+    const uint64_t unknown_ms = SITE_LAG_UNKNOWN_S * UINT64_C(1000), now_ms = core_now_ms(s->core);
+    if (s->core->follows) {
+        int64_t lag_ms = (int64_t)now_ms - s->copy.current_ms;
+        return lag_ms < 0 ? 0 : (uint64_t)lag_ms < unknown_ms ? (uint64_t)lag_ms : unknown_ms;
+    }
+    const struct quorum_status q = quorum_status(s->core->quorum);
+    if (s->is_closed || s->is_leaving || (!q.leads && !q.heard_ms)) return unknown_ms;
+    if (q.leads) return 0;
+    return now_ms - q.heard_ms > s->core->behind_ms ? now_ms - q.heard_ms : s->core->behind_ms;
+}
+
+static struct digest keys_digest(const struct peer_status *own)
+{
+    const struct digest_part parts[] = {{&own->seal_key, sizeof own->seal_key},
+                                        {&own->account_key, sizeof own->account_key},
+                                        {own->keys, sizeof own->keys}};
+    return digest_of_parts(parts, COUNT_OF(parts));
+}
+
+static void describe_problems(const struct core *core, char out[SITE_PROBLEMS_MAX])
+{
+    buf_auto struct buf lines = BUF_INIT;
+    health_problems_put(&core->health_problems, &lines);
+    snprintf(out, SITE_PROBLEMS_MAX, "%.*s", STR_ARGS(buf_str(&lines)));
+}
+
+void sites_describe(struct sites *s, struct site_report *r)
+{
+    struct core *core = s->core;
+    const struct peer_status *own = &core->members.own;
+    const struct site_view *v = &s->file.view;
+    s->hooks->fold_deferred(core);
+    const struct quorum_status q = quorum_status(core->quorum);
+    bool votes = !s->file.follows && !s->is_closed;
+    *r = (struct site_report){
+        .at.key = s->file.key,
+        .origin = v->origin,
+        .generation = v->generation,
+        .branch = v->origin ? site_view_branch(v)->id : 0,
+        .view_revision = v->revision,
+        .last_id = core->follows ? s->file.id : quorum_last_id(core->quorum),
+        .follows = s->file.follows,
+        .leads = votes && q.leads,
+        .has_leader = votes && q.leader_id,
+        .serves = !s->is_leaving && !atomic_load(&core->gate.gate.not_serving),
+        .index = sites_last_index(s),
+        /* The state of a master that is about to rewind is not that of its new branch. */
+        .revision = s->file.rewind_step ? 0 : core->world->revision,
+        .time_ms = core->world->time_ms > 0 ? core->world->time_ms : 0,
+        .digest = core->world->digest,
+        .lag_ms = sites_own_lag_ms(s),
+        .erased = own->erased,
+        .keys = keys_digest(own),
+        .loss = s->file.loss};
+    memcpy(r->cluster, core->world->cluster, sizeof r->cluster);
+    memcpy(r->at.api, own->api_address, sizeof r->at.api);
+    memcpy(r->at.node, own->node_address, sizeof r->at.node);
+    snprintf(r->at.peer, sizeof r->at.peer, "%s",
+             quorum_seat(core->quorum, quorum_own_slot(core->quorum)).address);
+    memcpy(r->host, own->host, sizeof r->host);
+    memcpy(r->build, own->build, sizeof r->build);
+    if (core->follows) describe_problems(core, r->problems);
+}
+
+void sites_write_message(struct sites *s, struct site_message *m,
+                         const struct site_report *receiver, struct buf *out)
+{
+    buf_auto struct buf view = BUF_INIT;
+    const struct site_view *v = &s->file.view;
+    if (v->origin && (!receiver || receiver->branch != site_view_branch(v)->id ||
+                      receiver->view_revision < v->revision))
+        record_write(&view, FIELD_STRUCT(NULL, &site_view_layout, v));
+    m->view = view.len ? mp_read_buf(&view) : (struct mp){.type = MP_END};
+    site_message_write(m, out);
+    m->view = (struct mp){.type = MP_END};
+}
+
+/* --- Other masters' reports --- */
+
+/* A voter takes changes within its own branch only from the log. */
+static void hear_view(struct sites *s, struct mp encoded)
+{
+    const struct site_view *own = &s->file.view;
+    mem_auto struct site_view *view = mem_new(struct site_view);
+    if (s->is_leaving || site_view_read(encoded, view, NULL) || site_view_lacks_fork(view)) return;
+    enum branch_relation relation = site_view_compare(own, view);
+    if (relation == BRANCH_DESCENDANT) {
+        sites_follow(s, view, site_view_find_fork(own, view));
+    } else if (relation == BRANCH_SAME && s->core->follows && view->revision > own->revision) {
+        sites_update_view(s, view);
+    } else if (relation == BRANCH_SIBLING) {
+        mem_free(s->rival);
+        s->rival = mem_copy(view, sizeof *view);
+    }
+}
+
+/* A master that was removed from the list has no say, although it still has the cluster's keys. Its site may have been
+ * promoted on purpose, as an independent copy. */
+struct site_peer *site_peers_hear(struct sites *s, const char *api, const struct site_message *m)
+{
+    struct site_peer *p = site_peer_find(s, api);
+    if (p) {
+        p->report = m->report;
+        p->heard_ms = core_now_ms(s->core);
+    }
+    if ((p || !sites_guard(s, GUARD_SITE_STRANGER)) && m->view.type != MP_END)
+        hear_view(s, m->view);
+    return site_peer_find(s, api); /* A new view rebuilds the table. */
+}
+
+/* --- Calls --- */
+
+struct site_call {
+    struct sites *sites;
+    char api[MEMBER_ADDRESS_MAX];
+    uint64_t sent_ms;
+    bool asks; /* The request asks for entries. */
+};
+
+static void call_failed(struct sites *s, struct site_peer *p, const struct error *why)
+{
+    uint64_t now_ms = core_now_ms(s->core);
+    bool is_recent = now_ms - (p->heard_ms ? p->heard_ms : p->known_ms) < SITE_SILENT_MS;
+    if (strcmp(p->why_failed, why->text) != 0)
+        trace_debug("sites", "master %s of site %s: %s", p->at.api, p->at.site, why->text);
+    snprintf(p->why_failed, sizeof p->why_failed, "%s", why->text);
+    p->failed_ms = now_ms;
+    p->next_call_ms =
+        now_ms + (is_recent && p->heard_ms != now_ms ? FIRST_RETRY_MS : CALL_PERIOD_MS);
+}
+
+static int call_read_response(struct site_call *call, struct str response, struct error *err)
+{
+    struct sites *s = call->sites;
+    struct site_message m;
+    int rc = site_message_read(response, &m, err);
+    if (rc) return rc;
+    if (strcmp(m.report.cluster, s->core->world->cluster) != 0)
+        return error_set(err, E_CONFLICT, "it belongs to another cluster");
+    struct site_peer *p = site_peers_hear(s, call->api, &m);
+    if (!p) return 0;
+    bool is_behind = m.report.index > s->copy.index && m.bytes.n >= SITE_PIECE_BYTES;
+    p->needs_news = false;
+    p->why_failed[0] = '\0';
+    p->next_call_ms = !call->asks ? p->heard_ms + CALL_PERIOD_MS
+                      : is_behind ? p->heard_ms
+                                  : call->sent_ms + ASK_PERIOD_MS;
+    if (!call->asks || s->is_leaving) return 0;
+    if (!site_peer_shares_branch(s, p) && sites_guard(s, GUARD_SITE_BRANCH)) return 0;
+    return site_copy_receive(s, &m, call->sent_ms, err);
+}
+
+static void call_done(void *arg, const struct error *failure, struct str response)
+{
+    mem_auto struct site_call *call = arg;
+    struct sites *s = call->sites;
+    struct error err = *failure;
+    if (call->asks) s->copy.is_asking = false;
+    int rc = err.code ? err.code : call_read_response(call, response, &err);
+    struct site_peer *p = site_peer_find(s, call->api);
+    if (p) p->is_called = false;
+    if (p && rc) call_failed(s, p, &err);
+    if (s->core->follows) site_copy_choose_source(s);
+}
+
+static void call_start(struct sites *s, struct site_peer *p, bool asks)
+{
+    struct site_call *call = mem_new(struct site_call);
+    struct site_message m = {.keys.type = MP_END};
+    buf_auto struct buf request = BUF_INIT;
+    *call = (struct site_call){.sites = s, .sent_ms = core_now_ms(s->core), .asks = asks};
+    memcpy(call->api, p->at.api, sizeof call->api);
+    p->is_called = true;
+    s->copy.is_asking |= asks;
+    sites_describe(s, &m.report);
+    if (asks) site_copy_fill_request(s, &m);
+    sites_write_message(s, &m, p->heard_ms ? &p->report : NULL, &request);
+    s->options->net->call(s->options->net, call->api, buf_str(&request), CALL_TIMEOUT_MS, call_done,
+                          call);
+}
+
+/* Voters hear from each other through Raft. They call each other once, in case one was fenced while the other was
+ * down, and then only to learn when the other's lost changes are deleted. */
+static bool call_is_due(const struct sites *s, const struct site_peer *p, uint64_t now_ms)
+{
+    if (s->file.follows)
+        return p->needs_news || p->why_failed[0] || now_ms - p->heard_ms >= CALL_PERIOD_MS;
+    if (!site_master_follows(&s->file.view, &p->at))
+        return (p->needs_news && !p->failed_ms) ||
+               (p->report.loss.branch && now_ms - p->heard_ms >= LOSS_PERIOD_MS);
+    return !p->heard_ms || now_ms - p->heard_ms >= VOTER_CALLS_AFTER_MS;
+}
+
+void site_peers_call(struct sites *s)
+{
+    uint64_t now_ms = core_now_ms(s->core);
+    for (unsigned i = 0; i < s->peer_count; i++) {
+        struct site_peer *p = &s->peers[i];
+        if (p->is_called || now_ms < p->next_call_ms) continue;
+        /* The log must not continue on a branch that the site file does not name yet. */
+        bool is_source = !s->is_leaving && !s->is_unsaved && strcmp(p->at.api, s->copy.source) == 0;
+        if (is_source ? !s->copy.is_asking && !s->copy.delivery : call_is_due(s, p, now_ms))
+            call_start(s, p, is_source);
+    }
+}

@@ -1,0 +1,217 @@
+/* Answers the calls of other sites' masters, and sends followers the entries that they lack.
+ *
+ * A master keeps nothing for a follower except one waiting request. It reads the entries from its disk on a bulk
+ * thread, like a backup, so neither a slow follower nor one that is far behind delays a write. */
+#include "master/sites/sites_internal.h"
+
+#include "base/wipe.h"
+#include "history/backup/backup_reader.h"
+
+enum { BASE_IDLE_MS = 10 * 1000 };
+
+struct site_answer {
+    struct list link;
+    struct bulk_job bulk;
+    struct sites *sites;
+    struct site_request *call;
+    struct site_message asked, answer;
+    uint64_t arrived_ms;
+    struct buf bytes;
+};
+
+static bool has_same_branch(const struct sites *s, const struct site_report *r)
+{
+    const struct site_view *v = &s->file.view;
+    return v->origin && r->branch == site_view_branch(v)->id;
+}
+
+static void answer_describe(struct site_answer *a)
+{
+    sites_describe(a->sites, &a->answer.report);
+    a->answer.held_ms = core_now_ms(a->sites->core) - a->arrived_ms;
+}
+
+/* The keys are read after the entries, so they include every key with which those entries are encrypted. */
+static void answer_send(struct site_answer *a)
+{
+    struct sites *s = a->sites;
+    struct site_message *m = &a->answer;
+    buf_auto struct buf keys = BUF_INIT;
+    struct site_report now;
+    sites_describe(s, &now);
+    /* What was read for one branch must not go out with the view of the next. */
+    if (m->report.branch != now.branch) {
+        *m = (struct site_message){.report = now, .held_ms = m->held_ms};
+        buf_clear(&a->bytes);
+    }
+    m->report.keys = now.keys;
+    if (m->cargo && s->options->put_keys && !digest_equal(&now.keys, &a->asked.report.keys) &&
+        s->options->put_keys(s->core, &keys, NULL))
+        buf_wipe(&keys);
+    m->keys = keys.len ? mp_read_buf(&keys) : (struct mp){.type = MP_END};
+    m->bytes = buf_str(&a->bytes);
+    sites_write_message(s, m, &a->asked.report, &a->call->response);
+    a->call->done(a->call);
+    buf_free(&a->bytes);
+    mem_free(a);
+}
+
+static void answer_without_cargo(struct site_answer *a)
+{
+    list_remove(&a->link);
+    answer_describe(a);
+    answer_send(a);
+}
+
+/* --- Reading, on a bulk thread --- */
+
+static int base_open(struct site_serving *serving, struct store *store, struct error *err)
+{
+    struct keyframe_place place;
+    int rc = keyframe_find_base(store, &place, err);
+    if (rc || (serving->base && keyframe_meta(serving->base)->revision == place.revision))
+        return rc;
+    keyframe_close(serving->base);
+    serving->base = NULL;
+    return keyframe_open(store, place.revision, &serving->base, err);
+}
+
+static int read_state(struct site_answer *a, struct store *store, struct error *err)
+{
+    struct site_serving *serving = &a->sites->serving;
+    struct site_message *m = &a->answer;
+    size_t n = 0;
+    int rc = base_open(serving, store, err);
+    if (!rc) rc = keyframe_file_size(serving->base, &m->state_size, err);
+    if (rc) return rc;
+    if (keyframe_meta(serving->base)->index > m->report.index)
+        return error_set(err, E_BUSY, "its oldest state is not part of the current branch");
+    m->cargo = SITE_CARGO_STATE;
+    m->state_revision = keyframe_meta(serving->base)->revision;
+    if (a->asked.state_revision == m->state_revision && a->asked.state_size == m->state_size &&
+        a->asked.state_offset < m->state_size)
+        m->state_offset = a->asked.state_offset;
+    rc = keyframe_file_read(serving->base, m->state_offset,
+                            buf_reserve(&a->bytes, SITE_PIECE_BYTES), SITE_PIECE_BYTES, &n, err);
+    a->bytes.len = n;
+    return rc;
+}
+
+static int read_records(struct site_answer *a, struct store *store, struct error *err)
+{
+    struct site_message *m = &a->answer;
+    struct store_cursor *cursor;
+    uint64_t next = a->asked.after + 1;
+    int rc = store_chain_at(store, a->asked.after, &m->chain, err);
+    if (rc) return rc;
+    bool differs =
+        !digest_equal(&m->chain, &a->asked.chain) && sites_guard(a->sites, GUARD_SITE_CHAIN);
+    m->cargo = differs ? SITE_CARGO_DIFFERS : SITE_CARGO_RECORDS;
+    if (differs || next > m->report.index) return 0;
+    rc = store_cursor_open(store, next, &cursor, err);
+    if (rc) return rc;
+    rc = backup_put_records(cursor, &next, m->report.index, SITE_PIECE_BYTES, &a->bytes, err);
+    store_cursor_close(cursor);
+    return rc ? rc : store_chain_at(store, next - 1, &m->chain, err);
+}
+
+static void answer_read(struct bulk_job *bulk)
+{
+    struct site_answer *a = container_of(bulk, struct site_answer, bulk);
+    struct store *store = a->sites->core->store;
+    struct error err = {0};
+    int rc = read_records(a, store, &err);
+    if (rc == E_GONE) {
+        buf_clear(&a->bytes);
+        rc = read_state(a, store, &err);
+    }
+    if (!rc) return;
+    a->answer.cargo = SITE_CARGO_FAILED;
+    buf_clear(&a->bytes);
+    buf_puts(&a->bytes, err.text);
+}
+
+static void answer_was_read(struct bulk_job *bulk, int status)
+{
+    struct site_answer *a = container_of(bulk, struct site_answer, bulk);
+    struct sites *s = a->sites;
+    (void)status; /* If the job did not run, the answer has no cargo. */
+    s->serving.reading = NULL;
+    if (a->answer.cargo == SITE_CARGO_STATE) s->serving.base_used_ms = core_now_ms(s->core);
+    answer_send(a);
+}
+
+/* --- Waiting --- */
+
+static void answer_begin(struct site_answer *a)
+{
+    struct sites *s = a->sites;
+    list_remove(&a->link);
+    answer_describe(a);
+    a->answer.after = a->asked.after;
+    if (a->asked.after > a->answer.report.index) {
+        answer_send(a);
+        return;
+    }
+    s->serving.reading = a;
+    a->bulk = (struct bulk_job){answer_read, answer_was_read};
+    s->core->options.bulk->submit(s->core->options.bulk, &a->bulk);
+}
+
+void site_serving_turn(struct sites *s)
+{
+    if (list_empty(&s->serving.waiting) || s->serving.reading) return;
+    uint64_t last = sites_last_index(s), now_ms = core_now_ms(s->core);
+    list_each_safe(it, &s->serving.waiting)
+    {
+        struct site_answer *a = container_of(it, struct site_answer, link);
+        if (last > a->asked.after || now_ms - a->arrived_ms >= SITE_HOLD_MS ||
+            !has_same_branch(s, &a->asked.report))
+            answer_begin(a);
+        if (s->serving.reading) return;
+    }
+}
+
+void site_serving_tick(struct sites *s)
+{
+    struct site_serving *serving = &s->serving;
+    if (serving->reading || !serving->base ||
+        core_now_ms(s->core) - serving->base_used_ms < BASE_IDLE_MS)
+        return;
+    keyframe_close(serving->base);
+    serving->base = NULL;
+}
+
+/* A follower that asks again has given up its earlier request. */
+static void answer_earlier_requests(struct sites *s, const char *api)
+{
+    list_each_safe(it, &s->serving.waiting)
+    {
+        struct site_answer *a = container_of(it, struct site_answer, link);
+        if (strcmp(a->asked.report.at.api, api) == 0) answer_without_cargo(a);
+    }
+}
+
+void sites_serve(struct sites *s, struct site_request *r)
+{
+    struct site_answer *a = mem_new(struct site_answer);
+    const struct site_report *from = &a->asked.report;
+    *a = (struct site_answer){.sites = s, .call = r, .arrived_ms = core_now_ms(s->core)};
+    list_init(&a->link);
+    int rc = site_message_read(buf_str(&r->request), &a->asked, &r->err);
+    if (!rc && strcmp(from->cluster, s->core->world->cluster) != 0)
+        rc = error_set(&r->err, E_CONFLICT, "this master belongs to another cluster");
+    if (rc) {
+        mem_free(a);
+        r->done(r);
+        return;
+    }
+    bool is_limited = sites_guard(s, GUARD_SITE_LIMITS);
+    bool is_listed = site_peers_hear(s, from->at.api, &a->asked) != NULL;
+    if (is_limited) answer_earlier_requests(s, from->at.api);
+    if (a->asked.cargo == SITE_CARGO_ASK && s->file.view.origin &&
+        from->origin == s->file.view.origin && (is_listed || !is_limited))
+        list_push(&s->serving.waiting, &a->link);
+    else
+        answer_without_cargo(a);
+}

@@ -1,0 +1,155 @@
+/* The state that the files of this directory share. The simulation reads it too. */
+#ifndef LOGSHIP_MASTER_SITES_SITES_INTERNAL_H
+#define LOGSHIP_MASTER_SITES_SITES_INTERNAL_H
+
+#include "history/replay/keyframe_masters.h"
+#include "master/sites/site_message.h"
+#include "master/sites/sites.h"
+
+enum {
+    /* A master that has not been heard for this long counts as down, and so does a site whose changes are this old. */
+    SITE_SILENT_MS = 2500,
+};
+
+/* Another master in the view. */
+struct site_peer {
+    struct site_master at;
+    struct site_report report; /* Its last report, which is valid if heard_ms is set. */
+    uint64_t known_ms;         /* When this process first knew of the master. */
+    uint64_t heard_ms, failed_ms;
+    char why_failed[sizeof((struct error *)0)->text];
+    uint64_t next_call_ms;
+    bool is_called; /* A call to it is in progress. */
+    /* It is called at next_call_ms even if it was heard lately, because it may not know this master's branch. */
+    bool needs_news;
+};
+
+/* A follower's copy of the log (site_copy.c). */
+struct site_copy {
+    uint64_t index; /* The last entry that is stored and folded. */
+    /* The job that stores what a response has brought, or NULL. There is only one at a time. */
+    struct site_delivery *delivery;
+    char source[MEMBER_ADDRESS_MAX]; /* The API address of the master that is asked, or "". */
+    bool is_asking;
+    int64_t
+        current_ms; /* The monotonic time up to which the state is known to have every change. */
+    bool has_other_keys;
+    struct keyframe_masters masters;
+    uint64_t keyframe_bytes, bytes_since_keyframe, keyframe_index, keyframe_retry_ms;
+    /* The keyframe that is being received, or NULL, and how much of it has arrived. */
+    struct keyframe_incoming *incoming;
+    uint64_t state_revision, state_offset, state_size;
+    struct list readers; /* The queries that wait for a revision. */
+};
+
+/* The requests of followers (site_serve.c). */
+struct site_serving {
+    struct list waiting;
+    /* The request whose entries a bulk thread is reading, or NULL. There is only one at a time, so that followers never
+     * occupy more than one thread. */
+    struct site_answer *reading;
+    /* The base keyframe while a follower is receiving it, and when it was last used. */
+    struct keyframe *base;
+    uint64_t base_used_ms;
+};
+
+struct sites {
+    struct core *core;
+    const struct site_options *options;
+    const struct site_hooks *hooks;
+    /* The site file. Once the master is leaving its role, it describes the next one. */
+    struct site_file file;
+    bool is_unsaved; /* `file` could not be saved yet. */
+    /* This voter has folded a handover to another site. */
+    bool is_closed;
+    /* The master waits to start again. `restart_ms` is when to ask for that, or 0 once it has asked. */
+    bool is_leaving;
+    uint64_t restart_ms;
+    /* After its start, a voter writes nothing until it has asked the followers whether one was promoted, but it waits
+     * only until this time. It is 0 afterwards. */
+    uint64_t asks_first_until_ms;
+
+    /* On a voter, the view in the state if there is a valid one, and when the Secrets last changed. */
+    struct site_view *stored;
+    uint64_t secrets_revision;
+    /* A linearizable read is running or has succeeded. Until then, the state may have an outdated view. */
+    bool is_catching_up, has_caught_up;
+    bool is_writing; /* A change of the Secret is being committed. */
+    uint64_t update_due_ms, loss_check_ms;
+
+    struct site_view *rival; /* The view of a site that was promoted as well, or NULL. */
+    struct site_peer peers[SITE_MASTERS_MAX];
+    unsigned peer_count;
+    struct site_copy copy;
+    struct site_serving serving;
+    struct buf refusal;
+};
+
+static inline bool sites_guard(const struct sites *s, uint32_t guard)
+{
+    return !(s->core->options.guards_off & guard);
+}
+static inline const char *sites_own_api(const struct sites *s)
+{
+    return s->core->members.own.api_address;
+}
+/* Returns whether the view lists the master as a follower. A founder stops being one when the leader notices that it
+ * votes. */
+static inline bool site_master_follows(const struct site_view *v, const struct site_master *m)
+{
+    return m->key || strcmp(m->site, site_view_branch(v)->site) != 0;
+}
+
+/* --- sites.c --- */
+/* Saves the site file. If that fails, every tick tries again. */
+void sites_save(struct sites *s);
+/* Makes the master follow the branch of `view`, whose log parts from its own at `fork`. */
+void sites_follow(struct sites *s, const struct site_view *view, struct site_fork fork);
+/* Makes a follower start again if it is now due to become a voter. */
+void sites_check_founding(struct sites *s);
+/* Replaces the view with another one of the same branch. */
+void sites_update_view(struct sites *s, const struct site_view *view);
+
+/* --- site_peers.c --- */
+/* Rebuilds the table of peers from the view. */
+void site_peers_refresh(struct sites *s);
+struct site_peer *site_peer_find(struct sites *s, const char *api);
+bool site_peer_is_live(const struct sites *s, const struct site_peer *p);
+bool site_peer_shares_branch(const struct sites *s, const struct site_peer *p);
+/* Returns the last entry of the current branch that this master can send. */
+uint64_t sites_last_index(const struct sites *s);
+uint64_t sites_own_lag_ms(const struct sites *s);
+void sites_describe(struct sites *s, struct site_report *out);
+/* Encodes `m`, which has this master's report. It adds the view if the receiver's report, which may be NULL, shows that
+ * it has another one. */
+void sites_write_message(struct sites *s, struct site_message *m,
+                         const struct site_report *receiver, struct buf *out);
+/* Records the report in a message from the master at `api`, and acts on its view. Returns the sender, or NULL if the
+ * view does not list it. */
+struct site_peer *site_peers_hear(struct sites *s, const char *api, const struct site_message *m);
+/* Starts the calls that are due. */
+void site_peers_call(struct sites *s);
+
+/* --- site_copy.c --- */
+int site_copy_start(struct sites *s, struct error *err);
+/* Chooses the source again, and updates the follower's health and its waiting readers. */
+void site_copy_tick(struct sites *s);
+void site_copy_choose_source(struct sites *s);
+void site_copy_fill_request(struct sites *s, struct site_message *m);
+/* Handles the source's response to a request that was sent at `sent_ms`. Returns an error if the follower should try
+ * another source. */
+int site_copy_receive(struct sites *s, const struct site_message *m, uint64_t sent_ms,
+                      struct error *err);
+/* Discards a partly received keyframe. */
+void site_copy_abandon_state(struct sites *s);
+
+/* --- site_serve.c --- */
+/* Answers the requests that need not wait any longer. */
+void site_serving_turn(struct sites *s);
+void site_serving_tick(struct sites *s);
+
+/* --- site_changes.c --- */
+/* On the leader, writes the sites Secret if the masters or the branch have changed. */
+void site_changes_tick(struct sites *s);
+
+#endif
