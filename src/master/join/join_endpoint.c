@@ -94,7 +94,7 @@ static void add_first_lists(const struct keyring *k, struct record_list *options
 static int put_view(struct core *core, struct buf *packed, struct error *err)
 {
     mem_auto struct site_view *view = mem_new(struct site_view);
-    if (site_view_of_world(core->world, view, err) || site_view_lacks_fork(view))
+    if (site_view_of_world(core->world, view, NULL) || site_view_lacks_fork(view))
         return error_set(err, E_BUSY, "the leading site is changing; try again");
     record_write(packed, FIELD_STRUCT(NULL, &site_view_layout, view));
     return 0;
@@ -204,7 +204,7 @@ static void join_mark_token(struct join_job *j)
                             FIELD_TEXT(JOIN_KEY, j->asked.key), FIELD_TEXT(JOIN_USED_BY, machine),
                             FIELD_IF(j->has_answer, FIELD_TEXT(JOIN_MEMBER, member))));
     if (!j->has_answer)
-        trace_info("api", "%s uses the master's token %s", machine, j->join_token.id);
+        trace_info("api", "%s uses the token %s, which yields all keys", machine, j->join_token.id);
     join_write(j, j->token, object_name(j->token),
                edit_doc(j->token->body, "metadata.annotations", buf_str(&annotations)));
 }

@@ -432,7 +432,8 @@ int master_run(const struct master_options *options, struct error *err)
                    "give clients the roles that they need: kubectl create clusterrolebinding NAME "
                    "--clusterrole=edit --serviceaccount=NAMESPACE:ACCOUNT (or --user, --group); "
                    "then start the masters with --authorization rbac");
-    trace_info("core", "%s serves the API at https://%s", options->core.name, options->api.address);
+    trace_info("core", "%s serves the API at https://%s", m->options.core.name,
+               options->api.address);
     uv_run(m->loop, UV_RUN_DEFAULT);
     m->core.stopping = true;
     /* One more iteration sends the release of the floating address, so that the next holder need not wait. */

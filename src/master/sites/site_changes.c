@@ -153,8 +153,8 @@ int sites_plan_follower(struct sites *s, const struct site_master *follower, con
                         struct doc **out, struct error *err)
 {
     mem_auto struct site_view *v = mem_new(struct site_view);
-    int rc = draft_view(s, v, err);
-    if (rc == E_NOTFOUND) rc = draft_first_view(s, first_site, v, err);
+    int rc = s->file.view.origin || s->stored ? draft_view(s, v, err)
+                                              : draft_first_view(s, first_site, v, err);
     if (rc) return rc;
     const char *leading = site_view_branch(v)->site;
     const struct site_master *old = site_view_find_master(v, follower->api);
@@ -174,7 +174,8 @@ int sites_plan_follower(struct sites *s, const struct site_master *follower, con
                          old->api);
     if (!old && site_view_count_masters(v, follower->site) == MEMBER_SLOTS)
         return error_set(err, E_CONFLICT, "a site has at most %d masters", MEMBER_SLOTS);
-    if (site_view_put_master(v, follower, err)) return err->code = E_CONFLICT;
+    if (site_view_put_master(v, follower, err))
+        return error_wrap(err, E_CONFLICT, "%s cannot follow", follower->api);
     *out = site_view_body(v);
     return 0;
 }

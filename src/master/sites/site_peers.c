@@ -26,6 +26,16 @@ struct site_peer *site_peer_find(struct sites *s, const char *api)
     return NULL;
 }
 
+/* A rival branch is over once all masters that were on it have yielded or were removed. */
+static void forget_abandoned_rival(struct sites *s)
+{
+    if (!s->rival) return;
+    for (unsigned i = 0; i < s->peer_count; i++)
+        if (s->peers[i].report.branch == site_view_branch(s->rival)->id) return;
+    mem_free(s->rival);
+    s->rival = NULL;
+}
+
 void site_peers_refresh(struct sites *s)
 {
     const struct site_view *v = &s->file.view;
@@ -40,6 +50,7 @@ void site_peers_refresh(struct sites *s)
     }
     memcpy(s->peers, peers, sizeof s->peers);
     s->peer_count = count;
+    forget_abandoned_rival(s);
 }
 
 bool site_peer_is_live(const struct sites *s, const struct site_peer *p)
@@ -184,6 +195,7 @@ struct site_peer *site_peers_hear(struct sites *s, const char *api, const struct
     }
     if ((p || !sites_guard(s, GUARD_SITE_STRANGER)) && m->view.type != MP_END)
         hear_view(s, m->view);
+    forget_abandoned_rival(s);
     return site_peer_find(s, api); /* A new view rebuilds the table. */
 }
 
