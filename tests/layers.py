@@ -231,6 +231,7 @@ FOLDERS = {
         "machine",
         "machine/checks",
         "machine/reset",
+        "sites",
         "ui",
         "fork",
         "commands",

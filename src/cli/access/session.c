@@ -355,4 +355,5 @@ void session_answer_free(struct session_answer *a)
 {
     buf_free(&a->packed);
     buf_free(&a->text);
+    a->status = 0;
 }

@@ -7,6 +7,7 @@
 #include "cli/import/report.h"
 #include "cli/import/source.h"
 #include "cli/import/transfer.h"
+#include "cli/options/confirm.h"
 #include "cli/options/print.h"
 #include "proto/scalar/duration.h"
 
@@ -160,11 +161,7 @@ static void print_report(struct buf *text)
 
 static bool is_import_confirmed(size_t objects, const char *server)
 {
-    char line[16] = "";
-    fprintf(stderr, "\nWrite %zu object%s to %s? [y/N] ", objects, objects == 1 ? "" : "s", server);
-    if (!fgets(line, sizeof line, stdin)) fputc('\n', stderr);
-    line[strcspn(line, "\r\n")] = '\0';
-    return strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0;
+    return confirm("\nWrite %zu object%s to %s", objects, objects == 1 ? "" : "s", server);
 }
 
 /* Fails if the target does not, or would not, have everything that was requested. */

@@ -110,11 +110,11 @@ static int init_print_tokens(const struct init_args *w, struct error *err)
                                   err);
     if (!rc && (change.address || change.added.count)) rc = api_address_init(s, &change, err);
     if (!rc) printf("\nOn each machine that is to be a node, within 24 hours:\n");
-    if (!rc) rc = tokens_create(s, false, NODE_TOKEN_S, "  ", err);
+    if (!rc) rc = tokens_create(s, "node", NODE_TOKEN_S, "  ", err);
     if (!rc && w->masters > 1)
         printf("On each further master one of these, within 15 minutes; each works once:\n");
     for (unsigned i = 1; !rc && i < w->masters; i++)
-        rc = tokens_create(s, true, MASTER_TOKEN_S, "  ", err);
+        rc = tokens_create(s, "master", MASTER_TOKEN_S, "  ", err);
     if (!rc) printf("For more:  logship token create [--master]\n");
     session_close(s);
     return rc;

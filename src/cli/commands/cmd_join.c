@@ -2,12 +2,8 @@
  * machine's address has changed. */
 #include "cli/commands/commands.h"
 
-#include "base/clock.h"
-#include "base/files.h"
 #include "base/mem.h"
-#include "base/text_file.h"
-#include "cli/machine/checks/machine_checks.h"
-#include "cli/machine/joining.h"
+#include "cli/commands/join_steps.h"
 #include "cli/machine/master_setup.h"
 #include "cli/machine/service.h"
 #include "node/identity/join_call.h"
@@ -32,38 +28,6 @@ static const char about_move[] =
     "was set up with 'logship init' or 'logship join'. The machine's master gets a certificate\n"
     "for the new address, the other masters and the nodes are notified, and the local master\n"
     "and node agent are restarted. It is safe to run the command again.";
-
-/* Moves existing data out of the new master's directory. Such data belongs to a removed master or predates a
- * restore. */
-static int join_clear_dir(const struct machine *m, uint64_t id, struct error *err)
-{
-    const char *dir = master_setup_dir(m, id), *old = master_setup_option(m, "--dir");
-    mem_auto char *identity = mem_printf("%s/identity", dir),
-                  *aside = mem_printf("%s.before-%lld", dir, (long long)clock_wall_s());
-    if (files_exists(identity)) {
-        if (rename(dir, aside)) return files_errno(err, "rename", dir);
-        old = aside;
-    }
-    if (old && old != dir && files_exists(old))
-        printf("  %s is not used any more, and can be deleted\n", old);
-    return 0;
-}
-
-static void join_take_options(struct machine *m, struct mp answer, bool is_new)
-{
-    struct option_list words = {0};
-    /* The response includes --peer options if this master replaces one in a cluster that still uses its original list
-     * of masters. */
-    bool has_peers = false;
-    for (struct mp_iter it = mp_items(mp_get(answer, "options")); is_new && mp_iter_next(&it);) {
-        option_list_add(&words, istr_get(mp_str(it.value)));
-        has_peers = has_peers || mp_is(it.value, "--peer");
-    }
-    options_file_merge(&m->master.options, &words);
-    if (is_new && !has_peers) options_file_set(&m->master.options, "--join", NULL);
-    options_file_merge(&m->master.options, &m->master_words);
-    mem_free((void *)words.items);
-}
 
 static int join_start_master(struct machine *m, struct mp answer, struct error *err)
 {
@@ -90,7 +54,7 @@ static void join_await_being_seen(const struct machine *m, const char *other)
 {
     enum { LOOKS = 20, LOOK_MS = 100, CALL_MS = 1000 };
     buf_auto struct buf answer = BUF_INIT;
-    mem_auto char *name = mem_printf("m%s", master_setup_option(m, "--id"));
+    const char *name = master_setup_name(m);
     struct tls_config *tls = NULL;
     bool seen = master_setup_tls(m, &tls, NULL) != 0;
     for (int i = 0; !seen && i < LOOKS; i++) {
@@ -105,24 +69,13 @@ static void join_await_being_seen(const struct machine *m, const char *other)
     tls_config_free(tls);
 }
 
-/* Checks that the master could start with these options. This must happen before the token is consumed, or the cluster
- * would wait for a master that never starts. */
-static int join_check_master(const struct machine *m, struct error *err)
-{
-    struct machine trial = *m;
-    trial.master.options = (struct options_file){.variable = m->master.options.variable};
-    master_setup_member(&trial, "trial", 1);
-    master_setup_files(&trial);
-    options_file_merge(&trial.master.options, &m->master_words);
-    int rc = master_setup_check(&trial, err);
-    options_file_free(&trial.master.options);
-    return rc;
-}
-
 static int join_run(struct machine *m, const struct join_token *token, struct error *err)
 {
     buf_auto struct buf answer = BUF_INIT;
-    struct joining j = {token->address, NULL, token, token->master, !m->no_node};
+    struct joining j = {.master = token->address,
+                        .token = token,
+                        .as_master = token->master,
+                        .as_node = !m->no_node};
     if (!token->master &&
         (m->no_node || m->names.count || m->master_words.count || m->api_port || m->advertised))
         return error_set(err, E_INVALID,
@@ -130,18 +83,12 @@ static int join_run(struct machine *m, const struct join_token *token, struct er
                          "are for masters, and this is a "
                          "node's token. 'logship token create --master' prints one for a master");
     int rc = machine_open(m, err);
-    if (rc) return rc;
-    rc = joining_trust(token, &j.tls, err);
-    if (rc) machine_checks_explain(token, rc);
-    if (!rc) rc = machine_find_address(m, token->address, err);
-    if (!rc && token->master) rc = join_check_master(m, err);
-    if (!rc) rc = machine_checks_for_join(m, token, j.tls, err);
+    if (!rc) rc = join_prepare(m, &j, err);
     if (rc || m->checks_only) {
         tls_config_free(j.tls);
         return rc;
     }
-    rc = machine_lock(m, err);
-    if (!rc) rc = joining_ask(m, &j, &answer, err);
+    rc = joining_ask(m, &j, &answer, err);
     if (!rc && token->master) rc = join_start_master(m, mp_read_buf(&answer), err);
     if (!rc && j.as_node) rc = joining_start_node(m, &j, mp_read_buf(&answer), err);
     if (!rc && token->master) join_await_being_seen(m, token->address);
@@ -153,23 +100,15 @@ static int join_run(struct machine *m, const struct join_token *token, struct er
 static int cmd_join(int argc, char **argv)
 {
     static struct machine m;
-    buf_auto struct buf text = BUF_INIT;
-    struct join_token token;
+    struct join_token token = {0};
     struct error err = {0};
     int words = 0;
     const struct option_row rows[] = {MACHINE_OPTIONS(m)};
     int rc = OPTIONS_PARSE("join", about_join, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
-    if (words == 1 && strcmp(argv[1], "-") == 0)
-        rc = text_file_read("/dev/stdin", &text, &err);
-    else if (words == 1)
-        buf_puts(&text, argv[1]);
-    struct str given = text_trim(buf_str(&text));
-    if (str_starts(given, "logship join ")) given = (struct str){given.p + 13, given.n - 13};
-    if (!rc && given.n) rc = join_token_parse(given, &token, &err);
-    if (!rc && (!given.n || !token.address[0]))
-        rc = error_set(&err, E_INVALID,
-                       "give TOKEN@ADDRESS, as 'logship token create' prints it on a master");
+    rc = join_read_token(words == 1 ? argv[1] : "", "join", &token, &err);
+    if (!rc && token.follower)
+        rc = error_set(&err, E_INVALID, "this token is for 'logship follow'");
     if (!rc) rc = machine_checks_take_options(&m, false, &err);
     if (rc) return cli_fail("join", &err) + 1;
     return join_run(&m, &token, &err) ? cli_fail("join", &err) : 0;
@@ -183,7 +122,7 @@ static bool move_is_known(const struct machine *m, const char *master, struct tl
 {
     enum { CALL_MS = 5000 };
     buf_auto struct buf answer = BUF_INIT;
-    mem_auto char *name = mem_printf("m%s", master_setup_option(m, "--id"));
+    const char *name = master_setup_name(m);
     if (join_call(master, tls, "/logship/masters", (struct str){0}, CALL_MS, &answer, NULL))
         return false;
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer), "members")); mp_iter_next(&it);)
@@ -244,6 +183,10 @@ static int move_run(struct machine *m, struct error *err)
     if (!rc && !m->master.exists && !m->node.exists)
         return error_set(err, E_NOTFOUND, "this machine belongs to no cluster: %s has no options",
                          m->config_dir);
+    if (!rc && master_setup_follows(m))
+        return error_set(err, E_CONFLICT,
+                         "a follower cannot move: run 'logship follow' again with a new token, and "
+                         "'logship site remove' with its old address");
     if (!rc && m->advertised && !m->master.exists)
         return error_set(err, E_INVALID, "--advertise-address is for masters, and this is a node");
     if (!rc) rc = machine_lock(m, err);

@@ -6,6 +6,7 @@
 #include "cli/commands/log_source.h"
 #include "cli/options/print.h"
 #include "cli/past/text/local_time.h"
+#include "cli/sites/lost_changes.h"
 #include "history/replay/caller_finder.h"
 #include "history/replay/event_line.h"
 #include "history/replay/replay.h"
@@ -22,13 +23,16 @@ static const char about[] =
     "also show the authenticated user, credential, source address and client program.\n\n"
     "With --dir, the command reads the files of a cluster or of one master, whether running or\n"
     "stopped. Otherwise it queries a running master, chosen by --server or by the kubeconfig as\n"
-    "in kubectl. To see the same history field by field, use 'logship past changes'.";
+    "in kubectl. To see the same history field by field, use 'logship past changes'.\n\n"
+    "--lost lists the changes that the old leading site had when another site was promoted. With\n"
+    "-o json, each change includes the object's content.";
 
 struct log_args {
     const char *dir, *master, *since, *until, *kind, *name, *ns, *request, *output;
     struct access_options access;
     unsigned long long last;
-    bool follow;
+    bool follow, lost;
+    uint64_t lost_after; /* With --lost and --dir, the last revision that is not lost. */
 };
 
 struct log_reader {
@@ -43,6 +47,8 @@ struct log_reader {
     uint64_t kept_since;
     /* The requested range starts before the log, where some changes have been dropped. */
     bool not_kept;
+    /* Entries that are not known to be committed are shown too, because they may have been acknowledged. */
+    bool reads_to_end;
     bool damaged; /* Damaged entries were skipped. */
 };
 
@@ -104,7 +110,7 @@ static int log_read(struct store *s, struct store_cursor *cursor, entry_event_fn
     struct record record;
     int rc;
     while ((rc = undamaged_next(cursor, &record, log_left_out, r, err)) == 0) {
-        if (record.index > store_committed_get(s)) return 0;
+        if (record.index > store_committed_get(s) && !r->reads_to_end) return 0;
         log_masters(r, t, &record);
         bool command = record.type == RAFT_COMMAND;
         if (command && r->filter.until && record.first_revision > r->filter.until) return 0;
@@ -120,6 +126,8 @@ static int log_start(struct store *s, const struct log_args *w, struct log_reade
     int rc = 0;
     if (w->since) rc = replay_moment(s, w->since, MOMENT_BEGIN, &r->filter.since, err);
     if (!rc && w->until) rc = replay_moment(s, w->until, MOMENT_END, &r->filter.until, err);
+    if (w->lost && r->filter.since <= w->lost_after) r->filter.since = w->lost_after + 1;
+    r->reads_to_end = w->lost;
     r->kept_since = r->filter.since;
     /* If --until is before the first event, no event is shown. */
     if (rc == E_NOTFOUND) rc = 0, r->filter.since = UINT64_MAX;
@@ -218,10 +226,21 @@ static int log_local(const struct log_args *w, struct error *err)
 static int log_ask(const struct log_args *w, struct error *err)
 {
     mem_auto char *own = w->dir ? mem_printf("%s/kubeconfig", w->dir) : NULL;
-    struct log_server_query query = {w->access, w->since,   w->until,          w->kind,  w->name,
-                                     w->ns,     w->request, w->output != NULL, w->follow};
+    struct log_server_query query = {w->access, w->since,   w->until,          w->kind,   w->name,
+                                     w->ns,     w->request, w->output != NULL, w->follow, w->lost};
     if (own && !query.access.kubeconfig) query.access.kubeconfig = own;
     return log_from_server(&query, err);
+}
+
+static int log_lost(struct log_args *w, struct error *err)
+{
+    const char *doubt = NULL;
+    int rc = w->dir ? lost_changes_find_on_disk(&w->access, w->dir, &w->dir, &w->lost_after, err)
+                    : lost_changes_find_master(&w->access, &w->access.server, &doubt, err);
+    if (rc == E_NOTFOUND) print_line(stderr, "%s", err->text);
+    if (rc) return rc == E_NOTFOUND ? 0 : rc;
+    rc = w->dir ? log_local(w, err) : log_ask(w, err);
+    return rc || !doubt ? rc : error_set(err, E_CLOSED, "%s", doubt);
 }
 
 static int cmd_log(int argc, char **argv)
@@ -257,6 +276,9 @@ static int cmd_log(int argc, char **argv)
          OPTION_IN(w.follow),
          .help = "keep running and print new events as they occur"},
         {.name = "f", OPTION_IN(w.follow), .help = "same as --follow"},
+        {.name = "lost",
+         OPTION_IN(w.lost),
+         .help = "show the changes that were lost when a site was promoted"},
         ACCESS_OPTIONS(w.access),
     };
     int rc = OPTIONS_PARSE("log", about, rows, argc, argv, NULL);
@@ -265,7 +287,11 @@ static int cmd_log(int argc, char **argv)
         fputs("logship log: --output can only be json\n", stderr);
         return 2;
     }
-    bool ask = !w.dir || w.access.server;
+    if (w.lost && w.follow) {
+        fputs("logship log: --lost and --follow exclude each other\n", stderr);
+        return 2;
+    }
+    bool ask = !w.dir || (w.access.server && !w.lost);
     if (ask && w.last) {
         fputs("logship log: --last works with --dir only, not with a server\n", stderr);
         return 2;
@@ -273,7 +299,7 @@ static int cmd_log(int argc, char **argv)
     struct error err = {0};
     note_utc("log", "since", w.since);
     note_utc("log", "until", w.until);
-    rc = ask ? log_ask(&w, &err) : log_local(&w, &err);
+    rc = w.lost ? log_lost(&w, &err) : ask ? log_ask(&w, &err) : log_local(&w, &err);
     return rc ? cli_fail("log", &err) : 0;
 }
 

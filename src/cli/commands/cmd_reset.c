@@ -5,11 +5,13 @@
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "cli/cluster/processes.h"
+#include "cli/machine/master_setup.h"
 #include "cli/machine/reset/reset_cluster.h"
 #include "cli/machine/reset/reset_files.h"
 #include "cli/machine/service.h"
 #include "cli/options/print.h"
 #include "node/node.h"
+#include "proto/node/join_token.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -214,6 +216,10 @@ static int reset_stop_services(const struct machine *m, const struct reset_files
 static int reset_machine(const struct reset_cluster *c, struct reset_files *f, struct error *err)
 {
     const struct machine *m = c->m;
+    /* The master's directory, which knows these, is gone at the end. */
+    const char *name = master_setup_name(m), *node = master_setup_option(m, "--node-port-of");
+    mem_auto char *follower =
+        master_setup_follows(m) && node ? address_join(address_host(node), m->api_port) : NULL;
     int rc = c->verdict == RESET_LEAVES ? reset_cluster_remove_master(c, err) : 0;
     if (!rc) rc = reset_stop_services(m, f, err);
     if (rc) return rc;
@@ -229,8 +235,11 @@ static int reset_machine(const struct reset_cluster *c, struct reset_files *f, s
     if (rc) return error_wrap(err, rc, "the reset is incomplete, and can be repeated");
     show_paths("These were kept:", &f->kept);
     if (c->verdict == RESET_REFUSED)
-        print_line(stdout, "If the cluster lives on, run there: logship master remove m%s",
-                   str_not_null(options_file_get(&m->master.options, "--id")));
+        print_line(stdout, "If the cluster lives on, run there: logship master remove %s", name);
+    if (follower)
+        print_line(stdout,
+                   "Unless you have done so, run at the leading site: logship site remove %s",
+                   follower);
     print_line(stdout, "%s has been reset.", m->name);
     return 0;
 }

@@ -32,6 +32,7 @@ int log_from_server(const struct log_server_query *q, struct error *err)
     put_param(&target, "namespace", q->ns);
     put_param(&target, "request", q->request);
     if (q->follow) put_param(&target, "follow", "true");
+    if (q->lost) put_param(&target, "lost", "true");
     struct session *s;
     session_answer_auto struct session_answer answer = {0};
     const struct session_call call = {.method = "GET", .path = target.data, .stream = print_stream};

@@ -7,7 +7,7 @@
 struct log_server_query {
     struct access_options access;
     const char *since, *until, *kind, *name, *ns, *request;
-    bool json, follow;
+    bool json, follow, lost;
 };
 int log_from_server(const struct log_server_query *q, struct error *err);
 

@@ -8,6 +8,7 @@
 #include "cli/machine/nat_check.h"
 #include "cli/machine/service.h"
 #include "cli/master/master_args.h"
+#include "history/sites/site_file.h"
 #include "master/keys/key_change.h"
 #include "master/keys/key_transfer.h"
 #include "master/keys/renewal.h"
@@ -34,7 +35,7 @@ static const char *at_port(const struct machine *m, unsigned port)
     return istr_of(address);
 }
 
-static const char *at_public_port(const struct machine *m, unsigned port)
+const char *master_setup_public(const struct machine *m, unsigned port)
 {
     mem_auto char *address = address_join(str_of(machine_public_address(m)), port);
     return istr_of(address);
@@ -51,13 +52,34 @@ const char *master_setup_dir(const struct machine *m, uint64_t id)
     return istr_of(dir);
 }
 
+/* Returns the ID of the machine's master, or 0 if it follows another site. A switch or promotion gives a master a new ID,
+ * which only its directory knows. */
+static uint64_t current_id(const struct machine *m)
+{
+    const char *dir = master_setup_option(m, "--dir");
+    mem_auto struct site_file *site = mem_new(struct site_file);
+    uint64_t id = 0;
+    str_to_u64(str_of(master_setup_option(m, "--id")), &id);
+    if (!dir || site_file_load(dir, site, NULL)) return id;
+    return site->follows ? 0 : site->id ? site->id : id;
+}
+
+bool master_setup_follows(const struct machine *m)
+{
+    return master_setup_option(m, "--id") && !current_id(m);
+}
+
+const char *master_setup_name(const struct machine *m)
+{
+    mem_auto char *name = mem_printf("m%" PRIu64, current_id(m));
+    return master_setup_follows(m) ? "follower" : istr_of(name);
+}
+
 static uint64_t master_setup_id(const struct machine *m)
 {
     const char *dir = master_setup_option(m, "--dir");
     mem_auto char *identity = mem_printf("%s/identity", dir ? dir : "");
-    uint64_t id = 0;
-    if (dir && files_exists(identity)) str_to_u64(str_of(master_setup_option(m, "--id")), &id);
-    return id;
+    return dir && files_exists(identity) ? current_id(m) : 0;
 }
 
 struct master_data master_setup_data(const struct machine *m)
@@ -82,12 +104,11 @@ int master_setup_list_masters(const struct machine *m, bool with_own, struct mas
                               struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
-    const char *file = master_setup_option(m, "--admin-kubeconfig"),
-               *id = master_setup_option(m, "--id"), *name;
+    const char *file = master_setup_option(m, "--admin-kubeconfig"), *own = master_setup_name(m),
+               *name;
     if (!file)
         return error_set(err, E_INVALID,
                          "this master was set up by hand: 'logship init --adopt' first");
-    mem_auto char *own = mem_printf("m%s", id ? id : "");
     struct kubeconfig *files = kubeconfig_new();
     int rc = text_file_read(file, &text, err);
     if (!rc) rc = kubeconfig_add(files, buf_str(&text), file, err);
@@ -114,7 +135,7 @@ const char *master_setup_peer(const struct machine *m)
         if (strcmp(words->items[i], "--peer") == 0 &&
             str_is(address_host(words->items[i + 1]), machine_public_address(m)))
             return istr_of(words->items[i + 1]);
-    return at_public_port(m, MACHINE_PEER_PORT);
+    return master_setup_public(m, MACHINE_PEER_PORT);
 }
 
 void master_setup_files(struct machine *m)
@@ -152,7 +173,7 @@ void master_setup_member(struct machine *m, const char *cluster, uint64_t id)
     options_file_remove(o, "--join");
     options_file_set(o, "--dir", master_setup_dir(m, id));
     options_file_set(o, "--peer", master_setup_peer(m));
-    options_file_set(o, "--node-port-of", at_public_port(m, MACHINE_NODE_PORT));
+    options_file_set(o, "--node-port-of", master_setup_public(m, MACHINE_NODE_PORT));
     options_file_set(o, "--node", at_port(m, MACHINE_NODE_PORT));
     options_file_set(o, "--api", master_setup_api(m));
     set_advertised(m);
@@ -367,8 +388,8 @@ int master_setup_start(struct machine *m, bool again, struct error *err)
     int rc = service_start(m, &m->master, again, err);
     if (!rc) rc = service_await(m, &m->master, MASTER_START_S, master_is_ready, err);
     if (rc) return rc;
-    printf("  master m%s serves the API at https://%s\n", master_setup_option(m, "--id"),
-           at_public_port(m, m->api_port));
+    printf("  %s %s serves the API at https://%s\n", master_setup_follows(m) ? "the" : "master",
+           master_setup_name(m), master_setup_public(m, m->api_port));
     show_kubeconfig(m);
     return 0;
 }

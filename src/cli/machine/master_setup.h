@@ -13,6 +13,12 @@ const char *master_setup_option(const struct machine *m, const char *name);
 const char *master_setup_dir(const struct machine *m, uint64_t id);
 /* Returns the address at which the other masters reach this master. */
 const char *master_setup_peer(const struct machine *m);
+/* Returns the address at which other machines reach this port of the master. */
+const char *master_setup_public(const struct machine *m, unsigned port);
+/* Returns whether the master follows another site. */
+bool master_setup_follows(const struct machine *m);
+/* Returns the master's name, such as "m2", or "follower". */
+const char *master_setup_name(const struct machine *m);
 
 struct master_data {
     /* The ID of the master whose data is on this machine, or 0 if there is no data. */

@@ -27,18 +27,19 @@ int managed_ask(struct session *s, const struct session_call *call, struct sessi
     return out->status == 503 || mp_is(mp_get(answer, "reason"), "Busy") ? E_BUSY : rc;
 }
 
-int tokens_create(struct session *s, bool master, uint64_t seconds, const char *indent,
+int tokens_create(struct session *s, const char *role, uint64_t seconds, const char *indent,
                   struct error *err)
 {
     struct session_answer session_answer_auto a = {0};
-    mem_auto char *path = mem_printf("/logship/join-tokens?role=%s&seconds=%" PRIu64,
-                                     master ? "master" : "node", seconds);
+    mem_auto char *path =
+        mem_printf("/logship/join-tokens?role=%s&seconds=%" PRIu64, role, seconds);
     int rc = managed_ask(s, &(struct session_call){.method = "POST", .path = path}, &a, err);
     if (rc) return rc;
     struct str token = mp_str(mp_get(mp_read_buf(&a.packed), "token")),
                address = mp_str(mp_get(mp_read_buf(&a.packed), "address"));
     if (!token.n || !address.n) return error_set(err, E_INVALID, "the answer has no token");
-    printf("%slogship join %.*s@%.*s\n", indent, STR_ARGS(token), STR_ARGS(address));
+    printf("%slogship %s %.*s@%.*s\n", indent, strcmp(role, "follower") == 0 ? "follow" : "join",
+           STR_ARGS(token), STR_ARGS(address));
     return 0;
 }
 

@@ -58,7 +58,7 @@ static void erase_show(const struct erase_args *w, struct mp answer)
     print_line(stdout, "%s", line.data);
 }
 
-/* Lists the masters that have not completed the erasure, in `up` or `down` depending on whether they are connected.
+/* Lists the masters and followers that have not completed the erasure, in `up` or `down` depending on whether they are connected.
  * Returns false if the status cannot be read. */
 static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, struct buf *down)
 {
@@ -73,6 +73,14 @@ static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, s
         struct buf *list = mp_bool(mp_get(it.value, "up"), false) ? up : down;
         if (mp_i64(mp_get(it.value, "erased"), 0) < revision)
             buf_printf(list, "%s%.*s", list->len ? ", " : "", STR_ARGS(name));
+    }
+    for (struct mp_iter it = mp_items(mp_path(mp_read_buf(&answer.packed), "sites.masters"));
+         mp_iter_next(&it);) {
+        struct buf *list = mp_bool(mp_get(it.value, "answers"), false) ? up : down;
+        if (mp_is(mp_get(it.value, "role"), "follower") &&
+            mp_i64(mp_get(it.value, "erased"), 0) < revision)
+            buf_printf(list, "%sfollower %.*s", list->len ? ", " : "",
+                       STR_ARGS(mp_str(mp_get(it.value, "apiAddress"))));
     }
     return true;
 }

@@ -1,5 +1,6 @@
 /* `logship past undo` reverts the changes made since a point in time, after showing a preview. */
 #include "base/mem.h"
+#include "cli/options/confirm.h"
 #include "cli/options/print.h"
 #include "cli/past/ask/past_list.h"
 #include "cli/past/text/grid.h"
@@ -172,16 +173,6 @@ static bool is_for_people(const struct undo_args *w)
     return !w->past.json && !w->past.yaml;
 }
 
-static bool is_confirmed(const char *question)
-{
-    char line[16] = "";
-    fflush(stdout);
-    fprintf(stderr, "%s? [y/N] ", question);
-    if (!fgets(line, sizeof line, stdin)) fputc('\n', stderr);
-    line[strcspn(line, "\r\n")] = '\0';
-    return strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0;
-}
-
 static const char *plural(size_t count)
 {
     return count == 1 ? "" : "s";
@@ -320,10 +311,10 @@ static bool ask_user(struct undo_args *w, size_t objects)
                   (w->replaces_ready ? ready : 0);
     buf_printf(&question, "Undo this in %zu object%s", objects, plural(objects));
     if (pods) buf_printf(&question, ", and replace %zu pod%s", pods, plural(pods));
-    if (!is_confirmed(question.data)) return false;
+    if (!confirm("%s", question.data)) return false;
     buf_clear(&question);
     buf_printf(&question, "Also replace %zu ready pod%s, one at a time", ready, plural(ready));
-    if (ready && !w->replace_pods) w->replaces_ready = is_confirmed(question.data);
+    if (ready && !w->replace_pods) w->replaces_ready = confirm("%s", question.data);
     /* More pods may have started with the bad values while the user was reading. */
     undo_pods_find(&w->pods, &w->past, &w->steps);
     return true;

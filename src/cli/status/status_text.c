@@ -5,6 +5,7 @@
 #include "base/printable.h"
 #include "cli/past/text/grid.h"
 #include "cli/past/text/local_time.h"
+#include "cli/status/sites_text.h"
 #include "proto/scalar/timefmt.h"
 
 static double number_at(struct mp map, const char *path)
@@ -264,16 +265,22 @@ static void put_api_address(struct mp api, struct buf *out)
 void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
                        struct buf *out)
 {
-    put_masters(status, colours, out);
+    struct mp sites = mp_get(status, "sites");
+    /* A follower has no quorum, so its own row would add little to the table of sites. */
+    bool follows = mp_bool(mp_get(sites, "follows"), false);
+    if (!follows) put_masters(status, colours, out);
+    if (!follows && sites.type == MP_MAP) buf_putc(out, '\n');
+    if (sites.type == MP_MAP) sites_put_screen(sites, zone, colours, out);
     int64_t nodes = mp_i64(mp_path(status, "nodes.count"), 0),
             ready = mp_i64(mp_path(status, "nodes.ready"), 0);
     if (!reports_health(status))
         buf_puts(out, "\nThe master that was asked runs an earlier release, which does not tell of "
                       "nodes, disks and certificates.\n");
     else
-        buf_printf(out, "\n%lld of %lld nodes are ready.\n", (long long)ready, (long long)nodes);
+        buf_printf(out, "%s%lld of %lld nodes are ready.\n", sites.type == MP_MAP ? "" : "\n",
+                   (long long)ready, (long long)nodes);
     put_api_address(mp_get(status, "api"), out);
     put_history(status, out);
-    put_backups(status, out);
+    if (!follows) put_backups(status, out);
     put_health_problems(status, zone, colours, out);
 }

@@ -111,7 +111,7 @@ static bool candidates_of_master(const struct machine *m, struct api_candidates 
     files_read_all(file, &cache, NULL);
     for (struct str rest = buf_str(&cache), line, id, api; text_line(&rest, &line);) {
         if (!str_split(&line, ' ', &id) || !str_split(&line, ' ', &api)) continue;
-        cached_others += !str_eq(id, str_of(master_setup_option(m, "--id")));
+        cached_others += !str_is(id, master_setup_name(m) + 1);
         candidate_add(list, api);
     }
     master_setup_list_masters(m, false, &listed, NULL);
@@ -160,9 +160,9 @@ static void assess_master(struct reset_cluster *c, struct api_candidates *list)
     struct option_list hosts = {0};
     buf_auto struct buf members = BUF_INIT;
     struct error ignored;
-    mem_auto char *name = mem_printf("m%s", str_not_null(master_setup_option(m, "--id"))),
-                  *identity =
-                      mem_printf("%s/identity", str_not_null(master_setup_option(m, "--dir")));
+    const char *name = master_setup_name(m);
+    mem_auto char *identity =
+        mem_printf("%s/identity", str_not_null(master_setup_option(m, "--dir")));
     struct membership_view view = {.name = name,
                                    .has_data = files_exists(identity),
                                    .knows_others = candidates_of_master(m, list)};
@@ -214,7 +214,7 @@ void reset_cluster_assess(struct reset_cluster *c)
     c->verdict = RESET_NO_MEMBER;
     buf_clear(&c->why);
     candidates_of_node(c->m, &list);
-    if (c->m->master.exists)
+    if (c->m->master.exists && !master_setup_follows(c->m))
         assess_master(c, &list);
     else
         assess_node(c, &list);
@@ -231,7 +231,7 @@ void reset_cluster_close(struct reset_cluster *c)
 
 int reset_cluster_remove_master(const struct reset_cluster *c, struct error *err)
 {
-    const char *id = master_setup_option(c->m, "--id");
+    const char *id = master_setup_name(c->m) + 1;
     buf_auto struct buf answer = BUF_INIT;
     mem_auto char *path = mem_printf("/logship/masters?remove=m%s", id);
     const struct session_call call = {.method = "POST", .path = path, .silence_ms = CHANGE_MS};

@@ -40,12 +40,26 @@ static const char *const node_names[] = {"pods",       "logs",     "state",     
 static const char *const node_marks[] = {"agent-id", "agent.lock", NULL};
 /* Only the first name is one that init and join choose. Any other directory may hold a user's files as well. */
 static const char *const master_dir_names[] = {"m+([0-9])?(.before-+([0-9]))", "master", NULL};
-static const char *const master_names[] = {
-    "log",       "keyframes", "past-index", "backup-check-+([0-9]).partial",
-    "ballast",   "slots",     "committed",  "clock-steps",
-    "addresses", "lives",     "past",       "members",
-    "backfill",  "erased",    "lock",       "identity",
-    NULL};
+static const char *const master_names[] = {"log",
+                                           "keyframes",
+                                           "past-index",
+                                           "backup-check-+([0-9]).partial",
+                                           "ballast",
+                                           "slots",
+                                           "committed",
+                                           "clock-steps",
+                                           "addresses",
+                                           "lives",
+                                           "past",
+                                           "members",
+                                           "backfill",
+                                           "site",
+                                           "lost-+([0-9])?(.partial)",
+                                           "follower-token",
+                                           "erased",
+                                           "lock",
+                                           "identity",
+                                           NULL};
 
 static istr path_in(const char *dir, const char *name)
 {

@@ -1,0 +1,134 @@
+/* `logship switch` and `logship promote` change which site leads the cluster, and `logship site` manages the sites. */
+#include "cli/commands/commands.h"
+
+#include "cli/options/print.h"
+#include "cli/past/text/local_time.h"
+#include "cli/sites/site_access.h"
+#include "cli/sites/takeover.h"
+#include "cli/status/sites_text.h"
+#include "proto/scalar/time_zone.h"
+
+static const char about_switch[] =
+    "Make another site the leading one, without losing a change. The leading site commits a\n"
+    "last entry and stops accepting writes, the other site takes over once a majority of its\n"
+    "masters has that entry, and the old site then follows it. Both sites must be running.\n\n"
+    "  logship switch              switch to this machine's site if it follows, and otherwise\n"
+    "                              to the only site that follows\n"
+    "  logship switch --to SITE    switch to this site\n\n"
+    "Nodes find the new site themselves, but clients must be pointed to it. If the leading\n"
+    "site is lost, use 'logship promote' instead.";
+static const char about_promote[] =
+    "Make a follower site the leading one after the leading site was lost. Run it on a master\n"
+    "of the site that is to take over. Changes that had not reached this site are lost, so the\n"
+    "command first says what it has, and asks. It refuses while the leading site still runs.\n\n"
+    "The old masters stop accepting writes as soon as they hear of the promotion. They then keep\n"
+    "their lost changes for 'logship log --lost', and follow this site. 'logship switch' goes\n"
+    "back. A promotion is never a rehearsal: practice with 'logship switch'.";
+static const char about_site[] =
+    "Manage the sites of a cluster. One site leads, and the others follow its log. 'logship\n"
+    "token create --follower' prints the command that starts a follower.\n\n"
+    "  logship site list              list the masters of all sites, with their lag\n"
+    "  logship site remove SITE       remove a site that follows\n"
+    "  logship site remove ADDRESS    remove one follower, by the address of its API\n"
+    "  logship site yield             if two sites were promoted, make this one follow the\n"
+    "                                 other and give up its changes";
+
+struct site_args {
+    struct access_options access;
+    const char *to;
+    bool yes, dry_run;
+};
+
+#define CONSENT_OPTIONS(w)                                                                         \
+    {.name = "yes", OPTION_IN((w).yes), .help = "do not ask for confirmation"},                    \
+    {                                                                                              \
+        .name = "dry-run", OPTION_IN((w).dry_run), .help = "only show what would happen"           \
+    }
+
+static enum takeover_consent consent_of(const struct site_args *w)
+{
+    return w->dry_run ? TAKEOVER_DRY_RUN : w->yes ? TAKEOVER_CONFIRMED : TAKEOVER_ASKS;
+}
+
+static int cmd_switch(int argc, char **argv)
+{
+    struct site_args w = {0};
+    struct error err = {0};
+    const struct option_row rows[] = {
+        {.name = "to", OPTION_IN(w.to), .help = "SITE  the site that is to lead"},
+        {.name = "dry-run",
+         OPTION_IN(w.dry_run),
+         .help = "only check that the site could take over"},
+        ACCESS_OPTIONS(w.access)};
+    int rc = OPTIONS_PARSE("switch", about_switch, rows, argc, argv, NULL);
+    if (rc) return rc > 0 ? 0 : 2;
+    return takeover_switch(&w.access, w.to, w.dry_run, &err) ? cli_fail("switch", &err) : 0;
+}
+
+static int cmd_promote(int argc, char **argv)
+{
+    struct site_args w = {0};
+    struct error err = {0};
+    const struct option_row rows[] = {CONSENT_OPTIONS(w), ACCESS_OPTIONS(w.access)};
+    int rc = OPTIONS_PARSE("promote", about_promote, rows, argc, argv, NULL);
+    if (rc) return rc > 0 ? 0 : 2;
+    return takeover_promote(&w.access, consent_of(&w), &err) ? cli_fail("promote", &err) : 0;
+}
+
+static int site_list(const struct access_options *access, struct error *err)
+{
+    session_answer_auto struct session_answer a = {0};
+    buf_auto struct buf text = BUF_INIT;
+    int rc = sites_describe_at(access, (struct str){0}, &a, err);
+    if (rc) return rc;
+    struct time_zone *zone = local_zone();
+    sites_put_screen(mp_read_buf(&a.packed), zone, false, &text);
+    time_zone_free(zone);
+    fwrite(text.data, 1, text.len, stdout);
+    return 0;
+}
+
+static int site_remove(const struct site_args *w, const char *name, struct error *err)
+{
+    session_answer_auto struct session_answer a = {0};
+    int rc = sites_change_on_leader(&w->access, "remove", name, w->dry_run, &a, err);
+    if (rc) return rc;
+    print_line(stdout, "%s %s removed.", name, w->dry_run ? "would be" : "was");
+    if (!w->dry_run)
+        puts(
+            "Its machines still have the cluster's keys and data: run 'logship reset' on each. If\n"
+            "they may be in other hands, rotate the keys.");
+    return 0;
+}
+
+static int cmd_site(int argc, char **argv)
+{
+    struct site_args w = {0};
+    struct error err = {0};
+    int words = 0;
+    const struct option_row rows[] = {CONSENT_OPTIONS(w), ACCESS_OPTIONS(w.access)};
+    int rc = OPTIONS_PARSE("site", about_site, rows, argc, argv, &words);
+    if (rc) return rc > 0 ? 0 : 2;
+    struct str verb = str_of(words ? argv[1] : "list");
+    if (words <= 1 && str_is(verb, "list")) {
+        rc = site_list(&w.access, &err);
+    } else if (words == 2 && str_is(verb, "remove")) {
+        rc = site_remove(&w, argv[2], &err);
+    } else if (words == 1 && str_is(verb, "yield")) {
+        rc = takeover_yield(&w.access, consent_of(&w), &err);
+    } else {
+        fputs("logship site: say 'list', 'remove NAME' or 'yield'\nTry 'logship site --help'.\n",
+              stderr);
+        return 2;
+    }
+    return rc ? cli_fail("site", &err) : 0;
+}
+
+const struct verb verb_switch = {.name = "switch",
+                                 .summary = "Hand the cluster over to another site, without loss",
+                                 .run = cmd_switch};
+const struct verb verb_promote = {.name = "promote",
+                                  .summary = "Make this site take over from a site that is lost",
+                                  .run = cmd_promote};
+const struct verb verb_site = {
+    .name = "site", .summary = "List and remove the sites of a cluster", .run = cmd_site};

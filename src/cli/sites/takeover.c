@@ -1,0 +1,291 @@
+#include "cli/sites/takeover.h"
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "cli/options/confirm.h"
+#include "cli/options/print.h"
+#include "cli/past/text/local_time.h"
+#include "cli/sites/site_access.h"
+#include "proto/scalar/time_zone.h"
+#include "proto/scalar/timefmt.h"
+
+#include <uv.h>
+
+enum {
+    LOOK_MS = 50,
+    /* The new voters first load their state, which takes a while in a large cluster. */
+    LEADER_PATIENCE_MS = 3 * 60 * 1000,
+    UNCERTAIN_PATIENCE_MS = 20 * 1000,
+    VOTERS_PATIENCE_MS = 10 * 1000,
+    FOLLOWERS_PATIENCE_MS = 15 * 1000,
+    PROMOTION_PATIENCE_MS = 8000,
+};
+
+static struct str text_at(struct mp map, const char *path)
+{
+    return mp_str(mp_path(map, path));
+}
+
+static long long number_of(struct mp map, const char *path)
+{
+    return mp_i64(mp_path(map, path), 0);
+}
+
+/* --- Waiting for the new leader --- */
+
+static bool has_new_leader(struct mp before, struct mp now, struct str site)
+{
+    return number_of(now, "generation") > number_of(before, "generation") &&
+           str_eq(text_at(now, "leading"), site) && !mp_bool(mp_get(now, "follows"), true) &&
+           mp_bool(mp_get(sites_find_master(now, "role", "leader"), "serves"), false);
+}
+
+static bool was_up_at(struct mp master, struct str site)
+{
+    return str_eq(text_at(master, "site"), site) && mp_bool(mp_get(master, "answers"), false);
+}
+
+static bool knows_new_leader(const struct access_options *access, struct mp before,
+                             struct mp master, struct session_answer *out)
+{
+    struct error ignored;
+    return !sites_describe_at(access, site_master_api(master), out, &ignored) &&
+           has_new_leader(before, mp_read_buf(&out->packed), text_at(master, "site"));
+}
+
+/* Polls the site's masters that have answered so far, until one of them has a leader. *out is its description. */
+static bool await_leader(const struct access_options *access, struct mp before, struct str site,
+                         unsigned patience_ms, struct session_answer *out)
+{
+    for (uint64_t end_ms = clock_now_ms() + patience_ms; clock_now_ms() < end_ms; uv_sleep(LOOK_MS))
+        for (struct mp_iter it = mp_items(mp_get(before, "masters")); mp_iter_next(&it);)
+            if (was_up_at(it.value, site) && knows_new_leader(access, before, it.value, out))
+                return true;
+    return false;
+}
+
+/* A majority suffices for a leader, but the user's next command may go to a master that is still restarting. */
+static void await_new_voters(const struct access_options *access, struct mp before, struct str site)
+{
+    session_answer_auto struct session_answer a = {0};
+    uint64_t end_ms = clock_now_ms() + VOTERS_PATIENCE_MS;
+    for (struct mp_iter it = mp_items(mp_get(before, "masters")); mp_iter_next(&it);)
+        while (was_up_at(it.value, site) && !knows_new_leader(access, before, it.value, &a) &&
+               clock_now_ms() < end_ms)
+            uv_sleep(LOOK_MS);
+}
+
+static void print_new_leader(struct mp sites, uint64_t began_ms)
+{
+    print_line(stdout, "Site %.*s leads after %.1f s, at https://%.*s.",
+               STR_ARGS(text_at(sites, "leading")), (double)(clock_now_ms() - began_ms) / 1000,
+               STR_ARGS(site_master_api(sites_find_master(sites, "role", "leader"))));
+}
+
+/* --- logship switch --- */
+
+static int choose_site(struct mp sites, struct str *out, struct error *err)
+{
+    struct str leading = text_at(sites, "leading");
+    *out = mp_bool(mp_get(sites, "follows"), false) ? text_at(sites, "self") : (struct str){0};
+    if (out->n) return 0;
+    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+        struct str site = text_at(it.value, "site");
+        if (str_eq(site, leading) || str_eq(site, *out)) continue;
+        if (out->n)
+            return error_set(err, E_INVALID,
+                             "several sites follow, such as %.*s and %.*s: choose one with --to",
+                             STR_ARGS(*out), STR_ARGS(site));
+        *out = site;
+    }
+    return out->n ? 0
+                  : error_set(err, E_NOTFOUND,
+                              "no site follows this one. 'logship token create --follower' prints "
+                              "the command that starts one");
+}
+
+/* Waits until the old site follows, so that a switch back would work. */
+static void await_old_site(const struct access_options *access, struct mp after, struct str old)
+{
+    session_answer_auto struct session_answer a = {0};
+    struct str leader = site_master_api(sites_find_master(after, "role", "leader"));
+    struct error ignored;
+    for (uint64_t end_ms = clock_now_ms() + FOLLOWERS_PATIENCE_MS; clock_now_ms() < end_ms;
+         uv_sleep(LOOK_MS)) {
+        if (sites_describe_at(access, leader, &a, &ignored) ||
+            !sites_majority_is_back(mp_read_buf(&a.packed), old))
+            continue;
+        print_line(stdout, "Site %.*s follows it. 'logship switch --to %.*s' goes back.",
+                   STR_ARGS(old), STR_ARGS(old));
+        return;
+    }
+    print_line(stdout, "Site %.*s does not follow it yet: see 'logship status'.", STR_ARGS(old));
+}
+
+int takeover_switch(const struct access_options *access, const char *named, bool dry_run,
+                    struct error *err)
+{
+    session_answer_auto struct session_answer first = {0}, answer = {0}, last = {0};
+    struct str site = str_of(named);
+    int rc = sites_describe_at(access, (struct str){0}, &first, err);
+    struct mp before = mp_read_buf(&first.packed);
+    if (!rc && !named) rc = choose_site(before, &site, err);
+    if (rc) return rc;
+    if (str_eq(site, text_at(before, "leading")) &&
+        sites_find_master(before, "role", "leader").type != MP_END) {
+        print_line(stdout, "Site %.*s leads already.", STR_ARGS(site));
+        return 0;
+    }
+    uint64_t began_ms = clock_now_ms();
+    rc = sites_change_on_leader(access, "switch", istr_get(site), dry_run, &answer, err);
+    if (!rc && dry_run) print_line(stdout, "Site %.*s could take over.", STR_ARGS(site));
+    if (dry_run || (rc && rc != E_UNKNOWN)) return rc;
+    if (!await_leader(access, before, site, rc ? UNCERTAIN_PATIENCE_MS : LEADER_PATIENCE_MS, &last))
+        return rc ? error_wrap(err, rc, "'logship site list' shows whether the switch has begun")
+                  : error_set(err, E_TIMEOUT,
+                              "the old site has handed over, but site %.*s has no leader yet, so "
+                              "nothing can be changed. Start its masters. If they are lost, run "
+                              "'logship promote' at the old site",
+                              STR_ARGS(site));
+    print_new_leader(mp_read_buf(&last.packed), began_ms);
+    print_line(stdout, "It has every change up to the handover at revision %lld.",
+               number_of(mp_read_buf(&last.packed), "takeover.afterRevision"));
+    await_new_voters(access, before, site);
+    await_old_site(access, mp_read_buf(&last.packed), text_at(before, "leading"));
+    return 0;
+}
+
+/* --- logship promote --- */
+
+/* A master needs some seconds to notice that the leading site is silent, and to collect the last entries. */
+static int promote_when_possible(const struct access_options *access, struct str api, bool dry_run,
+                                 struct session_answer *out, struct error *err)
+{
+    uint64_t end_ms = clock_now_ms() + PROMOTION_PATIENCE_MS;
+    const char *query = dry_run ? "promote=true&dryRun=All" : "promote=true";
+    int rc;
+    while ((rc = sites_change_at(access, api, query, out, err)) == E_BUSY &&
+           clock_now_ms() < end_ms)
+        uv_sleep(2 * LOOK_MS);
+    return rc;
+}
+
+static void print_risks(struct mp sites, struct mp plan)
+{
+    struct str old = text_at(sites, "leading"), own = text_at(sites, "self");
+    struct mp lag = mp_get(sites, "lagSeconds");
+    int64_t lag_ms = lag.type == MP_DOUBLE ? (int64_t)(lag.d * 1000) : mp_i64(lag, 0) * 1000;
+    struct time_zone *zone = local_zone();
+    buf_auto struct buf changed = BUF_INIT, current = BUF_INIT, age = BUF_INIT;
+    put_local_text(zone, text_at(sites, "lastChange"), &changed);
+    put_local_time(zone, (clock_wall_ms() - lag_ms) / 1000, &current);
+    time_put_age(lag_ms / 1000, &age);
+    time_zone_free(zone);
+    print_line(stdout, "Site %.*s has the changes up to revision %lld, made at %s.", STR_ARGS(own),
+               number_of(plan, "afterRevision"), str_not_null(changed.data));
+    print_line(stdout, "It was last known to be up to date with site %.*s at %s, %s ago.",
+               STR_ARGS(old), current.data, age.data);
+    print_line(stdout, "It would take over with %lld master%s. Before you go on:",
+               number_of(plan, "founders"), number_of(plan, "founders") == 1 ? "" : "s");
+    printf(
+        "\n- Every change that site %.*s has made since then is lost to the cluster.\n"
+        "- If that site still runs but is cut off, it goes on accepting changes until it hears of\n"
+        "  the promotion, and those are lost too. Stop its masters if you can.\n"
+        "- Nodes that are cut off keep their pods running, while this site starts replacements.\n"
+        "  Such pods, and their volumes, may then be in use twice.\n"
+        "- Only the cluster's objects were copied. Data in volumes, container images, and DNS\n"
+        "  names and load balancers in front of the cluster are yours to move.\n\n",
+        STR_ARGS(old));
+}
+
+static void print_next_steps(struct str old, long long revision)
+{
+    printf("Changes after revision %lld at site %.*s are lost.\n\n"
+           "- Point clients to this site. Nodes that can reach it find it themselves.\n"
+           "- For each node that is certainly off, let its pods and volumes move at once:\n"
+           "    kubectl taint node NAME node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\n"
+           "- When the masters of site %.*s return, they follow this site. Then:\n"
+           "    logship log --lost    lists what was lost\n"
+           "    logship switch        goes back\n",
+           revision, STR_ARGS(old), STR_ARGS(old));
+}
+
+int takeover_promote(const struct access_options *access, enum takeover_consent consent,
+                     struct error *err)
+{
+    session_answer_auto struct session_answer first = {0}, plan = {0}, last = {0};
+    int rc = sites_describe_at(access, (struct str){0}, &first, err);
+    if (rc) return rc;
+    struct str api = istr_str(
+        istr_get(site_master_api(sites_find_master(mp_read_buf(&first.packed), "self", NULL))));
+    rc = promote_when_possible(access, api, true, &plan, err);
+    if (!rc) rc = sites_describe_at(access, api, &first, err);
+    if (rc) return rc;
+    struct mp before = mp_read_buf(&first.packed);
+    struct str site = text_at(before, "self");
+    print_risks(before, mp_read_buf(&plan.packed));
+    if (consent == TAKEOVER_DRY_RUN) return 0;
+    if (consent == TAKEOVER_ASKS && !confirm("Make site %.*s the leading site", STR_ARGS(site)))
+        return error_set(err, E_DENIED, "nothing was changed. --yes skips the question");
+    uint64_t began_ms = clock_now_ms();
+    rc = promote_when_possible(access, api, false, &plan, err);
+    if (rc && rc != E_UNKNOWN) return rc;
+    if (!await_leader(access, before, site, rc ? UNCERTAIN_PATIENCE_MS : LEADER_PATIENCE_MS, &last))
+        return rc ? error_wrap(err, rc, "'logship site list' shows whether the promotion has begun")
+                  : error_set(err, E_TIMEOUT,
+                              "site %.*s was promoted, but has no leader yet: see 'logship status'",
+                              STR_ARGS(site));
+    print_new_leader(mp_read_buf(&last.packed), began_ms);
+    await_new_voters(access, before, site);
+    print_next_steps(text_at(before, "leading"),
+                     number_of(mp_read_buf(&last.packed), "takeover.afterRevision"));
+    return 0;
+}
+
+/* --- logship site yield --- */
+
+static int yield_masters(const struct access_options *access, struct mp sites, struct error *err)
+{
+    session_answer_auto struct session_answer a = {0};
+    unsigned failed = 0;
+    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+        struct str api = site_master_api(it.value);
+        struct error why = {0};
+        if (!mp_bool(mp_get(it.value, "sameBranch"), false) &&
+            !str_eq(text_at(it.value, "site"), text_at(sites, "leading")))
+            continue;
+        bool yields = !sites_change_at(access, api, "yield=true", &a, &why);
+        print_line(stdout, "  %.*s %s%s", STR_ARGS(api),
+                   yields ? "yields" : "does not yield: ", why.text);
+        failed += !yields;
+    }
+    return failed ? error_set(err, E_CLOSED, "repeat the command with --server for those masters")
+                  : 0;
+}
+
+int takeover_yield(const struct access_options *access, enum takeover_consent consent,
+                   struct error *err)
+{
+    session_answer_auto struct session_answer first = {0}, plan = {0};
+    int rc = sites_describe_at(access, (struct str){0}, &first, err);
+    struct mp sites = mp_read_buf(&first.packed);
+    struct str own = text_at(sites, "leading");
+    if (!rc)
+        rc = sites_change_at(access, site_master_api(sites_find_master(sites, "self", NULL)),
+                             "yield=true&dryRun=All", &plan, err);
+    if (rc) return rc;
+    struct str rival = text_at(mp_read_buf(&plan.packed), "site");
+    print_line(
+        stdout,
+        "Site %.*s would follow site %.*s, and its changes after revision %lld would be lost.",
+        STR_ARGS(own), STR_ARGS(rival), number_of(mp_read_buf(&plan.packed), "afterRevision"));
+    if (consent == TAKEOVER_DRY_RUN) return 0;
+    if (consent == TAKEOVER_ASKS && !confirm("Give up site %.*s's changes", STR_ARGS(own)))
+        return error_set(err, E_DENIED, "nothing was changed. --yes skips the question");
+    rc = yield_masters(access, sites, err);
+    if (!rc)
+        puts("'logship log --lost' lists the lost changes. Nodes that obeyed this site stay "
+             "NotReady\n"
+             "until you run the command that 'logship status' shows for each.");
+    return rc;
+}
