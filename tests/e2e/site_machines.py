@@ -14,7 +14,8 @@ CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 
 
 def follower_tokens(leading: Machine, count: int = 1) -> list[str]:
-    return re.findall(r"logship follow (\S+@\S+)", leading.admin("token", "create", "--follower", "--count", count).stdout)
+    printed = leading.admin("token", "create", "--follower", "--count", count).stdout
+    return re.findall(r"logship follow (\S+@\S+)", printed)
 
 
 def follow(machine: Machine, token: str, site: str, *options: str, check: bool = True):

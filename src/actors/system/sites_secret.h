@@ -1,5 +1,5 @@
-/* The Secret in which a cluster records its sites and which of them leads (history/site_view/site_view.h). A change to it
- * can hand the cluster over to another site, so only the masters themselves write it, and admission webhooks do not
+/* The Secret in which a cluster records its sites and which of them leads (history/site_view/site_view.h). A change to
+ * it can hand the cluster over to another site, so only the masters themselves write it, and admission webhooks do not
  * see those writes. This code does no I/O. */
 #ifndef LOGSHIP_ACTORS_SYSTEM_SITES_SECRET_H
 #define LOGSHIP_ACTORS_SYSTEM_SITES_SECRET_H

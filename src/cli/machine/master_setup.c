@@ -52,8 +52,8 @@ const char *master_setup_dir(const struct machine *m, uint64_t id)
     return istr_of(dir);
 }
 
-/* Returns the ID of the machine's master, or 0 if it follows another site. A switch or promotion gives a master a new ID,
- * which only its directory knows. */
+/* Returns the ID of the machine's master, or 0 if it follows another site. A switch or promotion gives a master a new
+ * ID, which only its directory knows. */
 static uint64_t current_id(const struct machine *m)
 {
     const char *dir = master_setup_option(m, "--dir");

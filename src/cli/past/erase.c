@@ -58,8 +58,8 @@ static void erase_show(const struct erase_args *w, struct mp answer)
     print_line(stdout, "%s", line.data);
 }
 
-/* Lists the masters and followers that have not completed the erasure, in `up` or `down` depending on whether they are connected.
- * Returns false if the status cannot be read. */
+/* Lists the masters and followers that have not completed the erasure, in `up` or `down` depending on whether they are
+ * connected. Returns false if the status cannot be read. */
 static bool masters_left(struct past_cli *p, int64_t revision, struct buf *up, struct buf *down)
 {
     const struct session_call call = {.method = "GET", .path = "/logship/status"};

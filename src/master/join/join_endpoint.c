@@ -1,7 +1,7 @@
 /* Handles a join request in the following steps, skipping those that its plan does not need: decide the request (on the
- * core), mark the token as used, record the node's key or list the follower, change the membership (on the core), build the response (on the
- * core), and record in the token which master it has created. If a step fails, the earlier steps are not undone, and a
- * repeated request finds them already done. */
+ * core), mark the token as used, record the node's key or list the follower, change the membership (on the core), build
+ * the response (on the core), and record in the token which master it has created. If a step fails, the earlier steps
+ * are not undone, and a repeated request finds them already done. */
 #include "master/join/join_endpoint.h"
 
 #include "actors/admission/addresses/service_range.h"

@@ -138,8 +138,8 @@ void http_watch_client(struct http_exchange *x, unsigned stall_ms);
 /* Marks a response that never ends by itself, such as a watch, so that http_server_drain does not wait for it. */
 void http_mark_endless(struct http_exchange *x);
 
-/* Adds header lines, in the form "Name: value\r\n", to whichever response the exchange gets. It replaces the lines of an
- * earlier call. */
+/* Adds header lines, in the form "Name: value\r\n", to whichever response the exchange gets. It replaces the lines of
+ * an earlier call. */
 void http_add_headers(struct http_exchange *x, struct str lines);
 
 /* Sends a whole response. `headers` holds additional lines in the form "Name: value\r\n", or is NULL. The body is

@@ -29,7 +29,7 @@ static bool trusts(struct masters_seen *seen, const char *cluster, uint64_t revi
 static void masters_that_know_less_are_not_obeyed(void **state)
 {
     (void)state;
-    struct masters_seen seen = {"", 0};
+    struct masters_seen seen = {0};
     assert_true(trusts(&seen, OURS, 100, 0));
     assert_true(trusts(&seen, OURS, 100, 0));
     assert_false(trusts(&seen, OURS, 99, 0));
@@ -42,7 +42,7 @@ static void masters_that_know_less_are_not_obeyed(void **state)
 static void an_operator_may_decide_for_them(void **state)
 {
     (void)state;
-    struct masters_seen seen = {OURS, 100};
+    struct masters_seen seen = {.cluster = OURS, .revision = 100};
     assert_false(trusts(&seen, OTHER, 7, 99)); /* said before the node saw more */
     assert_true(trusts(&seen, OTHER, 7, 100));
     assert_string_equal(seen.cluster, OTHER);
@@ -53,7 +53,7 @@ static void an_operator_may_decide_for_them(void **state)
 static void masters_of_earlier_releases_are_obeyed(void **state)
 {
     (void)state;
-    struct masters_seen seen = {OURS, 100};
+    struct masters_seen seen = {.cluster = OURS, .revision = 100};
     assert_true(trusts(&seen, "", 0, 0));
     assert_int_equal(seen.revision, 100);
 }
@@ -64,7 +64,7 @@ static void the_memory_survives_a_restart_and_damage_is_no_blank_one(void **stat
     char dir[] = "/tmp/logship-seen-XXXXXX";
     assert_non_null(mkdtemp(dir));
     mem_auto char *file = mem_printf("%s/masters", dir);
-    struct masters_seen seen = {OURS, 100}, back = {OTHER, 1};
+    struct masters_seen seen = {.cluster = OURS, .revision = 100}, back = {.cluster = OTHER, .revision = 1};
     struct error err = {0};
     assert_int_equal(masters_seen_load(&back, file, &err), 0);
     assert_string_equal(back.cluster, "");

@@ -98,7 +98,7 @@ static void the_revision_that_a_node_has_seen_outweighs_the_clock(void **state)
 {
     struct scratch *t = *state;
     struct restore_result r;
-    const struct masters_seen seen = {CLUSTER, UINT64_C(1) << 52};
+    const struct masters_seen seen = {.cluster = CLUSTER, .revision = UINT64_C(1) << 52};
     mem_auto char *dir = mem_printf("%s/here/n1", t->dir), *file = mem_printf("%s/masters", dir);
     master_at(t, "old/m1", 1, 3, 0);
     assert_ok(t, files_make_dirs(dir, &t->err));
