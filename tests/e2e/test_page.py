@@ -13,6 +13,8 @@ import urllib.request
 from cluster import HERE, PATIENT_QUERIES, Cluster, ClusterTest, config_map, eventually
 from connections import client_context
 from identity_provider import Key, Provider
+from machines import Machines
+from site_machines import add_site, create_leading_site
 
 UI = HERE.parent.parent / "ui"
 MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
@@ -168,6 +170,26 @@ class Page(ClusterTest):
         self.assertEqual(refusal["message"], "the provider refuses the login: invalid_grant: unknown code")
         done = subprocess.run(["node", UI / "tests/login.mjs", shutil.which("chromium"),
                                f"https://127.0.0.1:{c.port}/logship/ui/"], capture_output=True, text=True, timeout=300)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+
+    def test_sites(self):
+        machines = Machines()
+        self.addCleanup(machines.close)
+        east, west = machines.add("east"), machines.add("west")
+        create_leading_site([east])
+        tokens = []
+        for role in ("cluster-admin", "view"):
+            accounts = "/api/v1/namespaces/default/serviceaccounts"
+            east.call("POST", accounts, {"metadata": {"name": role}})
+            east.call("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", {
+                "metadata": {"name": f"test-{role}"}, "roleRef": {"kind": "ClusterRole", "name": role},
+                "subjects": [{"kind": "ServiceAccount", "namespace": "default", "name": role}]})
+            tokens.append(east.call("POST", f"{accounts}/{role}/token", {"spec": {}})[1]["status"]["token"])
+        add_site(east, [west], "west", "--leading-site", "east")
+        east.kill()
+        done = subprocess.run(["node", UI / "tests/sites.mjs", shutil.which("chromium"),
+                               f"https://{west.address}:6443/logship/ui/", *tokens],
+                              capture_output=True, text=True, timeout=300)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     def check_compression(self):

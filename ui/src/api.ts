@@ -6,6 +6,7 @@ const noAnswer = "No answer from the cluster. The page goes on trying.";
 
 let server = root.href; // as others reach it
 let context = ""; // The kubeconfig context, which only `logship ui` knows.
+let lagSeconds: number | undefined;
 
 export class Refusal extends Error {
   readonly status: number; // 0: there was no answer
@@ -26,6 +27,11 @@ export function hasToken(): boolean {
 
 export function forgetToken(): void {
   sessionStorage.removeItem(tokenKey);
+}
+
+/** Returns how far behind the master was at its last response, or undefined if it belongs to the leading site. */
+export function followerLag(): number | undefined {
+  return lagSeconds;
 }
 
 export interface Question {
@@ -73,6 +79,8 @@ async function send(path: string, q: Question): Promise<Response> {
   if (behind) server = `${behind}/`;
   context = decodeName(response.headers.get("Logship-Context")) || context;
   if (!response.ok) throw new Refusal(response.status, messageOf(await response.text(), response));
+  const lag = response.headers.get("Logship-Lag-Seconds");
+  lagSeconds = lag === null ? undefined : Number(lag);
   return response;
 }
 

@@ -30,6 +30,7 @@ import { Problem } from "./view/problem.tsx";
 import { Restore, type Wanted } from "./view/restore.tsx";
 import { Search } from "./view/search.tsx";
 import { Services } from "./view/services.tsx";
+import { SiteBar } from "./view/sites.tsx";
 import { Slider } from "./view/slider.tsx";
 import { CopyLink, Headline, Limits, MomentBar, Views, Whereabouts } from "./view/top.tsx";
 import { Undo } from "./view/undo.tsx";
@@ -239,6 +240,7 @@ function Cluster({ logOut }: { logOut: () => void }) {
         <Whereabouts />
         <MomentBar pulse={pulse} busy={loading} />
       </header>
+      <SiteBar mayList={allowsPath(rules, "/logship/sites")} />
       <Limits hidden={overview?.hidden} past={past || !rules} confined={confined} />
       {past && <Slider span={span} outages={outages.value?.outages ?? []} causes={causes} {...timeline} />}
       <div class="toolbar">

@@ -1,0 +1,21 @@
+// Opens the page at a follower whose leading site is down, for tests/e2e/test_page.py:
+// node sites.mjs CHROMIUM ADDRESS ADMINISTRATOR_TOKEN VIEWER_TOKEN
+import assert from "node:assert/strict";
+import { launch, open, shows } from "./tabs.mjs";
+
+const [chromium, address, administrator, viewer] = process.argv.slice(2);
+const browser = await launch(chromium);
+try {
+  const { page, close } = await open(browser, `${address}#token=${administrator}`);
+  await shows(page, "east leads, 0 of 1 masters ready");
+  assert.match(await page.locator(".sites li").nth(1).innerText(), /^west follows, [\d.]+ s behind$/);
+  if (process.env.PICTURES) await page.screenshot({ path: `${process.env.PICTURES}/page-sites.png` });
+  await close();
+
+  const limited = await open(browser, `${address}#token=${viewer}`);
+  await shows(limited.page, "A follower serves this page");
+  assert.equal(await limited.page.locator(".sites").count(), 0);
+  await limited.close();
+} finally {
+  await browser.close();
+}
