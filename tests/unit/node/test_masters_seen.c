@@ -64,7 +64,8 @@ static void the_memory_survives_a_restart_and_damage_is_no_blank_one(void **stat
     char dir[] = "/tmp/logship-seen-XXXXXX";
     assert_non_null(mkdtemp(dir));
     mem_auto char *file = mem_printf("%s/masters", dir);
-    struct masters_seen seen = {.cluster = OURS, .revision = 100}, back = {.cluster = OTHER, .revision = 1};
+    struct masters_seen seen = {.cluster = OURS, .revision = 100},
+                        back = {.cluster = OTHER, .revision = 1};
     struct error err = {0};
     assert_int_equal(masters_seen_load(&back, file, &err), 0);
     assert_string_equal(back.cluster, "");
