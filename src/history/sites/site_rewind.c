@@ -37,7 +37,8 @@ static int tail_read(struct store *s, uint64_t from, struct lost_tail *out, stru
     return rc == E_NOTFOUND ? 0 : rc;
 }
 
-/* The backup ends with the last entry on the disk, because the committed index may lag behind what was acknowledged. */
+/* The backup ends with the last entry on the disk, because the committed index may lag behind what was acknowledged.
+ * An earlier attempt may have completed it, or may have left a partial copy that the writer does not recognize. */
 static int loss_save(struct store *s, const char *path, const struct site_file *f,
                      struct error *err)
 {
@@ -45,6 +46,9 @@ static int loss_save(struct store *s, const char *path, const struct site_file *
     struct backup_reader *reader = NULL;
     struct backup_writer *writer = NULL;
     buf_auto struct buf frame = BUF_INIT;
+    mem_auto char *partial = mem_printf("%s.partial", path);
+    if (files_exists(path)) return 0;
+    if (files_exists(partial)) path_remove_tree(partial);
     memcpy(info.cluster, f->view.cluster, sizeof info.cluster);
     int rc = backup_reader_open(&reader, s, &info, f->rewind_to.revision, err);
     if (!rc) rc = backup_writer_open(&writer, path, err);
@@ -55,7 +59,7 @@ static int loss_save(struct store *s, const char *path, const struct site_file *
     backup_reader_close(reader);
     if (rc == E_NOTFOUND && writer) return backup_writer_finish(writer, &info, err);
     backup_writer_abandon(writer);
-    return rc == E_EXISTS ? 0 : rc;
+    return rc;
 }
 
 static int loss_keep(struct store *s, const char *dir, struct site_file *f, uint64_t last_revision,
