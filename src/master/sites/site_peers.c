@@ -75,12 +75,14 @@ const char *sites_leader_node_address(const struct sites *s)
 
 /* --- This master's report --- */
 
+/* A founder applies nothing until its site has a leader, which may need other founders to copy the log from it. */
 uint64_t sites_last_index(const struct sites *s)
 {
     uint64_t last = s->copy.index;
     if (!s->core->follows) {
         const struct quorum_status q = quorum_status(s->core->quorum);
         last = q.applied_index < q.stored_index ? q.applied_index : q.stored_index;
+        if (last < s->founded_after) last = s->founded_after;
     }
     if (s->file.rewind_step) return last < s->file.rewind_to.index ? last : s->file.rewind_to.index;
     return s->is_closed ? 0 : last;

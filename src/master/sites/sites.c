@@ -161,6 +161,8 @@ struct sites *sites_new(struct core *core, const struct site_hooks *hooks)
     s->options = core->options.sites;
     s->hooks = hooks;
     s->file = s->options->start.file;
+    if (!core->follows && s->file.id)
+        s->founded_after = site_view_branch(&s->file.view)->fork.index;
     list_init(&s->serving.waiting);
     list_init(&s->copy.readers);
     site_peers_refresh(s);

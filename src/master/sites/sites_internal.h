@@ -60,6 +60,8 @@ struct sites {
     /* The site file. Once the master is leaving its role, it describes the next one. */
     struct site_file file;
     bool is_unsaved; /* `file` could not be saved yet. */
+    /* The fork of the branch that this voter has founded, or 0. Its log is committed up to that entry. */
+    uint64_t founded_after;
     /* This voter has folded a handover to another site. */
     bool is_closed;
     /* The master waits to start again. `restart_ms` is when to ask for that, or 0 once it has asked. */
