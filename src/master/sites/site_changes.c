@@ -360,6 +360,20 @@ static void add_promoted_founders(struct sites *s, struct site_view *v)
             site_view_add_founder(v, found[i].key, found[i].peer);
 }
 
+/* A follower that is behind may lack an earlier promotion's skip, although nodes and watchers have seen it. */
+static uint64_t revision_after_promotion(const struct sites *s, int64_t now_ms)
+{
+    const struct world *w = s->core->world;
+    const struct site_view *v = &s->file.view;
+    uint64_t highest = revision_bound((struct revision_sample){w->revision, w->time_ms}, now_ms);
+    for (const struct site_branch *b = v->branches; b < v->branches + v->branch_count; b++) {
+        uint64_t known = b->skips_to ? b->skips_to : b->fork.revision;
+        uint64_t bound = revision_bound((struct revision_sample){known, b->time_ms}, now_ms);
+        if (known > w->revision && bound > highest) highest = bound;
+    }
+    return highest;
+}
+
 static void promote(struct sites *s, struct site_change *c)
 {
     const struct world *w = s->core->world;
@@ -368,10 +382,9 @@ static void promote(struct sites *s, struct site_change *c)
     c->branch = branch_new(s, sites_own_site(s), c->user);
     c->branch.fork =
         (struct site_fork){s->copy.index, store_bounds(s->core->store).last_term, w->revision};
-    c->branch.skips_to =
-        sites_guard(s, GUARD_SITE_SKIP)
-            ? revision_bound((struct revision_sample){w->revision, w->time_ms}, c->branch.time_ms)
-            : w->revision + 1;
+    c->branch.skips_to = sites_guard(s, GUARD_SITE_SKIP)
+                             ? revision_after_promotion(s, c->branch.time_ms)
+                             : w->revision + 1;
     site_view_add_branch(v, &c->branch);
     add_promoted_founders(s, v);
     c->founders = v->founder_count;
