@@ -128,6 +128,18 @@ static struct site_branch branch_new(struct sites *s, const char *site, const ch
     return b;
 }
 
+/* Other masters may have used IDs in entries that this one lacks, but never thousands. A report of many more would use
+ * up the IDs for good, so it is ignored. */
+static void skip_reported_ids(const struct sites *s, struct site_view *v)
+{
+    enum { AHEAD_MAX = 4096 };
+    const uint64_t limit = v->last_id + AHEAD_MAX;
+    for (unsigned i = 0; i < s->peer_count; i++) {
+        uint64_t reported = s->peers[i].report.last_id;
+        if (reported > v->last_id && reported <= limit) v->last_id = reported;
+    }
+}
+
 static int draft_first_view(struct sites *s, const char *first_site, struct site_view *out,
                             struct error *err)
 {
@@ -210,8 +222,7 @@ static int plan_switch(struct sites *s, struct site_change *c, struct site_view 
                          "not all masters of the leading site are known to support sites: upgrade "
                          "them all, and see that 'logship status' shows them connected");
     c->branch = branch_new(s, site, c->user);
-    for (unsigned i = 0; i < s->peer_count; i++)
-        if (s->peers[i].report.last_id > v->last_id) v->last_id = s->peers[i].report.last_id;
+    skip_reported_ids(s, v);
     site_view_add_branch(v, &c->branch);
     for (unsigned i = 0; i < v->master_count; i++) {
         const struct site_master *m = &v->masters[i];
@@ -344,7 +355,6 @@ static void add_promoted_founders(struct sites *s, struct site_view *v)
     unsigned count = 0, live = 1;
     for (unsigned i = 0; i < s->peer_count; i++) {
         const struct site_peer *p = &s->peers[i];
-        if (p->report.last_id > v->last_id) v->last_id = p->report.last_id;
         if (strcmp(p->at.site, site) != 0) continue;
         found[count] = p->at;
         if (p->heard_ms) found[count].key = p->report.at.key;
@@ -352,6 +362,7 @@ static void add_promoted_founders(struct sites *s, struct site_view *v)
                          p->report.follows && p->report.serves;
         live += is_live[count++];
     }
+    skip_reported_ids(s, v);
     if (s->file.id > v->last_id) v->last_id = s->file.id;
     site_view_add_founder(v, s->file.key, site_view_find_master(v, sites_own_api(s))->peer);
     for (unsigned i = 0; i < count; i++)
