@@ -152,14 +152,20 @@ void peers_queue_namespace(struct multicluster *c, struct str ns, uint64_t cause
                 queue_entry(c, &c->peers[i]->exports[k], cause);
 }
 
-/* Queues each of the entries that the other list lacks or has with other content. */
-static void queue_differences(struct multicluster *c, const struct export_entry *entries,
-                              size_t count, const struct export_entry *others, size_t other_count)
+/* Queues each of the entries that the other list lacks or has with other content. Returns the size of those whose spec
+ * has changed, because such a change takes few bytes to send but may rewrite all slices of the import. */
+static size_t queue_differences(struct multicluster *c, const struct export_entry *entries,
+                                size_t count, const struct export_entry *others, size_t other_count)
 {
+    size_t rewritten = 0;
     for (const struct export_entry *e = entries; e < entries + count; e++) {
         const struct export_entry *other = export_entries_find(others, other_count, e->ns, e->name);
-        if (!other || !str_eq(other->whole.raw, e->whole.raw)) queue_entry(c, e, 0);
+        if (other && str_eq(other->whole.raw, e->whole.raw)) continue;
+        queue_entry(c, e, 0);
+        if (other && !mp_same(mp_path(other->whole, "spec.body"), mp_path(e->whole, "spec.body")))
+            rewritten += e->whole.raw.n;
     }
+    return rewritten;
 }
 
 static void queue_all_imports(struct multicluster *c)
@@ -171,7 +177,9 @@ static void peer_take_table(struct peer_cluster *p, struct doc *table)
 {
     size_t count = 0;
     struct export_entry *exports = export_entries_of(table, &count);
-    queue_differences(p->controller, exports, count, p->exports, p->export_count);
+    size_t rewritten =
+        queue_differences(p->controller, exports, count, p->exports, p->export_count);
+    p->next_poll_ms += rewritten / POLL_BYTES_PER_MS;
     if (p->table)
         queue_differences(p->controller, p->exports, p->export_count, exports, count);
     else
