@@ -222,6 +222,25 @@ class Mishaps(SitesTest):
         self.assertEqual(lost_names(b, "--dir", c.data / "m1"), {("kubernetes-admin", "given-up")})
         eventually(lambda: "both site" not in b.admin("status", check=False).stdout)
 
+    def test_a_promotion_starts_a_new_backup(self):
+        (a,), (b,) = self.site("a", 1), self.site("b", 1)
+        create_leading_site([a])
+        add_site(a, [b], "west")
+        location, passphrase = self.machines.dir / "backups", self.machines.dir / "passphrase"
+        location.mkdir()
+        passphrase.write_text("a long enough passphrase")
+        a.admin("backup", "schedule", "--to", location, "--passphrase-file", passphrase, "--log-interval", "100ms")
+
+        def revisions(machine):
+            listed = json.loads(machine.admin("backup", "list", "-o", "json").stdout)["backups"]
+            return [int(backup["name"].split("_")[2]) for backup in listed]
+        first, = eventually(lambda: revisions(a))
+        await_equal_digests([a, b])
+        a.kill()
+        b.admin("promote", "--yes")
+        promoted = self.create(b, "after") - 1000
+        eventually(lambda: [revision > promoted > first for revision in sorted(revisions(b))], equals=[False, True])
+
     def test_a_restored_cluster_leaves_the_followers_alone(self):
         (a,), (b,), (copy,) = self.site("a", 1), self.site("b", 1), self.site("copy", 1)
         create_leading_site([a])

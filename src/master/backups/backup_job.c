@@ -6,6 +6,7 @@
 #include "history/backup/schedule_secret.h"
 #include "master/backups/backup_run.h"
 #include "master/endpoints/endpoints.h"
+#include "master/sites/sites.h"
 #include "proto/scalar/timefmt.h"
 
 enum { REENCRYPT_EVERY_MS = 500 };
@@ -29,16 +30,26 @@ static void job_read_schedule(struct backup_job *job, struct object *secret)
                : 0;
 }
 
+static uint64_t last_promotion(const struct site_view *v)
+{
+    for (unsigned i = v->branch_count; i-- > 0;)
+        if (v->branches[i].skips_to) return v->branches[i].skips_to;
+    return 0;
+}
+
 static void job_start_run(struct backup_job *job, struct core *core,
                           const struct backup_info *state)
 {
     schedule_auto struct backup_schedule copy = {0};
     if (!job->scratch) job->scratch = mem_printf("%s/backup-check", core->options.data_dir);
+    uint64_t promoted = last_promotion(sites_view(core->sites));
     const struct backup_run_options options = {.store = core->store,
                                                .gate = &core->gate.gate,
                                                .scratch = job->scratch,
                                                .backed_up = job->keys->options->backed_up,
-                                               .revision = job->revision};
+                                               .revision = job->revision > promoted ? job->revision
+                                                                                    : promoted,
+                                               .promoted_revision = promoted};
     if (!schedule_read(buf_str(&job->schedule.bytes), &copy, NULL))
         job->run = backup_run_start(&options, &copy, state);
 }

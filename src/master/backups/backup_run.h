@@ -20,8 +20,11 @@ struct backup_run_options {
     struct gate *gate;            /* The source of the cluster's clock. */
     const char *scratch;          /* The start of the paths at which backups are verified. */
     const char *const *backed_up; /* The words for key_bundle_collect. */
-    /* The revision at which the schedule was written. The run takes a backup unless one has reached that revision. */
+    /* The run takes a backup unless one has reached this revision, which is that of the schedule or of a promotion. */
     uint64_t revision;
+    /* The revision at which the log continued after the last promotion of a site, or 0. The log is never copied into an
+     * older backup, because the old site may still be copying other changes into it. */
+    uint64_t promoted_revision;
 };
 
 struct backup_report {

@@ -51,7 +51,9 @@ static int copier_step(struct copier *c, struct error *err)
     struct archived_backup current = run->current;
     bool is_dead_end = strcmp(current.name.text, run->dead_end.text) == 0;
     pthread_mutex_unlock(&run->lock);
-    if (!current.has_manifest || is_dead_end) return 0;
+    if (!current.has_manifest || is_dead_end ||
+        current.name.revision < run->options.promoted_revision)
+        return 0;
     int rc = 0;
     if (strcmp(current.name.text, c->copy.backup.text) != 0) {
         c->keys = (struct digest){0};
