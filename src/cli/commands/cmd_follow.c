@@ -21,7 +21,8 @@ static const char about[] =
     "may have to take over, with 'logship switch' or 'logship promote'.\n\n"
     "A follower serves get, list, watch and history with the cluster's permissions, and refuses\n"
     "writes. It receives all keys of the cluster, and never slows the leading site down. If the\n"
-    "command is interrupted, run it again. With a new token, a follower copies the log again.";
+    "command is interrupted, run it again. With a new token, a follower copies the log again.\n"
+    "To run pods on the machine too, use 'logship join' with a node token afterwards.";
 
 struct follow_args {
     struct machine machine;
@@ -92,11 +93,6 @@ static int follow_check_args(struct follow_args *w, struct error *err)
             err, E_INVALID,
             "this token is for 'logship join'. 'logship token create --follower' prints "
             "one for a follower");
-    if (m->node_words.count || m->mtu)
-        return error_set(
-            err, E_INVALID,
-            "a follower runs no node. To add one, run 'logship join' with a node's token "
-            "afterwards");
     m->no_node = true;
     if (!w->site) w->site = "site-2";
     int rc = site_name_check(str_of(w->site), err);
@@ -117,7 +113,7 @@ static int cmd_follow(int argc, char **argv)
          OPTION_IN(w.leading_site),
          .help = "NAME  for the cluster's first follower: name to give the leading site (default: "
                  "site-1)"},
-        MACHINE_OPTIONS(w.machine)};
+        MACHINE_MASTER_OPTIONS(w.machine)};
     int rc = OPTIONS_PARSE("follow", about, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
     rc = join_read_token(words == 1 ? argv[1] : "", "follow", &w.token, &err);

@@ -49,13 +49,9 @@ struct machine {
         .help = "DIR  data directory (default: " MACHINE_DATA_DIR ")"                              \
     }
 #define MACHINE_CHECK_OPTIONS(m)                                                                   \
-    {.name = "mtu",                                                                                \
-     OPTION_IN((m).mtu),                                                                           \
-     .help = "BYTES  MTU for pods; nodes that join inherit the one given to 'logship init' "       \
-             "(default: that of the interface)"},                                                  \
-        {.name = "check",                                                                          \
-         OPTION_IN((m).checks_only),                                                               \
-         .help = "only check this machine, and change nothing"},                                   \
+    {.name = "check",                                                                              \
+     OPTION_IN((m).checks_only),                                                                   \
+     .help = "only check this machine, and change nothing"},                                       \
     {                                                                                              \
         .name = "ignore-check", OPTION_IN((m).ignored_checks),                                     \
         .help = "NAME  report the errors of this check as warnings: " MACHINE_CHECK_NAMES          \
@@ -67,16 +63,16 @@ struct machine {
         .help = "IP  public address of a master behind 1:1 NAT, which other machines use instead " \
                 "of --address"                                                                     \
     }
-#define MACHINE_OPTIONS(m)                                                                         \
+/* The options of a machine that runs only a master, and those of one that may also run a node. */
+#define MACHINE_MASTER_OPTIONS(m)                                                                  \
     {.name = "address",                                                                            \
      OPTION_IN((m).address),                                                                       \
      .help = "IP  address at which other machines reach this one (default: detected from the "     \
              "routing table)"},                                                                    \
         MACHINE_ADVERTISE_OPTION(m),                                                               \
-        {.name = "name", OPTION_IN((m).name), .help = "NAME  node name (default: the host name)"}, \
-        {.name = "no-node",                                                                        \
-         OPTION_IN((m).no_node),                                                                   \
-         .help = "run only a master, without a node for pods"},                                    \
+        {.name = "name",                                                                           \
+         OPTION_IN((m).name),                                                                      \
+         .help = "NAME  name of the machine and its node (default: the host name)"},               \
         {.name = "api-port",                                                                       \
          OPTION_IN((m).api_port),                                                                  \
          .help = "PORT  API port of the master (default: 6443)"},                                  \
@@ -93,11 +89,21 @@ struct machine {
          OPTION_IN((m).master_words),                                                              \
          .help = "OPTION  option to pass to 'logship master', as in --master-arg=--edges=2; may "  \
                  "be repeated"},                                                                   \
-        {.name = "node-arg",                                                                       \
-         OPTION_IN((m).node_words),                                                                \
-         .help = "OPTION  option to pass to 'logship node', as in --node-arg=--label=zone=a; may " \
-                 "be repeated"},                                                                   \
         MACHINE_DIR_OPTIONS(m)
+#define MACHINE_OPTIONS(m)                                                                         \
+    MACHINE_MASTER_OPTIONS(m),                                                                     \
+        {.name = "no-node",                                                                        \
+         OPTION_IN((m).no_node),                                                                   \
+         .help = "run only a master, without a node for pods"},                                    \
+        {.name = "mtu",                                                                            \
+         OPTION_IN((m).mtu),                                                                       \
+         .help = "BYTES  MTU for pods; nodes that join inherit the one given to 'logship init' "   \
+                 "(default: that of the interface)"},                                              \
+    {                                                                                              \
+        .name = "node-arg", OPTION_IN((m).node_words),                                             \
+        .help = "OPTION  option to pass to 'logship node', as in --node-arg=--label=zone=a; may "  \
+                "be repeated"                                                                      \
+    }
 
 /* Fills in defaults and reads the options files that exist. It writes nothing to disk. */
 int machine_open(struct machine *m, struct error *err);

@@ -213,6 +213,10 @@ void sites_put_problems(struct sites *s, struct buf *lines)
                            "both site %s and site %s were promoted, and each has changes that the "
                            "other lacks",
                            site_view_branch(v)->site, site_view_branch(s->rival)->site);
+    if (s->is_leaving)
+        advice_put_problem(lines, NULL,
+                           "site %s has taken over, so this master is changing its role",
+                           site_view_branch(v)->site);
     if (s->core->follows) put_own_problem(s, lines);
     for (unsigned i = 0; i < v->master_count; i++) {
         standing_of(s, &v->masters[i], &m);
