@@ -50,6 +50,8 @@ def serve_as_follower(cluster, lag_seconds, clock_offset=0):
 
         def do_GET(self):
             status, body = cluster.call("GET", self.path)
+            if re.match("/logship/at/.*/secrets", self.path):  # A follower cannot record who reads them.
+                status, body = 503, {"message": "this master only follows"}
             body = json.dumps(body).encode()
             self.send_response_only(status)
             self.send_header("Date", email.utils.formatdate(time.time() + clock_offset, usegmt=True))
@@ -301,7 +303,9 @@ class Clusters(unittest.TestCase):
                                 "metadata": {"name": "ann"}, "subjects": [{"kind": "User", "name": "ann"}],
                                 "roleRef": {"kind": "ClusterRole", "name": "view"}})
         done = self.past("diff", clusters="east,west-ann", status=3)
-        self.assertRegex(done.stderr, "Not compared, because you may not list them in west-ann: .*secrets")
+        self.assertRegex(done.stderr, "Not compared in west-ann: .*secrets.*, because you may not list them")
+        done = self.past("diff", "deploy/web", "--as-of", now(), clusters="east-near,west", status=3)
+        self.assertIn("Not compared in east-near: secrets, because this master only follows", done.stderr)
 
     def test_namespaces_of_different_names(self):
         self.west.create_namespace("staging")

@@ -154,8 +154,8 @@ static bool report_skipped(const struct comparison *c, struct record_list *out)
             buf_printf(&line, "%s%.*s", line.len ? ", " : "",
                        STR_ARGS(mp_str(mp_get(it.value, "resource"))));
             if (mp_same(reason, mp_get(mp_at(skipped, ++i), "reason"))) continue;
-            print_line(stderr, "Not compared, because %.*s in %s: %s", STR_ARGS(reason.s),
-                       c->sites.items[k].name, line.data);
+            print_line(stderr, "Not compared in %s: %s, because %.*s", c->sites.items[k].name,
+                       line.data, STR_ARGS(reason.s));
             buf_clear(&line);
         }
     }

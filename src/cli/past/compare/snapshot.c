@@ -63,6 +63,8 @@ static int read_types(struct snapshot *s, bool is_workload, struct error *err)
         /* A user with only namespaces/past gets the current discovery documents, which may list newer types. */
         if (rc == E_DENIED)
             skip_type(s, t->key, "you may not list them");
+        else if (rc == E_INVALID) /* For example, a follower shows no old Secrets. */
+            skip_type(s, t->key, err->text);
         else if (rc && rc != E_NOTFOUND)
             return rc;
     }
