@@ -11,6 +11,7 @@ import unittest
 
 from cluster import Cluster, eventually
 from machines import Machines
+from site_machines import add_site, await_equal_digests
 
 MCS = "/apis/multicluster.x-k8s.io/v1beta1/namespaces"
 MEMBERS = "/apis/logship.io/v1alpha1/clustersetmembers"
@@ -258,6 +259,21 @@ class Membership(unittest.TestCase):
             eventually(lambda: east.get(f"{MEMBERS}/west")["spec"]["caBundle"] != before)
             eventually(lambda: east.get(f"{MEMBERS}/west")["spec"]["caBundle"].count("BEGIN"), equals=authorities)
         eventually(lambda: east.admin("clusterset", "status"))
+
+    def test_a_member_is_silent_until_its_follower_is_promoted(self):
+        machines = Machines()
+        self.addCleanup(machines.close)
+        east, west, standby = machines.add("east"), machines.add("west"), machines.add("standby")
+        for number, machine in (10, east), (20, west):
+            machine.set_up("init", "--no-node", "--cluster-cidr", f"10.{number}.0.0/16")
+        add_site(west, [standby], "standby")
+        east.run("clusterset", "join", f"east={east.kubeconfig}", f"west={west.kubeconfig}")
+        east.call("PATCH", f"{MEMBERS}/west", {"spec": {"expireSeconds": 3}})
+        await_equal_digests([west, standby])
+        west.kill()
+        eventually(lambda: condition(east.get(f"{MEMBERS}/west"), "Ready")[1], equals="Expired")
+        standby.admin("promote", "--yes")
+        eventually(lambda: condition(east.get(f"{MEMBERS}/west"), "Ready")[1], equals="Connected")
 
     def kubeconfig_of(self, cluster):
         """Returns a kubeconfig for the master that gets the test's own requests."""

@@ -93,12 +93,21 @@ static void exports_on_core(struct gate_query *query, struct system *s)
     }
 }
 
+/* A follower whose leading site is silent must be silent too, or the other clusters would never expire its
+ * endpoints. */
+static bool state_is_current(struct gate *gate)
+{
+    enum { FOLLOWER_LAG_MS = 3000 };
+    return !atomic_load(&gate->not_serving) &&
+           (!gate->follows || gate_lag_ms(gate) < FOLLOWER_LAG_MS);
+}
+
 static void exports_done(struct gate_query *query, int status)
 {
     struct clusterset_query *q = container_of(query, struct clusterset_query, query);
     struct request *r = q->request;
     buf_auto struct buf body = BUF_INIT;
-    if (r->x && (status || atomic_load(&r->api->options.gate->not_serving))) {
+    if (r->x && (status || !state_is_current(r->api->options.gate))) {
         reply_error(r, 503, NULL, "this master cannot confirm that its state is current");
     } else if (r->x && !q->id.len) {
         reply_error(r, 403, NULL, "this cluster is not a member of a cluster set");

@@ -118,6 +118,16 @@ static bool is_local_address(struct str address)
            str_starts(address, "[::1]:");
 }
 
+/* With the addresses of the member's other sites, its peers still reach it after a promotion. */
+static void add_other_sites(struct mp sites, struct record_list *out)
+{
+    enum { ADDRESSES_MAX = 16 }; /* The CRD of ClusterSetMember allows no more. */
+    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);)
+        if (out->count < ADDRESSES_MAX &&
+            !str_eq(mp_str(mp_get(it.value, "site")), mp_str(mp_get(sites, "self"))))
+            record_list_add(out, FIELD_TEXT(NULL, mp_get(it.value, "apiAddress")));
+}
+
 /* The default is the kubeconfig's server, which may be a load balancer, followed by the masters' own addresses. A
  * server on loopback is a tunnel or a proxy, unless the masters are there too. */
 static void add_member_addresses(const struct member_cluster *m, const struct option_list *options,
@@ -134,6 +144,7 @@ static void add_member_addresses(const struct member_cluster *m, const struct op
     for (struct mp_iter it = mp_items(masters); mp_iter_next(&it);)
         if (!uses_server || !(mp_is(it.value, url.address) || is_local_address(mp_str(it.value))))
             record_list_add(out, FIELD_TEXT(NULL, it.value));
+    add_other_sites(mp_read_buf(&m->sites.packed), out);
 }
 
 #define FIELD_HEAD(version, kind, name)                                                            \

@@ -72,6 +72,7 @@ int member_cluster_open(struct member_cluster *m, const char *kubeconfig, const 
     int rc = session_open(&options, CLUSTERSET_AGENT, &m->session, err);
     if (rc) return error_wrap(err, rc, "%s", m->place);
     rc = member_cluster_call(m, "GET", &m->description, err, "/logship/clusterset");
+    if (!rc) rc = member_cluster_call(m, "GET", &m->sites, err, "/logship/sites");
     if (rc) return rc;
     if (member_cluster_field(m, "podRanges").type != MP_ARRAY)
         return error_set(err, E_UNSUPPORTED,
@@ -85,4 +86,5 @@ void member_cluster_close(struct member_cluster *m)
 {
     session_close(m->session);
     session_answer_free(&m->description);
+    session_answer_free(&m->sites);
 }

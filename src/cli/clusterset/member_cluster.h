@@ -16,6 +16,7 @@ struct member_cluster {
     char id[CLUSTERSET_NAME];
     struct session *session;
     struct session_answer description; /* The response of /logship/clusterset. */
+    struct session_answer sites;       /* The response of /logship/sites. */
 };
 
 /* Connects to a cluster. `place` is a kubeconfig file or a context, or NULL for the current context. `id` is set if the
