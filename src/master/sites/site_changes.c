@@ -403,7 +403,11 @@ static void promote(struct sites *s, struct site_change *c)
     /* Nobody may hear of the branch unless this master remembers it after a crash. */
     mem_auto struct site_file *next = mem_copy(&s->file, sizeof *next);
     next->view = *v;
-    if (!site_file_save(s->options->dir, next, &c->err)) sites_follow(s, v, c->branch.fork);
+    /* A failed save may still have replaced the file, and the log must not grow past the fork that it then names. */
+    if (site_file_save(s->options->dir, next, &c->err))
+        sites_save(s);
+    else
+        sites_follow(s, v, c->branch.fork);
 }
 
 static void yield(struct sites *s, struct site_change *c)
