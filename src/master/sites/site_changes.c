@@ -371,9 +371,14 @@ static void add_promoted_founders(struct sites *s, struct site_view *v)
             site_view_add_founder(v, found[i].key, found[i].peer);
 }
 
-/* A follower that is behind may lack an earlier promotion's skip, although nodes and watchers have seen it. */
-static uint64_t revision_after_promotion(const struct sites *s, int64_t now_ms)
+/* A follower that is behind may lack an earlier promotion's skip, although nodes and watchers have seen it.
+ *
+ * Two sites that are promoted at once can arrive at the same bound. A random distance keeps their revisions apart, so
+ * that a watch from the one that yields does not resume on the other. The clock overtakes it within 17 seconds. */
+static uint64_t revision_after_promotion(const struct sites *s, const struct site_branch *next)
 {
+    enum { SPREAD = 1 << 24 };
+    const int64_t now_ms = next->time_ms;
     const struct world *w = s->core->world;
     const struct site_view *v = &s->file.view;
     uint64_t highest = revision_bound((struct revision_sample){w->revision, w->time_ms}, now_ms);
@@ -382,7 +387,7 @@ static uint64_t revision_after_promotion(const struct sites *s, int64_t now_ms)
         uint64_t bound = revision_bound((struct revision_sample){known, b->time_ms}, now_ms);
         if (known > w->revision && bound > highest) highest = bound;
     }
-    return highest;
+    return highest + next->id % SPREAD;
 }
 
 static void promote(struct sites *s, struct site_change *c)
@@ -393,9 +398,8 @@ static void promote(struct sites *s, struct site_change *c)
     c->branch = branch_new(s, sites_own_site(s), c->user);
     c->branch.fork =
         (struct site_fork){s->copy.index, store_bounds(s->core->store).last_term, w->revision};
-    c->branch.skips_to = sites_guard(s, GUARD_SITE_SKIP)
-                             ? revision_after_promotion(s, c->branch.time_ms)
-                             : w->revision + 1;
+    c->branch.skips_to =
+        sites_guard(s, GUARD_SITE_SKIP) ? revision_after_promotion(s, &c->branch) : w->revision + 1;
     site_view_add_branch(v, &c->branch);
     add_promoted_founders(s, v);
     c->founders = v->founder_count;
