@@ -97,6 +97,8 @@ class KeepPast(unittest.TestCase):
         for name in ("m1", "m2", "m3"):
             eventually(lambda n=name: self.base(n) == self.base("m1") and self.log_bytes(n) < MIB)
         self.assertLess(base, last)
+        # The log format 7 is only for clusters with followers, because it prevents a rollback.
+        self.assertEqual((c.dir / "m1/identity").read_bytes().partition(b"format")[2][0], 6)
 
         # What is gone is said to be.
         status, said = c.call("GET", f"/logship/at/{first}{MAPS}/settings", master=2)

@@ -96,9 +96,7 @@ static void agreement_update_features(struct core *core)
     uint64_t supported = core->options.guards_off & GUARD_FORMATS
                              ? core->members.own.format
                              : members_supported_level(&core->members);
-    /* Only a cluster with followers gives up the ability to roll back to a version without sites. */
-    if (level_has_feature(supported, FEATURE_SITES) && !sites_are_used(core->sites))
-        supported = feature_level(FEATURE_SITES) - 1;
+    supported = sites_limit_level(core->sites, supported);
     system_set_supported_level(core->system, retention_job_limit_level(core->retention, supported));
     uint32_t features =
         members_features(&core->members, system_level(core->system), core_now_ms(core));

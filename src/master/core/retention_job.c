@@ -8,6 +8,7 @@
 #include "history/retention/drop.h"
 #include "history/retention/drop_plan.h"
 #include "history/retention/expiry_plan.h"
+#include "master/sites/sites.h"
 #include "proto/scalar/timefmt.h"
 
 enum {
@@ -342,7 +343,8 @@ static void plan_send(struct retention_job *job)
      * again because --keep-past has changed does not. */
     if (job->input.stuck && strcmp(job->drop.policy, job->policy.text) == 0)
         job->overtake_due_ms = core_now_ms(core) + FULL_RETRY_MS;
-    system_set_supported_level(core->system, members_supported_level(&core->members));
+    system_set_supported_level(
+        core->system, sites_limit_level(core->sites, members_supported_level(&core->members)));
     system_send(core->system, c);
 }
 

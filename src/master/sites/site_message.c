@@ -28,6 +28,7 @@ static const struct record_layout report_layout = LAYOUT_MAP(site_report,
     MEMBER(site_report, lag_ms, "lag"),
     MEMBER(site_report, erased, "erased"),
     MEMBER_BYTES(site_report, keys, "keys"),
+    MEMBER_BYTES(site_report, active_keys, "activeKeys"),
     MEMBER_STRUCT(site_report, loss, &site_loss_layout, "loss"),
     TEXT(problems, "problems"));
 

@@ -36,9 +36,10 @@ struct site_report {
     uint64_t revision;
     int64_t time_ms;
     struct digest digest;
-    uint64_t lag_ms;    /* How long ago the sender's state was known to have every change. */
-    uint64_t erased;    /* The last erasure that the sender has applied to its files. */
-    struct digest keys; /* A digest of the fingerprints of all its keys. */
+    uint64_t lag_ms;           /* How long ago the sender's state was known to have every change. */
+    uint64_t erased;           /* The last erasure that the sender has applied to its files. */
+    struct digest keys;        /* A digest of the fingerprints of all its keys. */
+    struct digest active_keys; /* A digest of those that it signs and encrypts with. */
     struct site_loss loss;
     char problems[SITE_PROBLEMS_MAX]; /* A follower's health problems, one per line. */
 };

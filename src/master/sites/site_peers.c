@@ -109,6 +109,13 @@ static struct digest keys_digest(const struct peer_status *own)
     return digest_of_parts(parts, COUNT_OF(parts));
 }
 
+static struct digest active_keys_digest(const struct peer_status *own)
+{
+    struct fingerprint active[KEY_KINDS];
+    for (unsigned kind = 0; kind < KEY_KINDS; kind++) active[kind] = own->keys[kind][0];
+    return digest_of(active, sizeof active);
+}
+
 static void describe_problems(const struct core *core, char out[SITE_PROBLEMS_MAX])
 {
     buf_auto struct buf lines = BUF_INIT;
@@ -143,6 +150,7 @@ void sites_describe(struct sites *s, struct site_report *r)
         .lag_ms = sites_own_lag_ms(s),
         .erased = own->erased,
         .keys = keys_digest(own),
+        .active_keys = active_keys_digest(own),
         .loss = s->file.loss};
     memcpy(r->cluster, core->world->cluster, sizeof r->cluster);
     memcpy(r->at.api, own->api_address, sizeof r->at.api);

@@ -226,9 +226,12 @@ uint64_t sites_due_ms(const struct sites *s)
 
 /* --- What the core may do --- */
 
-bool sites_are_used(const struct sites *s)
+uint64_t sites_limit_level(const struct sites *s, uint64_t supported)
 {
-    return s && s->stored;
+    bool are_used = s && s->stored;
+    return are_used || !level_has_feature(supported, FEATURE_SITES)
+               ? supported
+               : feature_level(FEATURE_SITES) - 1;
 }
 
 static bool has_stopped_writing(const struct sites *s)

@@ -70,8 +70,9 @@ void sites_folded(struct sites *s);
 /* Reports the end of a follower's keyframe, and the size of its records. */
 void sites_keyframe_done(struct sites *s, uint64_t bytes, int status);
 
-/* Returns whether the cluster has or had a second site, and thus needs the level of FEATURE_SITES. */
-bool sites_are_used(const struct sites *s);
+/* Returns the highest cluster level to use, given the one that all masters support. Only a cluster that has or had a
+ * second site gives up the ability to roll back to a version without sites. */
+uint64_t sites_limit_level(const struct sites *s, uint64_t supported);
 /* Returns whether the master may act as the leader if Raft has elected it. */
 bool sites_allow_writes(const struct sites *s);
 /* Returns why clients cannot write through this master any more, or NULL if they can. The result is valid until the
@@ -89,7 +90,8 @@ const char *sites_leader_node_address(const struct sites *s);
 const struct site_view *sites_view(const struct sites *s);
 /* Returns the name of this master's site, or "" if the view does not say. */
 const char *sites_own_site(const struct sites *s);
-/* Returns the API address of a follower that is down or lacks this master's keys or `revision`, or NULL. */
+/* Returns the API address of a follower that is down or lacks this master's active keys or `revision`, or NULL. Old
+ * keys do not count, because the voters retire them one after the other. */
 const char *sites_find_outdated_follower(const struct sites *s, uint64_t revision);
 
 /* Appends the description of all sites as JSON. `with_view` adds the whole view. */

@@ -232,7 +232,7 @@ const char *sites_find_outdated_follower(const struct sites *s, uint64_t revisio
     for (unsigned i = 0; s && i < s->peer_count; i++) {
         const struct site_peer *p = &s->peers[i];
         if (site_master_follows(&s->file.view, &p->at) &&
-            (!site_peer_is_live(s, p) || !digest_equal(&p->report.keys, &own.keys) ||
+            (!site_peer_is_live(s, p) || !digest_equal(&p->report.active_keys, &own.active_keys) ||
              p->report.revision < revision))
             return p->at.api;
     }
