@@ -9,6 +9,7 @@ from cluster import Cluster, eventually
 from fake_node import FakeNode
 from hosts import HostCluster, Hosts, inside, missing
 from machines import Machines, join_lines
+from site_machines import add_site, run_pod
 
 
 def block(*rules):
@@ -83,6 +84,13 @@ class Network(unittest.TestCase):
         self.assertEqual(relay(as_node, f"{master.address}:7000"), 503)
         self.assertEqual(relay(as_node, ""), 400)
         self.assertEqual(relay(master.anonymous(), f"{master.address}:7100"), 401)
+
+        # After a switch, the old site relays the node to a site that it cannot reach at all.
+        other = machines.add("c")
+        block(f"meta skgid 4242 ip daddr {other.address}")
+        add_site(master, [other], "other")
+        other.admin("switch")
+        run_pod(other, "relayed")
 
     def test_a_master_that_is_cut_off(self):
         machines = Machines()

@@ -116,6 +116,8 @@ struct gate_status {
     /* If the cluster has several sites, their description as JSON and their problems, one per line. Otherwise both are
      * NULL. */
     const char *sites_json, *site_problems;
+    /* The addresses at which the masters of all sites accept nodes, one per line, or NULL. */
+    const char *site_node_addresses;
     const char *data_dir;
     bool manages_keys; /* The cluster was set up by `logship init`. */
     char **texts;      /* The strings that gate_status_keep has allocated. */

@@ -209,12 +209,15 @@ static void core_gate_address(struct core *core, struct gate_status *out)
 
 static void core_gate_sites(struct core *core, struct gate_status *out)
 {
-    buf_auto struct buf json = BUF_INIT, problems = BUF_INIT;
+    buf_auto struct buf json = BUF_INIT, problems = BUF_INIT, nodes = BUF_INIT;
     if (!sites_view(core->sites)->origin) return;
     sites_put_json(core->sites, false, &json);
     sites_put_problems(core->sites, &problems);
     out->sites_json = gate_status_keep(out, buf_str(&json));
     out->site_problems = gate_status_keep(out, buf_str(&problems));
+    const struct site_view *v = sites_view(core->sites);
+    for (unsigned i = 0; i < v->master_count; i++) buf_printf(&nodes, "%s\n", v->masters[i].node);
+    out->site_node_addresses = gate_status_keep(out, buf_str(&nodes));
     if (core->follows) out->role = "site-follower";
 }
 

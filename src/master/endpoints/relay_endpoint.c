@@ -32,6 +32,10 @@ static void relay_with_status(struct request *r, struct fetch *f)
     for (unsigned i = 0; i < f->status->member_count; i++)
         if (str_is(to, f->status->members[i].node_address))
             address = f->status->members[i].node_port;
+    /* After a switch, a node that reaches only the old site needs a relay to the new one. */
+    for (struct str rest = str_of(str_not_null(f->status->site_node_addresses)), line;
+         !address && str_split(&rest, '\n', &line);)
+        if (str_eq(line, to)) address = istr_get(line);
     if (!address) {
         reply_error(r, 503, NULL, "%s knows no master that accepts nodes at that address",
                     f->status->self);
