@@ -186,6 +186,12 @@ static inline int64_t gate_lag_ms(struct gate *g)
     return lag_ms > 0 ? lag_ms : 0;
 }
 
+/* Returns whether this is a master of a follower site that is too far behind to be ready. */
+static inline bool gate_is_behind(struct gate *g)
+{
+    return g->follows && gate_lag_ms(g) > g->max_lag_ms;
+}
+
 static inline struct world *gate_live(const struct gate *g, struct system *s)
 {
     return g->live ? g->live : system_world(s);

@@ -7,6 +7,7 @@
 #include "api/server/request_audit.h"
 #include "base/mem.h"
 #include "base/rate_limit.h"
+#include "base/trace.h"
 #include "proto/log/admission_traces.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
@@ -91,7 +92,11 @@ static struct command *event_command(struct access_events *t, const struct pendi
 
 static void pending_event_write(struct access_events *t, struct pending_event *f, uint64_t now_ms)
 {
-    gate_command(t->api->options.gate, event_command(t, f), t->api->options.home);
+    struct gate *gate = t->api->options.gate;
+    if (gate->follows)
+        trace_warn("audit", "a follower cannot add this to the cluster's log: %s", f->key);
+    else
+        gate_command(gate, event_command(t, f), t->api->options.home);
     f->count = 0;
     buf_clear(&f->details);
     f->quiet_until_ms = now_ms + PERIOD_MS;

@@ -197,11 +197,13 @@ void access_recorder_free(struct access_recorder *t)
     mem_free(t);
 }
 
-/* Queues a record for writing. Returns NULL if too many records are overdue. */
+/* Queues a record for writing. Returns NULL on a follower, and if too many records are overdue. */
 static struct unwritten *recorder_take(struct access_recorder *t, const struct occurrences *o)
 {
-    if (t->late < LATE_MAX) return unwritten_new(t, o);
-    tell_unwritten(o, "too many records wait, so the cluster's log will lack this one");
+    bool follows = t->api->options.gate->follows;
+    if (!follows && t->late < LATE_MAX) return unwritten_new(t, o);
+    tell_unwritten(o, follows ? "a follower cannot add this to the cluster's log"
+                              : "too many records wait, so the cluster's log will lack this one");
     return NULL;
 }
 

@@ -105,7 +105,7 @@ static void health_answer(struct request *r, bool quorum, bool bootstrapped,
                           const char *health_problem)
 {
     struct gate *gate = r->api->options.gate;
-    bool is_behind = gate->follows && gate_lag_ms(gate) > gate->max_lag_ms;
+    bool is_behind = gate_is_behind(gate);
     const struct health_check checks[] = {
         {.name = "ping", .failure = NULL},
         {.name = "etcd",

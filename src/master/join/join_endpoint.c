@@ -423,7 +423,10 @@ static void join_put_ranges(const struct master_options *master, int64_t now_ms,
 void join_endpoint_serve(struct request *r)
 {
     const struct endpoints *e = endpoints_of(r);
-    if (str_is(http_method(r->x), "GET")) {
+    /* A node stays with the master that answers, and would never learn of new masters or a new CA from this one. */
+    if (gate_is_behind(r->api->options.gate)) {
+        reply_error(r, 503, NULL, "this follower is too far behind the leading site");
+    } else if (str_is(http_method(r->x), "GET")) {
         buf_auto struct buf json = BUF_INIT;
         if (request_flag(r, "ranges"))
             join_put_ranges(e->keyring->options, gate_wall_ms(r->api->options.gate), &json);
