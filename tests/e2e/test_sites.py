@@ -12,6 +12,7 @@ from machines import Machines, tls_of
 from site_machines import (CONFIG_MAPS, SiteWriters, add_site, await_equal_digests, create_leading_site, follow,
                            follower_tokens, names_at, run_pod)
 
+PODS = "/api/v1/namespaces/default/pods"
 SECRETS = "/api/v1/namespaces/default/secrets"
 SITES_SECRET = "/api/v1/namespaces/kube-system/secrets/logship-sites"
 
@@ -82,6 +83,9 @@ class TwoSites(SitesTest):
         status, refusal = b.call("POST", CONFIG_MAPS, config_map("refused"))
         self.assertEqual(status, 503)
         self.assertIn(f"site east at https://{a.address}:6443", refusal["message"])
+
+        self.assertIn("Use a master of the leading site", b.call("POST", f"{PODS}/any/exec?command=sh")[1]["message"])
+        eventually(lambda: "a follower cannot add this to the cluster's log" in b.log("master"))
 
         # Permissions are those of the cluster, and no permission lets a client touch the list of sites.
         account = a.call("POST", "/api/v1/namespaces/default/serviceaccounts/default/token", {"spec": {}})[1]
@@ -169,6 +173,13 @@ class TwoSites(SitesTest):
         self.assertIn("keeps changes that were lost", until_well(east[0]))
         self.assertNotIn("lost-1", names_at(east[0]))
         self.assertTrue(node_is_ready(east[0], "node"))
+        east[0].call("DELETE", f"{CONFIG_MAPS}/w0-1")
+        self.assertIn("may still have the values in lost-", run(east[0], ["logship", "past", "erase", "cm/w0-1"]).stderr)
+
+        # A retirement that was interrupted after one voter can be repeated, whichever keys the followers have.
+        east[0].admin("keys", "rotate", "account")
+        eventually(lambda: east[0].call("POST", "/logship/keys?retire=account")[0], equals=200)
+        east[0].admin("keys", "retire", "account")
 
         # The masters have new IDs by now, and can still be replaced.
         east[2].lose_disk()
@@ -186,6 +197,7 @@ class Mishaps(SitesTest):
         c.kill()
         a.kill()
         eventually(lambda: response_of(b, "/readyz").status, equals=500)
+        self.assertEqual(response_of(b, "/logship/join").status, 503)
         advised(b, "PROMOTE", "may lack the changes of the last")
         self.assertIn("may lack the changes", run(b, ["kubectl", "get", "namespaces"]).stderr)
         a.start("master")

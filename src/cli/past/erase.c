@@ -111,6 +111,22 @@ static void erase_wait(struct past_cli *p, int64_t revision)
                 down.data);
 }
 
+/* The lost changes of a promotion are kept as a backup, which erasures do not change. */
+static void warn_of_lost_changes(struct past_cli *p)
+{
+    const struct session_call call = {.method = "GET", .path = "/logship/sites"};
+    session_answer_auto struct session_answer answer = {0};
+    if (session_request(p->session, &call, &answer, NULL) || answer.status != 200) return;
+    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "masters"));
+         mp_iter_next(&it);)
+        if (mp_get(it.value, "lost").type == MP_MAP)
+            print_line(stderr,
+                       "%.*s may still have the values in lost-%lld in its data directory. Delete "
+                       "that once you no longer need 'logship log --lost'.",
+                       STR_ARGS(mp_str(mp_get(it.value, "apiAddress"))),
+                       (long long)mp_i64(mp_path(it.value, "lost.branch"), 0));
+}
+
 static int erase_run(struct erase_args *w, struct error *err)
 {
     buf_auto struct buf path = BUF_INIT;
@@ -127,6 +143,7 @@ static int erase_run(struct erase_args *w, struct error *err)
     struct mp document = mp_read(packed.p, packed.n);
     if (!past_cli_print_document(&w->past, packed)) erase_show(w, document);
     if (!w->dry_run) erase_wait(&w->past, mp_i64(mp_get(document, "revision"), 0));
+    warn_of_lost_changes(&w->past);
     return 0;
 }
 

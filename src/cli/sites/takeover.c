@@ -201,7 +201,9 @@ static void print_risks(struct mp sites, struct mp plan)
 static void print_next_steps(struct str old, long long revision)
 {
     printf("Changes after revision %lld at site %.*s are lost.\n\n"
-           "- Point clients to this site. Nodes that can reach it find it themselves.\n"
+           "- Point clients to this site. Nodes that can reach it find it themselves. Before you "
+           "move\n"
+           "  a DNS name here, add it to the certificates with 'logship address add-name'.\n"
            "- For each node that is certainly off, let its pods and volumes move at once:\n"
            "    kubectl taint node NAME node.kubernetes.io/out-of-service=nodeshutdown:NoExecute\n"
            "- When the masters of site %.*s return, they follow this site. Then:\n"
