@@ -103,7 +103,7 @@ add_executable(logship-sim ${sim_sources})
 target_include_directories(logship-sim PRIVATE sim)
 target_link_libraries(logship-sim PRIVATE module_master)
 target_link_options(logship-sim PRIVATE -rdynamic -Wl,--wrap=clock_gettime -Wl,--wrap=randombytes_buf
-                    -Wl,--wrap=trace_line -Wl,--wrap=trace_fatal
+                    -Wl,--wrap=trace_line -Wl,--wrap=trace_fatal -Wl,--wrap=nanosleep
                     -Wl,--wrap=randombytes_uniform -Wl,--wrap=time -Wl,--wrap=shutdown
                     -Wl,--wrap=open_files_allow_connection -Wl,--wrap=pthread_create)
 foreach(call accept check_init check_start close fileno hrtime idle_init idle_start idle_stop is_active is_closing

@@ -109,7 +109,7 @@ def sim_jobs() -> Iterator[Job]:
     for script, *options in ["replay"], ["guards"], ["checkers"], ["marks", "--table"]:
         yield Job(f"sim/{script}", (f"tests/sim/{script}", "build/logship-sim", *options),
                   needs=("release:logship-sim",))
-    for profile in "mixed", "workloads":
+    for profile in "mixed", "workloads", "sites":
         yield seed_job(profile, 1, "sanitized")
 
 

@@ -11,6 +11,7 @@
  *   clients/   simulated clients
  *   faults/    faults, profiles and scenarios
  *   checks/    what must hold, during a run and at its end
+ *   sites/     the profiles with several sites, which have their own clients and checks
  *   runner/    the command line; many seeds */
 #ifndef LOGSHIP_TESTS_SIM_SIM_H
 #define LOGSHIP_TESTS_SIM_SIM_H
@@ -21,6 +22,7 @@
 #include "engine/events.h"
 #include "faults/faults.h"
 #include "masters/process.h"
+#include "sites/site_hooks.h"
 
 #include <setjmp.h>
 
@@ -68,6 +70,7 @@ struct sim {
     struct scenario_run *scenario_run;
     uint64_t operator_random;
     const struct scenario *scenario; /* NULL: random faults */
+    struct site_sim *sites;          /* It is NULL if the cluster has only one site. */
     struct counts counts;
     uint64_t marks[SIM_MARKS_MAX];
     uint64_t keyframe_entries, trailing_entries, next_value;

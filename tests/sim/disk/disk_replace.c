@@ -128,7 +128,7 @@ static int disk_copy_one(const char *path, const struct stat *st, int type, stru
     return 0;
 }
 
-static void disk_copy(const char *from, const char *to)
+void disk_copy(const char *from, const char *to)
 {
     disk_remove(to);
     copy_from = from;

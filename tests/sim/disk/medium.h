@@ -103,7 +103,8 @@ int disk_raw_open(const char *path, int flags); /* bypasses the medium */
 bool disk_may_damage(struct sim *s, const struct sim_master *m);
 void disk_mark_damaged(struct sim_master *m); /* its durable data is damaged */
 bool disk_lose_segment(struct sim *s, struct sim_master *m);
-void disk_clear(struct sim_master *m); /* removes everything on it */
+void disk_clear(struct sim_master *m);            /* removes everything on it */
+void disk_copy(const char *from, const char *to); /* It bypasses the medium. */
 void disk_rot(struct sim *s, struct sim_master *m);
 void disk_rot_copy(struct sim *s, struct sim_master *m); /* damages one copy of a pair */
 void disk_scratch_old_file(struct sim *s, struct sim_master *m);

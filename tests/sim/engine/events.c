@@ -83,7 +83,9 @@ bool sim_step(struct sim *s, uint64_t until_us)
     s->counts.events++;
     event_run(s, &e);
     if (s->crash_pending) master_crash_now(s);
-    if (e.process && !e.process->dead) {
+    if (e.process && !e.process->dead && s->sites) {
+        site_process_check(e.process);
+    } else if (e.process && !e.process->dead) {
         truth_check_process(e.process);
         raft_check(e.process);
         scenario_observe(s);

@@ -13,6 +13,7 @@ void sim_open(struct sim *s, uint64_t seed)
     vnet_draw(s);
     disk_profile_draw(s);
     profile_draw_optional(s);
+    if (s->sites) site_profile_draw(s);
     snprintf(s->root, sizeof s->root, "%s/logship-sim-%ld",
              access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp", (long)getpid());
     mkdir(s->root, 0700);
@@ -55,6 +56,7 @@ static void sim_form_cluster(struct sim *s)
 void sim_behavior(struct sim *s)
 {
     schema_init();
+    if (s->sites) return site_profile_play(s);
     sim_form_cluster(s);
     kubelets_start(s);
     clients_start(s);

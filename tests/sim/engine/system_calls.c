@@ -11,6 +11,7 @@
 
 int __wrap_clock_gettime(clockid_t id, struct timespec *out);
 time_t __wrap_time(time_t *out);
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left);
 void __wrap_randombytes_buf(void *bytes, size_t n);
 uint32_t __wrap_randombytes_uniform(uint32_t n);
 int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*run)(void *),
@@ -32,6 +33,13 @@ time_t __wrap_time(time_t *out)
     __wrap_clock_gettime(CLOCK_REALTIME, &now);
     if (out) *out = now.tv_sec;
     return now.tv_sec;
+}
+
+/* Nothing else runs during an event, so waiting would change nothing. */
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left)
+{
+    (void)time, (void)left;
+    return 0;
 }
 
 /* Before the run begins (the seed of hash tables), the bytes are constant. */

@@ -51,7 +51,7 @@ bool profile_choose(struct sim *s, const char *name, uint64_t seed)
     s->workloads = s->admission || strcmp(name, "workloads") == 0;
     s->scenario = scenario_find(name);
     return s->raft_only || s->workloads || s->scenario || strcmp(name, "swarm") == 0 ||
-           disk_profile_choose(s, name);
+           disk_profile_choose(s, name) || site_profile_choose(s, name);
 }
 
 /* A profile for the guards around libraft: short runs with few pods, in which leaders hardly live

@@ -56,6 +56,7 @@ struct master_process {
     struct api_server *api_server; /* its HTTP API */
     struct sim_token_issuer issuer;
     struct reviewer reviewer;
+    struct site_process *site; /* It is NULL if the cluster has only one site. */
     uint64_t differs_since_us; /* its state differs from the others'; 0: it does not */
 };
 

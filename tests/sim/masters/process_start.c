@@ -61,9 +61,13 @@ static int process_open(struct master_process *proc, struct error *err)
                                 .controllers = s->workloads ? "*" : "*,-job",
                                 .guards_off = s->guards_off};
     odd_master_options(proc, &core);
-    rc = core_open(&proc->core, &core, err);
+    if (s->sites) rc = site_process_configure(proc, &core, err);
+    if (!rc) rc = core_open(&proc->core, &core, err);
     if (rc) return rc;
-    truth_subscribe(proc);
+    if (s->sites)
+        site_process_opened(proc);
+    else
+        truth_subscribe(proc);
     return core_start(&proc->core, err);
 }
 
@@ -97,6 +101,7 @@ void master_start(struct sim_master *m)
         return;
     }
     process_started(proc);
+    if (s->sites) return site_process_started(proc);
     kubelet_edge_init(proc);
     feed_check_start(proc);
     api_server_open(proc);

@@ -13,6 +13,7 @@ static const char usage[] =
     "            [--profile P]                    swarm (default), harass, disk, keyframes, "
     "retention, compression, "
     "replace,\n"
+    "                                             sites, rivals, switches, rogue,\n"
     "                                             workloads, admission, s1 to s8, lag-..., "
     "or mixed\n"
     "                                             (tests/sim/README.md describes each)\n"

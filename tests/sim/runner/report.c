@@ -1,5 +1,6 @@
 #include "runner/runner.h"
 
+#include "master/sites/sites.h"
 #include "raft/guards/guards.h"
 
 #include <unistd.h>
@@ -131,6 +132,18 @@ const struct guard_name guard_names[GUARD_NAMES] = {
     {"members-own-term", GUARD_MEMBERS_OWN_TERM, "members"},
     {"members-catch-up", GUARD_MEMBERS_CATCH_UP, "members"},
     {"members-cut", GUARD_MEMBERS_CUT, "members"},
+    {"members-branch", GUARD_MEMBERS_BRANCH, "rivals"},
+    {"site-close", GUARD_SITE_CLOSE, "switches"},
+    {"site-fence", GUARD_SITE_FENCE, "sites"},
+    {"site-branch", GUARD_SITE_BRANCH, "rivals"},
+    {"site-chain", GUARD_SITE_CHAIN, "sites"},
+    {"site-skip", GUARD_SITE_SKIP, "sites"},
+    {"site-keys", GUARD_SITE_KEYS, "sites"},
+    {"site-limits", GUARD_SITE_LIMITS, "rogue"},
+    {"site-stranger", GUARD_SITE_STRANGER, "rogue"},
+    {"site-lost", GUARD_SITE_LOST, "sites"},
+    {"site-welcome", GUARD_SITE_WELCOME, "rivals"},
+    {"site-seal", GUARD_SITE_SEAL, "sites"},
 };
 
 void report_command(const struct run *run, uint64_t seed, FILE *out)
