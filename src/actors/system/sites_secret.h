@@ -13,6 +13,8 @@
 /* Returns a borrowed pointer to the Secret, or NULL if there is none. A user's Secret that merely has the same name
  * does not count. */
 struct object *sites_secret_find(struct world *w);
+/* Returns whether the object, which may be NULL, is a version of the Secret. */
+bool sites_secret_is(const struct object *o);
 /* Returns whether the command would create, change or delete the Secret. */
 bool sites_secret_is_target(struct world *w, const struct command *c);
 

@@ -1,6 +1,7 @@
 /* The undo query plans how to revert a set of changes. For each object it returns the current version, the desired
  * version, and the fields that stay because others have changed them since (history/versions/revert.h). The query
  * changes nothing. Clients apply the plan with ordinary requests, under their own permissions. */
+#include "actors/system/sites_secret.h"
 #include "base/mem.h"
 #include "history/query/cause.h"
 #include "history/query/change_json.h"
@@ -249,6 +250,11 @@ static int decide(struct story *s)
     revert_finish(&s->revert, mp_read_buf(&s->now), &s->wanted, note_stay, s);
     if (s->erased && (s->existed || s->wanted.len)) s->reason = "old values of it were erased";
     if (s->rc || s->reason || is_as_wanted(s)) return s->rc;
+    if (sites_secret_is(s->state)) {
+        s->on_purpose = true;
+        s->reason = "it lists the cluster's sites: use 'logship switch' or 'logship site'";
+        return 0;
+    }
     if (s->wanted.len)
         owners_put_former(&s->owners, s->revert.type, owned_version_of(s->state, &s->now),
                           mp_read_buf(&s->wanted), !is_same_object(s), &s->managed_fields);
