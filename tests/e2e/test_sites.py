@@ -99,6 +99,8 @@ class TwoSites(SitesTest):
         self.assertEqual(a.call("DELETE", SITES_SECRET)[0], 403)
         self.assertEqual(a.call("PATCH", SITES_SECRET, {"metadata": {"labels": {"a": "b"}}})[0], 403)
 
+        self.assert_refused(b.admin("master", "list", check=False), "Ask a master of the leading site")
+
         # An erasure and a new key wait for a follower that is down.
         a.call("POST", CONFIG_MAPS, config_map("leak", k="leaked-value"))
         a.call("PATCH", f"{CONFIG_MAPS}/leak", {"data": {"k": "harmless"}})
@@ -174,7 +176,7 @@ class TwoSites(SitesTest):
         self.assertNotIn("lost-1", names_at(east[0]))
         self.assertTrue(node_is_ready(east[0], "node"))
         east[0].call("DELETE", f"{CONFIG_MAPS}/w0-1")
-        self.assertIn("may still have the values in lost-", run(east[0], ["logship", "past", "erase", "cm/w0-1"]).stderr)
+        self.assertIn("may still have the values in lost-", east[0].admin("past", "erase", "cm/w0-1").stderr)
 
         # A retirement that was interrupted after one voter can be repeated, whichever keys the followers have.
         east[0].admin("keys", "rotate", "account")
@@ -199,7 +201,7 @@ class Mishaps(SitesTest):
         eventually(lambda: response_of(b, "/readyz").status, equals=500)
         self.assertEqual(response_of(b, "/logship/join").status, 503)
         advised(b, "PROMOTE", "may lack the changes of the last")
-        self.assertIn("may lack the changes", run(b, ["kubectl", "get", "namespaces"]).stderr)
+        eventually(lambda: "may lack the changes" in run(b, ["kubectl", "get", "namespaces"]).stderr)
         a.start("master")
         eventually(lambda: response_of(b, "/readyz").status, equals=200)
         self.assertIn("only 1 of the 2 masters", a.call("POST", "/logship/sites?switch=west")[1]["message"])
@@ -234,7 +236,7 @@ class Mishaps(SitesTest):
         self.assertEqual(lost_names(b, "--dir", c.data / "m1"), {("kubernetes-admin", "given-up")})
         eventually(lambda: "both site" not in b.admin("status", check=False).stdout)
 
-    def test_a_promotion_starts_a_new_backup(self):
+    def test_a_promotion_starts_a_new_backup_and_cannot_be_undone(self):
         (a,), (b,) = self.site("a", 1), self.site("b", 1)
         create_leading_site([a])
         add_site(a, [b], "west")
@@ -252,6 +254,9 @@ class Mishaps(SitesTest):
         b.admin("promote", "--yes")
         promoted = self.create(b, "after") - 1000
         eventually(lambda: [revision > promoted > first for revision in sorted(revisions(b))], equals=[False, True])
+
+        undo = "past", "undo", "--since", "1h", "-n", "kube-system", "--dry-run"
+        eventually(lambda: "it lists the cluster's sites" in b.admin(*undo, check=False).stdout)
 
     def test_a_restored_cluster_leaves_the_followers_alone(self):
         (a,), (b,), (copy,) = self.site("a", 1), self.site("b", 1), self.site("copy", 1)

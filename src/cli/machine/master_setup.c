@@ -355,9 +355,10 @@ static bool master_is_ready(const struct machine *m, struct error *why)
     struct tls_config *tls = NULL;
     const char *api = master_setup_api(m);
     int rc = master_setup_tls(m, &tls, why);
-    if (!rc)
+    bool votes = !master_setup_follows(m);
+    if (!rc && votes)
         rc = join_call(api, tls, "/logship/masters", (struct str){0}, MASTER_CALL_MS, &answer, why);
-    if (!rc && !mp_bool(mp_get(mp_read_buf(&answer), "votes"), false))
+    if (!rc && votes && !mp_bool(mp_get(mp_read_buf(&answer), "votes"), false))
         rc = error_set(why, E_BUSY, "it does not have the data of the other masters yet");
     /* This request succeeds only if the master is serving, has a leader, and its state is up to date. */
     if (!rc)

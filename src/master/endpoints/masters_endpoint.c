@@ -175,12 +175,19 @@ void masters_endpoint_serve(struct request *request)
 {
     const struct endpoints *edge = endpoints_of(request);
     int64_t now_s = gate_wall_s(request->api->options.gate);
+    bool follows = request->api->options.gate->follows;
     struct http_exchange *x = request_lend_exchange(request);
     struct masters_request asked = {
         .task.run = masters_on_core, .edge = edge, .x = x, .change.done = masters_changed};
     bool post = str_is(http_method(x), "POST");
     if (!tls_peer_is_in(http_peer(x), "system:masters", now_s)) {
         plain_path_refuse(x, 403, "this needs a client certificate of the group system:masters");
+        return;
+    }
+    if (follows) {
+        plain_path_refuse(x, 503,
+                          "this master only follows the cluster's log. Ask a master of the leading "
+                          "site, or run 'logship site list'");
         return;
     }
     if (!post && !str_is(http_method(x), "GET")) {

@@ -181,6 +181,15 @@ static const struct site_peer *find_restored(const struct sites *s)
     return NULL;
 }
 
+static bool leading_site_answers(const struct sites *s)
+{
+    for (unsigned i = 0; i < s->peer_count; i++)
+        if (!site_master_follows(&s->file.view, &s->peers[i].at) &&
+            site_peer_is_live(s, &s->peers[i]))
+            return true;
+    return false;
+}
+
 static void put_own_problem(struct sites *s, struct buf *lines)
 {
     buf_auto struct buf age = BUF_INIT;
@@ -190,7 +199,8 @@ static void put_own_problem(struct sites *s, struct buf *lines)
         advice_put_problem(
             lines, ADVICE(ADVICE_FOLLOW_AGAIN),
             "this follower was removed from the cluster's sites, and copies nothing");
-    } else if (lag_ms < PROBLEM_SILENT_MS || !s->file.has_copy) {
+    } else if (lag_ms < (leading_site_answers(s) ? PROBLEM_SILENT_MS : SITE_SILENT_MS) ||
+               !s->file.has_copy) {
         return;
     } else if (restored) {
         advice_put_problem(lines, ADVICE(ADVICE_FOLLOW_AGAIN),
