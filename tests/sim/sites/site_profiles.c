@@ -10,13 +10,14 @@ enum { SWITCHES = 10, FAULTS_UNTIL_US = 50 * US, SWITCHES_WITHIN_US = 200 * US, 
 
 bool site_profile_choose(struct sim *s, const char *name)
 {
+    static struct site_sim sites; /* Each seed runs in a process of its own. */
     static const char *const names[] = {[PROFILE_SITES] = "sites",
                                         [PROFILE_RIVALS] = "rivals",
                                         [PROFILE_SWITCHES] = "switches",
                                         [PROFILE_ROGUE] = "rogue"};
     for (unsigned i = 0; i < COUNT_OF(names); i++) {
         if (strcmp(names[i], name) != 0) continue;
-        s->sites = mem_new(struct site_sim);
+        s->sites = &sites;
         s->sites->profile = (enum site_profile)i;
         return true;
     }
