@@ -152,10 +152,10 @@ static void delivery_free(struct site_delivery *d)
     mem_free(d);
 }
 
-static void delivery_submit(struct site_delivery *d)
+static void delivery_submit(struct sites *s, struct site_delivery *d)
 {
-    struct disk *disk = d->sites->core->options.disk;
-    d->sites->copy.delivery = d;
+    struct disk *disk = s->core->options.disk;
+    s->copy.delivery = d;
     disk->submit(disk, &d->job);
 }
 
@@ -244,7 +244,7 @@ static int receive_records(struct sites *s, const struct site_message *m, int64_
     }
     d->job.type = DISK_APPEND;
     d->job.done = records_stored;
-    delivery_submit(d);
+    delivery_submit(s, d);
     return 0;
 }
 
@@ -326,7 +326,7 @@ static int receive_state(struct sites *s, const struct site_message *m, struct e
         return error_set(err, E_INVALID, "its keyframe came in pieces that do not fit together");
     struct site_delivery *d = delivery_new(s, m, 0);
     d->job = (struct disk_job){.type = DISK_CALL, .call = state_store, .done = state_stored};
-    delivery_submit(d);
+    delivery_submit(s, d);
     return 0;
 }
 
