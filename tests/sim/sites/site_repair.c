@@ -52,6 +52,7 @@ static void repair_unlisted(struct master_process *leader, struct master_process
                       site_view_find_master(own, machine_of(leader->m)->api));
     if (is_listed || !machine->unlisted_since_us) machine->unlisted_since_us = s->now_us;
     if (s->now_us - machine->unlisted_since_us < PATIENCE_US) return;
+    s->sites->discarded_changes |= proc->site->branch != leader->site->branch;
     machine_retire(proc->m, "it is not in the list of sites");
     machine->waits_to_follow = true;
 }
