@@ -1,5 +1,7 @@
 #include "node/pod/pod_services.h"
 
+#include "kube/multicluster/clusterset.h"
+
 struct listener {
     void (*add)(void *arg, struct str name, struct str value);
     void *arg;
@@ -82,7 +84,10 @@ void pod_services_each(const struct pod_context *p,
     struct listener to = {add, arg};
     bool links = mp_bool(mp_path(p->body, "spec.enableServiceLinks"), true), replaced = false;
     for (struct mp_iter it = mp_items(p->services); links && mp_iter_next(&it);) {
-        if (!service_is(it.value, p->ns, NULL)) continue;
+        /* Another cluster must not be able to fill the environment until no container can start. */
+        bool is_imported =
+            mp_get(mp_path(it.value, "metadata.labels"), CLUSTERSET_IMPORTED_LABEL).type == MP_STR;
+        if (is_imported || !service_is(it.value, p->ns, NULL)) continue;
         bool told = tell_service(&to, it.value);
         replaced |= told && service_is(it.value, p->ns, "kubernetes");
     }

@@ -206,6 +206,9 @@ static void services_give_variables(void **state)
         "'ports':[{'port':80}]}},"
         "{'metadata':{'name':'headless','namespace':'shop'},'spec':{'clusterIP':'None',"
         "'ports':[{'port':80}]}},"
+        "{'metadata':{'name':'imported','namespace':'shop','labels':{'logship.io/"
+        "imported':'true'}},"
+        "'spec':{'clusterIP':'10.96.0.9','ports':[{'port':80}]}},"
         "{'metadata':{'name':'other','namespace':'default'},'spec':{'clusterIP':'10.96.0.8',"
         "'ports':[{'port':80}]}},"
         "{'metadata':{'name':'kubernetes','namespace':'default'},'spec':{'clusterIP':"
@@ -225,6 +228,7 @@ static void services_give_variables(void **state)
     assert_variable(&env, "KUBERNETES_SERVICE_PORT_HTTPS", "443");
     assert_null(pod_env_get(&env, STR("HEADLESS_SERVICE_HOST")));
     assert_null(pod_env_get(&env, STR("OTHER_SERVICE_HOST")));
+    assert_null(pod_env_get(&env, STR("IMPORTED_SERVICE_HOST")));
     pod_env_free(&env);
     p.body = json_of(*state, "{'spec':{'enableServiceLinks':false}}");
     env = env_of(&p, json_of(*state, "{}"));
