@@ -45,11 +45,13 @@ static struct wanted_families choose_families(const struct import_work *w, bool 
     return f;
 }
 
-/* The last quarter of the Service range is kept for the cluster's own Services, whatever the peers export. */
-static bool has_spare_addresses(struct system *s)
+/* The last quarter of the Service range is kept for the cluster's own Services, whatever the peers export. Each
+ * command in flight may be creating a Service. */
+static bool has_spare_addresses(const struct work_queue *queue)
 {
+    struct system *s = queue->system;
     const struct import_ranges ranges = own_cluster_service_ranges(s);
-    size_t used = world_count(system_world(s), kind_service);
+    size_t used = world_count(system_world(s), kind_service) + queue->in_flight;
     for (unsigned i = 0; i < ranges.count; i++)
         if (used >= service_range_size(ranges.at[i]) / 4 * 3) return false;
     return true;
@@ -95,8 +97,7 @@ void derived_service_reconcile(struct import_work *w)
     bool is_foreign = w->derived && !clusterset_is_imported(w->derived);
     struct wanted_families f = choose_families(w, is_headless, old);
     w->unready = "Pending";
-    if (is_foreign ||
-        (!w->derived && !is_headless && !has_spare_addresses(w->item->queue->system))) {
+    if (is_foreign || (!w->derived && !is_headless && !has_spare_addresses(w->item->queue))) {
         buf_printf(&w->message, "the Service %.*s cannot be created: %s", STR_ARGS(w->derived_name),
                    is_foreign ? "delete the one that has its name"
                               : "three quarters of the Service range are in use");

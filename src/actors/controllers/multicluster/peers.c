@@ -152,8 +152,22 @@ void peers_queue_namespace(struct multicluster *c, struct str ns, uint64_t cause
                 queue_entry(c, &c->peers[i]->exports[k], cause);
 }
 
-/* Queues each of the entries that the other list lacks or has with other content. Returns the size of those whose spec
- * has changed, because such a change takes few bytes to send but may rewrite all slices of the import. */
+/* Returns the size of the slices that the import has now, from all clusters. */
+static size_t imported_bytes(struct multicluster *c, const struct export_entry *e)
+{
+    actor_list_auto struct actor_list slices = {0};
+    char derived_name[CLUSTERSET_NAME];
+    size_t bytes = 0;
+    if (world_get(c->reconciler.world, kind_namespace, NULL, e->ns))
+        slice_index_find(c, istr_get(e->ns), clusterset_derived_name(e->name, derived_name),
+                         &slices);
+    for (size_t i = 0; i < slices.count; i++) bytes += slices.items[i]->object->body->len;
+    return bytes;
+}
+
+/* Queues each of the entries that the other list lacks or has with other content. Returns the size of the imports whose
+ * export is missing there or has another spec, because such a change takes few bytes to send but may rewrite all slices
+ * of the import. */
 static size_t queue_differences(struct multicluster *c, const struct export_entry *entries,
                                 size_t count, const struct export_entry *others, size_t other_count)
 {
@@ -162,8 +176,8 @@ static size_t queue_differences(struct multicluster *c, const struct export_entr
         const struct export_entry *other = export_entries_find(others, other_count, e->ns, e->name);
         if (other && str_eq(other->whole.raw, e->whole.raw)) continue;
         queue_entry(c, e, 0);
-        if (other && !mp_same(mp_path(other->whole, "spec.body"), mp_path(e->whole, "spec.body")))
-            rewritten += e->whole.raw.n;
+        if (!other || !mp_same(mp_path(other->whole, "spec.body"), mp_path(e->whole, "spec.body")))
+            rewritten += imported_bytes(c, e);
     }
     return rewritten;
 }
@@ -179,11 +193,12 @@ static void peer_take_table(struct peer_cluster *p, struct doc *table)
     struct export_entry *exports = export_entries_of(table, &count);
     size_t rewritten =
         queue_differences(p->controller, exports, count, p->exports, p->export_count);
-    p->next_poll_ms += rewritten / POLL_BYTES_PER_MS;
-    if (p->table)
-        queue_differences(p->controller, p->exports, p->export_count, exports, count);
-    else
+    if (p->table) {
+        rewritten += queue_differences(p->controller, p->exports, p->export_count, exports, count);
+        p->next_poll_ms += rewritten / POLL_BYTES_PER_MS;
+    } else {
         queue_all_imports(p->controller);
+    }
     mem_free(p->exports);
     doc_unref(p->table);
     p->table = doc_ref(table);
