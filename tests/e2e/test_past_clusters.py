@@ -202,6 +202,9 @@ class Clusters(unittest.TestCase):
                 (["get", "cm", "--as-of", "17"], 1, "revision 17"), (["diff", "--as-of", "17"], 2, "revision 17"),
                 (["changes", "--token", "t"], 1, "omit --context"),
                 (["search", "text", "--continue", "1"], 1, "--context"),
+                (["get", "cm", "--as-of", "1s", "--client-key", "k"], 1, "omit --context"),
+                (["get", "cm", "--as-of", "1s", "--password=p"], 1, "to every cluster"),
+                (["drift", "-f", "/dev/stdin"], 2, "in a file"),
                 (["drift", "-f", "-"], 2, "in a file"), (["diff", "--until", "5m"], 2, "use --as-of"),
                 (["diff", "deploy/none"], 2, "neither cluster has"), (["why"], 1, "name an object")):
             self.assertIn(cause, self.past(*words, status=status, stdin="").stderr, words)
@@ -220,6 +223,10 @@ class Clusters(unittest.TestCase):
         self.assertRegex(self.past("diff", "--since", "1h").stdout, r"(?s)== east ==.*== west ==.*mail")
         states = self.document("get", "cm", "mail", "--as-of", now())["clusters"]
         self.assertEqual([s["result"]["data"]["to"] for s in states], ["ann@example.com", "bob@example.com"])
+        self.create(self.east, config_map("only-east"))
+        partial = self.past("get", "cm", "mail", "only-east", "--as-of", now())
+        self.assertRegex(partial.stdout, r"(?s)== east ==.*only-east.*== west ==.*mail")
+        self.assertIn('"only-east" not found', partial.stderr)
         manifest = self.east.dir / "mail.json"
         manifest.write_text(json.dumps(config_map("mail", to="ann@example.com")))
         self.assertRegex(self.past("drift", "-f", manifest, status=1).stdout, r"^== west ==\n.*\nconfigmaps/mail")
@@ -279,6 +286,7 @@ class Clusters(unittest.TestCase):
         self.change(self.west, "DELETE", "services/db", user="erin")
         self.change(self.west, "PATCH", "configmaps/other", {"data": {"a": "2"}})
         self.change(self.east, "PATCH", "secrets/key", {"stringData": {"password": "second"}})
+        self.change(self.east, "PATCH", "secrets/key", {"metadata": {"annotations": {"original": "second"}}})
         self.create(self.west, {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "tight"},
                                 "spec": {"hard": {"pods": "9"}}})
         admin = "kubernetes-admin"
@@ -287,6 +295,7 @@ class Clusters(unittest.TestCase):
                       [("shop:1", admin), ("shop:2", "dave")],
                   "resourcequotas/tight": [(False, None), (True, admin)],
                   "secrets/key data.password": [("(hidden)", "carol"), ("(hidden)", admin)],
+                  "secrets/key metadata.annotations": [("(hidden)", "carol"), (False, admin)],
                   "services/db": [(True, admin), (False, "erin")]}
         self.assertEqual(self.differences("deploy/web"), wanted)
         other = {"configmaps/other data.a": [("1", admin), ("2", "carol")]}

@@ -14,6 +14,7 @@
 #include "proto/schema/schema.h"
 
 #include <stdio.h>
+#include <sys/stat.h>
 
 static const char about[] =
     "Show how live objects differ from their manifests, and who made those changes. FILE can\n"
@@ -171,6 +172,13 @@ static void drift_show(const struct drift_args *w, struct mp items)
     grid_free(&g);
 }
 
+static bool is_stream(const char *path)
+{
+    struct stat file;
+    return !strcmp(path, "-") ||
+           (stat(path, &file) == 0 && !S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode));
+}
+
 /* Returns an error, or whether there are differences. */
 static int drift_work(void *ctx, const struct site *s, struct error *err)
 {
@@ -180,10 +188,10 @@ static int drift_work(void *ctx, const struct site *s, struct error *err)
     if (!rc) rc = catalog_load(&w->types, w->past.session, "", err);
     for (size_t i = 0; !rc && i < w->files.count; i++) {
         unsigned before = w->seen;
-        if (s && !strcmp(w->files.items[i], "-"))
+        if (s && is_stream(w->files.items[i]))
             return error_set(err, E_INVALID,
                              "--clusters reads the manifests once for each cluster, so save them "
-                             "in a file instead of using -f -");
+                             "in a file instead of using a pipe");
         rc = manifests_read(w->files.items[i], w->recursive, take_object, w, err);
         if (!rc && w->seen == before)
             rc = error_set(err, E_INVALID, "%s has no manifests%s", w->files.items[i],

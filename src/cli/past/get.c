@@ -12,7 +12,7 @@
 
 struct get_args {
     struct past_cli past;
-    const char *as_of, *connect_timeout;
+    const char *as_of, *connect_timeout, *password;
     const char **words; /* The NULL-terminated arguments for kubectl. */
     size_t count;
 };
@@ -62,6 +62,8 @@ static void note_option(int argc, char **argv, int *i, struct past_cli *p)
         {.name = "--user", .value = &p->access.user},
         {.name = "--token", .value = &p->access.token},
         {.name = "--client-certificate", .value = &p->access.cert},
+        {.name = "--client-key", .value = &p->access.key},
+        {.name = "--tls-server-name", .value = &p->access.tls_server_name},
         {.name = "--certificate-authority", .value = &p->access.ca},
         {.name = "--namespace", .value = &p->ns},
         {.name = "-n", .value = &p->ns},
@@ -86,7 +88,7 @@ static void sort_words(int argc, char **argv, struct get_args *w)
             take("--server", argc, argv, &i, &p->access.server) ||
             take("-s", argc, argv, &i, &p->access.server))
             continue;
-        note_option(argc, argv, &i, p);
+        if (!take("--password", argc, argv, &i, &w->password)) note_option(argc, argv, &i, p);
         while (first <= i) w->words[w->count++] = argv[first++];
     }
     /* Any other format is kubectl's alone. */
@@ -148,6 +150,10 @@ static int get_run(struct get_args *w, struct error *err)
     if (w->connect_timeout &&
         (!str_to_u64(str_of(w->connect_timeout), &seconds) || seconds > UINT_MAX))
         return error_set(err, E_INVALID, "--connect-timeout must be a number of seconds");
+    if (w->password && w->past.clusters)
+        return error_set(
+            err, E_INVALID,
+            "--clusters would send the password to every cluster: put it into the kubeconfig");
     w->past.connect_timeout_s = (unsigned)seconds;
     int rc = past_cli_prepare(&w->past, err);
     return rc ? rc : clusters_print_sections(&q, err);

@@ -185,7 +185,11 @@ static void report_exit(struct site *s, int status)
         s->report.state = SITE_ANSWERED;
         return;
     }
-    if (str_starts(said, "Error from server (NotFound)")) s->report.state = SITE_NOT_FOUND;
+    bool lacks_something = str_starts(said, "Error from server (NotFound)") ||
+                           str_starts(said, "error: the server doesn't have a resource type");
+    /* Of several objects, kubectl prints those that exist. */
+    if (lacks_something) s->report.state = s->output.len ? SITE_ANSWERED : SITE_NOT_FOUND;
+    if (s->report.state == SITE_ANSWERED) return;
     if (!said.n) said = STR("the query was interrupted");
     error_set(&s->report.error, E_IO, "%.*s", STR_ARGS(said));
     buf_clear(&s->messages);

@@ -56,7 +56,7 @@ static int choose_sides(struct comparison *c, struct error *err)
                          "a comparison needs two clusters, and --clusters names %zu. Name two, or "
                          "add --since to see what changed in each",
                          c->sites.count);
-    char *comma = strchr(c->sites.items[0].ns, ',');
+    char *comma = c->past->ns ? strchr(c->sites.items[0].ns, ',') : NULL;
     if (comma && (comma == c->sites.items[0].ns || !comma[1] || strchr(comma + 1, ',')))
         return error_set(err, E_INVALID, "-n takes one namespace, or one for each cluster");
     if (comma) {

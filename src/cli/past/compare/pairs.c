@@ -137,8 +137,9 @@ static void add_side(const struct object_pair *p, const struct pair_row *row, in
                      const char *cluster, struct record_list *out)
 {
     struct mp value = row->values[side], change = row->changes[side];
+    /* Deployment tools copy whole manifests into annotations, so those of a Secret are hidden too. */
     bool is_secret = !strcmp(p->resource, "secrets") && strcmp(row->path, "type") != 0 &&
-                     !str_starts(str_of(row->path), "metadata");
+                     !str_starts(str_of(row->path), "metadata.labels");
     bool shows_value = value.type != MP_END && *row->path;
     record_list_add(out, RECORD(FIELD_TEXT("cluster", cluster),
                                 FIELD_BOOL("exists", value.type != MP_END),

@@ -49,6 +49,15 @@ static void skip_type(struct snapshot *s, const char *pattern, const char *reaso
                     RECORD(FIELD_TEXT("resource", pattern), FIELD_TEXT("reason", reason)));
 }
 
+static void skip_unavailable(struct snapshot *s)
+{
+    for (struct str rest = buf_str(&s->unavailable), group;
+         str_split(&rest, '\n', &group) && group.n;) {
+        mem_auto char *pattern = mem_printf("*.%.*s", STR_ARGS(group));
+        skip_type(s, pattern, "their API is unavailable");
+    }
+}
+
 /* Reads the types that can matter: all, or all in the namespace, or those on which a workload can depend. */
 static int read_types(struct snapshot *s, bool is_workload, struct error *err)
 {
@@ -61,6 +70,7 @@ static int read_types(struct snapshot *s, bool is_workload, struct error *err)
         int rc =
             ns && !strcmp(t->key, "namespaces") ? read_object(s, t, ns, err) : read_type(s, t, err);
         /* A user with only namespaces/past gets the current discovery documents, which may list newer types. */
+        if (rc == E_UNSUPPORTED && strchr(t->key, '.')) continue;
         if (rc == E_DENIED)
             skip_type(s, t->key, "you may not list them");
         else if (rc == E_INVALID) /* For example, a follower shows no old Secrets. */
@@ -68,11 +78,7 @@ static int read_types(struct snapshot *s, bool is_workload, struct error *err)
         else if (rc && rc != E_NOTFOUND)
             return rc;
     }
-    for (struct str rest = buf_str(&s->unavailable), group;
-         str_split(&rest, '\n', &group) && group.n;) {
-        mem_auto char *pattern = mem_printf("*.%.*s", STR_ARGS(group));
-        if (!is_workload) skip_type(s, pattern, "their API is unavailable");
-    }
+    if (!is_workload) skip_unavailable(s);
     return 0;
 }
 
@@ -80,6 +86,7 @@ static int read_target(struct snapshot *s, const struct past_target *t, const st
                        struct error *err)
 {
     if (!t->type) return read_types(s, false, err);
+    if (!type) skip_unavailable(s); /* The type may belong to one of those APIs. */
     if (!type) return 0;
     if (!t->name) return read_type(s, type, err);
     if (type->namespaced && s->past->all)
