@@ -101,7 +101,7 @@ static void writer_next(void *arg)
 {
     struct writer *writer = arg;
     struct sim *s = writer->sim;
-    if (!s->clients_active) return;
+    if (!s->clients_active) return sim_after(s, NULL, 200 * MS, writer_next, writer);
     if (!writer->at || writer->at->dead || random_chance(s, 50)) writer->at = process_pick(s);
     if (!writer->at || atomic_load(&writer->at->core.gate.gate.not_serving)) {
         writer->at = NULL;
