@@ -410,11 +410,23 @@ void site_copy_choose_source(struct sites *s)
     if (best) best->next_call_ms = core_now_ms(s->core);
 }
 
+/* A master that has discarded its log in a rewind is, back at the fork, as far as one that has only truncated it. It
+ * must not wait for a source that serves, because the new site may never get a leader without another promotion. */
+static void note_return_to_fork(struct sites *s)
+{
+    if (s->file.has_copy || !s->file.loss.branch || s->is_leaving ||
+        s->copy.index < site_view_branch(&s->file.view)->fork.index)
+        return;
+    s->file.has_copy = true;
+    sites_save(s);
+}
+
 void site_copy_tick(struct sites *s)
 {
     struct health_problems *problems = &s->core->health_problems;
     site_copy_choose_source(s);
     serve_readers(s);
+    note_return_to_fork(s);
     if (s->file.has_copy)
         health_problem_clear(problems, HEALTH_FOUNDING);
     else
