@@ -3,7 +3,10 @@ has real distances."""
 import base64
 import http.client
 import json
+import os
 import shutil
+import signal
+import time
 import unittest
 
 from advice import advised, run, until_well
@@ -196,6 +199,15 @@ class Mishaps(SitesTest):
         create_leading_site([a], "--master-arg=--max-lag-ms=3000")
         add_site(a, [b, c], "west")
         self.assert_refused(b.admin("promote", "--yes", check=False), "'logship switch' can take over")
+        tls = tls_of(b.kubeconfig.read_text(), b.scratch)
+        connection = http.client.HTTPSConnection(b.address, 6443, context=tls, timeout=30)
+        connection.connect()
+        for machine in (a, b, c):
+            os.kill(machine.pid("master"), signal.SIGSTOP)
+        connection.request("POST", "/logship/sites?promote=true")
+        time.sleep(3)  # The follower must not take its own pause for the silence of the others.
+        os.kill(b.pid("master"), signal.SIGCONT)
+        self.assertIn(b"this master was paused", connection.getresponse().read())
         c.kill()
         a.kill()
         eventually(lambda: response_of(b, "/readyz").status, equals=500)

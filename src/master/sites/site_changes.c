@@ -329,6 +329,8 @@ static int check_others(struct sites *s, struct error *err)
     const char *leading = site_view_branch(v)->site;
     unsigned voters = 0;
     bool is_current = sites_own_lag_ms(s) < SITE_SILENT_MS, is_behind = s->copy.delivery != NULL;
+    if (sites_was_paused(s))
+        return error_set(err, E_BUSY, "this master was paused, and is trying to reach the others");
     for (unsigned i = 0; i < s->peer_count; i++) {
         const struct site_peer *p = &s->peers[i];
         if (!p->heard_ms && !p->failed_ms)

@@ -12,6 +12,7 @@ enum {
     /* A voter that has handed over stays this long, so that its peers and the followers learn of that from it. */
     HANDOVER_STAY_MS = 100,
     LOSS_CHECK_MS = 5000,
+    PAUSE_MS = 1500, /* A longer time between two ticks counts as a pause of the process. */
     MAX_LAG_MS = 60 * 1000,
 };
 
@@ -187,9 +188,23 @@ static void check_loss(struct sites *s, uint64_t now_ms)
     if (!files_exists(path)) s->file.loss = (struct site_loss){0};
 }
 
+static void note_pause(struct sites *s)
+{
+    uint64_t now_ms = core_now_ms(s->core);
+    if (s->ticked_ms && now_ms - s->ticked_ms > PAUSE_MS) s->paused_ms = now_ms;
+    s->ticked_ms = now_ms;
+}
+
+bool sites_was_paused(struct sites *s)
+{
+    note_pause(s);
+    return s->paused_ms && core_now_ms(s->core) - s->paused_ms < SITE_SILENT_MS;
+}
+
 void sites_tick(struct sites *s)
 {
     if (!s) return;
+    note_pause(s);
     if (s->is_unsaved) sites_save(s);
     check_loss(s, core_now_ms(s->core));
     site_serving_tick(s);

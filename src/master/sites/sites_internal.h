@@ -70,6 +70,8 @@ struct sites {
     /* After its start, a voter writes nothing until it has asked the followers whether one was promoted, but it waits
      * only until this time. It is 0 afterwards. */
     uint64_t asks_first_until_ms;
+    /* The time of the last tick, and the last time at which this process was seen to have been paused, or 0. */
+    uint64_t ticked_ms, paused_ms;
 
     /* On a voter, the view in the state if there is a valid one, and when the Secrets last changed. */
     struct site_view *stored;
@@ -107,6 +109,8 @@ static inline bool site_master_follows(const struct site_view *v, const struct s
 void sites_save(struct sites *s);
 /* Makes the master follow the branch of `view`, whose log parts from its own at `fork`. */
 void sites_follow(struct sites *s, const struct site_view *view, struct site_fork fork);
+/* Returns whether this process was paused lately, so that other masters seem silent although they may not be. */
+bool sites_was_paused(struct sites *s);
 /* Makes a follower start again if it is now due to become a voter. */
 void sites_check_founding(struct sites *s);
 /* Replaces the view with another one of the same branch. */
