@@ -75,6 +75,7 @@ static void end(struct response *a)
 {
     buf_free(&a->body);
     buf_free(&a->type);
+    buf_free(&a->headers);
     mem_free(a);
 }
 
