@@ -73,6 +73,8 @@ class Manifests(unittest.TestCase):
         cluster = Cluster("--nodes", "0", masters=1)
         self.addCleanup(cluster.close)
         eventually(lambda: cluster.get("/api/v1/namespaces/default/serviceaccounts/default"))
+        cluster.logship("clusterset", "join", f"docs={cluster.kubeconfig}")  # This installs the CRD of ServiceExport.
+        cluster.kubectl("create", "namespace", "shop")
         for page in PAGES:
             examples = manifests(page)
             self.assertEqual("".join(examples).count("apiVersion: "), page.read_text().count("apiVersion: "), page)
