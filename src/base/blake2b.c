@@ -1,5 +1,7 @@
 #include "base/blake2b_rounds.h"
 
+#include "base/work.h"
+
 #include <endian.h>
 #include <stdbool.h>
 #include <string.h>
@@ -29,6 +31,7 @@ void blake2b_init(struct blake2b *b)
 /* A full block stays buffered until more bytes arrive, because the last block of a message is hashed differently. */
 void blake2b_add(struct blake2b *b, const void *bytes, size_t n)
 {
+    work_add(n);
     const unsigned char *p = bytes;
     while (n) {
         if (b->used == BLAKE2B_BLOCK) {

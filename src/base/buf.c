@@ -1,6 +1,7 @@
 #include "base/buf.h"
 
 #include "base/mem.h"
+#include "base/work.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -18,6 +19,7 @@ char *buf_reserve(struct buf *b, size_t extra)
 
 void buf_append(struct buf *b, const void *bytes, size_t n)
 {
+    work_add(WORK_STEP + n / 16);
     if (b->cap - b->len <= n) buf_reserve(b, n);
     if (n) memcpy(b->data + b->len, bytes, n);
     b->len += n;

@@ -1,5 +1,7 @@
 #include "base/hash.h"
 
+#include "base/work.h"
+
 #include <sodium.h>
 
 #define XXH_INLINE_ALL
@@ -14,5 +16,6 @@ __attribute__((constructor(101))) static void draw_seed(void)
 
 uint64_t hash_bytes(const void *bytes, size_t n)
 {
+    work_add(WORK_LOOKUP + n / 8);
     return XXH3_64bits_withSeed(bytes, n, seed);
 }

@@ -1,6 +1,7 @@
 #include "base/hash_set.h"
 
 #include "base/mem.h"
+#include "base/work.h"
 
 #include <assert.h>
 
@@ -63,6 +64,7 @@ static void fetch_item(const char *item)
 
 static void set_grow(struct hash_set *s)
 {
+    work_add(s->cap * WORK_STEP);
     struct hash_set old = *s;
     size_t cap = 8;
     while (cap * 5 < old.count * 8 + 8) cap *= 2;
@@ -107,6 +109,7 @@ void *hash_set_at(const struct hash_set *s, size_t i)
 
 void *hash_set_next(const struct hash_set *s, size_t *i)
 {
+    work_add(WORK_LOOKUP);
     while (*i < s->cap) {
         uint64_t slot = s->slots[(*i)++];
         if (slot > REMOVED) return slot_item(slot);

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/work.h"
 
 #include <string.h>
 
@@ -34,6 +35,7 @@ static void map_insert(struct map *m, struct map_slot entry)
 
 static void map_grow(struct map *m)
 {
+    work_add(m->cap * WORK_STEP);
     struct map old = *m;
     size_t cap = 8;
     while (cap < (old.count + 1) * 2) cap *= 2;
@@ -78,6 +80,7 @@ void *map_del(struct map *m, const void *key, size_t n)
 
 void *map_next(const struct map *m, size_t *i)
 {
+    work_add(WORK_LOOKUP);
     while (*i < m->cap) {
         void *value = m->slots[(*i)++].value;
         if (value) return value;

@@ -1,6 +1,7 @@
 #include "base/mem.h"
 
 #include "base/mem_ahead.h"
+#include "base/work.h"
 
 #include <malloc.h>
 #include <stdarg.h>
@@ -12,6 +13,7 @@
 
 static void *mem_require(void *memory)
 {
+    work_add(WORK_LOOKUP);
     if (!memory) {
         fputs("logship: out of memory\n", stderr);
         abort();

@@ -2,11 +2,13 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/work.h"
 
 #include <pthread.h>
 
 int str_cmp(struct str a, struct str b)
 {
+    work_add(WORK_STEP);
     size_t n = a.n < b.n ? a.n : b.n;
     int order = n ? memcmp(a.p, b.p, n) : 0;
     if (order) return order;

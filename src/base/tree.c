@@ -1,5 +1,7 @@
 #include "base/tree.h"
 
+#include "base/work.h"
+
 #include <assert.h>
 
 struct tree_node *tree_find(const struct tree *t, const void *key)
@@ -38,6 +40,7 @@ struct tree_node *tree_first(const struct tree *t)
 
 struct tree_node *tree_next(const struct tree_node *node)
 {
+    work_add(WORK_LOOKUP);
     if (node->right) {
         struct tree_node *next = node->right;
         while (next->left) next = next->left;

@@ -1,5 +1,7 @@
 #include "proto/codec/mp_pairs.h"
 
+#include "base/work.h"
+
 #include <sodium.h>
 #include <string.h>
 
@@ -212,7 +214,8 @@ static const struct mp_extent mp_extents[256] = {
 bool mp_skip(struct mp_cursor *c, uint64_t left)
 {
     const char *p = c->p, *end = c->end;
-    for (; left; left--) {
+    uint64_t values = 0;
+    for (; left; left--, values++) {
         if (p >= end) return false;
         struct mp_extent e = mp_extents[(unsigned char)*p];
         if (e.size) {
@@ -235,6 +238,7 @@ bool mp_skip(struct mp_cursor *c, uint64_t left)
         /* Each value needs at least one byte. */
         if (left - 1 > (uint64_t)(end - p)) return false;
     }
+    work_add(WORK_STEP + 4 * values);
     c->p = p;
     return true;
 }
@@ -263,6 +267,7 @@ struct mp mp_read(const void *bytes, size_t n)
 
 struct mp_iter mp_items(struct mp v)
 {
+    work_add(2 * WORK_STEP);
     struct mp_iter it = {0};
     if ((v.type != MP_ARRAY && v.type != MP_MAP) || !v.raw.n) return it;
     unsigned char tag = (unsigned char)*v.raw.p;
