@@ -87,6 +87,22 @@ static inline bool change_gives_up(const struct change *c, const struct doc *bod
     return c->before && c->before->body == body && (!c->after || c->after->body != body);
 }
 
+/* A place in the name order of one kind, from which a walk continues in a later turn (world_resume). It stays valid
+ * whatever happens to the objects. {0} is the start. */
+struct world_cursor {
+    istr ns;
+    uint32_t name_len; /* The length of the last visited name, or 0 at the start. */
+    char name[ACTOR_NAME_MAX];
+};
+
+/* How far the delivery of existing objects to one subscriber has come (world_catch_up.c). */
+struct catch_up {
+    const struct kind *kinds[12];
+    unsigned count; /* The length of `kinds`, or 0 if the subscriber takes every kind. */
+    unsigned done;  /* The number of kinds that have been delivered completely. */
+    struct world_cursor cursor;
+};
+
 /* A subscriber sees every change in order. Some subscribers keep an index on every master; controllers and the
  * scheduler exist only on the leader. All callbacks except `changed` may be NULL. */
 struct subscriber {
@@ -100,17 +116,22 @@ struct subscriber {
     void (*restored)(struct subscriber *s);
     /* Called when this master gains or loses the leadership. */
     void (*lead)(struct subscriber *s, bool leads);
-    /* Called in each round of the leader's event loop. This is where the subscriber sends its commands. */
+    /* Called in each round of the leader's event loop. This is where the subscriber sends its commands, until
+     * system_turn_is_over. */
     void (*turn)(struct subscriber *s, uint64_t now_ms);
-    /* If set, the subscriber does not read the existing pods in `restored`, which could take seconds. It receives
-     * them afterwards through `changed`, in batches, as if they had just been created (world_catch_up). */
-    bool takes_pods;
-    /* If set together with takes_pods, the subscriber receives all existing pods before the others receive any. */
+    /* The keys of the kinds that the subscriber indexes, separated by spaces, or "*" for all kinds. Reading their
+     * objects in `restored` could take seconds. The subscriber instead receives them afterwards through `changed`, over
+     * many turns and one kind after the other, as if they had just been created (world_catch_up). It may be NULL. */
+    const char *takes;
+    /* The other subscribers receive no existing pods or nodes while this one is behind. */
     bool is_urgent;
-    /* Not all pods have been delivered yet. Until they are, the subscriber does not lead and gets no turns. */
+    /* The subscriber does not lead while any other is behind. */
+    bool starts_last;
+    /* Not all objects have been delivered yet. Until they are, the subscriber does not lead and gets no turns. */
     bool behind;
     /* The value that was last passed to `lead`. */
     bool leads;
+    struct catch_up catch_up;
 };
 
 #endif

@@ -16,6 +16,9 @@ struct host {
     /* Returns the Unix time, which may jump. Use monotonic_ms for timeouts. */
     int64_t (*wall_ms)(struct host *);
     void (*random)(struct host *, void *bytes, size_t n);
+    /* Returns the cost of everything that the calling thread has done, in the units of base/work.h. The actor system
+     * limits its turns by it. If it is NULL, all steps count the same, which keeps a run reproducible. */
+    uint64_t (*cost)(struct host *);
 };
 
 #endif

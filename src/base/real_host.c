@@ -1,6 +1,7 @@
 #include "base/real_host.h"
 
 #include "base/clock.h"
+#include "base/work.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -37,7 +38,20 @@ static void real_random(struct host *h, void *bytes, size_t n)
     memset(pool + left, 0, n);
 }
 
+/* The cost is the counted work or the elapsed time, whichever is greater. The count gives a limit that holds on every
+ * machine, and the time covers uncounted code, page faults and a machine that is short of CPU time. */
+static uint64_t real_cost(struct host *h)
+{
+    static _Thread_local uint64_t cost, last_work, last_us;
+    (void)h;
+    uint64_t work = work_done(), now_us = clock_now_us();
+    uint64_t counted = work - last_work, elapsed = (now_us - last_us) * WORK_PER_US;
+    last_work = work;
+    last_us = now_us;
+    return cost += counted > elapsed ? counted : elapsed;
+}
+
 struct host real_host(void)
 {
-    return (struct host){real_monotonic_ms, real_wall_ms, real_random};
+    return (struct host){real_monotonic_ms, real_wall_ms, real_random, real_cost};
 }

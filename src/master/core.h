@@ -127,8 +127,8 @@ struct core_options {
     const char *keep_past;
     /* The state from keyframe_catch_up, or NULL. core_start takes ownership of it. */
     struct world *folded;
-    /* The number of pods delivered to subscribers per turn while they catch up (see system.h). */
-    uint32_t catch_up_pods;
+    /* The number of objects delivered to a subscriber per turn while it catches up (see system.h). */
+    uint32_t catch_up_objects;
     /* The number of active clients at which a batch waits for more requests (see system.h). */
     unsigned hold_clients;
     uint32_t image_objects; /* The number of objects captured for a keyframe in one turn. */

@@ -178,7 +178,6 @@ static void apiservice_add_all(struct reconciler *r)
 static const struct reconciler_type apiservice_type = {.name = "apiservices",
                                                        .user = "system:apiserver",
                                                        .size = sizeof(struct apiservice_controller),
-                                                       .items_per_turn = 200,
                                                        .free = apiservice_free,
                                                        .restored = apiservice_restored,
                                                        .changed = apiservice_changed,

@@ -85,7 +85,6 @@ static void signing_add_all(struct reconciler *r)
 static const struct reconciler_type signing_type = {
     .name = "certificate-signing",
     .user = "system:serviceaccount:kube-system:certificate-controller",
-    .items_per_turn = 10, /* A signature takes up to a few milliseconds. */
     .changed = signing_changed,
     .add_all = signing_add_all,
     .reconcile = signing_reconcile};

@@ -31,9 +31,9 @@
  *   from the world, and stops them when it loses the leadership. `changed` is called in order for every change of
  *   every object, with the versions before and after. It must be fast: it queues names or updates an index, and
  *   sends no commands. A new leader does not know which work is unfinished, so `add_all` queues every object that
- *   may need work. `restored` rebuilds the index at the start and after the world has been replaced. There are
- *   too many pods to index in one call, so a controller that tracks pods sets `takes_pods`. It then receives them
- *   through `changed` after `restored`, with no previous version.
+ *   may need work. There are too many objects to index in one call, so `restored` only empties the index, and the
+ *   controller names the kinds that it indexes in `takes`. It then receives their objects through `changed`, with no
+ *   previous version.
  *
  * Sending commands
  *   A controller acts only on the leader, during its turn. It reads the world (actors/objects/world/world.h) but
@@ -42,8 +42,13 @@
  *   remaining difference. Use command_on_version if the object must not have changed since it was read.
  *
  *   A simulation run must be reproducible from its seed. No command may therefore depend on the iteration order
- *   of a hash table (base/map.h), and time and random numbers must come from the host. The work in each turn is
- *   limited (controller_budget).
+ *   of a hash table (base/map.h), and time and random numbers must come from the host.
+ *
+ * Limiting the cost
+ *   The controllers share a thread with Raft, so no callback may take long, however large the cluster is. A
+ *   reconciler stops between two items when its turn is over. Within one large object, call work_item_yields after
+ *   each step. If one change concerns all objects of a kind, use work_queue_scan. A change of one member must not
+ *   make the controller read all members again. controller_budget also limits the commands that wait for the log.
  *
  * When to keep an index
  *   By default, a controller looks up objects when it needs them, using world_get for one object, or world_first

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "proto/object/finalizers.h"
 
-enum { DEFINITIONS_PER_TURN = 1000, CHECK_AGAIN_MS = 100 };
+enum { CHECK_AGAIN_MS = 100 };
 
 struct crd_controller {
     struct reconciler reconciler;
@@ -157,11 +157,9 @@ static const struct reconciler_type crd_type = {
     .name = "crd",
     .user = "system:apiserver",
     .size = sizeof(struct crd_controller),
-    .items_per_turn = DEFINITIONS_PER_TURN,
-    /* This delays the controller until all pods have been delivered, as the garbage collector is delayed. A CRD must
-     * not be removed earlier, because the garbage collector does not delete dependents whose owner's kind is
-     * unknown. */
-    .takes_pods = true,
+    /* A CRD must not be removed before the garbage collector has started, because the garbage collector does not delete
+     * dependents whose owner's kind is unknown. */
+    .starts_last = true,
     .one_at_a_time = true,
     .free = crd_free,
     .changed = crd_changed,

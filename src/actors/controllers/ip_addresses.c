@@ -160,7 +160,6 @@ static void ip_addresses_turn(struct reconciler *r, uint64_t now_ms)
 static const struct reconciler_type ip_addresses_type = {.name = "ip-addresses",
                                                          .user = IP_ADDRESS_USER,
                                                          .size = sizeof(struct ip_addresses),
-                                                         .items_per_turn = 200,
                                                          .respects_budget = true,
                                                          .changed = ip_addresses_changed,
                                                          .add_all = ip_addresses_add_all,

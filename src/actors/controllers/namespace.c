@@ -11,7 +11,6 @@
 #include "proto/object/pod.h"
 
 enum {
-    NAMESPACES_PER_TURN = 1000,
     PAUSE_MS = 20,
     CHECK_AGAIN_MS = 200,
     DEFAULTS_EVERY_MS = 1000,
@@ -291,7 +290,6 @@ static const struct reconciler_type namespace_type = {
     .name = "namespace",
     .user = "system:serviceaccount:kube-system:namespace-controller",
     .size = sizeof(struct namespace_controller),
-    .items_per_turn = NAMESPACES_PER_TURN,
     .respects_budget = true,
     .init = namespace_init,
     .free = namespace_forget,

@@ -7,8 +7,6 @@
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
-enum { QUOTAS_PER_TURN = 500 };
-
 struct quota_controller {
     struct reconciler reconciler;
     /* Is notified when the limits or the usage of a quota change. */
@@ -77,7 +75,6 @@ static const struct reconciler_type quota_type = {
     .name = "quota",
     .user = "system:serviceaccount:kube-system:resourcequota-controller",
     .size = sizeof(struct quota_controller),
-    .items_per_turn = QUOTAS_PER_TURN,
     .init = quota_init,
     .free = quota_end,
     .add_all = quota_add_all,

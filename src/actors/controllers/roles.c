@@ -240,7 +240,6 @@ static void roles_free(struct reconciler *r)
 static const struct reconciler_type roles_type = {.name = "roles",
                                                   .user = "system:apiserver",
                                                   .size = sizeof(struct roles_controller),
-                                                  .items_per_turn = 200,
                                                   .init = roles_init,
                                                   .free = roles_free,
                                                   .changed = roles_changed,

@@ -52,7 +52,6 @@ static void root_ca_add_all(struct reconciler *r)
 static const struct reconciler_type root_ca_type = {
     .name = "root-ca",
     .user = "system:serviceaccount:kube-system:root-ca-cert-publisher",
-    .items_per_turn = 200,
     .changed = root_ca_changed,
     .add_all = root_ca_add_all,
     .reconcile = root_ca_reconcile};

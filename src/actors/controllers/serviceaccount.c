@@ -30,7 +30,6 @@ static void accounts_add_all(struct reconciler *r)
 static const struct reconciler_type accounts_type = {
     .name = "serviceaccount",
     .user = "system:serviceaccount:kube-system:service-account-controller",
-    .items_per_turn = 200,
     .changed = accounts_changed,
     .add_all = accounts_add_all,
     .reconcile = accounts_reconcile};

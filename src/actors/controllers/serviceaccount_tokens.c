@@ -207,7 +207,6 @@ static void token_reconcile(struct reconciler *r, struct work_item *item)
 static const struct reconciler_type token_type = {
     .name = "tokens",
     .user = "system:serviceaccount:kube-system:tokens-controller",
-    .items_per_turn = 8, /* Signing a token takes nearly a millisecond. */
     .changed = token_changed,
     .add_all = token_add_all,
     .reconcile = token_reconcile};

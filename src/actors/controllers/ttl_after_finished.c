@@ -52,7 +52,6 @@ static void ttl_add_all(struct reconciler *r)
 static const struct reconciler_type ttl_type = {
     .name = "ttl-after-finished",
     .user = "system:serviceaccount:kube-system:ttl-after-finished-controller",
-    .items_per_turn = 200,
     .changed = ttl_changed,
     .add_all = ttl_add_all,
     .reconcile = ttl_reconcile};

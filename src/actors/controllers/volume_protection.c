@@ -112,7 +112,6 @@ static void protection_add_all(struct reconciler *r)
 static const struct reconciler_type protection_type = {
     .name = "protection",
     .user = "system:serviceaccount:kube-system:pvc-protection-controller",
-    .items_per_turn = 200,
     .changed = protection_changed,
     .add_all = protection_add_all,
     .reconcile = protection_reconcile};

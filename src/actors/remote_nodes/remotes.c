@@ -195,7 +195,7 @@ static void remotes_turn(struct subscriber *s, uint64_t now_ms)
     struct remotes *r = container_of(s, struct remotes, subscriber);
     (void)now_ms;
     /* Nodes report every pod that they are sent, which would delay the scheduler of a new leader by seconds. */
-    if (!r->world->catch_up.urgent) remotes_sync_joined(r);
+    if (remotes_have_work(r) && !world_urgent_is_behind(r->world)) remotes_sync_joined(r);
     remotes_flush(r);
 }
 

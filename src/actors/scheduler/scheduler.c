@@ -239,7 +239,7 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
                                         .restored = scheduler_restored,
                                         .lead = scheduler_lead,
                                         .turn = schedule_turn,
-                                        .takes_pods = true,
+                                        .takes = "pods",
                                         .is_urgent = true};
     world_subscribe(system_world(system), &s->subscriber);
     scheduler_restored(&s->subscriber);

@@ -200,7 +200,7 @@ static void system_decide(struct system *s, struct actor *a, struct command *c)
     decision_release(&d);
 }
 
-static void system_route(struct system *s, struct command *c)
+void system_route(struct system *s, struct command *c)
 {
     struct actor *a = world_actor_make(s->world, c->kind, c->ns, str_of(c->name));
     if (!a->persisting) {
@@ -234,16 +234,6 @@ static void system_queue(struct system *s, struct list *list, uint32_t *count, s
     }
     list_push(list, &c->link);
     ++*count;
-}
-
-/* Decides queued commands for as long as the next entry is smaller than `bytes`. */
-static void system_take(struct system *s, struct list *list, uint32_t *count, size_t bytes)
-{
-    while (s->leads && !batch_full(s) && entry_size(&s->open) < bytes && !list_empty(list)) {
-        struct command *c = container_of(list_shift(list), struct command, link);
-        --*count;
-        system_route(s, c);
-    }
 }
 
 /* Returns whether a client's write must succeed even when disk space is low. Controllers that run as pods, including
@@ -323,13 +313,6 @@ void actor_resume(struct system *s, struct actor *a, bool go_on)
     world_actor_release(s->world, a);
 }
 
-static void tell_lead(struct subscriber *sub, bool leads)
-{
-    if (sub->leads == leads) return;
-    sub->leads = leads;
-    if (sub->lead) sub->lead(sub, leads);
-}
-
 void system_lead(struct system *s, bool leads)
 {
     if (s->leads == leads) return;
@@ -343,11 +326,7 @@ void system_lead(struct system *s, bool leads)
         s->backlog_count = s->report_count = 0;
         command_admissions_abandon(s);
     }
-    list_each(it, &s->world->subscribers)
-    {
-        struct subscriber *sub = container_of(it, struct subscriber, link);
-        if (!leads || !sub->behind) tell_lead(sub, leads);
-    }
+    subscribers_tell_lead(s);
 }
 
 void system_committed(struct system *s, uint64_t index, struct str entry)
@@ -358,47 +337,6 @@ void system_committed(struct system *s, uint64_t index, struct str entry)
         trace_fatal("system", "a committed entry cannot be folded: %s", err.text);
     s->entries++;
     s->events += s->world->revision - before;
-}
-
-/* Returns how many pods to deliver in one turn. The scheduler's pass gets longer turns, of some tens of milliseconds,
- * because it competes with thousands of nodes that reconnect to a new leader. */
-static unsigned system_catch_up_pods(const struct system *s)
-{
-    enum { PODS = 1000, URGENT_PODS = 20000 };
-    if (s->options.catch_up_pods) return s->options.catch_up_pods;
-    return s->world->catch_up.urgent ? URGENT_PODS : PODS;
-}
-
-void system_turn(struct system *s, uint64_t now_ms)
-{
-    size_t whole = s->options.batch_bytes;
-    reviews_expire(s, now_ms);
-    command_admissions_retry(s, now_ms);
-    /* Pod status updates are guaranteed a quarter of the batch. */
-    system_take(s, &s->reports, &s->report_count, whole / 4);
-    if (s->leads) {
-        world_catch_up(s->world, system_catch_up_pods(s));
-        list_each(it, &s->world->subscribers)
-        {
-            struct subscriber *sub = container_of(it, struct subscriber, link);
-            if (sub->behind) continue;
-            tell_lead(sub, true);
-            if (sub->turn) sub->turn(sub, now_ms);
-        }
-    }
-    system_take(s, &s->backlog, &s->backlog_count, whole);
-    /* While an entry is in flight, half of the next one is kept free for other commands that may still arrive. */
-    system_take(s, &s->reports, &s->report_count, s->in_flight ? whole / 2 : whole);
-    bool waits = batch_waits(s, now_ms);
-    if (s->leads && !s->in_flight && s->open.event_count && !waits) batch_propose(s);
-}
-
-bool system_has_work(const struct system *s)
-{
-    if (!s->leads) return false;
-    return s->world->catch_up.under_way ||
-           (!s->in_flight && !s->held_until_ms &&
-            (s->open.event_count || s->backlog_count || s->report_count));
 }
 
 uint64_t system_held_until(const struct system *s)

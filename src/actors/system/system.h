@@ -18,6 +18,7 @@
 #include "actors/objects/volumes/claim_users.h"
 #include "actors/remote_nodes/usage/usage_table.h"
 #include "base/host.h"
+#include "base/work.h"
 #include "proto/scalar/address.h"
 
 struct api_caller;
@@ -27,6 +28,8 @@ struct reviewer;
 struct rule_filter;
 struct system;
 
+/* What all subscribers together may use in one turn. A client's write waits for two or three turns of a busy leader. */
+enum { SYSTEM_TURN_COST = 10 * WORK_PER_MS };
 enum { SYSTEM_HOLD_MS = 2 };
 /* Clients write steadily once SYSTEM_STEADY_ENTRIES of their entries have followed each other within SYSTEM_STEADY_MS,
  * as when kubectl creates the objects of a long manifest one by one. The controllers' writes then wait up to that long
@@ -72,8 +75,8 @@ struct system_options {
     /* The next batch waits for further requests if at least this many clients are active. 0 means that it never
      * waits. */
     unsigned hold_clients;
-    /* The number of pods that world_catch_up delivers to subscribers in one turn. 0 selects the default. */
-    uint32_t catch_up_pods;
+    /* Tests set how many existing objects a subscriber receives in one turn. If this is 0, their cost decides. */
+    uint32_t catch_up_objects;
     /* The maximum number of commands that wait for one actor. 0 means 1,024. */
     uint32_t mailbox_max;
     /* The maximum number of commands in each queue for the next batch. 0 means 262,144. */
@@ -150,6 +153,10 @@ void system_proposed(struct system *s, int status);
 /* Lets the subscribers act, and proposes the batch. It is called at the end of every turn of the event loop. `now_ms`
  * is monotonic time. */
 void system_turn(struct system *s, uint64_t now_ms);
+/* Returns whether the subscriber whose turn it is has used up its share. It must then return, and it gets another turn
+ * without delay. Call this after each step of a loop whose length depends on the cluster, and never before the first
+ * step, because every turn must make progress. Between turns, it returns false. */
+bool system_turn_is_over(struct system *s);
 /* Returns whether system_turn has work to do immediately. If not, the loop may sleep until its next timer. */
 bool system_has_work(const struct system *s);
 /* Returns the time until which the next entry waits for more clients, or 0 if it is not waiting. The caller must call

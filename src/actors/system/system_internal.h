@@ -8,12 +8,23 @@
 #include "actors/objects/kinds/decide.h"
 #include "actors/system/system.h"
 
+/* The accounting of the current system_turn. All costs are readings of host.cost. */
+struct turn {
+    uint64_t began, last; /* The readings at the start of the turn and after the last step. */
+    uint64_t share;       /* What each subscriber and each queue may use. */
+    uint64_t share_end;   /* The reading at which the current share ends, or 0 between turns. */
+    bool is_over;         /* The current share has ended. */
+    bool has_waiting;     /* A subscriber does not lead yet. */
+    unsigned unfinished;  /* The number of subscribers and queues that have work left. */
+};
+
 struct system {
     struct system_options options;
     struct world *world;
     struct admission *admission;
     struct claim_users *claim_users;
     struct usage_table usage;
+    struct turn turn;
     bool leads, in_flight;
     enum system_space space;
     uint64_t supported_level;
@@ -59,6 +70,10 @@ struct system {
 /* Resumes an actor once the outcome of its persisting command is known. It decides the commands in the mailbox, or
  * rejects them if `go_on` is false. It is defined in system.c. */
 void actor_resume(struct system *s, struct actor *a, bool go_on);
+/* Decides the command now, or puts it into the mailbox of its actor. */
+void system_route(struct system *s, struct command *c);
+/* Tells the subscribers that are ready for it whether this master leads (system_turn.c). */
+void subscribers_tell_lead(struct system *s);
 /* Continues with a command that system_send has already accepted. The command is decided immediately, or as soon as the
  * batch has space. */
 void system_continue(struct system *s, struct command *c);

@@ -227,7 +227,7 @@ static void core_open_actors(struct core *core)
         .api_caller = core->options.api_caller,
         .review_ms = core->options.review_ms,
         .hold_clients = core->options.hold_clients ? core->options.hold_clients : HOLD_CLIENTS,
-        .catch_up_pods = core->options.catch_up_pods});
+        .catch_up_objects = core->options.catch_up_objects});
     core->feed_publisher = feed_publisher_new(core);
     core_gate_init(&core->gate, core);
     const struct controller_times times = controller_times_complete(core->options.times);

@@ -27,10 +27,16 @@ static void corrected_random(struct host *h, void *bytes, size_t n)
     c->real->random(c->real, bytes, n);
 }
 
+static uint64_t corrected_cost(struct host *h)
+{
+    struct corrected_clock *c = clock_of(h);
+    return c->real->cost(c->real);
+}
+
 void corrected_clock_init(struct corrected_clock *c, struct host *real, bool corrects)
 {
-    *c = (struct corrected_clock){
-        .host = {corrected_monotonic_ms, corrected_wall_ms, corrected_random},
-        .real = real,
-        .corrects = corrects};
+    *c = (struct corrected_clock){.host = {corrected_monotonic_ms, corrected_wall_ms,
+                                           corrected_random, real->cost ? corrected_cost : NULL},
+                                  .real = real,
+                                  .corrects = corrects};
 }

@@ -125,7 +125,7 @@ struct master_process *process_new(struct sim_master *m)
                                     .incarnation = ++m->incarnations,
                                     .born_us = m->sim->now_us,
                                     .clock_base_us = random_between(m->sim, 1000, 1000000) * MS,
-                                    .host = {process_monotonic, process_wall, process_random},
+                                    .host = {process_monotonic, process_wall, process_random, NULL},
                                     .bulk = {process_bulk}};
     inbox_init(&proc->inbox, process_posted, proc);
     inbox_init(&proc->home, process_edge_posted, proc);

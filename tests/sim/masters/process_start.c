@@ -41,7 +41,7 @@ static int process_open(struct master_process *proc, struct error *err)
                                 .heartbeat_ms = s->heartbeat_ms,
                                 .election_ms = s->election_ms,
                                 .keyframe_entries = s->keyframe_entries,
-                                .catch_up_pods = 3, /* so that much happens before it is over */
+                                .catch_up_objects = 3, /* so that much happens before it is over */
                                 .image_objects = 5,
                                 .trailing_entries = s->trailing_entries,
                                 .piece_bytes = s->piece_bytes,

@@ -14,6 +14,7 @@
 #include "actors/controllers/controllers.h"
 #include "actors/scheduler/scheduler.h"
 #include "base/mem.h"
+#include "base/work.h"
 #include "proto/codec/json.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
@@ -52,6 +53,10 @@ struct fixture {
     bool flying, slow;        /* slow: commits only when fixture_commit is called */
     uint64_t index, entries;
     const char *dead[8]; /* nodes without a running agent */
+    /* The most work (base/work.h) that one system_turn and the fold of one entry have done. A test may reset them. */
+    uint64_t longest_turn, longest_fold;
+    bool has_short_turns; /* Every step of a subscriber ends its turn. */
+    uint64_t extra_cost;
 };
 
 static inline uint64_t fixture_random64(struct fixture *s)
@@ -74,6 +79,18 @@ static inline void fixture_random(struct host *h, void *bytes, size_t n)
         *p++ = (unsigned char)(fixture_random64(container_of(h, struct fixture, host)) >> 24);
 }
 
+static inline uint64_t fixture_cost(struct host *h)
+{
+    struct fixture *s = container_of(h, struct fixture, host);
+    if (s->has_short_turns) s->extra_cost += SYSTEM_TURN_COST;
+    return work_done() + s->extra_cost;
+}
+
+static inline void fixture_note_work(uint64_t *longest, uint64_t since)
+{
+    if (work_done() - since > *longest) *longest = work_done() - since;
+}
+
 static inline void fixture_propose(void *ctx, struct str entry, uint64_t first, int64_t time_ms)
 {
     struct fixture *s = ctx;
@@ -94,13 +111,17 @@ static inline void fixture_commit(struct fixture *s)
     buf_append(&s->log, s->proposed.data, n);
     s->entries++;
     mem_auto char *entry = mem_copy(s->proposed.data, n);
+    uint64_t before = work_done();
     system_committed(s->system, ++s->index, (struct str){entry, n});
     system_proposed(s->system, 0);
+    fixture_note_work(&s->longest_fold, before);
 }
 
 static inline void fixture_turn(struct fixture *s)
 {
+    uint64_t before = work_done();
     system_turn(s->system, s->now_ms);
+    fixture_note_work(&s->longest_turn, before);
     if (!s->slow) fixture_commit(s);
 }
 
@@ -128,12 +149,34 @@ static inline void fixture_start_controllers(struct fixture *s,
     controllers_start(s->controllers);
 }
 
+/* Replaces the controllers with those of a new leader. Their start counts as a turn. */
+static inline void fixture_fail_over(struct fixture *s)
+{
+    system_lead(s->system, false);
+    fixture_commit(s);
+    controllers_stop(s->controllers);
+    uint64_t before = work_done();
+    system_lead(s->system, true);
+    controllers_start(s->controllers);
+    fixture_note_work(&s->longest_turn, before);
+}
+
+/* Takes turns without advancing the clock, until no work is left. */
+static inline void fixture_settle(struct fixture *s)
+{
+    uint64_t revision;
+    do {
+        revision = s->world->revision;
+        fixture_turn(s);
+    } while (system_has_work(s->system) || revision != s->world->revision);
+}
+
 static inline struct fixture *fixture_open_as(const struct controller_times *times,
                                               const struct system_options *more)
 {
     schema_init();
     struct fixture *s = mem_new(struct fixture);
-    s->host = (struct host){fixture_monotonic, fixture_wall, fixture_random};
+    s->host = (struct host){fixture_monotonic, fixture_wall, fixture_random, fixture_cost};
     s->now_ms = 1000;
     s->wall_ms = 1700000000000;
     s->seed = 42;
@@ -157,7 +200,7 @@ static inline struct fixture *fixture_open_as(const struct controller_times *tim
                                             .api_caller = more->api_caller,
                                             .reviews_max = more->reviews_max,
                                             .hold_clients = more->hold_clients,
-                                            .catch_up_pods = more->catch_up_pods});
+                                            .catch_up_objects = more->catch_up_objects});
     fixture_start_controllers(s, times);
     system_lead(s->system, true);
     fixture_advance(s, 50);

@@ -24,6 +24,7 @@ static inline void no_propose(void *ctx, struct str entry, uint64_t first, int64
 static inline void follower_open(struct follower *f, struct fixture *s)
 {
     f->host = s->host;
+    f->host.cost = NULL;
     f->world = world_new(s->world->cluster);
     f->system = system_new(
         &(struct system_options){.world = f->world, .host = &f->host, .propose = no_propose});
@@ -119,7 +120,7 @@ static inline void probe(struct scheduler *here, struct scheduler *there, const 
 /* Its scheduler does not know all pods yet. */
 static inline bool follower_is_behind(const struct follower *f)
 {
-    return f->world->catch_up.under_way;
+    return world_is_catching_up(f->world);
 }
 
 /* Both masters have the same pending pods, and would place any pod alike. */

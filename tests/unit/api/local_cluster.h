@@ -208,7 +208,7 @@ static inline struct local_cluster *local_cluster_new(void)
     struct local_cluster *c = mem_new(struct local_cluster);
     schema_init();
     c->seal_key.count = 1;
-    c->host = (struct host){local_monotonic_ms, local_wall_ms, local_random};
+    c->host = (struct host){local_monotonic_ms, local_wall_ms, local_random, NULL};
     c->gate = (struct gate){.query = local_gate_query,
                             .command = local_command,
                             .listen = local_listen,

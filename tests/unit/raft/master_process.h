@@ -68,7 +68,7 @@ static inline int master_try_start(struct master *m, struct error *err)
     if (rc) return rc;
     m->disk = mem_new(struct fake_disk);
     fake_disk_init(m->disk, &c->world, m->store);
-    m->host = (struct host){master_now, master_wall, master_random};
+    m->host = (struct host){master_now, master_wall, master_random, NULL};
     m->random = fake_random(&c->world.seed);
     m->state.count = 0;
     m->applied = m->leads_term = 0;

@@ -218,7 +218,6 @@ static void attach_free(struct reconciler *r)
 static const struct reconciler_type attach_type = {.name = "attachments",
                                                    .user = ATTACH_USER,
                                                    .size = sizeof(struct attacher),
-                                                   .items_per_turn = 200,
                                                    .respects_budget = true,
                                                    .init = attach_init,
                                                    .free = attach_free,

@@ -81,7 +81,6 @@ static const struct reconciler_type autoscaler_type = {
     .name = "horizontalpodautoscaling",
     .user = "system:serviceaccount:kube-system:horizontal-pod-autoscaler",
     .size = sizeof(struct autoscaler),
-    .items_per_turn = 20,
     .respects_budget = true,
     .init = autoscaler_init,
     .free = autoscaler_free,

@@ -14,9 +14,10 @@ struct delay_queue_item { /* Call delay_queue_item_init before an item is first 
     uint64_t due_ms; /* The time at which the item is due, or 0 if it is due immediately. */
 };
 struct delay_queue {
-    struct list ready, later;
-    uint64_t swept_ms;   /* The last time that `later` was checked for due items. */
-    uint64_t soonest_ms; /* No item in `later` is due before this time. */
+    struct list ready;
+    /* The delayed items, in a timing wheel with a slot for each 20 ms. An item is looked at once per rotation. */
+    struct list wheel[512];
+    uint64_t swept_ms; /* The last time that the wheel was checked for due items. */
 };
 
 void delay_queue_init(struct delay_queue *q);
@@ -27,6 +28,7 @@ void delay_queue_add(struct delay_queue *q, struct delay_queue_item *item);
 void delay_queue_add_at(struct delay_queue *q, struct delay_queue_item *item, uint64_t due_ms);
 /* Makes all queued items due immediately. */
 void delay_queue_add_all(struct delay_queue *q);
+bool delay_queue_has_delayed(const struct delay_queue *q);
 void delay_queue_remove(struct delay_queue_item *item);
 /* Removes and returns the next item that is due. Returns NULL if no item is due. */
 struct delay_queue_item *delay_queue_take(struct delay_queue *q, uint64_t now_ms);

@@ -98,7 +98,7 @@ static size_t scan_namespace(const struct pod_finder *f, istr ns,
 {
     size_t count = 0;
     for (struct actor *a = world_first(f->world, kind_pod, ns); a; a = world_next(a, ns)) {
-        if (!world_has_delivered(f->world, f->subscriber, a)) continue;
+        if (!world_has_delivered(f->subscriber, a)) continue;
         if (building) index_labels(building, a, a->object, 1);
         fn(ctx, a->object);
         count++;

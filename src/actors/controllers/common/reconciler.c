@@ -25,6 +25,7 @@ static void reconciler_lead(struct subscriber *s, bool leads)
 {
     struct reconciler *r = reconciler_of(s);
     work_queue_clear(&r->queue);
+    r->queue.is_closed = !leads;
     if (leads) r->type->add_all(r);
 }
 
@@ -33,14 +34,17 @@ static void reconciler_turn(struct subscriber *s, uint64_t now_ms)
     struct reconciler *r = reconciler_of(s);
     const struct reconciler_type *type = r->type;
     if (type->turn) type->turn(r, now_ms);
-    for (unsigned n = 0; !type->items_per_turn || n < type->items_per_turn; n++) {
+    do {
         if (type->respects_budget && !controller_budget(r->system)) return;
         if (type->one_at_a_time && r->queue.in_flight) return;
+        /* Scans advance only as fast as items are taken, so a new change does not wait behind a whole kind. */
+        bool scanned = work_queue_scan_next(&r->queue);
         struct work_item *item = work_queue_take(&r->queue, now_ms);
-        if (!item) return;
+        if (!item && !scanned) return;
+        if (!item) continue;
         type->reconcile(r, item);
         work_item_done(item);
-    }
+    } while (!system_turn_is_over(r->system));
 }
 
 static void reconciler_answered(struct work_item *item, const struct command *command,
@@ -60,15 +64,17 @@ struct subscriber *reconciler_start(const struct reconciler_type *type, struct s
                                         .restored = reconciler_restored,
                                         .lead = reconciler_lead,
                                         .turn = reconciler_turn,
-                                        .takes_pods = type->takes_pods};
+                                        .takes = type->takes,
+                                        .starts_last = type->starts_last};
     r->type = type;
     r->system = s;
     r->world = system_world(s);
     work_queue_init(&r->queue, s, type->user);
+    r->queue.is_closed = true;
     if (type->answered) r->queue.answered = reconciler_answered;
     if (type->init) type->init(r, times);
-    reconciler_restored(&r->subscriber);
     world_subscribe(r->world, &r->subscriber);
+    reconciler_restored(&r->subscriber);
     return &r->subscriber;
 }
 

@@ -26,10 +26,9 @@ struct reconciler_type {
     /* The size of the controller's struct, whose first member must be its `struct reconciler`. It is 0 if the
      * controller has no state of its own. */
     size_t size;
-    /* The maximum number of items to reconcile in one turn, or 0 for no limit. */
-    unsigned items_per_turn;
-    /* The controller indexes pods, which are delivered through `changed` after `restored` (see struct subscriber). */
-    bool takes_pods;
+    /* The kinds that the controller indexes, and whether it waits for all others to start (see struct subscriber). */
+    const char *takes;
+    bool starts_last;
     /* No item is reconciled while the actor system has too many commands to write (see controller_budget). */
     bool respects_budget;
 
@@ -44,11 +43,11 @@ struct reconciler_type {
     /* Called after every change. It queues the names of the affected objects and updates the controller's index, if
      * there is one. It may be NULL. */
     void (*changed)(struct reconciler *r, const struct change *change);
-    /* Builds the index from all objects except pods. It is called at the start and after the world has been replaced,
-     * and may be NULL. */
+    /* Empties the index, which `changed` then fills with the kinds in `takes`. It is called at the start and after the
+     * world has been replaced, and may be NULL. */
     void (*restored)(struct reconciler *r);
     /* Queues the names of all objects that may need work. It is called when this master becomes the leader, and again
-     * by controllers_resync and when a feature gate opens. */
+     * by controllers_resync and when a feature gate opens. It must not walk a kind itself, but use work_queue_scan. */
     void (*add_all)(struct reconciler *r);
     void (*reconcile)(struct reconciler *r, struct work_item *item);
     /* Called at the start of each turn. It may be NULL. */

@@ -9,6 +9,7 @@ void work_queue_init(struct work_queue *q, struct system *s, const char *user)
 {
     *q = (struct work_queue){.system = s, .user = istr_of(user), .waits.scale = &histogram_waits};
     delay_queue_init(&q->delays);
+    list_init(&q->scans);
 }
 
 static void item_free(struct work_item *item)
@@ -23,6 +24,7 @@ void work_queue_clear(struct work_queue *q)
     struct work_item *item;
     for (size_t i = 0; (item = map_next(&q->items, &i));)
         if (!item->in_flight) item_free(item);
+    work_queue_drop_scans(q);
 }
 
 void work_queue_free(struct work_queue *q)
@@ -76,17 +78,10 @@ static void item_is_due(struct work_item *item)
 void work_queue_add(struct work_queue *q, const struct kind *kind, istr ns, struct str name,
                     uint64_t cause)
 {
-    if (!system_leads(q->system)) return;
+    if (q->is_closed || !system_leads(q->system)) return;
     struct work_item *item = item_find_or_make(q, kind, ns, name);
     item->cause = cause;
     if (!item->in_flight) item_is_due(item);
-}
-
-void work_queue_add_all(struct work_queue *q, const struct kind *kind)
-{
-    struct world *w = system_world(q->system);
-    for (struct actor *a = world_first(w, kind, NULL); a; a = world_next(a, NULL))
-        work_queue_add(q, kind, a->ns, actor_name(a), a->object->revision);
 }
 
 size_t work_queue_depth(const struct work_queue *q)
@@ -179,6 +174,13 @@ void work_item_done(struct work_item *item)
         item_free(item);
     else
         item->in_flight = 0, item->is_retry = false;
+}
+
+bool work_item_yields(struct work_item *item)
+{
+    if (!system_turn_is_over(item->queue->system)) return false;
+    if (!work_item_has_sent(item)) delay_queue_add(&item->queue->delays, &item->delay);
+    return true;
 }
 
 void work_item_requeue_at(struct work_item *item, uint64_t due_ms)

@@ -30,6 +30,10 @@ struct work_queue {
     /* The minimum time between an item's last command and its next reconciliation, regardless of any changes. */
     uint32_t pause_ms;
     uint32_t in_flight; /* The number of commands, across all items, that have not completed. */
+    /* Nothing is queued until the controller leads, because it then queues all objects anyway. */
+    bool is_closed;
+    struct list scans;      /* The unfinished scans, which advance in rotation. */
+    struct map scan_by_key; /* The same scans, by what they walk and call. */
     struct delay_queue delays;
     struct map items; /* The items, keyed by kind, namespace and name. */
     struct buf key;   /* A scratch buffer for building keys of `items`. */
@@ -70,8 +74,18 @@ void work_queue_clear(struct work_queue *q);
  * nothing on a follower, because a new leader queues all objects anyway. */
 void work_queue_add(struct work_queue *q, const struct kind *kind, istr ns, struct str name,
                     uint64_t cause);
-/* Queues every existing object of the kind. */
+/* `cause` is the one given to work_queue_scan, or the object's revision if that was 0. */
+typedef void work_visit_fn(struct work_queue *q, const struct object *o, uint64_t cause);
+/* Calls `visit` for every object of the kind in namespace `ns`, or in all namespaces if `ns` is NULL. If `visit` is
+ * NULL, each object is queued. The calls are spread over the controller's next turns, so this function takes constant
+ * time. However often the same scan is requested while it is under way, it runs only once more. */
+void work_queue_scan(struct work_queue *q, const struct kind *kind, istr ns, work_visit_fn *visit,
+                     uint64_t cause);
+/* Queues every existing object of the kind, through a scan. */
 void work_queue_add_all(struct work_queue *q, const struct kind *kind);
+/* Visits the next object of a scan. Returns false if there was no scan. */
+bool work_queue_scan_next(struct work_queue *q);
+void work_queue_drop_scans(struct work_queue *q);
 
 /* Returns the number of items that are due. It takes linear time. */
 size_t work_queue_depth(const struct work_queue *q);
@@ -91,6 +105,9 @@ static inline bool work_item_has_sent(const struct work_item *item)
 {
     return item->in_flight > 1 || item->failed;
 }
+/* Returns whether the reconciliation of a large object must stop for now (system_turn_is_over). If so, the item is
+ * reconciled again after the other due items, once its commands have completed. */
+bool work_item_yields(struct work_item *item);
 /* Schedules the item to be reconciled again at `due_ms`, even if nothing changes before then. */
 void work_item_requeue_at(struct work_item *item, uint64_t due_ms);
 /* Works like work_item_requeue_at, for polling something whose changes the controller is not notified of. Call it after

@@ -16,7 +16,6 @@
 #include <stdlib.h>
 
 enum {
-    CRONJOBS_PER_TURN = 500,
     MANY_MISSED = 100,
     CLOCK_STEP_MS = 1000, /* A jump of at least this size means that the wall clock was set. */
     /* Cached time zones expire, because their rules change occasionally. */
@@ -346,7 +345,6 @@ static const struct reconciler_type cronjob_type = {
     .name = "cronjob",
     .user = "system:serviceaccount:kube-system:cronjob-controller",
     .size = sizeof(struct cronjobs),
-    .items_per_turn = CRONJOBS_PER_TURN,
     .respects_budget = true,
     .init = cronjob_init,
     .free = cronjob_free,

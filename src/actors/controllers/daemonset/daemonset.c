@@ -6,7 +6,7 @@
 #include "proto/object/object_fields.h"
 #include "proto/scalar/int_or_percent.h"
 
-enum { SETS_PER_TURN = 500, COMMANDS_PER_TURN = 500, EVENTS_PER_TURN = 10 };
+enum { COMMANDS_PER_TURN = 500, EVENTS_PER_TURN = 10 };
 enum { BACKOFF_FIRST_MS = 100, BACKOFF_DOUBLINGS = 9 };
 
 static struct daemon_sets *sets_of(struct reconciler *r)
@@ -173,7 +173,7 @@ static void daemonset_reconcile(struct reconciler *r, struct work_item *item)
         /* Trimming has to scan all pods for uses of old revisions, so it is skipped during most of a rollout. */
         if (is_new || t.set->counts.updated == t.set->counts.desired)
             revisions_trim(&t.revisions, item, o, is_used, &t);
-        bool later = !list_empty(&t.set->looks.later) || !list_empty(&t.set->missing);
+        bool later = delay_queue_has_delayed(&t.set->looks) || !list_empty(&t.set->missing);
         if (later) work_item_requeue_at(item, t.now_ms + 1000);
     }
     revisions_free(&t.revisions);
@@ -264,8 +264,7 @@ static const struct reconciler_type daemonset_type = {
     .name = "daemonset",
     .user = "system:serviceaccount:kube-system:daemon-set-controller",
     .size = sizeof(struct daemon_sets),
-    .items_per_turn = SETS_PER_TURN,
-    .takes_pods = true,
+    .takes = "pods",
     .respects_budget = true,
     .init = daemonset_init,
     .free = daemonset_free,

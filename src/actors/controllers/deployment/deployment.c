@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-enum { DEPLOYMENTS_PER_TURN = 500, OLD_PODS_MS = 100 };
+enum { OLD_PODS_MS = 100 };
 
 struct deployments {
     struct reconciler reconciler;
@@ -280,7 +280,6 @@ static const struct reconciler_type deployment_type = {
     .name = "deployment",
     .user = "system:serviceaccount:kube-system:deployment-controller",
     .size = sizeof(struct deployments),
-    .items_per_turn = DEPLOYMENTS_PER_TURN,
     .respects_budget = true,
     .init = deployment_init,
     .free = deployment_free,

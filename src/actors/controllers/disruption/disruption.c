@@ -5,8 +5,6 @@
 
 #include "base/mem.h"
 
-enum { BUDGETS_PER_TURN = 200 };
-
 static struct disruption *disruption_of(struct reconciler *r)
 {
     return container_of(r, struct disruption, reconciler);
@@ -63,8 +61,7 @@ static const struct reconciler_type disruption_type = {
     .name = "disruption",
     .user = "system:serviceaccount:kube-system:disruption-controller",
     .size = sizeof(struct disruption),
-    .items_per_turn = BUDGETS_PER_TURN,
-    .takes_pods = true,
+    .takes = "pods",
     .respects_budget = true,
     .init = disruption_init,
     .free = disruption_free,

@@ -3,8 +3,6 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 
-enum { SERVICES_PER_TURN = 200 };
-
 static struct endpoints_controller *controller_of(struct reconciler *r)
 {
     return container_of(r, struct endpoints_controller, reconciler);
@@ -152,8 +150,7 @@ static const struct reconciler_type endpoints_type = {
     .name = "endpoints",
     .user = "system:serviceaccount:kube-system:endpoint-controller",
     .size = sizeof(struct endpoints_controller),
-    .items_per_turn = SERVICES_PER_TURN,
-    .takes_pods = true,
+    .takes = "pods",
     .respects_budget = true,
     .init = endpoints_init,
     .free = endpoints_free,

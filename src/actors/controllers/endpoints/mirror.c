@@ -191,7 +191,6 @@ static const struct reconciler_type mirror_type = {
     .name = "endpointslice-mirroring",
     .user = "system:serviceaccount:kube-system:endpointslicemirroring-controller",
     .size = sizeof(struct mirror),
-    .items_per_turn = 200,
     .respects_budget = true,
     .free = mirror_free,
     .changed = mirror_changed,

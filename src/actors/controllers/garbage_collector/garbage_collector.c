@@ -265,7 +265,7 @@ static struct subscriber *gc_start(struct system *s, const struct controller_tim
                                         .restored = gc_restored,
                                         .lead = gc_lead,
                                         .turn = gc_turn,
-                                        .takes_pods = true};
+                                        .takes = "pods"};
     c->system = s;
     c->world = system_world(s);
     c->user = istr_of("system:serviceaccount:kube-system:generic-garbage-collector");

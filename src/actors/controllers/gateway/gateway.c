@@ -254,7 +254,6 @@ static const struct reconciler_type gateway_type = {
     .name = "gateway",
     .user = "system:serviceaccount:kube-system:gateway-controller",
     .size = sizeof(struct gateway_controller),
-    .items_per_turn = 50,
     .init = gateway_init,
     .free = gateway_free,
     .changed = gateway_changed,

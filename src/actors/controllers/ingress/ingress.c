@@ -207,7 +207,6 @@ static const struct reconciler_type ingress_status_type = {
     .name = "ingress-status",
     .user = "system:serviceaccount:kube-system:ingress-status-controller",
     .size = sizeof(struct ingress_controller),
-    .items_per_turn = 200,
     .init = ingress_status_init,
     .free = ingress_status_free,
     .changed = ingress_status_changed,

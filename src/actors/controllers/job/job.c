@@ -6,7 +6,6 @@
 #include "proto/object/finalizers.h"
 
 enum {
-    JOBS_PER_TURN = 500,
     /* The rate limit and burst for syncs of one Job. A small Job finishes within a few syncs, and a large one handles
      * many pods in each. */
     LOOKS_PER_S = 20,
@@ -272,8 +271,7 @@ static const struct reconciler_type job_type = {
     .name = "job",
     .user = "system:serviceaccount:kube-system:job-controller",
     .size = sizeof(struct jobs),
-    .items_per_turn = JOBS_PER_TURN,
-    .takes_pods = true,
+    .takes = "pods",
     .respects_budget = true,
     .init = job_init,
     .free = job_free,

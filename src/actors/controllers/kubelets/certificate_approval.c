@@ -66,7 +66,6 @@ static void approval_add_all(struct reconciler *r)
 static const struct reconciler_type approval_type = {
     .name = "certificate-approval",
     .user = "system:serviceaccount:kube-system:certificate-controller",
-    .items_per_turn = 5, /* Each item verifies a signature and reads the cluster's roles. */
     .changed = approval_changed,
     .add_all = approval_add_all,
     .reconcile = approval_reconcile};

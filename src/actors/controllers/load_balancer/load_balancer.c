@@ -285,7 +285,6 @@ static const struct reconciler_type balancer_type = {
     .name = "load-balancer",
     .user = "system:serviceaccount:kube-system:load-balancer-controller",
     .size = sizeof(struct load_balancer),
-    .items_per_turn = 200,
     .init = balancer_init,
     .free = balancer_free,
     .changed = balancer_changed,

@@ -102,7 +102,6 @@ static const struct reconciler_type multicluster_type = {
     .name = "multicluster",
     .user = "system:serviceaccount:kube-system:multicluster-controller",
     .size = sizeof(struct multicluster),
-    .items_per_turn = 50,
     .respects_budget = true,
     .init = multicluster_init,
     .free = multicluster_forget,

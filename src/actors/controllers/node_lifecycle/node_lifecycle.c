@@ -10,7 +10,7 @@
 #include "actors/objects/volumes/drivers.h"
 #include "base/mem.h"
 
-enum { NODES_PER_TURN = 1000, STANDSTILL_MS = 500, RUSH_GRACE_PERIODS = 5 };
+enum { STANDSTILL_MS = 500, RUSH_GRACE_PERIODS = 5 };
 
 static struct node_lifecycle *controller_of(struct reconciler *r)
 {
@@ -268,8 +268,7 @@ static const struct reconciler_type lifecycle_type = {
     .name = "node-lifecycle",
     .user = "system:serviceaccount:kube-system:node-controller",
     .size = sizeof(struct node_lifecycle),
-    .items_per_turn = NODES_PER_TURN,
-    .takes_pods = true,
+    .takes = "pods",
     .respects_budget = true,
     .init = lifecycle_init,
     .free = lifecycle_free,

@@ -77,7 +77,7 @@ static struct subscriber *replicaset_start(struct system *s, const struct contro
                                         .restored = replicaset_restored,
                                         .lead = replicaset_lead,
                                         .turn = replicaset_turn,
-                                        .takes_pods = true};
+                                        .takes = "pods"};
     c->system = s;
     c->world = system_world(s);
     c->times = *times;

@@ -2,8 +2,6 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/statefulset/statefulset_internal.h"
 
-enum { SETS_PER_TURN = 500 };
-
 static struct stateful_sets *sets_of(struct reconciler *r)
 {
     return container_of(r, struct stateful_sets, reconciler);
@@ -189,8 +187,7 @@ static const struct reconciler_type statefulset_type = {
     .name = "statefulset",
     .user = "system:serviceaccount:kube-system:statefulset-controller",
     .size = sizeof(struct stateful_sets),
-    .items_per_turn = SETS_PER_TURN,
-    .takes_pods = true,
+    .takes = "pods",
     .respects_budget = true,
     .init = statefulset_init,
     .free = statefulset_free,

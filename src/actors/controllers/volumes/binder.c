@@ -224,7 +224,6 @@ static const struct reconciler_type binder_type = {
     .name = "volumes",
     .user = "system:serviceaccount:kube-system:persistent-volume-binder",
     .size = sizeof(struct binder),
-    .items_per_turn = 1000,
     .respects_budget = true,
     .init = binder_init,
     .free = binder_free,

@@ -71,7 +71,6 @@ void world_free(struct world *w)
     if (!w) return;
     world_clear(w);
     requests_free(w->requests);
-    buf_free(&w->catch_up.name);
     buf_free(&w->erasures);
     mem_free(w->kinds);
     mem_free(w);
@@ -101,35 +100,17 @@ void world_adopt(struct world *w, struct world *other)
     w->subscribers = emptied.subscribers;
     w->admission = emptied.admission;
     w->placer = emptied.placer;
-    other->catch_up = w->catch_up;
-    w->catch_up = emptied.catch_up;
     list_init(&other->subscribers);
     world_free(other);
     if (!list_empty(&w->subscribers)) learn_uids(w);
     world_notify_restored(w);
 }
 
-static bool any_is_behind(const struct world *w)
-{
-    list_each(it, &w->subscribers)
-    {
-        if (container_of(it, struct subscriber, link)->behind) return true;
-    }
-    return false;
-}
-
 void world_subscribe(struct world *w, struct subscriber *s)
 {
     learn_uids(w);
-    /* Subscribers that were behind may have unsubscribed before catching up, so reset the position. */
-    if (!any_is_behind(w)) {
-        w->catch_up.ns = NULL;
-        w->catch_up.urgent = false;
-    }
-    /* A subscriber that joined during a catch-up would miss the first pods. */
-    assert(!s->takes_pods || !w->catch_up.ns);
     list_push(&w->subscribers, &s->link);
-    catch_up_enlist(w, s);
+    catch_up_enlist(s);
 }
 
 static bool actor_has_key(const void *item, const void *key)
@@ -213,6 +194,22 @@ struct actor *world_after(struct world *w, const struct kind *kind, istr ns, str
 {
     struct kind_actors *actors = kind_actors_of(w, kind);
     return actors ? actor_skip_nascent(order_after(actors, ns, name), ns) : NULL;
+}
+
+struct actor *world_resume(struct world *w, const struct kind *kind, istr ns,
+                           const struct world_cursor *cursor)
+{
+    struct kind_actors *actors = kind_actors_of(w, kind);
+    if (!actors || !cursor->name_len) return world_first(w, kind, ns);
+    struct str name = {cursor->name, cursor->name_len};
+    return actor_skip_nascent(order_after(actors, cursor->ns, name), ns);
+}
+
+void world_cursor_set(struct world_cursor *cursor, const struct actor *a)
+{
+    cursor->ns = a->ns;
+    cursor->name_len = a->name_len;
+    memcpy(cursor->name, a->name, a->name_len);
 }
 
 struct actor *world_next(struct actor *a, istr ns)

@@ -31,15 +31,6 @@ struct bound_status {
     int64_t time_s;
 };
 
-/* The progress of world_catch_up. `ns` and `name` identify the last pod that was delivered to the subscribers of the
- * current pass. The first pass serves the urgent subscribers, and the second pass serves all others that are behind. */
-struct catch_up {
-    bool under_way;
-    bool urgent; /* The first pass is in progress. */
-    istr ns;     /* The pod's namespace, or NULL if no pod has been delivered yet. */
-    struct buf name;
-};
-
 /* The most recent PastDropped event, which records that old history was dropped. */
 struct last_drop {
     uint64_t revision; /* The event's revision, or 0 if there was no such event. */
@@ -79,22 +70,26 @@ struct world {
     struct refusal_watcher *refusal_watcher;
     /* The hook through which the scheduler places pods as they are created, or NULL. */
     struct pod_placer *placer;
-    struct catch_up catch_up;
     struct world_image *image; /* The image that is currently being taken, or NULL. */
 };
 
 struct world *world_new(const char *cluster);
 void world_free(struct world *w);
 void world_subscribe(struct world *w, struct subscriber *s);
-/* Delivers the next `count` pods, in name order, to the subscribers that do not know all pods yet, as if the pods had
- * just been created. These subscribers receive no changes to a pod until it has been delivered. Working in batches lets
- * a new leader with a million pods do other work between calls. Urgent subscribers get a pass of their own, before
- * the others. Returns whether more pods remain. */
+/* Delivers at most `count` more of the objects that the subscriber takes, in name order, as if they had just been
+ * created. The subscriber receives no changes to such an object until it has been delivered. Returns whether it can
+ * receive more right now, which is false when it has them all or must wait for an urgent subscriber. */
+bool world_deliver(struct world *w, struct subscriber *s, unsigned count);
+/* Calls world_deliver for every subscriber that is behind, and returns world_is_catching_up. */
 bool world_catch_up(struct world *w, unsigned count);
-/* Returns whether the pod has been delivered to this subscriber. The world may already contain pods that have not been.
- * A subscriber must not index those, because it would not be notified of their removal. */
-bool world_has_delivered(const struct world *w, const struct subscriber *s,
-                         const struct actor *pod);
+/* These functions return whether any subscriber, or an urgent one, is behind. */
+bool world_is_catching_up(const struct world *w);
+bool world_urgent_is_behind(const struct world *w);
+/* Returns whether the subscriber is notified of this object's changes. The world may already contain objects that have
+ * not been delivered. A subscriber must not index those, because it would not be notified of their removal. */
+bool world_has_delivered(const struct subscriber *s, const struct actor *a);
+/* Returns whether none of the kind's objects has been delivered yet, so that searching them would be in vain. */
+bool world_delivers_later(const struct subscriber *s, const struct kind *kind);
 
 /* Folds one command entry of the log. Returns E_CORRUPT if the entry is malformed or does not start at the next
  * revision. That error leaves the world unchanged, and is fatal for a master. Only an entry without events may start at
@@ -144,6 +139,10 @@ struct actor *world_first(struct world *w, const struct kind *kind, istr ns);
 struct actor *world_next(struct actor *a, istr ns);
 /* Works like world_first, but starts after this name, which need not exist. */
 struct actor *world_after(struct world *w, const struct kind *kind, istr ns, struct str name);
+/* Works like world_first, but starts after the actor that was last passed to world_cursor_set. */
+struct actor *world_resume(struct world *w, const struct kind *kind, istr ns,
+                           const struct world_cursor *cursor);
+void world_cursor_set(struct world_cursor *cursor, const struct actor *a);
 /* Returns whether the namespace contains no actors, counting even those whose creation is not committed yet. */
 bool world_namespace_empty(struct world *w, istr ns);
 /* Returns whether the kind has no actors, counting even those whose creation is not committed yet. */

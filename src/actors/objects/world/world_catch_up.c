@@ -1,120 +1,121 @@
-/* Delivers the existing pods, in batches, to subscribers that start when the world already has pods, such as the
- * controllers of a new leader. */
+/* Delivers the existing objects, a few at a time, to subscribers that start when the world already has objects, such as
+ * the controllers of a new leader. */
 #include "actors/objects/world/world_internal.h"
 
-void catch_up_enlist(struct world *w, struct subscriber *s)
+#include <assert.h>
+
+void catch_up_enlist(struct subscriber *s)
 {
-    s->behind = s->takes_pods;
-    w->catch_up.under_way |= s->behind;
-    w->catch_up.urgent |= s->behind && s->is_urgent;
+    struct catch_up *c = &s->catch_up;
+    *c = (struct catch_up){0};
+    s->behind = s->takes != NULL;
+    if (!s->takes || strcmp(s->takes, "*") == 0) return;
+    for (struct str rest = str_of(s->takes), key; str_split(&rest, ' ', &key); c->count++) {
+        assert(c->count < COUNT_OF(c->kinds));
+        c->kinds[c->count] = kind_by_key(key);
+        assert(c->kinds[c->count]);
+    }
 }
 
 void world_notify_restored(struct world *w)
 {
-    w->catch_up.ns = NULL;
-    w->catch_up.urgent = false;
     list_each(it, &w->subscribers)
     {
         struct subscriber *s = container_of(it, struct subscriber, link);
+        catch_up_enlist(s);
         if (s->restored) s->restored(s);
-        catch_up_enlist(w, s);
     }
 }
 
-static struct str last_name(const struct world *w)
+static bool any_is_behind(const struct world *w, bool only_urgent)
 {
-    return buf_str(&w->catch_up.name);
+    list_each(it, &w->subscribers)
+    {
+        const struct subscriber *s = container_of(it, struct subscriber, link);
+        if (s->behind && (s->is_urgent || !only_urgent)) return true;
+    }
+    return false;
 }
 
-static bool is_in_pass(const struct world *w, const struct subscriber *s)
+bool world_is_catching_up(const struct world *w)
 {
-    return s->behind && s->is_urgent == w->catch_up.urgent;
+    return any_is_behind(w, false);
 }
 
-bool world_has_delivered(const struct world *w, const struct subscriber *s, const struct actor *pod)
+bool world_urgent_is_behind(const struct world *w)
 {
-    if (!s->behind) return true;
-    return is_in_pass(w, s) && w->catch_up.ns &&
-           order_compare(pod, w->catch_up.ns, last_name(w)) <= 0;
+    return any_is_behind(w, true);
 }
 
-/* Each subscriber receives the whole batch before the next one does, which keeps its indexes in the CPU's caches. */
-static void deliver(struct world *w, struct object *const *pods, size_t count)
+/* Returns 0 if the kind is being delivered, a positive number if it comes later, and otherwise a negative number. */
+static int kinds_until(const struct subscriber *s, const struct kind *kind)
+{
+    const struct catch_up *c = &s->catch_up;
+    if (!s->behind) return -1;
+    if (!c->count) return (int)kind->index - (int)c->done;
+    for (unsigned i = c->done; i < c->count; i++)
+        if (c->kinds[i] == kind) return (int)(i - c->done);
+    return -1;
+}
+
+bool world_delivers_later(const struct subscriber *s, const struct kind *kind)
+{
+    int until = kinds_until(s, kind);
+    return until > 0 || (until == 0 && !s->catch_up.cursor.name_len);
+}
+
+bool world_has_delivered(const struct subscriber *s, const struct actor *a)
+{
+    const struct world_cursor *last = &s->catch_up.cursor;
+    int until = kinds_until(s, a->kind);
+    if (until) return until < 0;
+    return last->name_len &&
+           order_compare(a, last->ns, (struct str){last->name, last->name_len}) <= 0;
+}
+
+/* Delivers a batch that starts with `a`, and returns the actor after it. The batch is prefetched first, because objects
+ * that are neighbors by name are scattered in memory. */
+static struct actor *deliver_batch(struct world *w, struct subscriber *s, struct actor *a,
+                                   unsigned *left)
 {
     static const struct txn nobody;
-    list_each(it, &w->subscribers)
-    {
-        struct subscriber *s = container_of(it, struct subscriber, link);
-        for (size_t i = 0; i < count && is_in_pass(w, s); i++) {
-            struct change c = {EVENT_CREATED, pods[i]->revision, w->time_ms, &nobody, NULL,
-                               pods[i]};
-            s->changed(s, &c);
-        }
+    struct actor *batch[32];
+    unsigned count = 0;
+    for (; a && count < *left && count < COUNT_OF(batch); a = world_next(a, NULL)) {
+        batch[count++] = a;
+        __builtin_prefetch(a->object);
+        __builtin_prefetch(&a->object->node);
+        __builtin_prefetch(&a->created_revision);
     }
+    for (unsigned i = 0; i < count; i++) __builtin_prefetch(batch[i]->object->status.own);
+    for (unsigned i = 0; i < count; i++) {
+        struct object *o = batch[i]->object;
+        world_cursor_set(&s->catch_up.cursor, batch[i]);
+        s->changed(s, &(struct change){EVENT_CREATED, o->revision, w->time_ms, &nobody, NULL, o});
+    }
+    *left -= count;
+    return a;
 }
 
-/* Prefetches the statuses of a batch. Returns the extra cost, in pods, to deduct from the turn's budget, because the
- * scheduler must parse each body that has no view yet. */
-static unsigned batch_prepare(const struct world *w, struct object *const *pods, size_t count)
+bool world_deliver(struct world *w, struct subscriber *s, unsigned count)
 {
-    enum { PODS_PER_NEW_BODY = 4 };
-    unsigned extra = 0;
-    for (size_t i = 0; i < count; i++) {
-        __builtin_prefetch(pods[i]->status.own);
-        if (w->catch_up.urgent && !pods[i]->body->view) extra += PODS_PER_NEW_BODY;
+    struct catch_up *c = &s->catch_up;
+    for (; s->behind && c->done < (c->count ? c->count : w->kind_count); c->done++) {
+        const struct kind *kind = c->count ? c->kinds[c->done] : kind_at(c->done);
+        struct actor *a = world_resume(w, kind, NULL, &c->cursor);
+        bool yields = a && !s->is_urgent && (kind == kind_pod || kind == kind_node);
+        if (yields && !c->cursor.name_len && world_urgent_is_behind(w)) return false;
+        while (a && count) a = deliver_batch(w, s, a, &count);
+        if (a) return true;
+        c->cursor.name_len = 0;
     }
-    return extra;
-}
-
-static void pass_end(struct world *w)
-{
-    struct catch_up *c = &w->catch_up;
-    c->under_way = false;
-    list_each(it, &w->subscribers)
-    {
-        struct subscriber *s = container_of(it, struct subscriber, link);
-        if (is_in_pass(w, s)) s->behind = false;
-        c->under_way |= s->behind;
-    }
-    c->urgent = false;
-    c->ns = NULL;
-    buf_free(&c->name);
-}
-
-/* Delivers the next pods of the current pass, at most `most` of them. */
-static void pass_continue(struct world *w, unsigned most)
-{
-    enum { BATCH = 128 };
-    struct catch_up *c = &w->catch_up;
-    struct kind_actors *actors = &w->kinds[kind_pod->index];
-    struct actor *a = c->ns ? order_after(actors, c->ns, last_name(w)) : order_first(actors, NULL);
-    struct actor *last = NULL;
-    while (a && most) {
-        struct object *pods[BATCH];
-        size_t count = 0;
-        for (; a && most && count < BATCH; a = order_next(a), most--) {
-            last = a;
-            if (!a->object) continue;
-            pods[count++] = a->object;
-            __builtin_prefetch(a->object);
-            __builtin_prefetch(&a->object->node);
-            __builtin_prefetch(&a->created_revision);
-        }
-        unsigned extra = batch_prepare(w, pods, count);
-        most -= extra < most ? extra : most;
-        deliver(w, pods, count);
-    }
-    if (!a) {
-        pass_end(w);
-    } else if (last) {
-        c->ns = last->ns;
-        buf_clear(&c->name);
-        buf_append(&c->name, last->name, last->name_len);
-    }
+    s->behind = false;
+    return false;
 }
 
 bool world_catch_up(struct world *w, unsigned count)
 {
-    if (w->catch_up.under_way) pass_continue(w, count);
-    return w->catch_up.under_way;
+    list_each(it, &w->subscribers)
+        world_deliver(w, container_of(it, struct subscriber, link), count);
+    return world_is_catching_up(w);
 }

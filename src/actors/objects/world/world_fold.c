@@ -142,7 +142,7 @@ static void world_notify(struct world *w, const struct actor *a, const struct ch
     list_each(it, &w->subscribers)
     {
         struct subscriber *s = container_of(it, struct subscriber, link);
-        if (a->kind != kind_pod || world_has_delivered(w, s, a)) s->changed(s, c);
+        if (!s->behind || world_has_delivered(s, a)) s->changed(s, c);
     }
 }
 

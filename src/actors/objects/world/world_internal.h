@@ -73,10 +73,9 @@ struct actor *order_after(struct kind_actors *k, istr ns, struct str name);
 /* Returns a negative number, zero or a positive number if the actor sorts before, at or after this name. */
 int order_compare(const struct actor *a, istr ns, struct str name);
 
-/* Makes the subscriber wait for the existing pods (world_catch_up), if it takes pods. */
-void catch_up_enlist(struct world *w, struct subscriber *s);
-/* Makes all subscribers rebuild their indexes, and restarts the delivery of existing pods (world_catch_up) to those
- * that set takes_pods. */
+/* Makes the subscriber wait for the existing objects (world_catch_up), if it takes any. */
+void catch_up_enlist(struct subscriber *s);
+/* Makes all subscribers rebuild their indexes, and restarts the delivery of existing objects to them. */
 void world_notify_restored(struct world *w);
 
 /* Saves the actor's current version if the image in progress still needs it. Call it before the object changes. */

@@ -83,7 +83,7 @@ struct dry_run *dry_run_new(struct world *w)
         return NULL;
     }
     d->world = w;
-    d->host = (struct host){dry_monotonic_ms, dry_wall_ms, dry_random};
+    d->host = (struct host){dry_monotonic_ms, dry_wall_ms, dry_random, NULL};
     d->reviewer.review = dry_review;
     d->gate.query = dry_query;
     /* This prevents calls to conversion webhooks. */

@@ -5,7 +5,7 @@
 
 static struct fixture *begin(const char *spec)
 {
-    struct fixture *s = fixture_open_as(NULL, &(struct system_options){.catch_up_pods = 1});
+    struct fixture *s = fixture_open_as(NULL, &(struct system_options){.catch_up_objects = 1});
     fixture_create_node(s, "n1");
     deploy(s, "one", spec);
     fixture_run(s, 1000);
@@ -95,7 +95,7 @@ static void an_urgent_subscriber_leads_before_the_others_get_any_pod(void **stat
 {
     (void)state;
     struct fixture *s = begin("'replicas':5");
-    struct pod_counter other = {.subscriber = {.changed = pod_counter_changed, .takes_pods = true}},
+    struct pod_counter other = {.subscriber = {.changed = pod_counter_changed, .takes = "pods"}},
                        urgent = other;
     urgent.subscriber.is_urgent = true;
     world_subscribe(s->world, &other.subscriber);
@@ -155,7 +155,7 @@ static void pods_that_go_before_they_are_known_are_not_counted(void **state)
                    "{'metadata':{'name':'db'},'spec':{'minAvailable':1,"
                    "'selector':{'matchLabels':{'app':'db'}}}}");
     remove_pod(s, "y");
-    assert_true(s->world->catch_up.under_way);
+    assert_true(world_is_catching_up(s->world));
     fixture_run(s, 2000);
     struct mp subsets = doc_path(fixture_get(s, kind_endpoints, "db")->body, "subsets");
     assert_int_equal(mp_get(mp_at(subsets, 0), "addresses").count, 23);

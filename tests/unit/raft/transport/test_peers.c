@@ -169,7 +169,8 @@ static void real_tick(uv_timer_t *t)
 static void real_start(struct real *r, struct site *s, unsigned i)
 {
     struct error err;
-    *r = (struct real){.site = s, .i = i, .host = {real_now, real_wall, real_random}, .now = 1000};
+    *r = (struct real){
+        .site = s, .i = i, .host = {real_now, real_wall, real_random, NULL}, .now = 1000};
     mem_auto char *dir = mem_printf("%s/d%u", s->root, i);
     struct store_options so = {.dir = dir, .create = true, .no_sync = true, .ballast_bytes = 4096};
     if (store_open(&r->store, &so, &err)) fail_msg("%s", err.text);

@@ -230,7 +230,7 @@ static void check_pod(struct fixture *s, const struct object *pod)
 
 static struct fixture *begin(uint64_t seed)
 {
-    struct fixture *s = fixture_open_as(&quick, &(struct system_options){.catch_up_pods = 3});
+    struct fixture *s = fixture_open_as(&quick, &(struct system_options){.catch_up_objects = 3});
     s->seed = seed;
     for (unsigned i = 0; i < NODES; i++) fixture_create_node(s, node_names[i]);
     return s;

@@ -1,0 +1,123 @@
+/* Divides one turn of the leader's event loop among the subscribers and the queues of commands.
+ *
+ * Those that had work left after the last turn share SYSTEM_TURN_COST equally. Everybody makes at least one step in
+ * each turn, so nobody starves, and a turn exceeds its limit by little more than those steps. */
+#include "actors/system/system_internal.h"
+
+enum {
+    /* The share of a subscriber whose predecessors have already used up the whole turn. */
+    SHARE_MIN = SYSTEM_TURN_COST / 50,
+    /* The cost of every step if the host measures none. */
+    STEP_COST = SYSTEM_TURN_COST / 5000,
+    /* The number of existing objects that a subscriber receives in one step. */
+    STEP_OBJECTS = 32,
+};
+
+static uint64_t turn_read_cost(struct system *s)
+{
+    struct host *host = s->options.host;
+    return s->turn.last = host->cost ? host->cost(host) : s->turn.last + STEP_COST;
+}
+
+static void turn_begin(struct system *s)
+{
+    struct turn *t = &s->turn;
+    t->began = turn_read_cost(s);
+    t->share = SYSTEM_TURN_COST / (t->unfinished ? t->unfinished : 1);
+    t->unfinished = 0;
+}
+
+/* A share starts at the last reading, so that the dozens of idle subscribers do not read the clock. */
+static void share_begin(struct turn *t)
+{
+    t->share_end = t->last + (t->last - t->began < SYSTEM_TURN_COST ? t->share : SHARE_MIN);
+    t->is_over = false;
+}
+
+bool system_turn_is_over(struct system *s)
+{
+    struct turn *t = &s->turn;
+    if (!t->share_end || turn_read_cost(s) < t->share_end) return false;
+    t->unfinished += !t->is_over;
+    t->is_over = true;
+    return true;
+}
+
+/* Decides queued commands for as long as the next entry is smaller than `bytes`. */
+static void queue_turn(struct system *s, struct list *list, uint32_t *count, size_t bytes)
+{
+    share_begin(&s->turn);
+    while (s->leads && !batch_full(s) && entry_size(&s->open) < bytes && !list_empty(list)) {
+        --*count;
+        system_route(s, container_of(list_shift(list), struct command, link));
+        if (system_turn_is_over(s)) return;
+    }
+}
+
+static void subscriber_tell_lead(struct system *s, struct subscriber *sub)
+{
+    if (sub->leads == s->leads) return;
+    if (s->leads && (sub->behind || (sub->starts_last && world_is_catching_up(s->world)))) return;
+    sub->leads = s->leads;
+    if (sub->lead) sub->lead(sub, sub->leads);
+}
+
+void subscribers_tell_lead(struct system *s)
+{
+    list_each(it, &s->world->subscribers)
+        subscriber_tell_lead(s, container_of(it, struct subscriber, link));
+}
+
+static void subscriber_catch_up(struct system *s, struct subscriber *sub)
+{
+    if (s->options.catch_up_objects) {
+        world_deliver(s->world, sub, s->options.catch_up_objects);
+        return;
+    }
+    while (world_deliver(s->world, sub, STEP_OBJECTS) && !system_turn_is_over(s)) continue;
+}
+
+static void subscribers_turn(struct system *s, uint64_t now_ms)
+{
+    s->turn.has_waiting = false;
+    list_each(it, &s->world->subscribers)
+    {
+        struct subscriber *sub = container_of(it, struct subscriber, link);
+        share_begin(&s->turn);
+        if (sub->behind) subscriber_catch_up(s, sub);
+        subscriber_tell_lead(s, sub);
+        if (sub->behind || !sub->leads)
+            s->turn.has_waiting = true;
+        else if (sub->turn)
+            sub->turn(sub, now_ms);
+    }
+}
+
+void system_turn(struct system *s, uint64_t now_ms)
+{
+    size_t whole = s->options.batch_bytes;
+    reviews_expire(s, now_ms);
+    command_admissions_retry(s, now_ms);
+    if (!s->leads) {
+        s->held_until_ms = 0;
+        return;
+    }
+    turn_begin(s);
+    /* Pod status updates are guaranteed a quarter of the batch. */
+    queue_turn(s, &s->reports, &s->report_count, whole / 4);
+    subscribers_turn(s, now_ms);
+    queue_turn(s, &s->backlog, &s->backlog_count, whole);
+    /* While an entry is in flight, half of the next one is kept free for other commands that may still arrive. */
+    queue_turn(s, &s->reports, &s->report_count, s->in_flight ? whole / 2 : whole);
+    s->turn.share_end = 0;
+    bool waits = batch_waits(s, now_ms);
+    if (s->leads && !s->in_flight && s->open.event_count && !waits) batch_propose(s);
+}
+
+bool system_has_work(const struct system *s)
+{
+    if (!s->leads) return false;
+    return s->turn.unfinished || s->turn.has_waiting ||
+           (!s->in_flight && !s->held_until_ms &&
+            (s->open.event_count || s->backlog_count || s->report_count));
+}
