@@ -6,6 +6,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -156,7 +157,23 @@ int cgroups_open(struct cgroups *c, const char *root, struct error *err)
 
 /* --- removing --- */
 
-static int remove_tree(const char *dir, struct error *err)
+static void kill_processes(const char *dir)
+{
+    buf_auto struct buf text = BUF_INIT;
+    mem_auto char *list = mem_printf("%s/cgroup.procs", dir),
+                  *freezer = mem_printf("%s/freezer.state", dir);
+    if (path_read(list, &text, NULL) < 0) return;
+    uint64_t pid;
+    /* A process of another PID namespace is listed as 0, which kill() would take for the agent's process group. */
+    for (struct str rest = buf_str(&text), line; str_split(&rest, '\n', &line);)
+        if (str_to_u64(line, &pid) && pid) kill((pid_t)pid, SIGKILL);
+    /* With cgroup v1, a frozen process does not die. */
+    if (path_exists(freezer)) (void)path_write(freezer, STR("THAWED"), 0644, NULL);
+}
+
+static int remove_tree(const char *dir, struct error *err);
+
+static int remove_children(const char *dir, struct error *err)
 {
     DIR *list = opendir(dir);
     struct dirent *entry;
@@ -168,8 +185,20 @@ static int remove_tree(const char *dir, struct error *err)
         rc = remove_tree(below, err);
     }
     if (list) closedir(list);
-    if (rc < 0 || rmdir(dir) == 0 || errno == ENOENT) return rc;
-    return error_set(err, errno == EBUSY ? E_BUSY : E_IO, "%s: %s", dir, strerror(errno));
+    return rc;
+}
+
+static int remove_tree(const char *dir, struct error *err)
+{
+    enum { ATTEMPTS = 10, PAUSE_US = 10 * 1000 };
+    int rc = remove_children(dir, err);
+    for (unsigned attempt = 1; rc == 0 && rmdir(dir) < 0 && errno != ENOENT; attempt++) {
+        if (errno != EBUSY || attempt == ATTEMPTS)
+            return error_set(err, errno == EBUSY ? E_BUSY : E_IO, "%s: %s", dir, strerror(errno));
+        kill_processes(dir);
+        usleep(PAUSE_US);
+    }
+    return rc;
 }
 
 static int remove_one(const char *dir, struct error *err)
@@ -204,6 +233,11 @@ int cgroup_remove(const struct cgroups *c, const char *path, struct error *err)
 {
     int rc = c->systemd ? slice_stop(path, err) : 0;
     return rc < 0 ? rc : remove_with(remove_tree, c, path, err);
+}
+
+int cgroup_clear(const struct cgroups *c, const char *path, struct error *err)
+{
+    return remove_with(remove_children, c, path, err);
 }
 
 void cgroup_remove_empty(const struct cgroups *c, const char *path)

@@ -49,9 +49,11 @@ void cgroup_share_least(const struct cgroups *c, const char *path);
  * the cgroup's working set exceeds it, because the kernel would kill processes immediately. */
 int cgroup_adjust(const struct cgroups *c, const char *path, int64_t cpu_shares, int64_t memory,
                   struct error *err);
-/* Removes the cgroup and its descendants. A missing cgroup is not an error. Returns E_BUSY if processes remain in
- * it. */
+/* Removes the cgroup and its descendants, and kills the processes that remain in them. A missing cgroup is not an
+ * error. Returns E_BUSY if a process has not exited yet. */
 int cgroup_remove(const struct cgroups *c, const char *path, struct error *err);
+/* Works like cgroup_remove, but only on the descendants. */
+int cgroup_clear(const struct cgroups *c, const char *path, struct error *err);
 /* Removes the cgroup if it has no child cgroups. */
 void cgroup_remove_empty(const struct cgroups *c, const char *path);
 

@@ -185,6 +185,18 @@ static int hosts_write(const struct runtime_pod *p, const struct pod_sandbox_mad
     return rc;
 }
 
+/* When the creation of a sandbox times out, the runtime forgets it but may leave its first process running. Each
+ * attempt would add one. A process that cannot be killed is no reason to keep the pod from starting. */
+static void strays_remove(const struct runtime_pod *p, const struct pod_environment *v)
+{
+    struct buf buf_auto cgroup = BUF_INIT;
+    struct error err = {0};
+    runtime_pod_cgroup(p->runtime, &v->context, &cgroup);
+    if (cgroup_clear(&p->runtime->cgroups, cgroup.data, &err) < 0)
+        trace_warn("runtime", "an earlier sandbox of pod %s/%s cannot be removed: %s", p->brief->ns,
+                   p->brief->name, err.text);
+}
+
 int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sandbox_made *out,
                   const char **reason, struct error *err)
 {
@@ -194,6 +206,7 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
     int rc = sandboxes_stop(p, false, err);
     if (rc < 0) return rc;
     pod_environment_open(p, &v);
+    strays_remove(p, &v);
     rc = path_make_dir(v.dir, 0755, err);
     if (rc == 0) rc = path_make_dir(v.log_dir, 0755, err);
     if (rc == 0) rc = runtime_make_cgroup(p->runtime, &v.context, err);

@@ -8,8 +8,10 @@
 #include "node/runtime/runtime_internal.h"
 
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -254,6 +256,44 @@ static void kernel_takes_the_limits(void **state)
     assert_false(cgroup_measure(&c, path, &usage));
 }
 
+/* Starts a process like the `runc init` that a timed-out sandbox leaves behind. */
+static pid_t stray_start(const struct cgroups *c, const char *path)
+{
+    assert_int_equal(cgroup_make(c, path, &(struct cgroup_limits){0}, NULL), 0);
+    pid_t pid = fork();
+    if (!pid) _exit((int)sleep(20));
+    mem_auto char *file =
+                      mem_printf("%s%s%s/cgroup.procs", c->root, c->unified ? "" : "/memory", path),
+                  *number = mem_printf("%d", (int)pid);
+    assert_int_equal(path_write(file, str_of(number), 0644, NULL), 0);
+    return pid;
+}
+
+/* The agent also calls again if a killed process has not exited yet, as on a busy machine. */
+static void assert_kills(int (*remove)(const struct cgroups *, const char *, struct error *),
+                         const struct cgroups *c, const char *path, pid_t stray)
+{
+    int status, rc = remove(c, path, NULL);
+    assert_int_equal(waitpid(stray, &status, 0), stray);
+    assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
+    assert_int_equal(rc == E_BUSY ? remove(c, path, NULL) : rc, 0);
+}
+
+static void processes_that_the_runtime_forgot_are_killed(void **state)
+{
+    (void)state;
+    struct cgroups c;
+    struct cgroup_usage usage;
+    mem_auto char *pod = mem_printf("/logship-test-%d", (int)getpid()),
+                  *sandbox = mem_printf("%s/sandbox", pod);
+    if (cgroups_open(&c, "/sys/fs/cgroup", NULL) < 0) skip();
+    assert_kills(cgroup_clear, &c, pod, stray_start(&c, sandbox));
+    assert_false(cgroup_measure(&c, sandbox, &usage));
+    assert_true(cgroup_measure(&c, pod, &usage));
+    assert_kills(cgroup_remove, &c, pod, stray_start(&c, sandbox));
+    assert_false(cgroup_measure(&c, pod, &usage));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -270,6 +310,7 @@ int main(void)
         TEST(groups_exist_where_limits_cannot_be_set),
         TEST(removal_takes_what_is_below),
         cmocka_unit_test(kernel_takes_the_limits),
+        cmocka_unit_test(processes_that_the_runtime_forgot_are_killed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
