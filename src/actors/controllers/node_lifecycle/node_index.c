@@ -13,6 +13,7 @@ struct watched_node *node_find_or_make(struct node_lifecycle *l, istr name)
     n = mem_new(struct watched_node);
     n->controller = l;
     n->name = name;
+    n->term = l->term;
     list_init(&n->by_heartbeat);
     map_put(&l->nodes, name, strlen(name), n);
     return n;
@@ -20,7 +21,7 @@ struct watched_node *node_find_or_make(struct node_lifecycle *l, istr name)
 
 static void node_free(struct watched_node *n)
 {
-    list_remove(&n->by_heartbeat);
+    node_unlink(n);
     map_free(&n->pods);
     mem_free(n);
 }
@@ -47,14 +48,42 @@ struct object **node_pods(const struct watched_node *n, size_t *count)
     return pods;
 }
 
+void node_unlink(struct watched_node *n)
+{
+    n->controller->awaited_ready -= n->awaited && n->ready;
+    n->awaited = false;
+    list_remove(&n->by_heartbeat);
+}
+
+void node_await(struct watched_node *n)
+{
+    struct node_lifecycle *l = n->controller;
+    node_unlink(n);
+    n->awaited = true;
+    n->heartbeat_ms = l->clock_ms;
+    list_push(&l->awaited[n->ready], &n->by_heartbeat);
+    l->awaited_ready += n->ready;
+}
+
+void node_enter_term(struct watched_node *n)
+{
+    struct node_lifecycle *l = n->controller;
+    if (n->term == l->term) return;
+    n->term = l->term;
+    if (n->since_ms) n->since_ms = l->clock_ms;
+    if (n->object) node_await(n);
+    n->marks_pods = !n->ready;
+    n->cleared_in = 0;
+}
+
 void node_record_heartbeat(struct watched_node *n, uint64_t now_ms)
 {
     struct node_lifecycle *l = n->controller;
+    node_enter_term(n);
     bool was_silent = node_is_silent(n);
-    if (n->awaited) l->arrived_ms[l->arrivals++ % RUSH_NODES] = now_ms;
-    n->awaited = false;
-    n->heartbeat_ms = now_ms;
-    list_remove(&n->by_heartbeat);
+    n->heartbeat_ms = lifecycle_clock(l, now_ms);
+    if (n->awaited) l->arrived_ms[l->arrivals++ % RUSH_NODES] = n->heartbeat_ms;
+    node_unlink(n);
     list_push(&l->heard, &n->by_heartbeat);
     if (was_silent) node_enqueue(n, 0);
 }
@@ -71,7 +100,7 @@ void node_pod_changed(struct node_lifecycle *l, const struct object *before, str
         struct watched_node *n = node_find_or_make(l, after->node);
         bool is_new = map_put(&n->pods, &after->id->uid, sizeof after->id->uid, after) == NULL;
         if (is_new && !n->object && !n->since_ms)
-            n->since_ms = controller_now_ms(l->reconciler.system);
+            n->since_ms = lifecycle_clock(l, controller_now_ms(l->reconciler.system));
         bool is_deleted = after->deleted_s && before && !before->deleted_s;
         if ((is_new && (!n->object || n->since_ms)) || ((is_new || is_deleted) && is_abandoned(n)))
             node_enqueue(n, revision);
@@ -86,8 +115,11 @@ static void update_ready(struct watched_node *n)
 {
     bool ready = n->object && status_condition_is_true(n->object->status, "Ready");
     if (n->ready && !ready) n->marks_pods = true;
-    if (ready) n->may_be_evicted = false;
+    if (ready) n->cleared_in = 0;
+    bool changes_list = n->awaited && n->ready != ready;
+    if (changes_list) node_unlink(n);
     node_count_in_zone(n, ready);
+    if (changes_list) node_await(n);
 }
 
 void node_object_changed(struct node_lifecycle *l, struct watched_node *n, bool existed,
@@ -99,20 +131,17 @@ void node_object_changed(struct node_lifecycle *l, struct watched_node *n, bool 
     if (!loses_pods)
         n->since_ms = 0;
     else if (!n->since_ms || existed != (after != NULL))
-        n->since_ms = controller_now_ms(l->reconciler.system);
-    if (!after) list_remove(&n->by_heartbeat);
+        n->since_ms = lifecycle_clock(l, controller_now_ms(l->reconciler.system));
+    if (!after) node_unlink(n);
     node_enqueue(n, revision);
 }
 
 void nodes_clear(struct node_lifecycle *l)
 {
     struct watched_node *n;
-    for (size_t i = 0; (n = map_next(&l->nodes, &i));) {
-        n->object = NULL;
-        n->since_ms = 0;
-        update_ready(n);
-        map_free(&n->pods);
-        list_remove(&n->by_heartbeat);
-        node_release(n);
-    }
+    for (size_t i = 0; (n = map_next(&l->nodes, &i));) node_free(n);
+    map_free(&l->nodes);
+    map_free(&l->heard_early);
+    zones_free(l);
+    l->counted = l->ready = 0;
 }

@@ -10,30 +10,28 @@
 
 static const char lease_namespace[] = "kube-node-lease";
 
-static struct doc *lease_body(const struct watched_node *n, int64_t now_us)
+static struct doc *lease_body(const struct node_lifecycle *l, const struct object *node,
+                              int64_t now_us)
 {
-    struct record_field owner = RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_IDENTITY(n->object));
-    return RECORD_DOC(
-        FIELD_MAP("metadata", FIELD_ARRAY("ownerReferences", owner)),
-        FIELD_MAP("spec", FIELD_TEXT("holderIdentity", n->name),
-                  FIELD_INT("leaseDurationSeconds", n->controller->times.node_grace_ms / 1000),
-                  FIELD_TIME_US("renewTime", now_us)));
+    struct record_field owner = RECORD(FIELD_TEXT("apiVersion", "v1"), FIELD_IDENTITY(node));
+    return RECORD_DOC(FIELD_MAP("metadata", FIELD_ARRAY("ownerReferences", owner)),
+                      FIELD_MAP("spec", FIELD_TEXT("holderIdentity", object_name(node)),
+                                FIELD_INT("leaseDurationSeconds", l->times.node_grace_ms / 1000),
+                                FIELD_TIME_US("renewTime", now_us)));
 }
 
-static struct object *lease_of(const struct watched_node *n)
+static struct object *lease_of(const struct node_lifecycle *l, const struct object *node)
 {
-    return world_get(n->controller->reconciler.world, kind_lease, istr_of(lease_namespace),
-                     istr_str(n->name));
+    return world_get(l->reconciler.world, kind_lease, istr_of(lease_namespace), object_name(node));
 }
 
-void node_lease_create(const struct watched_node *n)
+void node_lease_create(struct node_lifecycle *l, const struct object *node)
 {
-    struct node_lifecycle *l = n->controller;
-    if (lease_of(n)) return;
+    if (lease_of(l, node)) return;
     struct command *c = command_new(COMMAND_CREATE, kind_lease, istr_of(lease_namespace),
-                                    istr_str(n->name), l->reconciler.queue.user);
-    c->body = lease_body(n, controller_wall_s(l->reconciler.system) * 1000000);
-    c->cause = n->object->revision;
+                                    object_name(node), l->reconciler.queue.user);
+    c->body = lease_body(l, node, controller_wall_s(l->reconciler.system) * 1000000);
+    c->cause = node->revision;
     /* If the command is rejected, the next heartbeat retries. */
     system_send(l->reconciler.system, c);
 }
@@ -41,9 +39,9 @@ void node_lease_create(const struct watched_node *n)
 void node_lease_end(const struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
-    const struct object *lease = lease_of(n);
+    const struct object *lease = lease_of(l, n->object);
     int64_t heard_us = controller_wall_s(l->reconciler.system) * 1000000 -
-                       (int64_t)(l->now_ms - n->heartbeat_ms) * 1000,
+                       (int64_t)(l->clock_ms - n->heartbeat_ms) * 1000,
             written_us;
     if (!lease || !time_parse(mp_str(doc_path(lease->body, "spec.renewTime")), &written_us) ||
         heard_us <= written_us)

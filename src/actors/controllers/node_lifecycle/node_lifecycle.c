@@ -10,7 +10,7 @@
 #include "actors/objects/volumes/drivers.h"
 #include "base/mem.h"
 
-enum { STANDSTILL_MS = 500, RUSH_GRACE_PERIODS = 5 };
+enum { RUSH_GRACE_PERIODS = 5 };
 
 static struct node_lifecycle *controller_of(struct reconciler *r)
 {
@@ -21,9 +21,14 @@ void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms)
 {
     struct node_lifecycle *l = container_of(s, struct node_lifecycle, reconciler.subscriber);
     struct watched_node *n = map_get(&l->nodes, node, strlen(node));
-    if (!n || !n->object) return;
-    node_record_heartbeat(n, now_ms);
-    node_lease_create(n);
+    const struct object *object = n ? n->object : NULL;
+    if (object) {
+        node_record_heartbeat(n, now_ms);
+    } else if (s->behind) {
+        object = world_get(l->reconciler.world, kind_node, NULL, istr_str(node));
+        if (object) map_put(&l->heard_early, node, strlen(node), l);
+    }
+    if (object) node_lease_create(l, object);
 }
 
 size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names)
@@ -31,15 +36,14 @@ size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names)
     enum { NAMED = 5 };
     struct node_lifecycle *l = container_of(s, struct node_lifecycle, reconciler.subscriber);
     size_t count = 0;
-    list_each(it, &l->awaited)
+    list_each(it, &l->awaited[true])
     {
         const struct watched_node *n = container_of(it, struct watched_node, by_heartbeat);
-        if (!n->ready) continue;
-        if (count < NAMED) buf_printf(names, "%s%s", count ? ", " : "", n->name);
-        count++;
+        buf_printf(names, "%s%s", count ? ", " : "", n->name);
+        if (++count == NAMED) break;
     }
-    if (count > NAMED) buf_puts(names, " and others");
-    return count;
+    if (l->awaited_ready > NAMED) buf_puts(names, " and others");
+    return l->awaited_ready;
 }
 
 /* Returns whether nodes are still connecting to this leader at a high rate. Thousands of nodes may need longer than one
@@ -47,7 +51,7 @@ size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names)
 static bool nodes_rush_in(const struct node_lifecycle *l)
 {
     return l->arrivals >= RUSH_NODES &&
-           l->now_ms < l->arrived_ms[l->arrivals % RUSH_NODES] + l->times.node_grace_ms / 8;
+           l->clock_ms < l->arrived_ms[l->arrivals % RUSH_NODES] + l->times.node_grace_ms / 8;
 }
 
 /* Removes the nodes whose last heartbeat is at least `silence_ms` old from the list, and queues them. */
@@ -55,17 +59,19 @@ static void find_silent_in(struct node_lifecycle *l, struct list *nodes, uint64_
 {
     while (!list_empty(nodes)) {
         struct watched_node *n = container_of(nodes->next, struct watched_node, by_heartbeat);
-        if (l->now_ms < n->heartbeat_ms + silence_ms) return;
-        n->awaited = false;
-        list_remove(&n->by_heartbeat);
+        if (l->clock_ms < n->heartbeat_ms + silence_ms) return;
+        node_unlink(n);
         node_enqueue(n, 0);
+        if (system_turn_is_over(l->reconciler.system)) return;
     }
 }
 
 static void find_silent_nodes(struct node_lifecycle *l)
 {
     uint64_t grace_ms = l->times.node_grace_ms;
-    find_silent_in(l, &l->awaited, nodes_rush_in(l) ? RUSH_GRACE_PERIODS * grace_ms : grace_ms);
+    for (size_t i = 0; i < COUNT_OF(l->awaited); i++)
+        find_silent_in(l, &l->awaited[i],
+                       nodes_rush_in(l) ? RUSH_GRACE_PERIODS * grace_ms : grace_ms);
     find_silent_in(l, &l->heard, grace_ms);
 }
 
@@ -102,6 +108,7 @@ static void lifecycle_reconcile(struct reconciler *r, struct work_item *item)
     struct str name = work_item_name(item);
     struct watched_node *n = map_get(&controller_of(r)->nodes, name.p, name.n);
     if (!n) return;
+    node_enter_term(n);
     n->marks_pods |= n->is_marking && item->is_retry;
     n->is_marking = false;
     n->item = item;
@@ -116,40 +123,10 @@ static void lifecycle_reconcile(struct reconciler *r, struct work_item *item)
     n->item = NULL;
 }
 
-static uint64_t add_pause(uint64_t then_ms, uint64_t gap_ms, uint64_t now_ms)
+static void queue_if_not_ready(struct work_queue *q, const struct object *node, uint64_t cause)
 {
-    return then_ms + gap_ms < now_ms ? then_ms + gap_ms : now_ms;
-}
-
-/* Compensates for a pause of `gap_ms` of this process or its machine. Heartbeats during the pause were lost, so that
- * time must not count against any node. */
-static void skip_pause(struct node_lifecycle *l, uint64_t gap_ms, uint64_t now_ms)
-{
-    struct watched_node *n;
-    for (size_t i = 0; (n = map_next(&l->nodes, &i));) {
-        n->heartbeat_ms = add_pause(n->heartbeat_ms, gap_ms, now_ms);
-        if (n->since_ms) n->since_ms = add_pause(n->since_ms, gap_ms, now_ms);
-    }
-    for (unsigned i = 0; i < RUSH_NODES; i++)
-        l->arrived_ms[i] = add_pause(l->arrived_ms[i], gap_ms, now_ms);
-}
-
-static int by_name(const void *left, const void *right)
-{
-    const struct watched_node *a = *(struct watched_node *const *)left;
-    const struct watched_node *b = *(struct watched_node *const *)right;
-    return strcmp(a->name, b->name);
-}
-
-/* Returns all nodes sorted by name. The processing order is visible in the log, and hash table order is not
- * reproducible. */
-static struct watched_node **sorted_nodes(const struct node_lifecycle *l)
-{
-    struct watched_node **all = mem_alloc((l->nodes.count + 1) * sizeof(struct watched_node *)), *n;
-    size_t count = 0;
-    for (size_t i = 0; (n = map_next(&l->nodes, &i));) all[count++] = n;
-    qsort(all, count, sizeof(struct watched_node *), by_name);
-    return all;
+    if (!status_condition_is_true(node->status, "Ready"))
+        work_queue_add(q, kind_node, NULL, object_name(node), cause);
 }
 
 /* Queues all nodes that are not ready when the last ready node is lost or the first one returns, because their taints
@@ -158,18 +135,15 @@ static void follow_disruption(struct node_lifecycle *l)
 {
     if (l->was_disrupted == lifecycle_is_disrupted(l)) return;
     l->was_disrupted = !l->was_disrupted;
-    mem_auto struct watched_node **all = sorted_nodes(l);
-    for (size_t i = 0; i < l->nodes.count; i++) {
-        all[i]->may_be_evicted = false;
-        if (all[i]->zone) all[i]->zone->evicted_ms = l->now_ms;
-        if (all[i]->object && !all[i]->ready) node_enqueue(all[i], 0);
-    }
+    l->epoch++;
+    l->epoch_ms = l->now_ms;
+    work_queue_scan(&l->reconciler.queue, kind_node, NULL, queue_if_not_ready, 0);
 }
 
 static void lifecycle_turn(struct reconciler *r, uint64_t now_ms)
 {
     struct node_lifecycle *l = controller_of(r);
-    if (now_ms - l->now_ms >= STANDSTILL_MS) skip_pause(l, now_ms - l->now_ms, now_ms);
+    l->clock_ms = lifecycle_clock(l, now_ms);
     l->now_ms = now_ms;
     find_silent_nodes(l);
     follow_disruption(l);
@@ -195,7 +169,11 @@ static void lifecycle_changed(struct reconciler *r, const struct change *c)
             c->type == EVENT_CREATED ||
             (!is_own_write(l, c) && (c->type == EVENT_STATUS || c->type == EVENT_CONDITION));
         node_object_changed(l, n, c->before != NULL, c->after, c->revision);
-        if (c->after && is_heartbeat)
+        if (!r->subscriber.leads) n->marks_pods = !n->ready;
+        if (r->subscriber.behind && !c->before &&
+            !map_del(&l->heard_early, n->name, strlen(n->name)))
+            node_await(n);
+        else if (c->after && is_heartbeat)
             node_record_heartbeat(n, controller_now_ms(l->reconciler.system));
         node_release(n);
     } else if (any->id->kind == kind_lease && c->after && !is_own_write(l, c) &&
@@ -207,42 +185,28 @@ static void lifecycle_changed(struct reconciler *r, const struct change *c)
 
 static void lifecycle_restored(struct reconciler *r)
 {
-    struct node_lifecycle *l = controller_of(r);
-    nodes_clear(l);
-    uint64_t now_ms = controller_now_ms(l->reconciler.system);
-    for (struct actor *a = world_first(l->reconciler.world, kind_node, NULL); a;
-         a = world_next(a, NULL)) {
-        struct watched_node *n = node_find_or_make(l, istr_get(actor_name(a)));
-        node_object_changed(l, n, false, a->object, a->object->revision);
-        node_record_heartbeat(n, now_ms);
-    }
+    nodes_clear(controller_of(r));
 }
 
-static void node_await(struct watched_node *n)
+static void queue_missing_node(struct work_queue *q, const struct object *pod, uint64_t cause)
 {
-    node_record_heartbeat(n, n->controller->now_ms);
-    list_remove(&n->by_heartbeat);
-    list_push(&n->controller->awaited, &n->by_heartbeat);
-    n->awaited = true;
+    if (pod->node && !world_get(system_world(q->system), kind_node, NULL, istr_str(pod->node)))
+        work_queue_add(q, kind_node, NULL, istr_str(pod->node), cause);
 }
 
-/* A new leader has seen no heartbeats, so all grace periods start now. */
+/* All grace periods start now, because lifecycle_clock has stood still so far. */
 static void lifecycle_add_all(struct reconciler *r)
 {
     struct node_lifecycle *l = controller_of(r);
     l->now_ms = controller_now_ms(l->reconciler.system);
     l->evictions = rate_limit_full(l->times.evictions_per_s, l->times.eviction_burst);
     l->was_disrupted = lifecycle_is_disrupted(l);
-    size_t count = l->nodes.count;
-    mem_auto struct watched_node **all = sorted_nodes(l);
-    for (size_t i = 0; i < count; i++) {
-        struct watched_node *n = all[i];
-        if (n->since_ms) n->since_ms = l->now_ms;
-        if (n->object) node_await(n);
-        n->marks_pods = !n->ready;
-        n->may_be_evicted = false;
-        node_enqueue(n, n->object ? n->object->revision : 0);
-    }
+    l->term += l->has_led;
+    l->has_led = true;
+    map_free(&l->heard_early);
+    work_queue_add_all(&r->queue, kind_node);
+    if (l->nodes.count > world_count(r->world, kind_node))
+        work_queue_scan(&r->queue, kind_pod, NULL, queue_missing_node, 0);
     l->arrivals = 0;
 }
 
@@ -252,15 +216,14 @@ static void lifecycle_init(struct reconciler *r, const struct controller_times *
     l->times = *times;
     l->recorder = recorder_new(r->system, "node-controller", r->queue.user);
     list_init(&l->heard);
-    list_init(&l->awaited);
+    for (size_t i = 0; i < COUNT_OF(l->awaited); i++) list_init(&l->awaited[i]);
+    l->clock_ms = l->epoch = 1; /* Nodes use 0 for "never". */
 }
 
 static void lifecycle_free(struct reconciler *r)
 {
     struct node_lifecycle *l = controller_of(r);
     nodes_clear(l);
-    map_free(&l->nodes);
-    zones_free(l);
     recorder_free(l->recorder);
 }
 
@@ -268,7 +231,7 @@ static const struct reconciler_type lifecycle_type = {
     .name = "node-lifecycle",
     .user = "system:serviceaccount:kube-system:node-controller",
     .size = sizeof(struct node_lifecycle),
-    .takes = "pods",
+    .takes = "nodes pods",
     .respects_budget = true,
     .init = lifecycle_init,
     .free = lifecycle_free,

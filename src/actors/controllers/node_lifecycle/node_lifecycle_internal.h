@@ -12,7 +12,7 @@ struct node_zone {
     istr name; /* The zone's name in the form "REGION/ZONE". */
     uint32_t nodes, ready;
     /* The time from which the pause before this zone's next NoExecute taint is counted, or 0 if there is no pause. It
-     * is set when a node is cleared for that taint, and when the cluster loses its last ready node or regains one. */
+     * is set when a node is cleared for that taint. */
     uint64_t evicted_ms;
 };
 
@@ -28,18 +28,19 @@ struct watched_node {
     struct list by_heartbeat;
     /* The node's work item. It is set only while the node is being reconciled. */
     struct work_item *item;
-    uint64_t heartbeat_ms;
+    uint64_t heartbeat_ms; /* This time and the next are read from lifecycle_clock. */
     /* The time since which this leader has seen the Node tainted NoExecute or missing, or 0 if it is neither. */
     uint64_t since_ms;
     /* The node's zone, or NULL if the node is excluded from the counts of ready and lost nodes. */
     struct node_zone *zone;
     bool ready;
-    bool awaited; /* The node is in the controller's `awaited` list. */
-    /* The node is not ready, and the zone's rate limit has allowed it to be tainted NoExecute. */
-    bool may_be_evicted;
+    bool awaited;    /* The node is in the controller's `awaited` list. */
     bool marks_pods; /* The node's pods still have to be marked as not ready. */
     /* The last reconciliation sent commands that mark the pods as not ready. They are repeated if one fails. */
     bool is_marking;
+    /* The controller's `epoch` in which the zone's rate limit allowed the NoExecute taint, or 0 if it has not. */
+    uint32_t cleared_in;
+    uint32_t term; /* The controller's `term` in which the node's grace periods started. */
     uint64_t cause;
 };
 
@@ -52,17 +53,43 @@ struct node_lifecycle {
     struct map nodes; /* Maps a node name to its struct watched_node. */
     /* The nodes with a recent heartbeat, ordered from the oldest heartbeat to the newest. */
     struct list heard;
-    struct list awaited; /* The nodes whose first heartbeat this leader is still waiting for. */
-    struct map zones;    /* Maps a zone name to its struct node_zone. */
+    /* The nodes whose first heartbeat this leader is still waiting for. Index 1 has the ready ones. */
+    struct list awaited[2];
+    size_t awaited_ready;
+    /* The names of the nodes whose heartbeat arrived before the Node was delivered to the controller. */
+    struct map heard_early;
+    struct map zones; /* Maps a zone name to its struct node_zone. */
     /* The number of nodes in all zones, and the number of those that are ready. */
     uint32_t counted, ready;
     bool was_disrupted;
+    /* An epoch begins when the cluster loses its last ready node or regains one. It restarts eviction pacing. */
+    uint32_t epoch;
+    uint64_t epoch_ms;
+    bool has_led;
+    uint32_t term; /* How often the controller has regained the leadership. */
     /* A ring buffer of the times at which the most recent awaited nodes sent their first heartbeat. */
     uint64_t arrived_ms[RUSH_NODES];
     unsigned arrivals;
-    uint64_t now_ms;
+    uint64_t now_ms,
+        clock_ms; /* The monotonic clock and lifecycle_clock at the start of the turn. */
     struct rate_limit evictions;
 };
+
+/* Converts the current monotonic time to the clock of grace periods and tolerations. That clock stands still while the
+ * controller catches up and while this process is paused, because those times must not count against any node. */
+static inline uint64_t lifecycle_clock(const struct node_lifecycle *l, uint64_t now_ms)
+{
+    enum { STANDSTILL_MS = 500 };
+    bool runs =
+        l->reconciler.subscriber.leads && now_ms > l->now_ms && now_ms - l->now_ms < STANDSTILL_MS;
+    return l->clock_ms + (runs ? now_ms - l->now_ms : 0);
+}
+
+/* Returns the monotonic time at which lifecycle_clock reaches `clock_ms`, or the present if it already has. */
+static inline uint64_t lifecycle_due_ms(const struct node_lifecycle *l, uint64_t clock_ms)
+{
+    return l->now_ms + (clock_ms > l->clock_ms ? clock_ms - l->clock_ms : 0);
+}
 
 /* --- node_index.c: nodes and the pods on them --- */
 struct watched_node *node_find_or_make(struct node_lifecycle *l, istr name);
@@ -72,6 +99,12 @@ void node_release(struct watched_node *n);
 void node_enqueue(struct watched_node *n, uint64_t revision);
 /* Records a heartbeat of the node, and queues the node if it was silent. */
 void node_record_heartbeat(struct watched_node *n, uint64_t now_ms);
+/* Starts the grace period of a node that has not reported to this leader yet. */
+void node_await(struct watched_node *n);
+/* Restarts the node's grace periods if they stem from an earlier time as the leader. */
+void node_enter_term(struct watched_node *n);
+/* Removes the node from the lists of heard and awaited nodes, which makes it silent. */
+void node_unlink(struct watched_node *n);
 static inline bool node_is_silent(const struct watched_node *n)
 {
     return list_empty(&n->by_heartbeat);
@@ -123,7 +156,7 @@ struct doc *node_labeled_body(const struct object *node, struct doc *changed);
 
 /* --- node_lease.c --- */
 /* Creates the node's Lease unless it already exists. */
-void node_lease_create(const struct watched_node *n);
+void node_lease_create(struct node_lifecycle *l, const struct object *node);
 /* Writes the time of the last heartbeat to the Lease of a node that has gone silent. */
 void node_lease_end(const struct watched_node *n);
 

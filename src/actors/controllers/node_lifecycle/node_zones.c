@@ -44,7 +44,10 @@ void node_count_in_zone(struct watched_node *n, bool ready)
         l->counted--;
         l->ready -= n->ready;
     }
+    struct node_zone *old = n->zone;
     n->zone = n->object ? zone_of(l, n->object) : NULL;
+    if (old && old != n->zone && !old->nodes)
+        mem_free(map_del(&l->zones, old->name, strlen(old->name)));
     n->ready = ready;
     if (!n->zone) return;
     n->zone->nodes++;
@@ -81,16 +84,18 @@ bool node_may_be_evicted(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
     if (lifecycle_is_disrupted(l)) return false;
-    if (n->may_be_evicted) return true;
+    if (n->cleared_in == l->epoch) return true;
     struct node_zone *z = n->zone;
     uint64_t pause_ms = z ? zone_pause_ms(l, z) : eviction_pause_ms(l);
-    uint64_t due_ms = silence_settled_ms(n);
-    if (z && z->evicted_ms && z->evicted_ms + pause_ms > due_ms) due_ms = z->evicted_ms + pause_ms;
+    uint64_t due_ms = lifecycle_due_ms(l, silence_settled_ms(n));
+    uint64_t last_ms = z && z->evicted_ms > l->epoch_ms ? z->evicted_ms : l->epoch_ms;
+    if (z && last_ms && last_ms + pause_ms > due_ms) due_ms = last_ms + pause_ms;
     if (!pause_ms || l->now_ms < due_ms) {
         uint64_t again_ms = pause_ms ? due_ms : l->now_ms + eviction_pause_ms(l);
         work_item_requeue_at(n->item, again_ms);
         return false;
     }
     if (z) z->evicted_ms = l->now_ms;
-    return n->may_be_evicted = true;
+    n->cleared_in = l->epoch;
+    return true;
 }

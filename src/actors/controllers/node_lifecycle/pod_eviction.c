@@ -7,7 +7,13 @@
 #include "kube/selector/taints.h"
 #include "proto/object/condition.h"
 
-enum { RETRY_MS = 1000 };
+enum { RETRY_MS = 1000, BATCH_PODS = 500 };
+
+/* Any number of pods can name the same node. The rest is handled when the commands of this batch have completed. */
+static bool batch_is_full(const struct watched_node *n)
+{
+    return n->item->in_flight > BATCH_PODS;
+}
 
 /* The pods are marked as not ready, because ReplicaSets and endpoints must not count pods whose state is unknown. */
 void node_mark_pods_not_ready(struct watched_node *n)
@@ -15,14 +21,14 @@ void node_mark_pods_not_ready(struct watched_node *n)
     struct node_lifecycle *l = n->controller;
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count && !batch_is_full(n); i++) {
         if (!pod_is_ready(pods[i])) continue;
         work_item_send(n->item,
                        command_condition(pods[i], l->reconciler.queue.user, n->cause, "Ready",
                                          "False", "NodeNotReady", "Node is not ready"));
         recorder_event(l->recorder, pods[i], "Warning", "NodeNotReady", "Node is not ready");
     }
-    n->marks_pods = false;
+    n->marks_pods = batch_is_full(n) && !n->ready;
     n->is_marking = work_item_has_sent(n->item);
 }
 
@@ -67,11 +73,11 @@ void node_evict_pods(struct watched_node *n)
     }
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count && !batch_is_full(n); i++) {
         if (pods[i]->deleted_s) continue;
         int64_t tolerated_s = node_tolerated_s(n->object, pods[i]);
         if (tolerated_s < 0) continue;
-        uint64_t due = n->since_ms + (uint64_t)tolerated_s * 1000;
+        uint64_t due = lifecycle_due_ms(l, n->since_ms + (uint64_t)tolerated_s * 1000);
         if (l->now_ms < due) {
             work_item_requeue_at(n->item, due);
         } else if (rate_limit_take(&l->evictions, l->now_ms)) {
@@ -92,7 +98,7 @@ void node_abandon_pods(struct watched_node *n)
     if (taint.type != MP_MAP) return;
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count && !batch_is_full(n); i++) {
         /* A pod that is already force-deleted is skipped, because only its finalizers keep it. A pod that is not being
          * deleted is skipped if it tolerates the taint. */
         bool stays = pods[i]->deleted_s
@@ -109,13 +115,14 @@ void node_abandon_pods(struct watched_node *n)
 void node_delete_pods(struct watched_node *n)
 {
     struct node_lifecycle *l = n->controller;
-    if (l->now_ms < n->since_ms + l->times.gone_node_ms) {
-        work_item_requeue_at(n->item, n->since_ms + l->times.gone_node_ms);
+    uint64_t due_ms = lifecycle_due_ms(l, n->since_ms + l->times.gone_node_ms);
+    if (l->now_ms < due_ms) {
+        work_item_requeue_at(n->item, due_ms);
         return;
     }
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < count && !batch_is_full(n); i++) {
         /* A pod that is already force-deleted is skipped, because only its finalizers keep it. */
         if (pods[i]->deleted_s && !pods[i]->grace_s) continue;
         struct command *c =
