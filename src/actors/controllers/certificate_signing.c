@@ -3,6 +3,7 @@
 #include "actors/admission/issuers/certificates.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
+#include "base/work.h"
 #include "proto/codec/base64.h"
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
@@ -42,6 +43,7 @@ static struct doc *signed_status(const struct certificate_issuer *issuer, const 
 {
     buf_auto struct buf pem = BUF_INIT, text = BUF_INIT, value = BUF_INIT;
     struct error err = {0};
+    work_add(WORK_PER_MS); /* The library that signs counts no work. */
     if (issuer->issue(issuer, doc_path(o->body, "spec"), &pem, &err))
         return status_with_condition(status_doc(o->status), "Failed", STR("True"),
                                      STR("SignerValidationFailure"), str_of(err.text), now_s,

@@ -3,6 +3,7 @@
 #include "actors/admission/issuers/account_tokens.h"
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
+#include "base/work.h"
 
 struct certificate {
     struct uid secret;
@@ -28,6 +29,7 @@ bool certificate_is_good(struct gateway_controller *c, struct object *secret)
         map_put(&c->certificates, &known->secret, sizeof *uid, known);
     }
     known->revision = secret->revision;
+    work_add(WORK_PER_MS / 4); /* The library that parses the key counts no work. */
     known->good = issuer->has_certificate(issuer, secret);
     return known->good;
 }

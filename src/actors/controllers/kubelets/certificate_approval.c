@@ -4,6 +4,7 @@
 #include "actors/admission/issuers/certificates.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
+#include "base/work.h"
 #include "proto/object/condition.h"
 
 enum { RETRY_FIRST_S = 1, RETRY_LAST_S = 300 };
@@ -35,6 +36,7 @@ static void approval_reconcile(struct reconciler *r, struct work_item *item)
     const struct object *o = world_get(r->world, kind_csr, NULL, work_item_name(item));
     if (!o || !is_undecided(o)) return;
     int64_t now_s = controller_wall_s(r->system);
+    work_add(WORK_PER_MS / 4); /* The library that verifies the request counts no work. */
     enum certificate_approval approval =
         issuer_of(r)->approval(r->world, doc_path(o->body, "spec"));
     if (approval == APPROVAL_FORBIDDEN) retry_later(r, item, now_s - o->id->created_s);
