@@ -142,11 +142,14 @@ static void usage_changed(struct reconciler *r, const struct change *change)
         work_queue_add(&r->queue, kind_node, NULL, object_name(any), change->revision);
 }
 
+static void queue_if_polled(struct work_queue *q, const struct object *node, uint64_t cause)
+{
+    if (is_polled(node)) work_queue_add(q, kind_node, NULL, object_name(node), cause);
+}
+
 static void usage_add_all(struct reconciler *r)
 {
-    if (!can_call(r)) return;
-    for (struct actor *a = world_first(r->world, kind_node, NULL); a; a = world_next(a, NULL))
-        if (is_polled(a->object)) work_queue_add(&r->queue, kind_node, NULL, actor_name(a), 0);
+    if (can_call(r)) work_queue_scan(&r->queue, kind_node, NULL, queue_if_polled, 0);
 }
 
 static void usage_init(struct reconciler *r, const struct controller_times *times)

@@ -5,6 +5,7 @@
  * other ready endpoints. These slices are not sent to Logship's own nodes. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/common/sorted_index.h"
 #include "proto/node/kubelet.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
@@ -24,8 +25,10 @@ static const struct dns_family {
 
 struct node_dns {
     struct reconciler reconciler;
-    /* The number of nodes that run a kubelet. While it is 0, changes of nodes cause no further work. */
+    /* The number of nodes that run a kubelet. While it is 0, there are no slices. */
     size_t kubelets;
+    struct sorted_index
+        servers; /* The nodes that serve DNS, by the address type of each pod CIDR. */
 };
 
 static struct node_dns *dns_of(struct reconciler *r)
@@ -88,9 +91,10 @@ static struct doc *wanted_slice(struct reconciler *r, istr ns, const struct dns_
     if (!service || service->deleted_s || !dns_of(r)->kubelets ||
         has_other_servers(r->world, ns, family))
         return NULL;
-    for (struct actor *a = world_first(r->world, kind_node, NULL);
-         a && endpoints.count < SERVERS_MAX; a = world_next(a, NULL))
-        if (is_dns_server(a->object)) add_server(&endpoints, a->object, family->ip_size);
+    for (const struct sorted_entry *e =
+             sorted_index_first(&dns_of(r)->servers, str_of(family->address_type), NULL);
+         e && endpoints.count < SERVERS_MAX; e = sorted_index_next(e))
+        add_server(&endpoints, e->actor->object, family->ip_size);
     for (struct mp_iter it = mp_items(doc_path(service->body, "spec.ports")); mp_iter_next(&it);)
         if (mp_i64(mp_get(it.value, "port"), 0) == DNS_PORT)
             record_list_add(&ports,
@@ -139,14 +143,30 @@ static void dns_add(struct reconciler *r, uint64_t cause)
                        str_of(dns_families[i].slice), cause);
 }
 
+/* Adds (sign 1) or removes (sign -1) a version of a node, which may be NULL. Returns whether it is a DNS server. */
+static bool index_server(struct reconciler *r, const struct object *node, int sign)
+{
+    if (!is_dns_server(node)) return false;
+    for (struct mp_iter it = mp_items(doc_path(node->body, "spec.podCIDRs")); mp_iter_next(&it);) {
+        struct ip_range range;
+        if (!ip_range_parse(mp_str(it.value), &range)) continue;
+        const struct dns_family *family =
+            &dns_families[range.first.size == dns_families[1].ip_size];
+        sorted_index_update(&dns_of(r)->servers, r->world, str_of(family->address_type), node,
+                            sign);
+    }
+    return true;
+}
+
 static void dns_node_changed(struct reconciler *r, const struct change *c)
 {
     struct node_dns *d = dns_of(r);
     bool had_kubelets = d->kubelets > 0;
     d->kubelets += c->after && node_runs_kubelet(c->after);
     d->kubelets -= c->before && node_runs_kubelet(c->before);
-    if (had_kubelets != (d->kubelets > 0) ||
-        (d->kubelets && is_dns_server(c->before) != is_dns_server(c->after)))
+    bool was_server = index_server(r, c->before, -1);
+    bool is_server = index_server(r, c->after, 1);
+    if (had_kubelets != (d->kubelets > 0) || (d->kubelets && was_server != is_server))
         dns_add(r, c->revision);
 }
 
@@ -162,12 +182,10 @@ static void dns_changed(struct reconciler *r, const struct change *c)
     if (affects_dns && str_is(istr_str(any->id->ns), DNS_NAMESPACE)) dns_add(r, c->revision);
 }
 
-static void dns_restored(struct reconciler *r)
+static void dns_clear(struct reconciler *r)
 {
-    struct node_dns *d = dns_of(r);
-    d->kubelets = 0;
-    for (struct actor *a = world_first(r->world, kind_node, NULL); a; a = world_next(a, NULL))
-        d->kubelets += node_runs_kubelet(a->object);
+    dns_of(r)->kubelets = 0;
+    sorted_index_clear(&dns_of(r)->servers);
 }
 
 static void dns_add_all(struct reconciler *r)
@@ -184,9 +202,11 @@ static const struct reconciler_type dns_type = {
     .name = "node-dns",
     .user = "system:serviceaccount:kube-system:endpointslice-controller",
     .size = sizeof(struct node_dns),
+    .takes = "nodes",
     .init = dns_init,
     .changed = dns_changed,
-    .restored = dns_restored,
+    .restored = dns_clear,
+    .free = dns_clear,
     .add_all = dns_add_all,
     .reconcile = dns_reconcile};
 const struct controller node_dns_controller = {.reconciler = &dns_type};

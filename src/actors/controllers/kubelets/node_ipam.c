@@ -44,17 +44,20 @@ static void ipam_answered(struct reconciler *r, struct work_item *item, const st
                    "Node %s status is now: CIDRNotAvailable", result->object->id->name);
 }
 
+static void queue_if_needed(struct work_queue *q, const struct object *node, uint64_t cause)
+{
+    if (needs_ranges(node)) work_queue_add(q, kind_node, NULL, object_name(node), cause);
+}
+
 static void ipam_changed(struct reconciler *r, const struct change *change)
 {
     const struct object *o = change->after;
-    if (o && o->id->kind == kind_node && needs_ranges(o))
-        work_queue_add(&r->queue, kind_node, NULL, object_name(o), change->revision);
+    if (o && o->id->kind == kind_node) queue_if_needed(&r->queue, o, change->revision);
 }
 
 static void ipam_add_all(struct reconciler *r)
 {
-    for (struct actor *a = world_first(r->world, kind_node, NULL); a; a = world_next(a, NULL))
-        if (needs_ranges(a->object)) work_queue_add(&r->queue, kind_node, NULL, actor_name(a), 0);
+    work_queue_scan(&r->queue, kind_node, NULL, queue_if_needed, 0);
 }
 
 static void ipam_init(struct reconciler *r, const struct controller_times *times)
