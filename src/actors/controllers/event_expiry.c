@@ -1,26 +1,25 @@
 /* Deletes Event objects that have not been written for event_ttl_ms (one hour by default).
  *
- * A queue holds every write of an Event in time order. When the oldest write has expired, its Event is deleted, unless
- * the Event was written again. In that case the newer write is further back in the queue. */
+ * The last write of every Event is kept in time order, so a check reads only the Events that have expired. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
+#include "base/hash.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "proto/scalar/timefmt.h"
 
 enum {
-    DELETES_PER_TURN = 500,
     CHECK_EVERY_MS = 1000,
     FIRST_CHECK_MS = 30 * 1000,
     AHEAD_MS = 2000,
-    QUEUE_CAP_FIRST = 1024,
 };
 
 struct event_write {
-    struct uid uid;
+    struct tree_node node;
+    struct tree *tree;
+    const struct object *event; /* The current version, borrowed from the world. */
     uint64_t revision;
-    int64_t time_ms; /* The time of the log entry. */
-    /* The monotonic time at which time_ms was found to be in the future, or 0 if it was not. */
-    uint64_t noticed_ms;
+    int64_t time_ms; /* The time of the write, on the clock of `tree`. */
 };
 
 struct expiry {
@@ -29,10 +28,12 @@ struct expiry {
     struct world *world;
     istr user;
     uint32_t ttl_ms;
-    struct event_write *queue;
-    size_t head, count, cap; /* `queue` is a ring buffer. */
-    /* Events up to this revision have not been added to the queue yet. */
-    uint64_t unlisted_until;
+    struct map by_uid;
+    /* Writes are ordered by their time in the log. If that is in the future, either the clock was ahead then, or it is
+     * behind now. Such a write ages by the monotonic clock, from the moment at which this was noticed. */
+    struct tree by_wall_time, by_monotonic_time;
+    /* The times of writes up to this revision are unknown. */
+    uint64_t start_revision;
     uint64_t next_check_ms;
     bool began; /* This master has had a turn since it became the leader. */
 };
@@ -42,50 +43,8 @@ static struct expiry *expiry_of(struct subscriber *s)
     return container_of(s, struct expiry, subscriber);
 }
 
-static void expiry_grow(struct expiry *c)
-{
-    size_t cap = c->cap ? c->cap * 2 : QUEUE_CAP_FIRST;
-    struct event_write *queue = mem_alloc(cap * sizeof *queue);
-    for (size_t i = 0; i < c->count; i++) queue[i] = c->queue[(c->head + i) % c->cap];
-    mem_free(c->queue);
-    c->queue = queue;
-    c->cap = cap;
-    c->head = 0;
-}
-
-static void expiry_push(struct expiry *c, const struct object *o, int64_t time_ms)
-{
-    if (c->count >= c->cap) expiry_grow(c);
-    c->queue[(c->head + c->count++) % c->cap] =
-        (struct event_write){o->id->uid, o->revision, time_ms, 0};
-}
-
-/* Returns the Event if this write is its most recent one, and otherwise NULL. */
-static struct object *expiry_current(struct expiry *c, const struct event_write *w)
-{
-    struct actor *a = world_by_uid(c->world, &w->uid);
-    return a && a->object && a->object->revision == w->revision ? a->object : NULL;
-}
-
-static void expiry_pop(struct expiry *c)
-{
-    c->head = (c->head + 1) % c->cap;
-    c->count--;
-}
-
-static void expiry_changed(struct subscriber *s, const struct change *change)
-{
-    struct expiry *c = expiry_of(s);
-    if (change->after && change->after->id->kind == kind_event)
-        expiry_push(c, change->after, change->time_ms);
-    /* Writes at the head of the queue are dropped without waiting for their expiry if their Event has been written
-     * again or deleted. */
-    while (c->count && !expiry_current(c, &c->queue[c->head])) expiry_pop(c);
-}
-
 /* Estimates when an Event was last written, because a keyframe does not contain that time. The Event's own timestamps
- * are in whole seconds and are rounded up, so that it is never deleted too early. expiry_put_back handles times in the
- * future. */
+ * are in whole seconds and are rounded up, so that it is never deleted too early. */
 static int64_t expiry_written_ms(const struct object *o)
 {
     static const char *const fields[] = {"lastTimestamp", "series.lastObservedTime"};
@@ -96,43 +55,72 @@ static int64_t expiry_written_ms(const struct object *o)
     return (written_s + 1) * 1000;
 }
 
-static int by_time(const void *left, const void *right)
+static int by_time(const void *key, const struct tree_node *node)
 {
-    const struct event_write *a = left, *b = right;
+    const struct event_write *a = key, *b = container_of(node, struct event_write, node);
     if (a->time_ms != b->time_ms) return a->time_ms < b->time_ms ? -1 : 1;
     return a->revision < b->revision ? -1 : a->revision > b->revision;
+}
+
+static void write_move(struct event_write *w, struct tree *tree, int64_t time_ms)
+{
+    if (w->tree) tree_remove(w->tree, &w->node);
+    w->tree = tree;
+    w->time_ms = time_ms;
+    tree_insert(tree, w, &w->node, (uint32_t)hash_bytes(&w->revision, sizeof w->revision));
+}
+
+static void expiry_changed(struct subscriber *s, const struct change *change)
+{
+    struct expiry *c = expiry_of(s);
+    const struct object *o = change_object(change);
+    if (o->id->kind != kind_event) return;
+    struct event_write *w = map_del(&c->by_uid, &o->id->uid, sizeof o->id->uid);
+    if (w) tree_remove(w->tree, &w->node);
+    mem_free(w);
+    if (!change->after) return;
+    w = mem_new(struct event_write);
+    *w = (struct event_write){.event = o, .revision = o->revision};
+    map_put(&c->by_uid, &o->id->uid, sizeof o->id->uid, w);
+    write_move(w, &c->by_wall_time,
+               o->revision > c->start_revision ? change->time_ms : expiry_written_ms(o));
+}
+
+static void expiry_clear(struct expiry *c)
+{
+    struct event_write *w;
+    for (size_t i = 0; (w = map_next(&c->by_uid, &i));) mem_free(w);
+    map_free(&c->by_uid);
+    c->by_wall_time = c->by_monotonic_time = (struct tree){.compare = by_time};
 }
 
 static void expiry_restored(struct subscriber *s)
 {
     struct expiry *c = expiry_of(s);
-    c->head = c->count = 0;
-    c->unlisted_until = c->world->revision;
+    expiry_clear(c);
+    c->start_revision = c->world->revision;
 }
 
-/* Adds the Events that already existed at the start or came from a keyframe. This is deferred until the first check,
- * because a new leader has more urgent work. */
-static void expiry_list_older(struct expiry *c)
+/* Moves one write from the future to the monotonic clock. Returns false if there is none. */
+static bool expiry_notice_future(struct expiry *c, int64_t wall_ms, int64_t now_ms)
 {
-    if (!c->unlisted_until) return;
-    /* Growing moves the head to index 0, which qsort needs. */
-    if (c->cap && c->head) expiry_grow(c);
-    for (struct actor *a = world_first(c->world, kind_event, NULL); a; a = world_next(a, NULL))
-        if (a->object->revision <= c->unlisted_until)
-            expiry_push(c, a->object, expiry_written_ms(a->object));
-    if (c->count) qsort(c->queue, c->count, sizeof *c->queue, by_time);
-    c->unlisted_until = 0;
+    struct tree_node *node =
+        tree_ceiling(&c->by_wall_time, &(struct event_write){.time_ms = wall_ms + AHEAD_MS + 1});
+    if (node)
+        write_move(container_of(node, struct event_write, node), &c->by_monotonic_time, now_ms);
+    return node != NULL;
 }
 
-/* Moves the first write to the back of the queue because its time is in the future. Either the clock was ahead when the
- * Event was written, or it is behind now. The write's age is measured with the monotonic clock from now on, so that the
- * Event neither expires too early nor blocks the others. */
-static void expiry_put_back(struct expiry *c, uint64_t now_ms)
+/* Deletes the tree's oldest Event if it has expired, and returns whether it has. `now_ms` is on the tree's clock. */
+static bool expiry_delete_oldest(struct expiry *c, struct tree *tree, int64_t now_ms)
 {
-    struct event_write w = c->queue[c->head];
-    w.noticed_ms = now_ms;
-    expiry_pop(c);
-    c->queue[(c->head + c->count++) % c->cap] = w;
+    if (!tree->count) return false;
+    struct event_write *w = container_of(tree_first(tree), struct event_write, node);
+    if (w->time_ms > now_ms - c->ttl_ms) return false;
+    /* The write expires once more, which retries the deletion if it fails. */
+    write_move(w, tree, now_ms - c->ttl_ms + c->ttl_ms / 8 + CHECK_EVERY_MS);
+    system_send(c->system, command_on_version(COMMAND_DELETE, w->event, c->user, 0));
+    return true;
 }
 
 static void expiry_turn(struct subscriber *s, uint64_t now_ms)
@@ -144,27 +132,15 @@ static void expiry_turn(struct subscriber *s, uint64_t now_ms)
             now_ms + (c->ttl_ms / 8 < FIRST_CHECK_MS ? c->ttl_ms / 8 : FIRST_CHECK_MS);
     c->began = true;
     if (now_ms < c->next_check_ms) return;
-    c->next_check_ms = now_ms + CHECK_EVERY_MS;
-    expiry_list_older(c);
     /* The wall clock is needed here because the times in the log are wall clock times. */
     struct host *host = system_host(c->system);
     int64_t wall_ms = host->wall_ms(host);
-    for (unsigned n = 0; n < DELETES_PER_TURN && c->count; n++) {
-        const struct event_write w = c->queue[c->head];
-        if (!w.noticed_ms && w.time_ms > wall_ms + AHEAD_MS) {
-            expiry_put_back(c, now_ms);
-            continue;
-        }
-        bool old =
-            w.noticed_ms ? now_ms - w.noticed_ms >= c->ttl_ms : w.time_ms <= wall_ms - c->ttl_ms;
-        if (!old) return;
-        struct object *o = expiry_current(c, &w);
-        expiry_pop(c);
-        if (!o) continue;
-        /* Queuing the write again retries the deletion later if it fails. */
-        expiry_push(c, o, w.time_ms + c->ttl_ms / 8);
-        system_send(c->system, command_on_version(COMMAND_DELETE, o, c->user, 0));
-    }
+    while (controller_budget(c->system) &&
+           (expiry_notice_future(c, wall_ms, (int64_t)now_ms) ||
+            expiry_delete_oldest(c, &c->by_wall_time, wall_ms) ||
+            expiry_delete_oldest(c, &c->by_monotonic_time, (int64_t)now_ms)))
+        if (system_turn_is_over(c->system)) return;
+    c->next_check_ms = now_ms + CHECK_EVERY_MS;
 }
 
 static void expiry_lead(struct subscriber *s, bool leads)
@@ -180,7 +156,8 @@ static struct subscriber *expiry_start(struct system *s, const struct controller
                                         .changed = expiry_changed,
                                         .restored = expiry_restored,
                                         .lead = expiry_lead,
-                                        .turn = expiry_turn};
+                                        .turn = expiry_turn,
+                                        .takes = "events"};
     c->system = s;
     c->world = system_world(s);
     c->user = istr_of("system:event-expiry");
@@ -194,7 +171,7 @@ static void expiry_stop(struct subscriber *s)
 {
     struct expiry *c = expiry_of(s);
     list_remove(&s->link);
-    mem_free(c->queue);
+    expiry_clear(c);
     mem_free(c);
 }
 
