@@ -116,19 +116,19 @@ static void apiservice_reconcile(struct reconciler *r, struct work_item *item)
     }
 }
 
-static void add_version(struct reconciler *r, struct str version, struct str group, uint64_t cause)
+static void add_version(struct work_queue *q, struct str version, struct str group, uint64_t cause)
 {
     mem_auto char *name = mem_printf("%.*s.%.*s", STR_ARGS(version), STR_ARGS(group));
-    work_queue_add(&r->queue, kind_apiservice, NULL, str_of(name), cause);
+    work_queue_add(q, kind_apiservice, NULL, str_of(name), cause);
 }
 
-static void add_definition(struct reconciler *r, const struct object *crd, uint64_t cause)
+static void add_definition(struct work_queue *q, const struct object *crd, uint64_t cause)
 {
-    if (!crd) return;
+    if (!crd || q->is_closed) return;
     struct mp group = doc_path(crd->body, "spec.group");
     struct mp versions = doc_path(crd->body, "spec.versions");
     for (struct mp_iter it = mp_items(versions); mp_iter_next(&it);)
-        add_version(r, mp_str(mp_get(it.value, "name")), mp_str(group), cause);
+        add_version(q, mp_str(mp_get(it.value, "name")), mp_str(group), cause);
 }
 
 static void add_built_in(struct reconciler *r, uint64_t cause)
@@ -136,7 +136,8 @@ static void add_built_in(struct reconciler *r, uint64_t cause)
     for (unsigned i = 0; i < kind_builtin_count(); i++) {
         const struct kind *k = kind_at(i);
         for (unsigned v = 0; v < k->version_count; v++)
-            add_version(r, str_of(k->versions[v].version), str_of(k->versions[v].group), cause);
+            add_version(&r->queue, str_of(k->versions[v].version), str_of(k->versions[v].group),
+                        cause);
     }
 }
 
@@ -146,8 +147,8 @@ static void apiservice_changed(struct reconciler *r, const struct change *change
     if (any->id->kind == kind_crd) {
         count_definition(r, change->before, -1);
         count_definition(r, change->after, 1);
-        add_definition(r, change->before, change->revision);
-        add_definition(r, change->after, change->revision);
+        add_definition(&r->queue, change->before, change->revision);
+        add_definition(&r->queue, change->after, change->revision);
     } else if (any->id->kind == kind_apiservice) {
         work_queue_add(&r->queue, kind_apiservice, NULL, object_name(any), change->revision);
     } else if (legacy_is_changed_by(change)) {
@@ -155,14 +156,7 @@ static void apiservice_changed(struct reconciler *r, const struct change *change
     }
 }
 
-static void apiservice_restored(struct reconciler *r)
-{
-    tally_clear(custom_versions(r));
-    for (struct actor *a = world_first(r->world, kind_crd, NULL); a; a = world_next(a, NULL))
-        count_definition(r, a->object, 1);
-}
-
-static void apiservice_free(struct reconciler *r)
+static void apiservice_clear(struct reconciler *r)
 {
     tally_clear(custom_versions(r));
 }
@@ -170,17 +164,18 @@ static void apiservice_free(struct reconciler *r)
 static void apiservice_add_all(struct reconciler *r)
 {
     add_built_in(r, 0);
-    for (struct actor *a = world_first(r->world, kind_crd, NULL); a; a = world_next(a, NULL))
-        add_definition(r, a->object, 0);
+    work_queue_scan(&r->queue, kind_crd, NULL, add_definition, 0);
     work_queue_add_all(&r->queue, kind_apiservice);
 }
 
-static const struct reconciler_type apiservice_type = {.name = "apiservices",
-                                                       .user = "system:apiserver",
-                                                       .size = sizeof(struct apiservice_controller),
-                                                       .free = apiservice_free,
-                                                       .restored = apiservice_restored,
-                                                       .changed = apiservice_changed,
-                                                       .add_all = apiservice_add_all,
-                                                       .reconcile = apiservice_reconcile};
+static const struct reconciler_type apiservice_type = {
+    .name = "apiservices",
+    .user = "system:apiserver",
+    .size = sizeof(struct apiservice_controller),
+    .takes = "customresourcedefinitions.apiextensions.k8s.io",
+    .free = apiservice_clear,
+    .restored = apiservice_clear,
+    .changed = apiservice_changed,
+    .add_all = apiservice_add_all,
+    .reconcile = apiservice_reconcile};
 const struct controller apiservice_controller = {.reconciler = &apiservice_type};

@@ -5,6 +5,7 @@
  * at a time, so that when two CRDs request the same name, the second sees that the first has taken it. */
 #include "actors/objects/kinds/crd.h"
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/deletion_pass.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/crd_names.h"
 #include "base/mem.h"
@@ -17,6 +18,8 @@ struct crd_controller {
     struct crd_names names;
     /* Maps an API group to its struct group_change while CRDs are queued. */
     struct map group_changes;
+    /* Maps the name of a CRD that is being deleted to its struct deletion_pass. */
+    struct map passes;
 };
 
 /* The most recent change to the accepted names in an API group. It is recorded as the cause of the next writes to the
@@ -67,19 +70,16 @@ static void group_changes_clear(struct reconciler *r)
 static void delete_objects(struct reconciler *r, struct work_item *item, const struct object *crd,
                            const struct kind *kind)
 {
-    unsigned budget = controller_budget(r->system);
-    for (struct actor *a = world_first(r->world, kind, NULL); a && budget;) {
-        struct object *o = a->object;
-        /* Advance first, because a rejected command may free the actor. */
-        a = world_next(a, NULL);
-        if (o->deleted_s) continue;
-        struct command *command = command_on(COMMAND_DELETE, o, r->queue.user, item->cause);
-        command->propagation = PROPAGATION_BACKGROUND;
-        work_item_send(item, command);
-        budget--;
+    struct map *passes = &crd_controller_of(r)->passes;
+    struct deletion_pass *pass = map_get(passes, kind->key, strlen(kind->key));
+    if (!pass) {
+        pass = mem_new(struct deletion_pass);
+        map_put(passes, kind->key, strlen(kind->key), pass);
     }
+    if (!deletion_pass_continue(pass, item, kind, NULL)) return;
     if (!world_kind_empty(r->world, kind)) {
-        work_item_poll_at(item, r->queue.now_ms + CHECK_AGAIN_MS);
+        work_item_poll_at(item, r->queue.now_ms + CHECK_AGAIN_MS + deletion_pass_pause_ms(pass));
+        pass->visited = 0;
         return;
     }
     struct command *command = command_on_version(COMMAND_UPDATE, crd, r->queue.user, item->cause);
@@ -121,7 +121,9 @@ static bool same_names(const struct object *before, const struct object *after)
 
 static void crd_changed(struct reconciler *r, const struct change *change)
 {
-    if (change_object(change)->id->kind != kind_crd) return;
+    const struct ident *id = change_object(change)->id;
+    if (id->kind != kind_crd) return;
+    if (!change->after) mem_free(map_del(&crd_controller_of(r)->passes, id->name, id->name_len));
     if (!r->queue.items.count) group_changes_clear(r);
     if (change->before && !same_names(change->before, change->after))
         group_change_note(r, change->before, change->revision);
@@ -134,15 +136,11 @@ static void crd_changed(struct reconciler *r, const struct change *change)
         work_queue_add(&r->queue, kind_crd, NULL, actor_name(affected.items[i]), change->revision);
 }
 
-static void crd_restored(struct reconciler *r)
+static void crd_clear(struct reconciler *r)
 {
-    crd_names_clear(names_of(r));
-    for (struct actor *a = world_first(r->world, kind_crd, NULL); a; a = world_next(a, NULL))
-        crd_names_changed(names_of(r), r->world, NULL, a->object, NULL);
-}
-
-static void crd_free(struct reconciler *r)
-{
+    struct deletion_pass *pass;
+    for (size_t i = 0; (pass = map_next(&crd_controller_of(r)->passes, &i));) mem_free(pass);
+    map_free(&crd_controller_of(r)->passes);
     group_changes_clear(r);
     crd_names_clear(names_of(r));
 }
@@ -157,13 +155,14 @@ static const struct reconciler_type crd_type = {
     .name = "crd",
     .user = "system:apiserver",
     .size = sizeof(struct crd_controller),
+    .takes = "customresourcedefinitions.apiextensions.k8s.io",
     /* A CRD must not be removed before the garbage collector has started, because the garbage collector does not delete
      * dependents whose owner's kind is unknown. */
     .starts_last = true,
     .one_at_a_time = true,
-    .free = crd_free,
+    .free = crd_clear,
     .changed = crd_changed,
-    .restored = crd_restored,
+    .restored = crd_clear,
     .add_all = crd_add_all,
     .reconcile = crd_reconcile,
 };

@@ -1,6 +1,7 @@
 /* The namespace controller. It creates the default namespaces, and deletes the contents of a terminating namespace
  * before the namespace itself is removed. */
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/deletion_pass.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/namespace_conditions.h"
@@ -20,6 +21,17 @@ enum {
 static const char *const default_namespaces[] = {"default", "kube-system", "kube-public",
                                                  "kube-node-lease"};
 
+/* A pass over the contents of a namespace. It visits the kinds that go first, and then the others. */
+struct content_pass {
+    struct deletion_pass objects;
+    bool is_running, is_at_others;
+    unsigned kind; /* The index of the kind that is being visited. */
+    int64_t began_s;
+    bool waits_for_pods;
+    bool reports; /* The status is due, so the pass counts the leftovers. */
+    struct leftovers leftovers;
+};
+
 struct deletion { /* The state of one namespace that is being deleted. */
     istr ns;
     uint64_t next_status_ms; /* The earliest time at which its status is written again. */
@@ -28,6 +40,7 @@ struct deletion { /* The state of one namespace that is being deleted. */
     char *refused;
     /* The deletion of the objects that aggregated API servers store. */
     struct namespace_sweep sweep;
+    struct content_pass pass;
 };
 
 struct namespace_controller {
@@ -99,6 +112,7 @@ static void deletion_free(struct deletion *d)
 {
     if (!d) return;
     namespace_sweep_free(&d->sweep);
+    leftovers_clear(&d->pass.leftovers);
     mem_free(d->refused);
     mem_free(d);
 }
@@ -139,41 +153,42 @@ static bool holds_back(const struct object *pod, int64_t now_s)
     return now_s < pod->deleted_s + FINALIZERS_S;
 }
 
-static bool waits_for_pods(struct reconciler *r, istr ns)
+static bool visit_content(struct deletion_pass *objects, const struct object *o)
 {
-    int64_t now_s = controller_wall_s(r->system);
-    struct actor *a = world_first(r->world, kind_pod, ns);
-    while (a && !holds_back(a->object, now_s)) a = world_next(a, ns);
-    return a != NULL;
+    struct content_pass *p = container_of(objects, struct content_pass, objects);
+    if (p->reports) leftovers_add(&p->leftovers, o);
+    if (o->id->kind == kind_pod && !p->waits_for_pods)
+        p->waits_for_pods = holds_back(o, p->began_s);
+    return !p->is_at_others || !p->waits_for_pods;
 }
 
-/* Sends up to `budget` delete commands for the objects of this kind in the namespace, and returns how many it sent. */
-static unsigned delete_objects(struct reconciler *r, struct work_item *item, istr ns,
-                               const struct kind *kind, unsigned budget)
+static bool visit_kinds(struct content_pass *p, struct work_item *item, istr ns)
 {
-    unsigned sent = 0;
-    for (struct actor *a = world_first(r->world, kind, ns); a && sent < budget;) {
-        struct object *o = a->object;
-        /* Advance first, because a rejected command may free the actor. */
-        a = world_next(a, ns);
-        if (o->deleted_s) continue;
-        struct command *command = command_on(COMMAND_DELETE, o, r->queue.user, item->cause);
-        command->propagation = PROPAGATION_BACKGROUND;
-        work_item_send(item, command);
-        sent++;
+    for (; p->kind < kind_count(); p->kind++) {
+        const struct kind *kind = kind_at(p->kind);
+        if (!kind->namespaced || goes_first(kind) == p->is_at_others) continue;
+        if (!deletion_pass_continue(&p->objects, item, kind, ns)) return false;
     }
-    return sent;
+    p->kind = 0;
+    return true;
 }
 
-static void delete_content(struct reconciler *r, struct work_item *item, istr ns)
+/* Starts or continues a pass, and returns whether it is complete. */
+static bool delete_content(struct reconciler *r, struct work_item *item, struct deletion *d)
 {
-    unsigned budget = controller_budget(r->system);
-    for (int first = 1; first >= 0; first--) {
-        if (!first && waits_for_pods(r, ns)) return;
-        for (unsigned i = 0; i < kind_count() && budget; i++)
-            if (kind_at(i)->namespaced && goes_first(kind_at(i)) == first)
-                budget -= delete_objects(r, item, ns, kind_at(i), budget);
+    struct content_pass *p = &d->pass;
+    if (!p->is_running) {
+        leftovers_clear(&p->leftovers);
+        *p = (struct content_pass){.objects.visit = visit_content,
+                                   .is_running = true,
+                                   .began_s = controller_wall_s(r->system),
+                                   .reports = r->queue.now_ms >= d->next_status_ms};
     }
+    if (!p->is_at_others && !visit_kinds(p, item, d->ns)) return false;
+    p->is_at_others = true;
+    if ((p->reports || !p->waits_for_pods) && !visit_kinds(p, item, d->ns)) return false;
+    p->is_running = false;
+    return true;
 }
 
 /* This controller owns only the finalizer "kubernetes". The owners of other finalizers remove theirs through the
@@ -207,10 +222,11 @@ static bool finalized(const struct object *ns)
 static void write_status(struct reconciler *r, struct work_item *item, struct deletion *d,
                          const struct object *ns)
 {
-    if (r->queue.now_ms < d->next_status_ms) return;
+    if (!d->pass.reports) return;
     d->next_status_ms = r->queue.now_ms + STATUS_EVERY_MS;
     const char *refused = d->refused ? d->refused : namespace_sweep_obstacle(&d->sweep);
-    struct doc *status = namespace_conditions(r->world, ns, refused, controller_wall_s(r->system));
+    struct doc *status =
+        namespace_conditions(&d->pass.leftovers, ns, refused, controller_wall_s(r->system));
     mem_free(d->refused);
     d->refused = NULL;
     if (!status) return;
@@ -236,10 +252,10 @@ static void namespace_reconcile(struct reconciler *r, struct work_item *item)
     if (r->left || !ns || !ns->deleted_s) return;
     struct deletion *d = deletion_of(r, object_name(ns));
     if (!d) d = deletion_begin(r, ns);
-    delete_content(r, item, d->ns);
-    uint64_t next_ms = r->queue.now_ms + CHECK_AGAIN_MS;
+    if (!delete_content(r, item, d)) return;
+    uint64_t next_ms = r->queue.now_ms + CHECK_AGAIN_MS + deletion_pass_pause_ms(&d->pass.objects);
     bool swept =
-        finalized(ns) || (!waits_for_pods(r, d->ns) &&
+        finalized(ns) || (!d->pass.waits_for_pods &&
                           namespace_sweep_is_done(&d->sweep, &controller_of(r)->sweeps, r->system,
                                                   d->ns, r->queue.user, r->queue.now_ms));
     if (!swept || !world_namespace_empty(r->world, d->ns) || finalized(ns))
@@ -271,12 +287,15 @@ static void namespace_forget(struct reconciler *r)
     map_free(&controller_of(r)->deletions);
 }
 
+static void queue_if_deleted(struct work_queue *q, const struct object *ns, uint64_t cause)
+{
+    if (ns->deleted_s) work_queue_add(q, kind_namespace, NULL, object_name(ns), cause);
+}
+
 static void namespace_add_all(struct reconciler *r)
 {
     controller_of(r)->next_defaults_ms = 0;
-    for (struct actor *a = world_first(r->world, kind_namespace, NULL); a; a = world_next(a, NULL))
-        if (a->object->deleted_s)
-            work_queue_add(&r->queue, kind_namespace, NULL, actor_name(a), a->object->revision);
+    work_queue_scan(&r->queue, kind_namespace, NULL, queue_if_deleted, 0);
 }
 
 static void namespace_init(struct reconciler *r, const struct controller_times *times)

@@ -5,64 +5,55 @@
 
 #include <stdlib.h>
 
-enum { FINALIZERS_MAX = 32 }; /* The message lists at most this many finalizers. */
-
-struct finalizer_use {
-    struct str finalizer;
-    unsigned objects; /* The number of objects that have the finalizer. */
-};
-struct leftovers {
-    struct finalizer_use finalizers[FINALIZERS_MAX];
-    unsigned finalizer_count;
-    struct buf resources; /* Text such as "pods. has 1 resource instances, ...". */
-};
-
 static void leftovers_add_finalizer(struct leftovers *l, struct str finalizer)
 {
     unsigned i = 0;
-    while (i < l->finalizer_count && !str_eq(l->finalizers[i].finalizer, finalizer)) i++;
-    if (i == FINALIZERS_MAX) return;
+    while (i < l->finalizer_count && !str_is(finalizer, l->finalizers[i].finalizer)) i++;
+    if (i == COUNT_OF(l->finalizers)) return;
     if (i == l->finalizer_count)
-        l->finalizers[l->finalizer_count++] = (struct finalizer_use){finalizer, 0};
+        l->finalizers[l->finalizer_count++] =
+            (struct finalizer_use){mem_printf("%.*s", STR_ARGS(finalizer)), 0};
     l->finalizers[i].objects++;
 }
 
-static unsigned leftovers_add_kind(struct leftovers *l, struct world *w, const struct kind *kind,
-                                   istr ns)
+void leftovers_add(struct leftovers *l, const struct object *o)
 {
-    unsigned count = 0;
-    for (struct actor *a = world_first(w, kind, ns); a; a = world_next(a, ns), count++) {
-        struct mp list = doc_path(a->object->body, "metadata.finalizers");
-        for (struct mp_iter it = mp_items(list); mp_iter_next(&it);)
-            leftovers_add_finalizer(l, mp_str(it.value));
+    if (!l->kind_count || l->kinds[l->kind_count - 1].kind != o->id->kind) {
+        mem_grow(l->kinds, l->kind_count, l->kind_cap, 8);
+        l->kinds[l->kind_count++] = (struct kind_use){o->id->kind, 0};
     }
-    return count;
+    l->kinds[l->kind_count - 1].objects++;
+    for (struct mp_iter it = mp_items(doc_path(o->body, "metadata.finalizers")); mp_iter_next(&it);)
+        leftovers_add_finalizer(l, mp_str(it.value));
+}
+
+void leftovers_clear(struct leftovers *l)
+{
+    for (unsigned i = 0; i < l->finalizer_count; i++) mem_free(l->finalizers[i].finalizer);
+    mem_free(l->kinds);
+    *l = (struct leftovers){0};
 }
 
 static int by_key(const void *x, const void *y)
 {
-    const struct kind *a = *(const struct kind *const *)x, *b = *(const struct kind *const *)y;
-    return strcmp(a->key, b->key);
+    const struct kind_use *a = x, *b = y;
+    return strcmp(a->kind->key, b->kind->key);
 }
 
 static int by_finalizer(const void *x, const void *y)
 {
     const struct finalizer_use *a = x, *b = y;
-    return str_cmp(a->finalizer, b->finalizer);
+    return strcmp(a->finalizer, b->finalizer);
 }
 
-static void leftovers_find(struct leftovers *l, struct world *w, istr ns)
+static void put_resources(struct leftovers *l, struct buf *out)
 {
-    const struct kind **kinds = mem_alloc(kind_count() * sizeof(const struct kind *));
-    unsigned count = 0;
-    for (unsigned i = 0; i < kind_count(); i++)
-        if (kind_at(i)->namespaced && world_first(w, kind_at(i), ns)) kinds[count++] = kind_at(i);
-    qsort(kinds, count, sizeof(const struct kind *), by_key);
-    for (unsigned i = 0; i < count; i++)
-        buf_printf(&l->resources, "%s%s.%s has %u resource instances", i ? ", " : "",
-                   kinds[i]->resource, kinds[i]->group, leftovers_add_kind(l, w, kinds[i], ns));
-    qsort(l->finalizers, l->finalizer_count, sizeof *l->finalizers, by_finalizer);
-    mem_free(kinds);
+    if (!l->kind_count) return;
+    qsort(l->kinds, l->kind_count, sizeof *l->kinds, by_key);
+    buf_puts(out, "Some resources are remaining: ");
+    for (unsigned i = 0; i < l->kind_count; i++)
+        buf_printf(out, "%s%s.%s has %u resource instances", i ? ", " : "",
+                   l->kinds[i].kind->resource, l->kinds[i].kind->group, l->kinds[i].objects);
 }
 
 /* The texts of one condition. The condition is True if there is something to report. */
@@ -83,16 +74,17 @@ static struct doc *set_condition(struct doc *status, const struct namespace_cond
                                    buf_str(report), now_s);
 }
 
-static void put_finalizers(const struct leftovers *l, struct buf *out)
+static void put_finalizers(struct leftovers *l, struct buf *out)
 {
     if (!l->finalizer_count) return;
+    qsort(l->finalizers, l->finalizer_count, sizeof *l->finalizers, by_finalizer);
     buf_puts(out, "Some content in the namespace has finalizers remaining: ");
     for (unsigned i = 0; i < l->finalizer_count; i++)
-        buf_printf(out, "%s%.*s in %u resource instances", i ? ", " : "",
-                   STR_ARGS(l->finalizers[i].finalizer), l->finalizers[i].objects);
+        buf_printf(out, "%s%s in %u resource instances", i ? ", " : "", l->finalizers[i].finalizer,
+                   l->finalizers[i].objects);
 }
 
-struct doc *namespace_conditions(struct world *w, const struct object *ns, const char *refused,
+struct doc *namespace_conditions(struct leftovers *l, const struct object *ns, const char *refused,
                                  int64_t now_s)
 {
     static const struct namespace_condition discovery = {"NamespaceDeletionDiscoveryFailure",
@@ -110,21 +102,18 @@ struct doc *namespace_conditions(struct world *w, const struct object *ns, const
     static const struct namespace_condition finalizers = {
         "NamespaceFinalizersRemaining", "SomeFinalizersRemain", "ContentHasNoFinalizers",
         "All content-preserving finalizers finished"};
-    struct leftovers l = {.finalizer_count = 0};
     buf_auto struct buf failed = BUF_INIT, left = BUF_INIT, kept = BUF_INIT;
     const struct buf none = BUF_INIT;
-    leftovers_find(&l, w, istr_get(object_name(ns)));
     if (refused)
         buf_printf(&failed, "Failed to delete all resource types, 1 remaining: %s", refused);
-    if (l.resources.len) buf_printf(&left, "Some resources are remaining: %s", l.resources.data);
-    put_finalizers(&l, &kept);
+    put_resources(l, &left);
+    put_finalizers(l, &kept);
     struct doc *status = doc_ref(status_doc(ns->status));
     status = set_condition(status, &discovery, &none, now_s);
     status = set_condition(status, &versions, &none, now_s);
     status = set_condition(status, &content, &failed, now_s);
     status = set_condition(status, &remaining, &left, now_s);
     status = set_condition(status, &finalizers, &kept, now_s);
-    buf_free(&l.resources);
     if (status != status_doc(ns->status)) return status;
     doc_unref(status);
     return NULL;
