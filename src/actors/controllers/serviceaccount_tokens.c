@@ -5,10 +5,30 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/common/sorted_index.h"
 #include "actors/objects/world/legacy.h"
+#include "base/mem.h"
+#include "base/work.h"
 #include "proto/object/object_fields.h"
 
 #include <stdio.h>
+
+enum { SIGNING_WORK = WORK_PER_MS }; /* The library that signs tokens counts no work. */
+
+struct token_controller {
+    struct reconciler reconciler;
+    struct sorted_index by_account; /* The token Secrets by account_key. */
+};
+
+static struct sorted_index *tokens_of(struct reconciler *r)
+{
+    return &container_of(r, struct token_controller, reconciler)->by_account;
+}
+
+static char *account_key(istr ns, struct str account)
+{
+    return mem_printf("%s/%.*s", ns, STR_ARGS(account));
+}
 
 /* Returns the name of the ServiceAccount that a token Secret refers to. */
 static struct str token_account(const struct object *secret)
@@ -96,6 +116,7 @@ static void create_token(struct reconciler *r, struct work_item *item, const str
     token_prefix(account, prefix, sizeof prefix);
     body_generate_name(r->system, str_of(prefix), name, sizeof name);
     struct doc *plain = token_body(account);
+    work_add(SIGNING_WORK);
     struct doc *body = issuer->issue(issuer, account, str_of(name), plain);
     doc_unref(plain);
     work_item_send(item, work_item_create(item, kind_secret, account->id->ns, str_of(name), body));
@@ -105,10 +126,8 @@ static void create_token(struct reconciler *r, struct work_item *item, const str
 /* Queues the token Secrets of a ServiceAccount that does not exist, so that they are deleted. */
 static void add_tokens_of(struct reconciler *r, const struct work_item *item)
 {
-    istr ns = item->ns;
-    for (struct actor *a = world_first(r->world, kind_secret, ns); a; a = world_next(a, ns))
-        if (token_is_secret(a->object) && str_eq(token_account(a->object), work_item_name(item)))
-            work_queue_add(&r->queue, kind_secret, ns, actor_name(a), item->cause);
+    mem_auto char *key = account_key(item->ns, work_item_name(item));
+    sorted_index_queue(tokens_of(r), str_of(key), &r->queue, item->cause);
 }
 
 static bool namespace_lasts(struct world *w, istr ns)
@@ -149,6 +168,7 @@ static void fill_token(struct reconciler *r, struct work_item *item, const struc
         FIELD_EDIT("metadata.annotations", old, FIELD_UID(TOKEN_ACCOUNT_ID, &account->id->uid));
     bool named = mp_get(old, TOKEN_ACCOUNT_ID).type != MP_END;
     struct doc *plain = named ? doc_ref(secret->body) : edit_field(secret->body, annotations);
+    work_add(SIGNING_WORK);
     struct doc *body = issuer->issue(issuer, account, object_name(secret), plain);
     doc_unref(plain);
     if (!body) return;
@@ -174,11 +194,25 @@ static void reconcile_token(struct reconciler *r, struct work_item *item)
 
 /* --- the reconciler --- */
 
+static void index_token(struct reconciler *r, const struct object *o, int sign)
+{
+    if (!token_is_secret(o)) return;
+    mem_auto char *key = account_key(o->id->ns, token_account(o));
+    sorted_index_update(tokens_of(r), r->world, str_of(key), o, sign);
+}
+
+static void token_clear(struct reconciler *r)
+{
+    sorted_index_clear(tokens_of(r));
+}
+
 static void token_changed(struct reconciler *r, const struct change *change)
 {
     const struct object *any = change_object(change);
     const struct kind *kind = any->id->kind;
     if (!system_token_issuer(r->system)) return;
+    index_token(r, change->before, -1);
+    index_token(r, change->after, 1);
     if (legacy_is_changed_by(change)) work_queue_add_all(&r->queue, kind_serviceaccount);
     if (kind != kind_serviceaccount && !token_is_secret(any)) return;
     work_queue_add(&r->queue, kind, any->id->ns, object_name(any), change->revision);
@@ -187,13 +221,17 @@ static void token_changed(struct reconciler *r, const struct change *change)
         work_queue_add(&r->queue, kind_serviceaccount, any->id->ns, account, change->revision);
 }
 
+static void queue_if_token(struct work_queue *q, const struct object *secret, uint64_t cause)
+{
+    if (token_is_secret(secret))
+        work_queue_add(q, kind_secret, secret->id->ns, object_name(secret), cause);
+}
+
 static void token_add_all(struct reconciler *r)
 {
     if (!system_token_issuer(r->system)) return;
     work_queue_add_all(&r->queue, kind_serviceaccount);
-    for (struct actor *a = world_first(r->world, kind_secret, NULL); a; a = world_next(a, NULL))
-        if (token_is_secret(a->object))
-            work_queue_add(&r->queue, kind_secret, a->ns, actor_name(a), a->object->revision);
+    work_queue_scan(&r->queue, kind_secret, NULL, queue_if_token, 0);
 }
 
 static void token_reconcile(struct reconciler *r, struct work_item *item)
@@ -207,6 +245,10 @@ static void token_reconcile(struct reconciler *r, struct work_item *item)
 static const struct reconciler_type token_type = {
     .name = "tokens",
     .user = "system:serviceaccount:kube-system:tokens-controller",
+    .size = sizeof(struct token_controller),
+    .takes = "secrets",
+    .free = token_clear,
+    .restored = token_clear,
     .changed = token_changed,
     .add_all = token_add_all,
     .reconcile = token_reconcile};
