@@ -4,9 +4,10 @@
  * the ClusterRoles that it selects.
  *
  * There are three types of work items. A role or binding stands for that default object, a namespace for the default
- * roles in it, and a ClusterRole with an empty name for all aggregated roles. */
+ * roles in it, and a ClusterRole in the pseudo-namespace AGGREGATED for the rules of that aggregated role. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/common/sorted_index.h"
 #include "actors/controllers/default_roles.h"
 #include "actors/objects/volumes/claims.h"
 #include "base/map.h"
@@ -22,6 +23,10 @@
  * the object repeatedly. */
 enum { RESTORE_AFTER_MS = 3000 };
 
+#define AGGREGATED "aggregated"
+/* The index key of all roles, and of the selectors that require no particular label. */
+#define ANY_LABEL "*"
+
 struct default_role {
     uint64_t restore_at_ms;
     char key[]; /* The key that put_key builds. */
@@ -29,8 +34,16 @@ struct default_role {
 
 struct roles_controller {
     struct reconciler reconciler;
-    struct map defaults; /* Maps a key from put_key to its struct default_role. */
+    struct map defaults;          /* Maps a key from put_key to its struct default_role. */
+    struct sorted_index by_label; /* All ClusterRoles, by ANY_LABEL and by each "label=value". */
+    struct sorted_index
+        by_selector; /* The aggregated ClusterRoles, by the selector_key of each selector. */
 };
+
+static struct roles_controller *controller_of(struct reconciler *r)
+{
+    return container_of(r, struct roles_controller, reconciler);
+}
 
 /* --- aggregated cluster roles --- */
 
@@ -49,41 +62,49 @@ static void add_rules(struct rule_list *l, const struct object *role)
     }
 }
 
-static int by_name(const void *a, const void *b)
+static bool is_aggregated(const struct object *role)
 {
-    return str_cmp(object_name(*(struct object *const *)a),
-                   object_name(*(struct object *const *)b));
+    return role && !role->deleted_s && doc_path(role->body, "aggregationRule").type == MP_MAP;
 }
 
-/* Returns all ClusterRoles, sorted by name. The caller frees the array with mem_free. */
-static struct object **sorted_cluster_roles(struct world *w, size_t *count)
+static struct mp selectors_of(const struct object *role)
 {
-    size_t n = 0, cap = 64;
-    struct object **all = mem_alloc(cap * sizeof(struct object *));
-    for (struct actor *a = world_first(w, kind_clusterrole, NULL); a; a = world_next(a, NULL)) {
-        if (n == cap) all = mem_resize(all, (cap *= 2) * sizeof(struct object *));
-        all[n++] = a->object;
-    }
-    qsort(all, n, sizeof(struct object *), by_name);
-    *count = n;
-    return all;
+    return doc_path(role->body, "aggregationRule.clusterRoleSelectors");
 }
 
-static void aggregate_role(struct work_item *item, struct object *role, struct object **all,
-                           size_t n)
+static char *label_key(const struct mp_iter *label)
+{
+    struct str value = mp_str(label->value);
+    return mem_printf("%.*s=%.*s", STR_ARGS(label->key), STR_ARGS(value));
+}
+
+/* Returns an index key that every role has which matches the selector. */
+static char *selector_key(struct mp selector)
+{
+    struct mp_iter first = mp_items(mp_get(selector, "matchLabels"));
+    return mp_iter_next(&first) ? label_key(&first) : mem_strdup(ANY_LABEL);
+}
+
+static void reconcile_aggregated_role(struct reconciler *r, struct work_item *item)
 {
     static const char user[] =
         "system:serviceaccount:kube-system:clusterrole-aggregation-controller";
     /* A role is not updated if its rules would exceed this many bytes. */
     enum { RULES_MAX = 1024 * 1024 };
+    const struct object *role = world_get(r->world, kind_clusterrole, NULL, work_item_name(item));
+    if (!is_aggregated(role)) return;
     struct rule_list l = {0};
-    struct mp selectors = doc_path(role->body, "aggregationRule.clusterRoleSelectors");
-    for (struct mp_iter it = mp_items(selectors); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(selectors_of(role)); mp_iter_next(&it);) {
         struct selector *selector;
         if (selector_from_doc(it.value, &selector, NULL)) continue;
-        for (size_t i = 0; i < n; i++)
-            if (all[i] != role && selector_matches(selector, object_labels(all[i])))
-                add_rules(&l, all[i]);
+        mem_auto char *key = selector_key(it.value);
+        const struct sorted_entry *e =
+            sorted_index_first(&controller_of(r)->by_label, str_of(key), NULL);
+        for (; e; e = sorted_index_next(e)) {
+            const struct object *other = e->actor->object;
+            if (other != role && selector_matches(selector, object_labels(other)))
+                add_rules(&l, other);
+        }
         selector_free(selector);
     }
     buf_auto struct buf rules = BUF_INIT;
@@ -99,21 +120,44 @@ static void aggregate_role(struct work_item *item, struct object *role, struct o
     record_list_free(&l.rules);
 }
 
-static void reconcile_aggregated_roles(struct reconciler *r, struct work_item *item)
+static void queue_if_aggregated(struct work_queue *q, const struct object *role, uint64_t cause)
 {
-    size_t n;
-    struct object **all = sorted_cluster_roles(r->world, &n);
-    for (size_t i = 0; i < n; i++)
-        if (!all[i]->deleted_s && doc_path(all[i]->body, "aggregationRule").type == MP_MAP)
-            aggregate_role(item, all[i], all, n);
-    mem_free(all);
+    if (is_aggregated(role))
+        work_queue_add(q, kind_clusterrole, istr_of(AGGREGATED), object_name(role), cause);
+}
+
+/* Adds (sign 1) or removes (sign -1) one label of a role, and queues the aggregated roles that may select it. */
+static void index_label(struct reconciler *r, const char *key, const struct object *role, int sign,
+                        uint64_t cause)
+{
+    struct roles_controller *c = controller_of(r);
+    sorted_index_update(&c->by_label, r->world, str_of(key), role, sign);
+    if (r->queue.is_closed) return;
+    for (const struct sorted_entry *e = sorted_index_first(&c->by_selector, str_of(key), NULL); e;
+         e = sorted_index_next(e))
+        queue_if_aggregated(&r->queue, e->actor->object, cause);
+}
+
+static void index_role(struct reconciler *r, const struct object *role, int sign, uint64_t cause)
+{
+    if (!role) return;
+    for (struct mp_iter it = mp_items(selectors_of(role)); mp_iter_next(&it);) {
+        mem_auto char *key = selector_key(it.value);
+        sorted_index_update(&controller_of(r)->by_selector, r->world, str_of(key), role, sign);
+    }
+    queue_if_aggregated(&r->queue, role, cause);
+    index_label(r, ANY_LABEL, role, sign, cause);
+    for (struct mp_iter it = mp_items(object_labels(role)); mp_iter_next(&it);) {
+        mem_auto char *key = label_key(&it);
+        index_label(r, key, role, sign, cause);
+    }
 }
 
 /* --- default roles --- */
 
 static struct map *defaults_of(struct reconciler *r)
 {
-    return &container_of(r, struct roles_controller, reconciler)->defaults;
+    return &controller_of(r)->defaults;
 }
 
 static void put_key(const struct kind *kind, istr ns, struct str name, struct buf *out)
@@ -202,26 +246,28 @@ static void roles_changed(struct reconciler *r, const struct change *change)
 {
     const struct object *any = change_object(change);
     if (!change->after) restore_if_default(r, any, change->revision);
-    if (any->id->kind == kind_clusterrole)
-        work_queue_add(&r->queue, kind_clusterrole, NULL, STR(""), change->revision);
-    else if (any->id->kind == kind_namespace && !change->before)
+    if (any->id->kind == kind_clusterrole) {
+        index_role(r, change->before, -1, change->revision);
+        index_role(r, change->after, 1, change->revision);
+    }
+    if (any->id->kind == kind_namespace && !change->before)
         work_queue_add(&r->queue, kind_namespace, NULL, object_name(any), change->revision);
 }
 
 static void roles_add_all(struct reconciler *r)
 {
     default_roles_each(add_default_role, r);
-    work_queue_add(&r->queue, kind_clusterrole, NULL, STR(""), 0);
+    work_queue_scan(&r->queue, kind_clusterrole, NULL, queue_if_aggregated, 0);
 }
 
 static void roles_reconcile(struct reconciler *r, struct work_item *item)
 {
     if (item->kind == kind_namespace)
         default_roles_each(add_default_role_of_namespace, item);
-    else if (work_item_name(item).n)
-        reconcile_default_role(r, item);
+    else if (item->kind == kind_clusterrole && item->ns)
+        reconcile_aggregated_role(r, item);
     else
-        reconcile_aggregated_roles(r, item);
+        reconcile_default_role(r, item);
 }
 
 static void roles_init(struct reconciler *r, const struct controller_times *times)
@@ -230,19 +276,28 @@ static void roles_init(struct reconciler *r, const struct controller_times *time
     default_roles_each(note_default_role, r);
 }
 
+static void roles_restored(struct reconciler *r)
+{
+    sorted_index_clear(&controller_of(r)->by_label);
+    sorted_index_clear(&controller_of(r)->by_selector);
+}
+
 static void roles_free(struct reconciler *r)
 {
     struct default_role *d;
     for (size_t i = 0; (d = map_next(defaults_of(r), &i));) mem_free(d);
     map_free(defaults_of(r));
+    roles_restored(r);
 }
 
 static const struct reconciler_type roles_type = {.name = "roles",
                                                   .user = "system:apiserver",
                                                   .size = sizeof(struct roles_controller),
+                                                  .takes = "clusterroles.rbac.authorization.k8s.io",
                                                   .init = roles_init,
                                                   .free = roles_free,
                                                   .changed = roles_changed,
+                                                  .restored = roles_restored,
                                                   .add_all = roles_add_all,
                                                   .reconcile = roles_reconcile};
 const struct controller roles_controller = {.duties = {"clusterrole-aggregation"},
