@@ -83,16 +83,21 @@ static void ephemeral_reconcile(struct reconciler *r, struct work_item *item)
     }
 }
 
+static void queue_if_ephemeral(struct work_queue *q, const struct object *pod, uint64_t cause)
+{
+    if (has_ephemeral(ephemeral_of(container_of(q, struct reconciler, queue)), pod))
+        work_queue_add(q, kind_pod, pod->id->ns, object_name(pod), cause);
+}
+
 /* Queues the pods that use a removed claim. This recreates a claim that was deleted before its pod, and creates one
  * whose name was blocked by another claim. */
 static void claim_removed(struct reconciler *r, const struct change *change)
 {
     const struct object *claim = change->before;
-    size_t count;
-    mem_auto struct object **pods =
-        claim_users_pods(system_claim_users(r->system), claim->id->ns, object_name(claim), &count);
-    for (size_t i = 0; i < count; i++)
-        work_queue_add(&r->queue, kind_pod, claim->id->ns, object_name(pods[i]), change->revision);
+    const struct claim_user *user =
+        claim_users_from(system_claim_users(r->system), claim->id->ns, object_name(claim), STR(""));
+    for (; user; user = claim_users_next(user))
+        queue_if_ephemeral(&r->queue, user->pod->object, change->revision);
 }
 
 static void ephemeral_changed(struct reconciler *r, const struct change *change)
@@ -100,8 +105,8 @@ static void ephemeral_changed(struct reconciler *r, const struct change *change)
     const struct object *any = change_object(change);
     if (any->id->kind == kind_pvc && !change->after)
         claim_removed(r, change);
-    else if (any->id->kind == kind_pod && !change->before && has_ephemeral(ephemeral_of(r), any))
-        work_queue_add(&r->queue, kind_pod, any->id->ns, object_name(any), change->revision);
+    else if (any->id->kind == kind_pod && !change->before)
+        queue_if_ephemeral(&r->queue, any, change->revision);
     if (!change_gives_up(change, ephemeral_of(r)->without)) return;
     doc_unref(ephemeral_of(r)->without);
     ephemeral_of(r)->without = NULL;
@@ -109,9 +114,7 @@ static void ephemeral_changed(struct reconciler *r, const struct change *change)
 
 static void ephemeral_add_all(struct reconciler *r)
 {
-    for (struct actor *a = world_first(r->world, kind_pod, NULL); a; a = world_next(a, NULL))
-        if (has_ephemeral(ephemeral_of(r), a->object))
-            work_queue_add(&r->queue, kind_pod, a->ns, actor_name(a), a->object->revision);
+    work_queue_scan(&r->queue, kind_pod, NULL, queue_if_ephemeral, 0);
 }
 
 static void ephemeral_init(struct reconciler *r, const struct controller_times *times)

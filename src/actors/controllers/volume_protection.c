@@ -48,12 +48,10 @@ static bool pod_protects(const struct object *pod, const struct object *claim)
 
 static bool claim_is_used(const struct reconciler *r, const struct object *claim)
 {
-    size_t count;
-    mem_auto struct object **pods =
-        claim_users_pods(system_claim_users(r->system), claim->id->ns, object_name(claim), &count);
-    for (size_t i = 0; i < count; i++)
-        if (pod_protects(pods[i], claim)) return true;
-    return false;
+    const struct claim_user *user =
+        claim_users_placed(system_claim_users(r->system), claim->id->ns, object_name(claim));
+    while (user && !pod_protects(user->pod->object, claim)) user = claim_users_next(user);
+    return user != NULL;
 }
 
 /* An object that is not being deleted must have the finalizer, and one that is being deleted must eventually lose

@@ -13,23 +13,39 @@
  * the attachment's name is in use for another volume. */
 enum { LOOK_AGAIN_MS = 15000 };
 
-struct object **attach_pods(const struct attacher *a, const struct object *volume, size_t *count)
+static const struct claim_user *skip_finished(const struct claim_user *user, struct str node)
 {
+    for (; user && (!node.n || str_is(node, user->node)); user = claim_users_next(user))
+        if (!pod_is_finished(user->pod->object)) return user;
+    return NULL;
+}
+
+const struct claim_user *attach_next_user(const struct claim_user *user, struct str node)
+{
+    return skip_finished(claim_users_next(user), node);
+}
+
+/* Returns the first scheduled pod of the volume's claim on this node or a later one, if the volume needs attaching. */
+static const struct claim_user *first_user_from(const struct attacher *a,
+                                                const struct object *volume, struct str node)
+{
+    if (!volume) return NULL;
     struct world *w = a->reconciler.world;
     struct mp ref = doc_path(volume->body, "spec.claimRef");
     struct str name = mp_str(mp_get(ref, "name"));
     istr ns = name.n ? istr_find(mp_str(mp_get(ref, "namespace"))) : NULL;
     const struct object *claim = ns ? world_get(w, kind_pvc, ns, name) : NULL;
     const struct object *driver = world_get(w, a->kinds.driver, NULL, volume_driver(volume));
-    size_t all = 0;
-    *count = 0;
     if (driver && !mp_bool(doc_path(driver->body, "spec.attachRequired"), true)) return NULL;
     if (!claim || !claim_is_bound(claim) || volume_of_claim(w, claim) != volume) return NULL;
-    struct object **pods =
-        claim_users_pods(system_claim_users(a->reconciler.system), ns, name, &all);
-    for (size_t i = 0; i < all; i++)
-        if (pods[i]->node && !pod_is_finished(pods[i])) pods[(*count)++] = pods[i];
-    return pods;
+    const struct claim_users *users = system_claim_users(a->reconciler.system);
+    return node.n ? claim_users_from(users, ns, name, node) : claim_users_placed(users, ns, name);
+}
+
+const struct claim_user *attach_first_user(const struct attacher *a, const struct object *volume,
+                                           struct str node)
+{
+    return skip_finished(first_user_from(a, volume, node), node);
 }
 
 static bool is_for_many_nodes(const struct object *volume)
@@ -69,40 +85,102 @@ static void tell_attached_elsewhere(struct attacher *a, const struct object *vol
 }
 
 static void tell_attach_error(struct attacher *a, const struct object *volume,
-                              const struct object *pod, const struct object *attachment)
+                              const struct claim_user *user, const struct object *attachment)
 {
     struct str why = mp_str(status_path(attachment->status, "attachError.message"));
-    if (why.n && !mp_bool(status_path(attachment->status, "attached"), false))
-        recorder_event(a->recorder, pod, "Warning", "FailedAttachVolume",
+    if (!why.n || mp_bool(status_path(attachment->status, "attached"), false)) return;
+    for (; user; user = attach_next_user(user, istr_str(user->node)))
+        recorder_event(a->recorder, user->pod->object, "Warning", "FailedAttachVolume",
                        "AttachVolume.Attach failed for volume \"%s\" : %.*s", volume->id->name,
                        STR_ARGS(why));
 }
 
-void attach_volume(struct attacher *a, struct work_item *item, const struct object *volume)
+static struct csi_hashed attachment_name(const struct object *volume, istr node)
+{
+    struct str handle = mp_str(doc_path(volume->body, "spec.csi.volumeHandle"));
+    return csi_attachment_name(volume_driver(volume), handle, istr_str(node));
+}
+
+static void attach_to_node(struct attacher *a, struct work_item *item, const struct object *volume,
+                           istr node)
 {
     struct world *w = a->reconciler.world;
-    struct str handle = mp_str(doc_path(volume->body, "spec.csi.volumeHandle"));
+    const struct claim_user *user = attach_first_user(a, volume, istr_str(node));
+    if (!user) return;
     const struct attachment_set *present = attachments_of(&a->by_volume, object_name(volume));
-    bool many = is_for_many_nodes(volume), waits = false;
-    struct map made = {0}; /* The nodes for which this call has created an attachment. */
-    size_t count;
-    mem_auto struct object **pods = attach_pods(a, volume, &count);
-    for (size_t i = 0; i < count && (many || !made.count); i++) {
-        struct object *pod = pods[i];
-        struct csi_hashed name =
-            csi_attachment_name(volume_driver(volume), handle, istr_str(pod->node));
-        const struct object *own = world_get(w, a->kinds.attachment, NULL, str_of(name.text));
-        if (own) {
-            tell_attach_error(a, volume, pod, own);
-            waits |= !str_eq(attachment_volume(own), object_name(volume));
-        } else if (!world_get(w, kind_node, NULL, istr_str(pod->node))) {
-            waits = true;
-        } else if (!many && present->count) {
-            tell_attached_elsewhere(a, volume, pod, present->items[0]);
-        } else if (!map_put(&made, pod->node, strlen(pod->node), pod)) {
-            attachment_create(a, item, volume, pod->node, name.text);
-        }
+    struct csi_hashed name = attachment_name(volume, node);
+    const struct object *own = world_get(w, a->kinds.attachment, NULL, str_of(name.text));
+    bool waits = false;
+    if (own) {
+        tell_attach_error(a, volume, user, own);
+        waits = !str_eq(attachment_volume(own), object_name(volume));
+    } else if (!world_get(w, kind_node, NULL, istr_str(node))) {
+        waits = true;
+    } else if (is_for_many_nodes(volume)) {
+        attachment_create(a, item, volume, node, name.text);
+    } else if (present->count) {
+        for (; user; user = attach_next_user(user, istr_str(node)))
+            tell_attached_elsewhere(a, volume, user->pod->object, present->items[0]);
+    } else {
+        /* Only the volume's own item chooses its single node, so that two creations are never in flight. */
+        work_queue_add(item->queue, kind_pv, NULL, object_name(volume), item->cause);
     }
-    map_free(&made);
     if (waits) work_item_requeue_at(item, item->queue->now_ms + LOOK_AGAIN_MS);
+}
+
+/* Returns the node of the oldest pod for which an attachment can be created, or NULL. */
+static istr choose_node(const struct attacher *a, const struct object *volume)
+{
+    struct world *w = a->reconciler.world;
+    const struct claim_user *oldest = NULL, *user = attach_first_user(a, volume, STR(""));
+    for (; user; user = attach_next_user(user, STR(""))) {
+        if (oldest && oldest->created_revision < user->created_revision) continue;
+        if (!world_get(w, kind_node, NULL, istr_str(user->node))) continue;
+        struct csi_hashed name = attachment_name(volume, user->node);
+        if (!world_get(w, a->kinds.attachment, NULL, str_of(name.text))) oldest = user;
+    }
+    return oldest ? oldest->node : NULL;
+}
+
+/* Queues the volume for each of its nodes, starting at the item's. Another item continues after a batch. */
+static void queue_each_node(struct attacher *a, struct work_item *item, const struct object *volume)
+{
+    enum { BATCH_USERS = 128 };
+    istr last = NULL;
+    const struct claim_user *user = first_user_from(a, volume, istr_str(item->ns));
+    for (unsigned read = 0; user; user = claim_users_next(user), read++) {
+        if (user->node == last) continue;
+        last = user->node;
+        work_queue_add(item->queue, read < BATCH_USERS ? kind_pv : kind_pod, last,
+                       object_name(volume), item->cause);
+        if (read >= BATCH_USERS) return;
+    }
+}
+
+void attach_volume(struct attacher *a, struct work_item *item, const struct object *volume)
+{
+    if (item->kind == kind_pod) {
+        queue_each_node(a, item, volume);
+        return;
+    }
+    if (item->ns) {
+        attach_to_node(a, item, volume, item->ns);
+        return;
+    }
+    bool chooses =
+        !is_for_many_nodes(volume) && !attachments_of(&a->by_volume, object_name(volume))->count;
+    istr node = chooses ? choose_node(a, volume) : NULL;
+    if (node)
+        attachment_create(a, item, volume, node, attachment_name(volume, node).text);
+    else
+        queue_each_node(a, item, volume);
+}
+
+void attach_queue_volume(struct attacher *a, const struct object *attachment, uint64_t cause)
+{
+    struct str name = attachment_volume(attachment);
+    const struct object *volume = world_get(a->reconciler.world, kind_pv, NULL, name);
+    if (!volume) return;
+    istr node = is_for_many_nodes(volume) ? istr_get(attachment_node(attachment)) : NULL;
+    work_queue_add(&a->reconciler.queue, kind_pv, node, name, cause);
 }

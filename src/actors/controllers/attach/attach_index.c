@@ -104,7 +104,7 @@ static void add_node(const struct attach_change *c, struct str node)
 static void add_attached(const struct attach_change *c, struct str volume)
 {
     const struct attachment_set *set = attachments_of(&c->attacher->by_volume, volume);
-    work_queue_add(&c->attacher->reconciler.queue, kind_pv, NULL, volume, c->revision);
+    work_queue_add(&c->attacher->reconciler.queue, kind_pv, c->node, volume, c->revision);
     if (c->node && set->count) add_node(c, istr_str(c->node));
     for (size_t i = 0; !c->node && i < set->count; i++) add_node(c, attachment_node(set->items[i]));
 }
@@ -129,13 +129,25 @@ static void attach_pod_changed(struct attach_change *c, const struct change *cha
     claim_users_moved(system_claim_users(c->attacher->reconciler.system), &moved, add_volume_of, c);
 }
 
-static void attach_add_volumes(struct attach_change *c, struct str driver)
+static void queue_if_csi(struct work_queue *q, const struct object *volume, uint64_t cause)
 {
-    for (struct actor *v = world_first(c->attacher->reconciler.world, kind_pv, NULL); v;
-         v = world_next(v, NULL)) {
-        struct str own = volume_driver(v->object);
-        if (own.n && (!driver.n || str_eq(own, driver))) add_attached(c, actor_name(v));
-    }
+    if (volume_driver(volume).n) work_queue_add(q, kind_pv, NULL, object_name(volume), cause);
+}
+
+/* A node is queued only for its first attachment, because its reconciliation reads them all. */
+static void queue_node_of(struct work_queue *q, const struct object *attachment, uint64_t cause)
+{
+    struct str node = attachment_node(attachment);
+    const struct attacher *a = attacher_of(container_of(q, struct reconciler, queue));
+    const struct attachment_set *set = attachments_of(&a->by_node, node);
+    if (node.n && (!set->count || set->items[0] == attachment))
+        work_queue_add(q, kind_node, NULL, node, cause);
+}
+
+static void queue_everything(struct reconciler *r, uint64_t cause)
+{
+    work_queue_scan(&r->queue, kind_pv, NULL, queue_if_csi, cause);
+    work_queue_scan(&r->queue, attacher_of(r)->kinds.attachment, NULL, queue_node_of, cause);
 }
 
 static void attach_changed(struct reconciler *r, const struct change *change)
@@ -153,12 +165,12 @@ static void attach_changed(struct reconciler *r, const struct change *change)
     } else if (kind == kind_pv) {
         if (volume_driver(any).n) add_attached(&c, object_name(any));
     } else if (kind == c.attacher->kinds.driver) {
-        attach_add_volumes(&c, object_name(any));
+        queue_everything(r, c.revision);
     } else if (kind == c.attacher->kinds.attachment) {
         index_change(c.attacher, change->before, change->after);
         if (!attachment_node(any).n || !attachment_volume(any).n) return;
         add_node(&c, attachment_node(any));
-        work_queue_add(&r->queue, kind_pv, NULL, attachment_volume(any), c.revision);
+        attach_queue_volume(c.attacher, any, c.revision);
     }
 }
 
@@ -169,18 +181,11 @@ static void attach_restored(struct reconciler *r)
     struct attacher *a = attacher_of(r);
     sets_free(&a->by_node);
     sets_free(&a->by_volume);
-    for (struct actor *at = world_first(r->world, a->kinds.attachment, NULL); at;
-         at = world_next(at, NULL))
-        index_change(a, NULL, at->object);
 }
 
 static void attach_add_all(struct reconciler *r)
 {
-    struct attach_change c = {attacher_of(r), 0, NULL};
-    attach_add_volumes(&c, (struct str){0});
-    for (struct actor *at = world_first(r->world, c.attacher->kinds.attachment, NULL); at;
-         at = world_next(at, NULL))
-        if (attachment_node(at->object).n) add_node(&c, attachment_node(at->object));
+    queue_everything(r, 0);
 }
 
 static void attach_reconcile(struct reconciler *r, struct work_item *item)
@@ -218,6 +223,7 @@ static void attach_free(struct reconciler *r)
 static const struct reconciler_type attach_type = {.name = "attachments",
                                                    .user = ATTACH_USER,
                                                    .size = sizeof(struct attacher),
+                                                   .takes = "volumeattachments.storage.k8s.io",
                                                    .respects_budget = true,
                                                    .init = attach_init,
                                                    .free = attach_free,

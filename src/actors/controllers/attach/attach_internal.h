@@ -15,6 +15,7 @@
 
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
+#include "actors/objects/volumes/claim_users.h"
 #include "actors/objects/volumes/drivers.h"
 
 struct attacher {
@@ -42,9 +43,15 @@ static inline struct str attachment_volume(const struct object *attachment)
     return mp_str(doc_path(attachment->body, "spec.source.persistentVolumeName"));
 }
 
-/* Returns the pods that need the volume attached to their nodes, oldest first. The caller frees the array with
- * mem_free. */
-struct object **attach_pods(const struct attacher *a, const struct object *volume, size_t *count);
+/* These functions iterate over the pods that need the volume attached to this node, oldest first. If `node` is empty,
+ * they iterate over the pods of all nodes. `volume` may be NULL. */
+const struct claim_user *attach_first_user(const struct attacher *a, const struct object *volume,
+                                           struct str node);
+const struct claim_user *attach_next_user(const struct claim_user *user, struct str node);
+/* Queues the work on the attachment's volume that a change of the attachment or of its node can cause. */
+void attach_queue_volume(struct attacher *a, const struct object *attachment, uint64_t cause);
+/* Thousands of nodes may share a volume, so an item can be limited to one node, whose name it has as its namespace.
+ * An item of kind_pod stands for the volume on that node and all later ones. */
 void attach_volume(struct attacher *a, struct work_item *item, const struct object *volume);
 void detach_from_node(struct attacher *a, struct work_item *item);
 /* Records a SuccessfulAttachVolume Event for the pods whose volumes were just added to the Node's

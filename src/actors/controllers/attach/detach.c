@@ -88,12 +88,7 @@ static bool is_ours(const struct attacher *a, const struct object *attachment)
 
 static bool is_wanted(const struct attacher *a, const struct object *attachment)
 {
-    const struct object *volume = volume_of(a, attachment);
-    size_t count = 0;
-    mem_auto struct object **pods = volume ? attach_pods(a, volume, &count) : NULL;
-    for (size_t i = 0; i < count; i++)
-        if (str_is(attachment_node(attachment), pods[i]->node)) return true;
-    return false;
+    return attach_first_user(a, volume_of(a, attachment), attachment_node(attachment)) != NULL;
 }
 
 static bool must_stay(const struct node_view *v, const struct object *attachment)
@@ -147,12 +142,11 @@ void detach_report_attached(struct attacher *a, const struct object *before,
     for (size_t i = 0; i < set->count; i++) {
         if (listed_find(&was, set->items[i]) || !listed_find(&is, set->items[i])) continue;
         const struct object *volume = volume_of(a, set->items[i]);
-        size_t count = 0;
-        mem_auto struct object **pods = volume ? attach_pods(a, volume, &count) : NULL;
-        for (size_t k = 0; k < count; k++)
-            if (str_is(object_name(after), pods[k]->node))
-                recorder_event(a->recorder, pods[k], "Normal", "SuccessfulAttachVolume",
-                               "AttachVolume.Attach succeeded for volume \"%s\"", volume->id->name);
+        if (!volume) continue;
+        const struct claim_user *user = attach_first_user(a, volume, object_name(after));
+        for (; user; user = attach_next_user(user, object_name(after)))
+            recorder_event(a->recorder, user->pod->object, "Normal", "SuccessfulAttachVolume",
+                           "AttachVolume.Attach succeeded for volume \"%s\"", volume->id->name);
     }
     listed_free(&was);
     listed_free(&is);
@@ -165,9 +159,7 @@ void detach_report_attached(struct attacher *a, const struct object *before,
 static void add_awaited(struct attacher *a, const struct work_item *item,
                         const struct attachment_set *set)
 {
-    for (size_t i = 0; i < set->count; i++)
-        work_queue_add(&a->reconciler.queue, kind_pv, NULL, attachment_volume(set->items[i]),
-                       item->cause);
+    for (size_t i = 0; i < set->count; i++) attach_queue_volume(a, set->items[i], item->cause);
 }
 
 void detach_from_node(struct attacher *a, struct work_item *item)

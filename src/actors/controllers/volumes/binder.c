@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "proto/node/local_path.h"
 
-enum { WAKE_MS = 100, TELL_AGAIN_MS = 600 * 1000 };
+enum { TELL_AGAIN_MS = 600 * 1000 };
 
 static struct binder *binder_of(struct reconciler *r)
 {
@@ -108,11 +108,18 @@ static bool add_volume(void *ctx, struct object *volume)
     return false;
 }
 
+static void stop_waiting(struct binder *b, const struct object *o)
+{
+    binder_forget_event(b, o);
+    wait_lists_remove(&b->for_class, o);
+    wait_lists_remove(&b->for_volume, o);
+}
+
 static void claim_changed(struct binder_change *c, const struct change *change)
 {
     const struct object *claim = change_object(change);
     struct str volume = mp_str(doc_path(claim->body, "spec.volumeName"));
-    if (!change->after || claim_is_bound(claim)) binder_forget_event(c->binder, claim);
+    if (!change->after || claim_is_bound(claim)) stop_waiting(c->binder, claim);
     add_claim(c, claim->id->ns, object_name(claim));
     if (volume.n) work_queue_add(&c->binder->reconciler.queue, kind_pv, NULL, volume, c->revision);
     volume_index_named(&c->binder->volumes, claim->id->ns, object_name(claim), add_volume, c);
@@ -121,11 +128,23 @@ static void claim_changed(struct binder_change *c, const struct change *change)
 static void volume_changed(struct binder_change *c, const struct change *change)
 {
     struct object *volume = change->after ? change->after : change->before;
-    c->binder->wakes |= volume_index_changed(&c->binder->volumes, change);
-    if (!change->after) binder_forget_event(c->binder, volume);
+    struct binder *b = c->binder;
+    if (volume_index_changed(&b->volumes, change)) {
+        wait_lists_offer(&b->for_volume, object_name(volume), &b->reconciler.queue, kind_node,
+                         c->revision);
+        wait_lists_offer(&b->for_class, storage_class_name(doc_root(volume->body)),
+                         &b->reconciler.queue, kind_storageclass, c->revision);
+    }
+    if (!change->after) stop_waiting(b, volume);
     add_volume(c, volume);
     add_claim_of(c, change->before);
     add_claim_of(c, change->after);
+}
+
+static void queue_if_unbound(struct work_queue *q, const struct object *claim, uint64_t cause)
+{
+    if (!claim_is_bound(claim))
+        work_queue_add(q, kind_pvc, claim->id->ns, object_name(claim), cause);
 }
 
 static void binder_changed(struct reconciler *r, const struct change *change)
@@ -138,18 +157,21 @@ static void binder_changed(struct reconciler *r, const struct change *change)
         claim_changed(&c, change);
     else if (kind == kind_pv)
         volume_changed(&c, change);
-    else if (kind == kind_node)
-        c.binder->wakes |= mounted_volumes_changed(&c.binder->mounted, change);
+    else if (kind == kind_node && mounted_volumes_changed(&c.binder->mounted, change))
+        wait_lists_offer(&c.binder->for_volume, STR(ANY_UNMOUNT), &r->queue, kind_node, c.revision);
     else if (kind == kind_storageclass)
-        c.binder->wakes = true;
+        work_queue_scan(&r->queue, kind_pvc, NULL, queue_if_unbound, c.revision);
 }
 
 /* --- the reconciler --- */
 
 static void binder_restored(struct reconciler *r)
 {
-    volume_index_restored(&binder_of(r)->volumes, r->world);
-    mounted_volumes_restored(&binder_of(r)->mounted, r->world);
+    struct binder *b = binder_of(r);
+    volume_index_free(&b->volumes);
+    mounted_volumes_free(&b->mounted);
+    wait_lists_clear(&b->for_class);
+    wait_lists_clear(&b->for_volume);
 }
 
 static void free_values(struct map *m)
@@ -168,24 +190,20 @@ static void binder_add_all(struct reconciler *r)
     work_queue_add_all(&r->queue, kind_pvc);
 }
 
-static void binder_turn(struct reconciler *r, uint64_t now_ms)
-{
-    struct binder *b = binder_of(r);
-    if (!b->wakes || now_ms < b->woken_ms + WAKE_MS) return;
-    b->wakes = false;
-    b->woken_ms = now_ms;
-    work_queue_wake(&r->queue);
-}
-
+/* Items of kind_storageclass wake the objects in `for_class`, and items of kind_node those in `for_volume`. */
 static void binder_reconcile(struct reconciler *r, struct work_item *item)
 {
-    struct object *o = world_get(r->world, item->kind, item->ns, work_item_name(item));
-    struct binder_work w = {binder_of(r), item, o};
-    if (!o) return;
-    if (item->kind == kind_pvc)
-        claim_reconcile(&w);
-    else
-        volume_reconcile(&w);
+    struct binder *b = binder_of(r);
+    struct str name = work_item_name(item);
+    if (item->kind == kind_storageclass) {
+        if (volume_index_has_free(&b->volumes, name, r->queue.now_ms))
+            wait_lists_wake_next(&b->for_class, item);
+    } else if (item->kind == kind_node) {
+        wait_lists_wake_next(&b->for_volume, item);
+    } else {
+        struct binder_work w = {b, item, world_get(r->world, item->kind, item->ns, name)};
+        if (w.object) (item->kind == kind_pvc ? claim_reconcile : volume_reconcile)(&w);
+    }
 }
 
 /* Records an Event when the creation of a volume for a claim has succeeded or failed. */
@@ -213,8 +231,7 @@ static void binder_init(struct reconciler *r, const struct controller_times *tim
 static void binder_free(struct reconciler *r)
 {
     struct binder *b = binder_of(r);
-    volume_index_free(&b->volumes);
-    mounted_volumes_free(&b->mounted);
+    binder_restored(r);
     recorder_free(b->recorder);
     free_values(&b->told);
     free_values(&b->gone);
@@ -224,6 +241,7 @@ static const struct reconciler_type binder_type = {
     .name = "volumes",
     .user = "system:serviceaccount:kube-system:persistent-volume-binder",
     .size = sizeof(struct binder),
+    .takes = "persistentvolumes nodes",
     .respects_budget = true,
     .init = binder_init,
     .free = binder_free,
@@ -231,7 +249,6 @@ static const struct reconciler_type binder_type = {
     .restored = binder_restored,
     .add_all = binder_add_all,
     .reconcile = binder_reconcile,
-    .turn = binder_turn,
     .answered = binder_answered};
 const struct controller volume_binder_controller = {.name = "persistentvolume-binder",
                                                     .reconciler = &binder_type};

@@ -11,8 +11,11 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
+#include "actors/controllers/common/wait_lists.h"
 #include "actors/objects/volumes/mounted_volumes.h"
 #include "actors/objects/volumes/volume_index.h"
+
+#define ANY_UNMOUNT "/unmount"
 
 struct binder {
     struct reconciler reconciler;
@@ -24,9 +27,10 @@ struct binder {
     /* Maps the name of a missing node to the time since which its volumes have been waiting for it. */
     struct map gone;
     uint32_t gone_node_ms;
-    /* Something that waiting claims may depend on has changed, so they must be requeued. */
-    bool wakes;
-    uint64_t woken_ms;
+    /* The claims that any free volume of a StorageClass may suit, by the name of the class. */
+    struct wait_lists for_class;
+    /* The claims that name a volume, by that name, and the volumes that are still mounted, by ANY_UNMOUNT. */
+    struct wait_lists for_volume;
 };
 
 /* The state of one reconciliation of a claim or a volume. */

@@ -8,7 +8,7 @@
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
 
-enum { HOLD_MS = 1000 };
+enum { HOLD_MS = 1000, NAMED_PODS_MAX = 100 };
 
 /* --- the claim's status --- */
 
@@ -157,23 +157,29 @@ static void claim_with_needs(const struct binder_work *w, struct str name)
         binder_record_event(w, "Warning", "VolumeMismatch",
                             "Cannot bind to requested volume \"%s\": %s", volume->id->name, unmet);
     }
+    wait_lists_add(&w->binder->for_volume, name, w->object);
     claim_is_pending(w);
 }
 
-static void put_pod_names(struct buf *out, struct object **pods, size_t count, unsigned *named)
+/* Returns the best free volume for the claim. If there is none, the claim waits for the next one of its class. */
+static const struct object *find_volume(const struct binder_work *w, const struct object *node)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (pods[i]->node || pod_is_finished(pods[i])) continue;
-        buf_printf(out, "%s%s", *named ? "," : "", pods[i]->id->name);
-        ++*named;
-    }
+    claim_needs_auto needs = claim_needs_of(w->object);
+    const struct object *volume =
+        volume_index_find(&w->binder->volumes, &needs, node, w->item->queue->now_ms);
+    if (!volume) wait_lists_add(&w->binder->for_class, needs.class, w->object);
+    return volume;
 }
 
-static void tell_who_is_awaited(const struct binder_work *w, struct object **pods, size_t count)
+static void tell_who_is_awaited(const struct binder_work *w, const struct claim_users *users)
 {
     buf_auto struct buf names = BUF_INIT;
     unsigned named = 0;
-    put_pod_names(&names, pods, count, &named);
+    const struct claim_user *user =
+        claim_users_from(users, w->object->id->ns, object_name(w->object), STR(""));
+    for (; user && !user->node && named < NAMED_PODS_MAX; user = claim_users_next(user))
+        if (!pod_is_finished(user->pod->object))
+            buf_printf(&names, "%s%s", named++ ? "," : "", user->pod->name);
     if (named)
         binder_record_event(w, "Normal", "WaitForPodScheduled",
                             "waiting for pod%s %s to be scheduled", named > 1 ? "s" : "",
@@ -183,37 +189,39 @@ static void tell_who_is_awaited(const struct binder_work *w, struct object **pod
                             "waiting for first consumer to be created before binding");
 }
 
-/* Returns the node of a scheduled pod that already uses the claim, or NULL if there is none. Such a pod either had its
+/* Returns the node of the oldest scheduled pod that already uses the claim, or NULL. Such a pod either had its
  * node set by its user, or was placed by a scheduler that ignores claims. */
-static const struct object *node_of_users(const struct binder_work *w, struct object **pods,
-                                          size_t count)
+static const struct object *node_of_users(const struct binder_work *w,
+                                          const struct claim_users *users)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (!pods[i]->node || pod_is_finished(pods[i]) || pods[i]->deleted_s) continue;
+    const struct object *found = NULL;
+    uint64_t oldest = UINT64_MAX;
+    const struct claim_user *user =
+        claim_users_placed(users, w->object->id->ns, object_name(w->object));
+    for (; user; user = claim_users_next(user)) {
+        const struct object *pod = user->pod->object;
+        if (user->created_revision > oldest || pod_is_finished(pod) || pod->deleted_s) continue;
         const struct object *node =
-            world_get(w->binder->reconciler.world, kind_node, NULL, istr_str(pods[i]->node));
-        if (node) return node;
+            world_get(w->binder->reconciler.world, kind_node, NULL, istr_str(pod->node));
+        if (!node) continue;
+        found = node;
+        oldest = user->created_revision;
     }
-    return NULL;
+    return found;
 }
 
 /* Handles a claim whose StorageClass has the mode WaitForFirstConsumer, in which the node of the first pod determines
  * where the volume is. Normally, the scheduler annotates the claim with that node or reserves a volume for it. */
 static void claim_for_consumer(const struct binder_work *w, const struct object *class)
 {
-    size_t count;
-    mem_auto struct object **pods =
-        claim_users_pods(system_claim_users(w->binder->reconciler.system), w->object->id->ns,
-                         object_name(w->object), &count);
-    const struct object *node = node_of_users(w, pods, count);
+    const struct claim_users *users = system_claim_users(w->binder->reconciler.system);
+    const struct object *node = node_of_users(w, users);
     if (!node) {
-        tell_who_is_awaited(w, pods, count);
+        tell_who_is_awaited(w, users);
         claim_is_pending(w);
         return;
     }
-    claim_needs_auto needs = claim_needs_of(w->object);
-    const struct object *volume =
-        volume_index_find(&w->binder->volumes, &needs, node, w->item->queue->now_ms);
+    const struct object *volume = find_volume(w, node);
     if (volume)
         claim_bind(w, volume);
     else if (storage_class_provisions(class))
@@ -241,10 +249,7 @@ static void unbound_claim(const struct binder_work *w)
     const struct object *class = storage_class_of(b->reconciler.world, claim);
     const struct object *volume = volume_index_reserved(&b->volumes, claim);
     bool waits = storage_class_waits(class);
-    if (!volume && !waits) {
-        claim_needs_auto needs = claim_needs_of(claim);
-        volume = volume_index_find(&b->volumes, &needs, NULL, w->item->queue->now_ms);
-    }
+    if (!volume && !waits) volume = find_volume(w, NULL);
     if (volume) {
         claim_bind(w, volume);
     } else if (set_default_class(w)) {

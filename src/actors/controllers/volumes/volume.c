@@ -28,6 +28,7 @@ static bool awaits_unmount(const struct binder_work *w)
         return false;
     istr node = mounted_volumes_await(&w->binder->mounted, w->object);
     if (!node) return false;
+    wait_lists_add(&w->binder->for_volume, STR(ANY_UNMOUNT), w->object);
     binder_record_event(
         w, "Normal", "WaitingForUnmount",
         "The volume is released when node %s has unmounted it. If that machine is off, give "

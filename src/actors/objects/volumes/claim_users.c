@@ -1,5 +1,6 @@
 #include "actors/objects/volumes/claim_users.h"
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "proto/object/pod.h"
 
@@ -16,19 +17,42 @@ struct claim_users {
 };
 
 struct claim_use {
-    struct map pods; /* Maps a pod's UID to its struct claim_pod. */
-    uint32_t placed; /* The number of pods in `pods` that are bound to a node. */
+    struct tree pods; /* A tree of struct claim_user. */
     uint32_t key_len;
     char key[];
 };
-struct claim_pod {
-    struct uid uid;
-    bool placed;
+
+struct user_key {
+    struct str node;
+    uint64_t created_revision;
 };
+
+static struct claim_user *user_at(const struct tree_node *link)
+{
+    return link ? container_of(link, struct claim_user, link) : NULL;
+}
+
+static int by_node_and_age(const void *key, const struct tree_node *link)
+{
+    const struct user_key *k = key;
+    const struct claim_user *user = container_of(link, struct claim_user, link);
+    int order = str_cmp(k->node, istr_str(user->node));
+    if (order) return order;
+    return k->created_revision < user->created_revision
+               ? -1
+               : k->created_revision > user->created_revision;
+}
+
+static void user_free(struct claim_use *use, struct tree_node *link)
+{
+    tree_remove(&use->pods, link);
+    mem_free(user_at(link));
+}
 
 static struct claim_use *use_new(istr ns, struct str claim)
 {
     struct claim_use *use = mem_zalloc(sizeof *use + sizeof ns + claim.n);
+    use->pods.compare = by_node_and_age;
     memcpy(use->key, &ns, sizeof ns);
     memcpy(use->key + sizeof ns, claim.p, claim.n);
     use->key_len = (uint32_t)(sizeof ns + claim.n);
@@ -46,9 +70,7 @@ static struct claim_use *use_find(const struct claim_users *u, istr ns, struct s
 
 static void use_free(struct claim_users *u, struct claim_use *use)
 {
-    struct claim_pod *p;
-    for (size_t i = 0; (p = map_next(&use->pods, &i));) mem_free(p);
-    map_free(&use->pods);
+    while (use->pods.root) user_free(use, tree_first(&use->pods));
     map_del(&u->by_claim, use->key, use->key_len);
     mem_free(use);
 }
@@ -60,23 +82,23 @@ static void use_begin(struct claim_users *u, const struct object *pod, struct st
         use = use_new(pod->id->ns, claim);
         map_put(&u->by_claim, use->key, use->key_len, use);
     }
-    struct claim_pod *p = map_get(&use->pods, &pod->id->uid, sizeof pod->id->uid);
-    if (!p) {
-        p = mem_new(struct claim_pod);
-        p->uid = pod->id->uid;
-        map_put(&use->pods, &p->uid, sizeof p->uid, p);
-    }
-    use->placed += !p->placed && pod->node;
-    p->placed |= pod->node != NULL;
+    struct user_key key = {istr_str(pod->node), pod->id->created_revision};
+    if (tree_find(&use->pods, &key)) return;
+    struct claim_user *user = mem_new(struct claim_user);
+    user->pod = world_actor(u->world, kind_pod, pod->id->ns, object_name(pod));
+    user->node = pod->node;
+    user->created_revision = key.created_revision;
+    tree_insert(&use->pods, &key, &user->link,
+                (uint32_t)hash_bytes(&pod->id->uid, sizeof pod->id->uid));
 }
 
 static void use_end(struct claim_users *u, const struct object *pod, struct str claim)
 {
     struct claim_use *use = use_find(u, pod->id->ns, claim);
-    struct claim_pod *p = use ? map_del(&use->pods, &pod->id->uid, sizeof pod->id->uid) : NULL;
-    if (!p) return;
-    use->placed -= p->placed;
-    mem_free(p);
+    struct user_key key = {istr_str(pod->node), pod->id->created_revision};
+    struct tree_node *link = use ? tree_find(&use->pods, &key) : NULL;
+    if (!link) return;
+    user_free(use, link);
     if (!use->pods.count) use_free(u, use);
 }
 
@@ -119,11 +141,22 @@ static struct claim_users *users_of(struct subscriber *s)
     return container_of(s, struct claim_users, subscriber);
 }
 
+static bool changes_volumes(const struct claim_users *u, const struct change *c)
+{
+    return u->by_claim.count && c->before && c->after && c->after->id->kind == kind_pod &&
+           c->before->body != c->after->body &&
+           !str_eq(doc_path(c->before->body, "spec.volumes").raw,
+                   doc_path(c->after->body, "spec.volumes").raw);
+}
+
 static void users_changed(struct subscriber *s, const struct change *change)
 {
     struct claim_users *u = users_of(s);
-    const struct object *pod = moved_pod(u, change);
-    if (pod) pod_moved(u, pod, change->after != NULL);
+    /* Only validation keeps the volumes unchanged. The index does not rely on it, because it points to actors. */
+    if (moved_pod(u, change) || changes_volumes(u, change)) {
+        if (change->before) pod_moved(u, change->before, false);
+        if (change->after) pod_moved(u, change->after, true);
+    }
     if (!change_gives_up(change, u->no_claims)) return;
     doc_unref(u->no_claims);
     u->no_claims = NULL;
@@ -165,10 +198,30 @@ void claim_users_free(struct claim_users *u)
     mem_free(u);
 }
 
+static const struct claim_user *user_ceiling(const struct claim_use *use, struct user_key key)
+{
+    return use ? user_at(tree_ceiling(&use->pods, &key)) : NULL;
+}
+
+const struct claim_user *claim_users_from(const struct claim_users *u, istr ns, struct str claim,
+                                          struct str node)
+{
+    return user_ceiling(use_find(u, ns, claim), (struct user_key){node, 0});
+}
+
+const struct claim_user *claim_users_placed(const struct claim_users *u, istr ns, struct str claim)
+{
+    return user_ceiling(use_find(u, ns, claim), (struct user_key){STR(""), UINT64_MAX});
+}
+
+const struct claim_user *claim_users_next(const struct claim_user *user)
+{
+    return user_at(tree_next(&user->link));
+}
+
 bool claim_users_any_placed(const struct claim_users *u, istr ns, struct str claim)
 {
-    const struct claim_use *use = use_find(u, ns, claim);
-    return use && use->placed;
+    return claim_users_placed(u, ns, claim) != NULL;
 }
 
 static int by_age(const void *a, const void *b)
@@ -183,12 +236,9 @@ struct object **claim_users_pods(const struct claim_users *u, istr ns, struct st
 {
     const struct claim_use *use = use_find(u, ns, claim);
     struct object **pods = mem_alloc((use ? use->pods.count : 0) * sizeof(struct object *));
-    struct claim_pod *p;
     *count = 0;
-    for (size_t i = 0; use && (p = map_next(&use->pods, &i));) {
-        struct actor *a = world_by_uid(u->world, &p->uid);
-        if (a && a->object) pods[(*count)++] = a->object;
-    }
+    for (const struct tree_node *at = use ? tree_first(&use->pods) : NULL; at; at = tree_next(at))
+        pods[(*count)++] = user_at(at)->pod->object;
     qsort(pods, *count, sizeof(struct object *), by_age);
     return pods;
 }

@@ -19,6 +19,22 @@ void claim_users_moved(const struct claim_users *u, const struct change *change,
 
 /* Returns whether the claim is used by a pod that is bound to a node. */
 bool claim_users_any_placed(const struct claim_users *u, istr ns, struct str claim);
+
+/* One pod that uses a claim. A claim's users are ordered by the name of their node, and then by age. */
+struct claim_user {
+    struct tree_node link;
+    struct actor *pod;
+    istr node;
+    uint64_t created_revision;
+};
+/* Returns the claim's first user on this node or a later one, or NULL. The pods without a node come first, and are
+ * found with an empty name. */
+const struct claim_user *claim_users_from(const struct claim_users *u, istr ns, struct str claim,
+                                          struct str node);
+/* Returns the claim's first user that is bound to a node, or NULL. */
+const struct claim_user *claim_users_placed(const struct claim_users *u, istr ns, struct str claim);
+const struct claim_user *claim_users_next(const struct claim_user *user);
+
 /* Returns the pods that use the claim, oldest first. The caller frees the array with mem_free; the pods are
  * borrowed. */
 struct object **claim_users_pods(const struct claim_users *u, istr ns, struct str claim,

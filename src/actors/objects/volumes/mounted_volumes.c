@@ -72,13 +72,6 @@ void mounted_volumes_free(struct mounted_volumes *m)
     m->by_name = (struct map){0};
 }
 
-void mounted_volumes_restored(struct mounted_volumes *m, struct world *w)
-{
-    mounted_volumes_free(m);
-    for (struct actor *a = world_first(w, kind_node, NULL); a; a = world_next(a, NULL))
-        mounted_add(m, volumes_of(a->object), istr_get(actor_name(a)));
-}
-
 istr mounted_volumes_await(struct mounted_volumes *m, const struct object *volume)
 {
     if (!volume_driver(volume).n) return NULL;

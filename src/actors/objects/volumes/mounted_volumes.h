@@ -11,7 +11,7 @@ struct mounted_volumes {
     struct map by_name;
 };
 
-void mounted_volumes_restored(struct mounted_volumes *m, struct world *w);
+/* Frees the contents and leaves the index empty and usable. */
 void mounted_volumes_free(struct mounted_volumes *m);
 /* Updates the index for a change to a Node. Returns true if a volume that was passed to mounted_volumes_await is no
  * longer mounted on any node. */

@@ -269,6 +269,20 @@ struct object *volume_index_find(const struct volume_index *x, const struct clai
     return volume_index_each(x, needs, now_ms, is_reached, (void *)node);
 }
 
+bool volume_index_has_free(const struct volume_index *x, struct str class, uint64_t now_ms)
+{
+    buf_auto struct buf key = BUF_INIT;
+    for (unsigned modes = 1; modes < 1U << ACCESS_MODES; modes++) {
+        for (int block = 0; block < 2; block++) {
+            group_key(&key, class, block, modes);
+            const struct volume_group *g = map_get(&x->groups, key.data, key.len);
+            for (struct tree_node *n = g ? tree_first(&g->by_size) : NULL; n; n = tree_next(n))
+                if (indexed_of(n)->held_until_ms <= now_ms) return true;
+        }
+    }
+    return false;
+}
+
 struct object *volume_index_reserved(const struct volume_index *x, const struct object *claim)
 {
     const struct volume_claimant *c = claimant_find(x, claim->id->ns, object_name(claim));

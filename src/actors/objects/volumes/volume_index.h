@@ -29,6 +29,8 @@ struct object *volume_index_each(const struct volume_index *x, const struct clai
  * node affinity is ignored. */
 struct object *volume_index_find(const struct volume_index *x, const struct claim_needs *needs,
                                  const struct object *node, uint64_t now_ms);
+/* Returns whether any volume of the StorageClass is available to some claim. */
+bool volume_index_has_free(const struct volume_index *x, struct str class, uint64_t now_ms);
 /* Returns a volume whose claimRef refers to this claim and whose size, volume mode and access modes suit it, or NULL.
  * The StorageClass and the claim's selector are not checked. Volumes that are being deleted are skipped. */
 struct object *volume_index_reserved(const struct volume_index *x, const struct object *claim);
