@@ -34,15 +34,6 @@ static bool proxies_put(struct proxy_nodes *p, const struct ident *id, struct ob
     return changed;
 }
 
-void proxy_nodes_restore(struct proxy_nodes *p, struct world *w)
-{
-    struct object *node;
-    for (size_t i = 0; (node = map_next(&p->nodes, &i));) object_unref(node);
-    map_free(&p->nodes);
-    for (struct actor *at = world_first(w, kind_node, NULL); at; at = world_next(at, NULL))
-        proxies_put(p, at->object->id, at->object);
-}
-
 void proxy_nodes_free(struct proxy_nodes *p)
 {
     struct object *node;

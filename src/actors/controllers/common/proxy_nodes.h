@@ -10,8 +10,7 @@ struct proxy_nodes {
     struct map nodes; /* Maps a node name to its struct object. */
 };
 
-/* Rebuilds the set from all nodes in the world. */
-void proxy_nodes_restore(struct proxy_nodes *p, struct world *w);
+/* Frees the contents and leaves the set empty and usable. */
 void proxy_nodes_free(struct proxy_nodes *p);
 /* Applies a change of a Node. Returns true if the list of addresses has changed. */
 bool proxy_nodes_follow(struct proxy_nodes *p, const struct change *change);

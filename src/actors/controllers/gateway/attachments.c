@@ -4,8 +4,13 @@
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "base/mem.h"
 
+/* If a relabeled namespace has more routes, finding their Gateways takes too long, and all counts are dropped. */
+enum { ROUTES_READ_MAX = 1000 };
+
 struct listener_counts {
     uint32_t routes[GATEWAY_LISTENERS_MAX];
+    bool is_complete;
+    struct world_cursor cursor; /* The last route that has been counted, unless all have. */
     char key[];
 };
 
@@ -63,43 +68,77 @@ static void update_counts(const struct gateway_controller *c, struct gateway_nam
     count_route(c, g, listeners, count, route, sign, counts);
 }
 
+static bool is_counted(const struct listener_counts *counts, const struct object *route)
+{
+    const struct world_cursor *last = &counts->cursor;
+    if (counts->is_complete) return true;
+    int order = str_cmp(istr_str(route->id->ns), istr_str(last->ns));
+    return (order ? order
+                  : str_cmp(object_name(route), (struct str){last->name, last->name_len})) <= 0;
+}
+
 void attachments_update(struct gateway_controller *c, const struct object *route, int sign)
 {
     buf_auto struct buf text = BUF_INIT;
-    struct actor *a = actor_of(c->reconciler.world, route);
     struct mp parents = doc_path(route->body, "spec.parentRefs");
     for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);) {
         struct gateway_name g = name_of_parent(route, it.value);
         struct str key = name_key(&text, g);
         /* A route may name the same Gateway several times, but it is counted only once. */
-        if (!actor_index_update(&c->routes, key, a, sign)) continue;
+        if (!sorted_index_update(&c->routes, c->reconciler.world, key, route, sign)) continue;
         struct listener_counts *counts = map_get(&c->listener_counts, key.p, key.n);
-        if (counts) update_counts(c, g, route, sign, counts);
+        if (counts && is_counted(counts, route)) update_counts(c, g, route, sign, counts);
     }
 }
 
-void attachments_routes(const struct gateway_controller *c, const struct object *gateway,
-                        struct actor_list *out)
+void attachments_queue_routes(struct gateway_controller *c, const struct object *gateway,
+                              uint64_t cause)
 {
     buf_auto struct buf text = BUF_INIT;
-    actor_index_collect(&c->routes, name_key(&text, name_of(gateway)), out);
+    sorted_index_queue(&c->routes, name_key(&text, name_of(gateway)), &c->reconciler.queue, cause);
 }
 
-const uint32_t *attachments_count(struct gateway_controller *c, const struct object *gateway,
-                                  const struct gateway_listener *listeners, unsigned count)
+bool attachments_count(struct gateway_controller *c, const struct object *gateway,
+                       struct work_item *item)
+{
+    buf_auto struct buf text = BUF_INIT;
+    struct gateway_name g = name_of(gateway);
+    struct str key = name_key(&text, g);
+    struct listener_counts *counts = map_get(&c->listener_counts, key.p, key.n);
+    if (!counts) {
+        counts = mem_zalloc(sizeof *counts + key.n);
+        memcpy(counts->key, key.p, key.n);
+        map_put(&c->listener_counts, counts->key, key.n, counts);
+    }
+    if (counts->is_complete) return true;
+    mem_auto struct gateway_listener *listeners =
+        mem_alloc(GATEWAY_LISTENERS_MAX * sizeof *listeners);
+    unsigned count =
+        gateway_listeners(&c->lookup, g.ns, doc_path(gateway->body, "spec"), listeners);
+    for (const struct sorted_entry *e = sorted_index_first(&c->routes, key, &counts->cursor); e;
+         e = sorted_index_next(e)) {
+        count_route(c, g, listeners, count, e->actor->object, 1, counts);
+        world_cursor_set(&counts->cursor, e->actor);
+        if (work_item_yields(item)) return false;
+    }
+    counts->is_complete = true;
+    return true;
+}
+
+const uint32_t *attachments_by_listener(const struct gateway_controller *c,
+                                        const struct object *gateway)
 {
     buf_auto struct buf text = BUF_INIT;
     struct str key = name_key(&text, name_of(gateway));
-    struct listener_counts *counts = map_get(&c->listener_counts, key.p, key.n);
-    if (counts) return counts->routes;
-    counts = mem_zalloc(sizeof *counts + key.n);
-    memcpy(counts->key, key.p, key.n);
-    map_put(&c->listener_counts, counts->key, key.n, counts);
-    actor_list_auto struct actor_list routes = {0};
-    attachments_routes(c, gateway, &routes);
-    for (size_t i = 0; i < routes.count; i++)
-        count_route(c, name_of(gateway), listeners, count, routes.items[i]->object, 1, counts);
+    const struct listener_counts *counts = map_get(&c->listener_counts, key.p, key.n);
     return counts->routes;
+}
+
+static void forget_all_counts(struct gateway_controller *c)
+{
+    struct listener_counts *counts;
+    for (size_t i = 0; (counts = map_next(&c->listener_counts, &i));) mem_free(counts);
+    map_free(&c->listener_counts);
 }
 
 static void forget_counts(struct gateway_controller *c, struct gateway_name g)
@@ -117,24 +156,19 @@ void attachments_gateway_changed(struct gateway_controller *c, const struct obje
 void attachments_namespace_changed(struct gateway_controller *c, istr ns)
 {
     struct actor *a = world_first(c->reconciler.world, gateway_kind(GATEWAY_ROUTE), ns);
-    for (; a; a = world_next(a, ns)) {
+    for (unsigned read = 0; a; a = world_next(a, ns)) {
+        if (++read > ROUTES_READ_MAX) {
+            forget_all_counts(c);
+            return;
+        }
         struct mp parents = doc_path(a->object->body, "spec.parentRefs");
         for (struct mp_iter it = mp_items(parents); mp_iter_next(&it);)
             forget_counts(c, name_of_parent(a->object, it.value));
     }
 }
 
-void attachments_restore(struct gateway_controller *c)
-{
-    attachments_free(c);
-    struct actor *a = world_first(c->reconciler.world, gateway_kind(GATEWAY_ROUTE), NULL);
-    for (; a; a = world_next(a, NULL)) attachments_update(c, a->object, 1);
-}
-
 void attachments_free(struct gateway_controller *c)
 {
-    struct listener_counts *counts;
-    for (size_t i = 0; (counts = map_next(&c->listener_counts, &i));) mem_free(counts);
-    map_free(&c->listener_counts);
-    actor_index_clear(&c->routes);
+    forget_all_counts(c);
+    sorted_index_clear(&c->routes);
 }

@@ -8,9 +8,9 @@
 #define CLASS_NAME "logship"
 
 enum {
-    /* Gateway status updates are spaced 1 ms apart for every this many routes in the cluster. */
+    /* The status updates of one Gateway are spaced 1 ms apart for every this many routes in the cluster. */
     ROUTES_PER_MS = 100,
-    /* The minimum interval between two rechecks of all routes after Services have changed. */
+    /* The minimum interval between two rechecks of all routes. */
     SWEEP_MS = 1000,
 };
 
@@ -65,15 +65,11 @@ static void gateway_reconcile(struct reconciler *r, struct work_item *item)
         struct mp parents = mp_get(mp_read_buf(&status), "parents");
         if (!parents.count && !has_our_parent(o)) buf_clear(&status);
     } else if (kind == GATEWAY_GATEWAY && gateway_served(c, item->ns, work_item_name(item))) {
-        if (r->queue.now_ms < c->next_count_ms) {
-            work_item_requeue_at(item, c->next_count_ms);
-            return;
-        }
-        gateway_status(c, o, now_s, &status);
-        c->next_count_ms =
-            r->queue.now_ms + world_count(r->world, gateway_kind(GATEWAY_ROUTE)) / ROUTES_PER_MS;
+        if (attachments_count(c, o, item)) gateway_status(c, o, now_s, &status);
     }
     if (status.len) write_status(item, o, &status);
+    if (kind == GATEWAY_GATEWAY && work_item_has_sent(item))
+        item->paused_until_ms += world_count(r->world, gateway_kind(GATEWAY_ROUTE)) / ROUTES_PER_MS;
 }
 
 /* --- handling changes --- */
@@ -112,26 +108,11 @@ static void add_parents(struct reconciler *r, const struct object *route, uint64
     }
 }
 
-static void add_route(struct reconciler *r, const struct actor *route)
+/* Queues a route of a relabeled namespace and its Gateways, because listeners may select routes by namespace labels. */
+static void add_with_parents(struct work_queue *q, const struct object *route, uint64_t cause)
 {
-    work_queue_add(&r->queue, route->kind, route->ns, actor_name(route), route->object->revision);
-}
-
-static void add_routes_of(struct reconciler *r, const struct object *gateway)
-{
-    actor_list_auto struct actor_list routes = {0};
-    attachments_routes(controller_of(r), gateway, &routes);
-    actor_list_sort(&routes);
-    for (size_t i = 0; i < routes.count; i++) add_route(r, routes.items[i]);
-}
-
-/* Queues the routes of a relabeled namespace and their Gateways, because listeners may select routes by namespace
- * labels. */
-static void add_routes_in(struct reconciler *r, istr ns, uint64_t cause)
-{
-    struct actor *first = world_first(r->world, gateway_kind(GATEWAY_ROUTE), ns);
-    for (struct actor *a = first; a; a = world_next(a, ns)) add_parents(r, a->object, cause);
-    for (struct actor *a = first; a; a = world_next(a, ns)) add_route(r, a);
+    add_parents(container_of(q, struct reconciler, queue), route, cause);
+    work_queue_add(q, route->id->kind, route->id->ns, object_name(route), cause);
 }
 
 static bool same_body(const struct change *c)
@@ -151,7 +132,7 @@ static void own_kind_changed(struct reconciler *r, enum gateway_kind kind,
         add_parents(r, change->after, change->revision);
     } else if (kind == GATEWAY_GATEWAY) {
         if (ports_follow(controller_of(r), change)) add_gateways(r);
-        add_routes_of(r, any);
+        attachments_queue_routes(controller_of(r), any, change->revision);
     } else {
         controller_of(r)->ports_known = false;
         add_all(r);
@@ -176,6 +157,8 @@ static void follow_attachments(struct gateway_controller *c, enum gateway_kind k
                                const struct change *change)
 {
     if (same_body(change)) return;
+    if (change->before) references_update(c, change->before, -1);
+    if (change->after) references_update(c, change->after, 1);
     if (kind == GATEWAY_GATEWAY) attachments_gateway_changed(c, change_object(change));
     if (kind == GATEWAY_ROUTE && change->before) attachments_update(c, change->before, -1);
     if (kind == GATEWAY_ROUTE && change->after) attachments_update(c, change->after, 1);
@@ -190,42 +173,47 @@ static void gateway_changed(struct reconciler *r, const struct change *change)
     istr relabeled = relabeled_namespace(change);
     if (kind == kind_secret && !change->after) certificate_forget(c, &change->before->id->uid);
     if (own == GATEWAY_ROUTE) path_matches_follow(c, change);
-    if (own < GATEWAY_KINDS) follow_attachments(c, own, change);
+    if (own == GATEWAY_GATEWAY || own == GATEWAY_ROUTE) follow_attachments(c, own, change);
     if (relabeled) attachments_namespace_changed(c, relabeled);
-    if (!system_leads(r->system)) return; /* A new leader queues all objects anyway. */
+    if (r->queue.is_closed) return; /* A new leader queues all objects anyway. */
     if (own < GATEWAY_KINDS) {
         own_kind_changed(r, own, change);
     } else if (moved) {
         add_gateways(r);
     } else if (kind == kind_service) {
-        c->backends_changed |= !same_part(change, "spec.ports") || !same_part(change, "spec.type");
+        if (!same_part(change, "spec.ports") || !same_part(change, "spec.type"))
+            references_queue(c, change_object(change), change->revision);
     } else if (kind == kind_secret) {
-        if (secret_is_for_tls(change_object(change)) && !same_body(change)) add_gateways(r);
+        if (secret_is_for_tls(change_object(change)) && !same_body(change))
+            references_queue(c, change_object(change), change->revision);
     } else if (relabeled) {
-        add_routes_in(r, relabeled, change->revision);
+        work_queue_scan(&r->queue, gateway_kind(GATEWAY_ROUTE), relabeled, add_with_parents,
+                        change->revision);
     } else if (kind == kind_crd) {
         add_class(r);
     }
 }
 
-/* There is no index from Services to the routes that name them, so a Service change leads to a rate-limited recheck of
- * all routes. */
+/* Routes are not indexed by path, so all routes are rechecked when a path crosses the limit on matches. */
 static void gateway_turn(struct reconciler *r, uint64_t now_ms)
 {
     struct gateway_controller *c = controller_of(r);
-    if (!c->backends_changed || now_ms < c->next_sweep_ms) return;
-    c->backends_changed = false;
+    if (!c->limits_changed || now_ms < c->next_sweep_ms) return;
+    c->limits_changed = false;
     c->next_sweep_ms = now_ms + SWEEP_MS + world_count(r->world, gateway_kind(GATEWAY_ROUTE));
     work_queue_add_all(&r->queue, gateway_kind(GATEWAY_ROUTE));
 }
 
-static void gateway_restored(struct reconciler *r)
+static void gateway_clear(struct reconciler *r)
 {
-    proxy_nodes_restore(&controller_of(r)->proxies, r->world);
-    certificates_forget(controller_of(r));
-    path_matches_restore(controller_of(r));
-    attachments_restore(controller_of(r));
-    controller_of(r)->ports_known = false;
+    struct gateway_controller *c = controller_of(r);
+    proxy_nodes_free(&c->proxies);
+    certificates_forget(c);
+    path_matches_free(c);
+    attachments_free(c);
+    sorted_index_clear(&c->references);
+    tally_clear(&c->port_claims);
+    c->ports_known = false;
 }
 
 static void gateway_add_all(struct reconciler *r)
@@ -241,23 +229,15 @@ static void gateway_init(struct reconciler *r, const struct controller_times *ti
     gateway_lookup_init(controller_of(r));
 }
 
-static void gateway_free(struct reconciler *r)
-{
-    proxy_nodes_free(&controller_of(r)->proxies);
-    certificates_forget(controller_of(r));
-    path_matches_free(controller_of(r));
-    attachments_free(controller_of(r));
-    tally_clear(&controller_of(r)->port_claims);
-}
-
 static const struct reconciler_type gateway_type = {
     .name = "gateway",
     .user = "system:serviceaccount:kube-system:gateway-controller",
     .size = sizeof(struct gateway_controller),
+    .takes = "nodes gateways.gateway.networking.k8s.io httproutes.gateway.networking.k8s.io",
     .init = gateway_init,
-    .free = gateway_free,
+    .free = gateway_clear,
     .changed = gateway_changed,
-    .restored = gateway_restored,
+    .restored = gateway_clear,
     .add_all = gateway_add_all,
     .reconcile = gateway_reconcile,
     .turn = gateway_turn};

@@ -3,9 +3,9 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_GATEWAY_GATEWAY_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_GATEWAY_GATEWAY_INTERNAL_H
 
-#include "actors/controllers/common/actor_index.h"
 #include "actors/controllers/common/proxy_nodes.h"
 #include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/common/sorted_index.h"
 #include "actors/controllers/common/tally.h"
 #include "kube/gateway/gateway.h"
 #include "proto/object/object_fields.h"
@@ -20,17 +20,18 @@ struct gateway_controller {
     /* The number of route matches for each combination of hostname and path (path_matches.c). */
     struct map path_matches;
     /* The HTTPRoutes, indexed by the namespace and name of each of their parents (attachments.c). */
-    struct actor_index routes;
+    struct sorted_index routes;
+    /* The HTTPRoutes by the Services that they name, and the Gateways by their Secrets (references.c). */
+    struct sorted_index references;
     /* The number of routes attached to each listener, keyed by the namespace and name of the Gateway. */
     struct map listener_counts;
     /* The number of listeners for each combination of port and protocol (ports.c). */
     struct tally port_claims;
     unsigned char ports[GATEWAY_PORTS];
     bool ports_known;
-    /* All routes must be rechecked soon, because a Service has changed or a path has crossed the limit on matches. */
-    bool backends_changed;
-    uint64_t next_count_ms; /* No Gateway status is computed before this time. */
-    /* The recheck of all routes that backends_changed requests does not start before this time. */
+    /* All routes must be rechecked soon, because a path has crossed the limit on matches. */
+    bool limits_changed;
+    /* The recheck of all routes that limits_changed requests does not start before this time. */
     uint64_t next_sweep_ms;
 };
 
@@ -45,7 +46,6 @@ void certificates_forget(struct gateway_controller *c);
 /* --- path_matches.c: detects paths that have more matches than the proxies try --- */
 /* Updates the match counts after a change of an HTTPRoute. */
 void path_matches_follow(struct gateway_controller *c, const struct change *change);
-void path_matches_restore(struct gateway_controller *c);
 void path_matches_free(struct gateway_controller *c);
 /* Returns a warning if one of the route's paths has too many matches. The fault has no reason, because the route is
  * still accepted. Its text is NULL if there is no such path. */
@@ -57,14 +57,22 @@ struct gateway_fault path_matches_check(struct gateway_controller *c, const stru
 void attachments_update(struct gateway_controller *c, const struct object *route, int sign);
 void attachments_gateway_changed(struct gateway_controller *c, const struct object *gateway);
 void attachments_namespace_changed(struct gateway_controller *c, istr ns);
-/* Appends the routes that name the Gateway, whether it accepts them or not. */
-void attachments_routes(const struct gateway_controller *c, const struct object *gateway,
-                        struct actor_list *out);
-/* Returns the number of attached routes for each listener. The array is valid until the next change. */
-const uint32_t *attachments_count(struct gateway_controller *c, const struct object *gateway,
-                                  const struct gateway_listener *listeners, unsigned count);
-void attachments_restore(struct gateway_controller *c);
+/* Queues the routes that name the Gateway, whether it accepts them or not. */
+void attachments_queue_routes(struct gateway_controller *c, const struct object *gateway,
+                              uint64_t cause);
+/* Counts the Gateway's routes, unless that has been done. Returns false if the item must continue in a later turn. */
+bool attachments_count(struct gateway_controller *c, const struct object *gateway,
+                       struct work_item *item);
+/* Returns the number of attached routes for each listener, once attachments_count has returned true. */
+const uint32_t *attachments_by_listener(const struct gateway_controller *c,
+                                        const struct object *gateway);
 void attachments_free(struct gateway_controller *c);
+
+/* --- references.c --- */
+/* Adds (sign 1) or removes (sign -1) the references of a route or Gateway. */
+void references_update(struct gateway_controller *c, const struct object *o, int sign);
+/* Queues the routes that name this Service, or the Gateways that name this Secret. */
+void references_queue(struct gateway_controller *c, const struct object *target, uint64_t cause);
 
 /* Rebuilds the table of ports and their protocols from all Gateways (ports.c). */
 void ports_read(struct gateway_controller *c);

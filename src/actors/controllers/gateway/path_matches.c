@@ -66,7 +66,7 @@ static bool count_match(struct gateway_controller *c, struct str key, void *arg)
     }
     bool before = matches->count > GATEWAY_MATCHES_MAX;
     matches->count += (unsigned)change;
-    c->backends_changed |= before != (matches->count > GATEWAY_MATCHES_MAX);
+    c->limits_changed |= before != (matches->count > GATEWAY_MATCHES_MAX);
     if (!matches->count) mem_free(map_del(&c->path_matches, key.p, key.n));
     return false;
 }
@@ -77,16 +77,6 @@ void path_matches_follow(struct gateway_controller *c, const struct change *chan
     if (change->before && change->after && change->before->body == change->after->body) return;
     if (change->before) each_match(c, change->before, count_match, &less);
     if (change->after) each_match(c, change->after, count_match, &more);
-}
-
-void path_matches_restore(struct gateway_controller *c)
-{
-    struct world *w = c->reconciler.world;
-    int more = 1;
-    path_matches_free(c);
-    for (struct actor *a = world_first(w, gateway_kind(GATEWAY_ROUTE), NULL); a;
-         a = world_next(a, NULL))
-        each_match(c, a->object, count_match, &more);
 }
 
 void path_matches_free(struct gateway_controller *c)

@@ -20,7 +20,7 @@ static struct gateway_summary *summarize(struct gateway_controller *c, const str
         s->good += !l->accepted.reason && !l->conflict.reason;
         s->served += listener_is_served(l);
     }
-    s->routes = attachments_count(c, gateway, s->listeners, s->count);
+    s->routes = attachments_by_listener(c, gateway);
     return s;
 }
 

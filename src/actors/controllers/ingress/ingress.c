@@ -139,23 +139,24 @@ static void follow_ingress(struct ingress_controller *c, const struct change *ch
 {
     const struct object *before = change->before, *after = change->after;
     if (before && after && before->body == after->body) return;
+    bool is_recent = change->revision > c->start_revision;
     bool moved = !before || !after || !same_part(change, "spec");
     if (before && moved) ingress_paths_remove(&c->paths, before);
-    if (after && moved) ingress_paths_add(&c->paths, after, on_overtaken, c);
+    if (after && moved) ingress_paths_add(&c->paths, after, is_recent ? on_overtaken : NULL, c);
     if (!after)
         ingress_recent_forget(c, &before->id->uid);
-    else if (moved || !same_part(change, "metadata.annotations"))
+    else if (is_recent && (moved || !same_part(change, "metadata.annotations")))
         ingress_recent_add(c, after->id);
 }
 
 /* When the first proxy appears, it starts to serve the Ingresses without a class, so these are checked for warnings
  * again. */
-static void proxies_changed(struct ingress_controller *c, bool first)
+static void queue_for_first_proxy(struct work_queue *q, const struct object *ingress,
+                                  uint64_t cause)
 {
-    struct actor *a = first ? world_first(c->reconciler.world, kind_ingress, NULL) : NULL;
-    for (; a; a = world_next(a, NULL))
-        if (!ingress_class_of(a->object).n) ingress_recent_add(c, a->object->id);
-    work_queue_add_all(&c->reconciler.queue, kind_ingress);
+    if (!ingress_class_of(ingress).n)
+        ingress_recent_add(controller_of(container_of(q, struct reconciler, queue)), ingress->id);
+    work_queue_add(q, kind_ingress, ingress->id->ns, object_name(ingress), cause);
 }
 
 static void ingress_status_changed(struct reconciler *r, const struct change *change)
@@ -170,7 +171,7 @@ static void ingress_status_changed(struct reconciler *r, const struct change *ch
     } else if (kind == kind_ingressclass) {
         work_queue_add_all(&r->queue, kind_ingress);
     } else if (kind == kind_node && proxy_nodes_follow(&c->proxies, change)) {
-        proxies_changed(c, none && c->proxies.nodes.count);
+        work_queue_scan(&r->queue, kind_ingress, NULL, none ? queue_for_first_proxy : NULL, 0);
     }
 }
 
@@ -182,10 +183,9 @@ static void ingress_status_add_all(struct reconciler *r)
 static void ingress_status_restored(struct reconciler *r)
 {
     struct ingress_controller *c = controller_of(r);
-    proxy_nodes_restore(&c->proxies, r->world);
+    proxy_nodes_free(&c->proxies);
     ingress_paths_free(&c->paths);
-    for (struct actor *a = world_first(r->world, kind_ingress, NULL); a; a = world_next(a, NULL))
-        ingress_paths_add(&c->paths, a->object, NULL, NULL);
+    c->start_revision = r->world->revision;
 }
 
 static void ingress_status_init(struct reconciler *r, const struct controller_times *times)
@@ -207,6 +207,7 @@ static const struct reconciler_type ingress_status_type = {
     .name = "ingress-status",
     .user = "system:serviceaccount:kube-system:ingress-status-controller",
     .size = sizeof(struct ingress_controller),
+    .takes = "nodes ingresses.networking.k8s.io",
     .init = ingress_status_init,
     .free = ingress_status_free,
     .changed = ingress_status_changed,

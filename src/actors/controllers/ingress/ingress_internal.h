@@ -9,6 +9,8 @@
 
 struct ingress_controller {
     struct reconciler reconciler;
+    /* Changes up to this revision get no warnings, because an earlier leader has handled them. */
+    uint64_t start_revision;
     struct proxy_nodes proxies;
     struct ingress_paths paths;
     struct recorder *recorder;
