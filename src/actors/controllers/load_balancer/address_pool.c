@@ -75,6 +75,16 @@ bool address_pool_contains(const struct address_pool *p, struct ip ip)
     return false;
 }
 
+void address_pool_rewind(const struct address_pool *p, struct pool_place *at, struct ip ip)
+{
+    for (unsigned i = 0; at->ip.size && i <= at->span; i++) {
+        if (!span_holds(&p->spans[i], ip)) continue;
+        if (i < at->span || ip_order(ip, at->ip) < 0) at->ip = ip;
+        at->span = i;
+        return;
+    }
+}
+
 bool address_pool_next(const struct address_pool *p, struct pool_place *at)
 {
     bool begun = at->ip.size;

@@ -31,4 +31,7 @@ struct pool_place {
  * visited once for each. */
 bool address_pool_next(const struct address_pool *p, struct pool_place *at);
 
+/* Moves `at` back to the address if the pool has it at an earlier place. */
+void address_pool_rewind(const struct address_pool *p, struct pool_place *at, struct ip ip);
+
 #endif

@@ -7,6 +7,7 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
+#include "actors/controllers/common/wait_lists.h"
 #include "actors/controllers/load_balancer/address_pool.h"
 #include "kube/network/network_record.h"
 #include "proto/object/condition.h"
@@ -14,6 +15,7 @@
 
 #define POOL_NAME      "load-balancer"
 #define POOL_NAMESPACE "kube-system"
+#define ANY_ADDRESS    "any"
 
 /* A failed allocation is retried after this time, or earlier if an address becomes free. */
 enum { RETRY_MS = 60 * 1000 };
@@ -27,6 +29,11 @@ struct load_balancer {
     /* Maps a struct ip to its struct address_owner. It covers the addresses in the status of every Service, whoever
      * assigned them. */
     struct map owners;
+    struct map reservations; /* Maps the UID of a Service to its struct reservation. */
+    /* The places at which the searches for a free IPv4 and IPv6 address start. All earlier addresses have an owner. */
+    struct pool_place search_from[2];
+    /* The Services that got no address, by the address that they ask for or by ANY_ADDRESS. */
+    struct wait_lists waiting;
 };
 struct address_owner {
     struct ip ip;
@@ -35,6 +42,10 @@ struct address_owner {
 struct addresses { /* The addresses of one Service, at most one for each IP family. */
     struct ip ips[2];
     unsigned count;
+};
+struct reservation { /* The addresses in a status that has been sent but not written. */
+    struct uid service;
+    struct addresses addresses;
 };
 
 static struct load_balancer *balancer_of(struct reconciler *r)
@@ -67,14 +78,23 @@ static bool is_wanted(const struct object *service)
 
 /* --- address ownership --- */
 
-static void owner_remove(struct load_balancer *b, const struct object *service)
+/* Frees the Service's addresses in `a`, except those in the status of its `current` version, which may be NULL. */
+static void owner_remove(struct load_balancer *b, const struct uid *service, struct addresses a,
+                         const struct object *current)
 {
-    struct addresses a = addresses_of(service);
+    struct addresses kept = current ? addresses_of(current) : (struct addresses){0};
     for (unsigned i = 0; i < a.count; i++) {
-        struct address_owner *o = map_get(&b->owners, &a.ips[i], sizeof a.ips[i]);
-        if (!o || !uid_equal(&o->service, &service->id->uid)) continue;
-        map_del(&b->owners, &a.ips[i], sizeof a.ips[i]);
-        mem_free(o);
+        struct ip ip = a.ips[i];
+        const struct address_owner *o = map_get(&b->owners, &ip, sizeof ip);
+        bool stays = !o || !uid_equal(&o->service, service);
+        for (unsigned k = 0; k < kept.count; k++) stays |= ip_equal(ip, kept.ips[k]);
+        if (stays) continue;
+        mem_free(map_del(&b->owners, &ip, sizeof ip));
+        address_pool_rewind(&b->pool, &b->search_from[ip.size != 4], ip);
+        char text[IP_TEXT];
+        wait_lists_offer(&b->waiting, str_of(ip_text(ip, text)), &b->reconciler.queue,
+                         kind_configmap, 0);
+        wait_lists_offer(&b->waiting, STR(ANY_ADDRESS), &b->reconciler.queue, kind_configmap, 0);
     }
 }
 
@@ -95,15 +115,21 @@ static void owner_add_written(struct load_balancer *b, const struct object *serv
     owner_add(b, service, &a);
 }
 
-/* Releases all addresses of the Service, including those that were reserved but never written to its status. */
-static void owner_forget(struct load_balancer *b, const struct uid *service)
+static void reservation_begin(struct load_balancer *b, const struct object *service,
+                              const struct addresses *a)
 {
-    struct address_owner *o;
-    for (size_t i = 0; (o = map_next(&b->owners, &i));) {
-        if (!uid_equal(&o->service, service)) continue;
-        map_del(&b->owners, &o->ip, sizeof o->ip);
-        mem_free(o);
-    }
+    struct reservation *r = mem_new(struct reservation);
+    *r = (struct reservation){service->id->uid, *a};
+    map_put(&b->reservations, &r->service, sizeof r->service, r);
+    owner_add(b, service, a);
+}
+
+/* A reservation ends when its command has completed, or when the Service has changed so that the command must fail. */
+static void reservation_end(struct load_balancer *b, const struct uid *service,
+                            const struct object *current)
+{
+    mem_auto struct reservation *r = map_del(&b->reservations, service, sizeof *service);
+    if (r) owner_remove(b, service, r->addresses, current);
 }
 
 static void owners_clear(struct load_balancer *b)
@@ -111,6 +137,10 @@ static void owners_clear(struct load_balancer *b)
     struct address_owner *o;
     for (size_t i = 0; (o = map_next(&b->owners, &i));) mem_free(o);
     map_free(&b->owners);
+    struct reservation *r;
+    for (size_t i = 0; (r = map_next(&b->reservations, &i));) mem_free(r);
+    map_free(&b->reservations);
+    wait_lists_clear(&b->waiting);
 }
 
 static bool is_free(const struct load_balancer *b, const struct object *service, struct ip ip)
@@ -141,12 +171,26 @@ static void pool_read(struct load_balancer *b)
     address_pool_free(&b->pool);
     b->pool_error = (struct error){0};
     b->has_pool = map;
+    b->search_from[0] = (struct pool_place){.ip_size = 4};
+    b->search_from[1] = (struct pool_place){.ip_size = 16};
     if (map)
         address_pool_parse(mp_str(doc_path(map->body, "data.addresses")), &b->pool, &b->pool_error);
 }
 
+/* Finds the pool's first address of this family that has no owner. Returns false if there is none. */
+static bool find_unowned(struct load_balancer *b, uint8_t family, struct ip *out)
+{
+    struct pool_place *from = &b->search_from[family != 4], at = *from;
+    while (!at.ip.size || map_get(&b->owners, &at.ip, sizeof at.ip)) {
+        if (!address_pool_next(&b->pool, &at)) return false;
+        *from = at;
+    }
+    *out = at.ip;
+    return true;
+}
+
 /* Chooses an address of this family, preferring one that the Service already has. Returns false if none is free. */
-static bool choose_one(const struct load_balancer *b, const struct object *service, uint8_t family,
+static bool choose_one(struct load_balancer *b, const struct object *service, uint8_t family,
                        struct ip *out)
 {
     struct addresses has = addresses_of(service);
@@ -156,17 +200,12 @@ static bool choose_one(const struct load_balancer *b, const struct object *servi
             is_free(b, service, *out))
             return true;
     }
-    struct pool_place at = {.ip_size = family};
-    while (address_pool_next(&b->pool, &at)) {
-        *out = at.ip;
-        if (is_free(b, service, at.ip)) return true;
-    }
-    return false;
+    return find_unowned(b, family, out);
 }
 
 /* Chooses the Service's addresses and returns NULL, or returns the reason why it gets none. A family for which the pool
  * has no free address is skipped. */
-static const char *choose(const struct load_balancer *b, const struct object *service,
+static const char *choose(struct load_balancer *b, const struct object *service,
                           struct addresses *out)
 {
     struct str text = mp_str(doc_path(service->body, "spec.loadBalancerIP"));
@@ -207,11 +246,22 @@ static struct doc *status_with(const struct object *service, const struct addres
                                    now_s);
 }
 
-static void balancer_reconcile(struct reconciler *r, struct work_item *item)
+static void await_address(struct load_balancer *b, const struct object *service)
+{
+    struct str asked = mp_str(doc_path(service->body, "spec.loadBalancerIP"));
+    struct ip ip;
+    char text[IP_TEXT];
+    wait_lists_add(&b->waiting,
+                   str_of(asked.n && ip_parse(asked, &ip) ? ip_text(ip, text) : ANY_ADDRESS),
+                   service);
+}
+
+static void reconcile_service(struct reconciler *r, struct work_item *item)
 {
     struct load_balancer *b = balancer_of(r);
     const struct object *o = world_get(r->world, kind_service, item->ns, work_item_name(item));
     struct addresses now, wanted = {0};
+    if (o) reservation_end(b, &o->id->uid, o);
     if (!o || !b->has_pool || !is_wanted(o)) return;
     const char *why = choose(b, o, &wanted);
     if (why) {
@@ -219,6 +269,7 @@ static void balancer_reconcile(struct reconciler *r, struct work_item *item)
         recorder_event(b->recorder, o, "Warning", "AllocationFailed",
                        "no address for this load balancer: %s (ConfigMap %s/%s)", why,
                        POOL_NAMESPACE, POOL_NAME);
+        await_address(b, o);
         work_item_requeue_at(item, r->queue.now_ms + RETRY_MS);
         return;
     }
@@ -227,10 +278,21 @@ static void balancer_reconcile(struct reconciler *r, struct work_item *item)
         status_condition_is_true(o->status, LOAD_BALANCER_CONDITION))
         return;
     /* Reserve the addresses immediately, so that the next Service in this turn does not get them too. */
-    owner_add(b, o, &wanted);
+    reservation_begin(b, o, &wanted);
     struct command *command = command_on_version(COMMAND_STATUS, o, r->queue.user, item->cause);
     command->status = status_with(o, &wanted, controller_wall_s(r->system));
     work_item_send(item, command);
+}
+
+/* An item names a Service, or else an address of the pool's ConfigMap that Services wait for. */
+static void balancer_reconcile(struct reconciler *r, struct work_item *item)
+{
+    struct load_balancer *b = balancer_of(r);
+    struct ip ip;
+    if (item->kind == kind_service)
+        reconcile_service(r, item);
+    else if (find_unowned(b, 4, &ip) || find_unowned(b, 16, &ip))
+        wait_lists_wake_next(&b->waiting, item);
 }
 
 static void balancer_changed(struct reconciler *r, const struct change *change)
@@ -238,13 +300,14 @@ static void balancer_changed(struct reconciler *r, const struct change *change)
     struct load_balancer *b = balancer_of(r);
     const struct object *any = change_object(change);
     if (any->id->kind == kind_service) {
-        if (change->before) owner_remove(b, change->before);
+        wait_lists_remove(&b->waiting, any);
+        reservation_end(b, &any->id->uid, change->after);
+        if (change->before)
+            owner_remove(b, &any->id->uid, addresses_of(change->before), change->after);
         if (change->after) owner_add_written(b, change->after);
-        if (!is_wanted(any)) return;
-        work_queue_add(&r->queue, kind_service, any->id->ns, object_name(any), change->revision);
-        if (change->after) return;
-        owner_forget(b, &any->id->uid);
-        work_queue_wake(&r->queue); /* Another Service may be waiting for a free address. */
+        if (is_wanted(any))
+            work_queue_add(&r->queue, kind_service, any->id->ns, object_name(any),
+                           change->revision);
     } else if (any->id->kind == kind_configmap && str_is(object_name(any), POOL_NAME) &&
                str_is(istr_str(any->id->ns), POOL_NAMESPACE)) {
         pool_read(b);
@@ -257,9 +320,6 @@ static void balancer_restored(struct reconciler *r)
     struct load_balancer *b = balancer_of(r);
     owners_clear(b);
     pool_read(b);
-    for (struct actor *at = world_first(r->world, kind_service, NULL); at;
-         at = world_next(at, NULL))
-        owner_add_written(b, at->object);
 }
 
 static void balancer_add_all(struct reconciler *r)
@@ -285,6 +345,7 @@ static const struct reconciler_type balancer_type = {
     .name = "load-balancer",
     .user = "system:serviceaccount:kube-system:load-balancer-controller",
     .size = sizeof(struct load_balancer),
+    .takes = "services",
     .init = balancer_init,
     .free = balancer_free,
     .changed = balancer_changed,
