@@ -190,6 +190,13 @@ static bool admitted(struct world *w, const struct actor *a, const struct comman
     return *out_body != NULL;
 }
 
+/* A follower may decide a dry run. It counts only while entries arrive, so a retry might never succeed there. */
+static const struct quotas *quotas_for(struct world *w, const struct command *c)
+{
+    if (c->dry_run) quotas_count(&w->admission->quotas, SIZE_MAX);
+    return &w->admission->quotas;
+}
+
 bool admission_create(struct world *w, const struct actor *a, const struct command *c,
                       struct doc *body, initial_status_fn *first, struct doc **out_body,
                       struct doc **out_status, struct decision *out)
@@ -199,7 +206,7 @@ bool admission_create(struct world *w, const struct actor *a, const struct comma
         return false;
     }
     if (!admitted(w, a, c, body, first, out_body, out_status, out)) return false;
-    if (c->skips_quotas || quotas_allow(&w->admission->quotas, a, (struct mp){0}, *out_body, out))
+    if (c->skips_quotas || quotas_allow(quotas_for(w, c), a, (struct mp){0}, *out_body, out))
         return true;
     doc_unref(*out_body);
     doc_unref(*out_status);
@@ -211,7 +218,7 @@ struct doc *admission_update(struct world *w, const struct actor *a, const struc
 {
     struct doc *after = run_plugins(w, a, c, body, ON_UPDATE, out);
     if (!after || c->skips_quotas || !quotas_apply_to_updates(a->kind) ||
-        quotas_allow_update(&w->admission->quotas, a, after, out))
+        quotas_allow_update(quotas_for(w, c), a, after, out))
         return after;
     doc_unref(after);
     return NULL;
@@ -330,6 +337,19 @@ static void admission_changed(struct subscriber *s, const struct change *change)
     role_journal_changed(&a->roles, change);
 }
 
+/* The quota controller counts faster, but it runs only on the leader and may be disabled. */
+static void admission_count_quotas(struct subscriber *s)
+{
+    enum { OBJECTS = 250 };
+    quotas_count(&container_of(s, struct admission, subscriber)->quotas, OBJECTS);
+}
+
+static void admission_turn(struct subscriber *s, uint64_t now_ms)
+{
+    (void)now_ms;
+    admission_count_quotas(s);
+}
+
 static void read_cluster_info(struct admission *a)
 {
     read_legacy_setting(a);
@@ -353,8 +373,11 @@ struct admission *admission_new(const struct admission_options *options)
 {
     struct world *w = options->world;
     struct admission *a = mem_new(struct admission);
-    a->subscriber = (struct subscriber){
-        .name = "admission", .changed = admission_changed, .restored = admission_restored};
+    a->subscriber = (struct subscriber){.name = "admission",
+                                        .changed = admission_changed,
+                                        .restored = admission_restored,
+                                        .entry_done = admission_count_quotas,
+                                        .turn = admission_turn};
     a->world = w;
     a->issuer = options->issuer;
     read_cluster_info(a);

@@ -31,9 +31,14 @@ static struct doc *status_now(const struct quota *q)
 
 static void quota_reconcile(struct reconciler *r, struct work_item *item)
 {
-    const struct quota *q =
-        quotas_find(admission_quotas(r->world->admission), item->ns, work_item_name(item));
+    enum { STEP_OBJECTS = 32 };
+    struct quotas *all = admission_quotas(r->world->admission);
+    const struct quota *q = quotas_find(all, item->ns, work_item_name(item));
     if (!q || q->object->deleted_s) return;
+    while (q->recount) {
+        quotas_count(all, STEP_OBJECTS);
+        if (work_item_yields(item)) return;
+    }
     struct doc *status = status_now(q);
     if (status_same(q->object->status, status)) {
         doc_unref(status);

@@ -8,6 +8,17 @@
 #include "proto/object/pod_resize.h"
 #include "proto/scalar/quantity.h"
 
+enum {
+    COUNTED_AT_ONCE = 2000
+}; /* A new quota in a namespace with fewer objects is complete immediately. */
+
+struct quota_recount {
+    struct list link;
+    struct quota *quota;
+    unsigned kind; /* The index of the kind that is being counted. */
+    struct world_cursor cursor;
+};
+
 struct quota_namespace *quotas_namespace(const struct quotas *q, istr ns)
 {
     return map_get(&q->namespaces, &ns, sizeof ns);
@@ -98,39 +109,96 @@ quota_sum quota_entry_reported(const struct quota_entry *entry)
     return entry->used + (entry->exempt < room ? entry->exempt : room);
 }
 
-static bool quota_counts(const struct quota *q, const struct kind *kind)
+bool quota_counts(const struct quota *q, const struct kind *kind)
 {
     for (unsigned i = 0; i < q->count; i++)
         if (measure_applies_to(&q->entries[i].measure, kind)) return true;
     return false;
 }
 
-/* Computes the usage of a quota from scratch, from the objects and the reservations in its namespace. */
-static void quota_count_all(struct quotas *all, struct quota *q)
+static void recount_end(struct quota *q)
 {
-    istr ns = q->ns->name;
-    for (unsigned k = 0; k < kind_count(); k++) {
-        const struct kind *kind = kind_at(k);
-        if (!kind->namespaced || !quota_counts(q, kind)) continue;
-        for (struct actor *a = world_first(all->world, kind, ns); a; a = world_next(a, ns))
-            quota_use(q, a->object, 1);
-    }
-    quota_apply_holds(q);
+    if (q->recount) list_remove(&q->recount->link);
+    mem_free(q->recount);
+    q->recount = NULL;
 }
 
-static void quota_parse(struct quota *q)
+/* Counts at most `left` more objects, and returns how much of that allowance remains. */
+static size_t recount_continue(struct quota *q, size_t left)
+{
+    struct quota_recount *r = q->recount;
+    istr ns = q->ns->name;
+    for (; r->kind < kind_count(); r->kind++, r->cursor.name_len = 0) {
+        const struct kind *kind = kind_at(r->kind);
+        if (!kind->namespaced || !quota_counts(q, kind)) continue;
+        for (struct actor *a = world_resume(q->ns->all->world, kind, ns, &r->cursor); a;
+             a = world_next(a, ns), left--) {
+            if (!left) return 0;
+            quota_use(q, a->object, 1);
+            world_cursor_set(&r->cursor, a);
+        }
+    }
+    recount_end(q);
+    return left;
+}
+
+/* Starts to compute the usage of a quota from scratch, from the objects and the reservations in its namespace. */
+static void recount_begin(struct quota *q)
+{
+    recount_end(q);
+    q->recount = mem_new(struct quota_recount);
+    q->recount->quota = q;
+    list_push(&q->ns->all->recounts, &q->recount->link);
+    quota_apply_holds(q);
+    recount_continue(q, COUNTED_AT_ONCE);
+}
+
+void quotas_count(struct quotas *all, size_t objects)
+{
+    list_each_safe(it, &all->recounts)
+    {
+        objects = recount_continue(container_of(it, struct quota_recount, link)->quota, objects);
+        if (!objects) return;
+    }
+}
+
+/* Returns false for an object that a recount has yet to reach, and whose changes therefore must not be applied. */
+static bool quota_has_counted(const struct quota *q, const struct object *o)
+{
+    const struct quota_recount *r = q->recount;
+    if (!r) return true;
+    if (o->id->kind->index != r->kind) return o->id->kind->index < r->kind;
+    return str_cmp(object_name(o), (struct str){r->cursor.name, r->cursor.name_len}) <= 0;
+}
+
+/* Returns whether two bodies of a quota measure the same things, so that at most their limits differ. */
+static bool same_measures(const struct doc *one, const struct doc *other)
+{
+    struct mp a = doc_path(one, "spec"), b = doc_path(other, "spec");
+    if (mp_get(a, "hard").count != mp_get(b, "hard").count) return false;
+    struct mp_iter x = mp_items(mp_get(a, "hard")), y = mp_items(mp_get(b, "hard"));
+    while (mp_iter_next(&x) && mp_iter_next(&y))
+        if (!str_eq(x.key, y.key)) return false;
+    return str_eq(mp_get(a, "scopes").raw, mp_get(b, "scopes").raw) &&
+           str_eq(mp_get(a, "scopeSelector").raw, mp_get(b, "scopeSelector").raw);
+}
+
+static void quota_parse(struct quota *q, bool keeps_usage)
 {
     struct mp hard = doc_path(q->object->body, "spec.hard");
-    mem_free(q->entries);
     doc_unref(q->measured);
     q->measured = NULL;
     q->count = 0;
-    q->entries = mem_zalloc((hard.count + 1) * sizeof *q->entries);
+    if (!keeps_usage) {
+        mem_free(q->entries);
+        q->entries = mem_zalloc((hard.count + 1) * sizeof *q->entries);
+    }
     for (struct mp_iter it = mp_items(hard); mp_iter_next(&it);) {
         struct quota_entry *entry = &q->entries[q->count++];
         entry->name = it.key;
         entry->hard_text = mp_str(it.value);
         entry->measure = measure_parse(it.key);
+        entry->hard = 0;
         quantity_milli(entry->hard_text, &entry->hard);
     }
 }
@@ -143,8 +211,6 @@ static void quota_notify(struct quotas *all, struct quota *q)
 void quotas_observe(struct quotas *all, struct quota_observer *observer)
 {
     all->observer = observer;
-    for (struct actor *a = world_first(all->world, kind_quota, NULL); a; a = world_next(a, NULL))
-        quota_notify(all, quotas_find(all, a->ns, actor_name(a)));
 }
 
 static struct quota *quota_new(struct quotas *all, struct object *o)
@@ -166,6 +232,7 @@ static struct quota *quota_new(struct quotas *all, struct object *o)
 /* The caller must call quota_namespace_release on the quota's namespace afterwards. */
 static void quota_free(struct quota *q)
 {
+    recount_end(q);
     list_remove(&q->link);
     object_unref(q->object);
     doc_unref(q->measured);
@@ -179,14 +246,13 @@ static void quota_update(struct quotas *all, struct object *o)
 {
     struct quota *q = quotas_find(all, o->id->ns, object_name(o));
     bool same = q && q->object->body == o->body;
+    bool keeps_usage = same || (q && same_measures(q->object->body, o->body));
     if (!q) q = quota_new(all, o);
     object_ref(o);
     object_unref(q->object);
     q->object = o;
-    if (!same) {
-        quota_parse(q);
-        quota_count_all(all, q);
-    }
+    if (!same) quota_parse(q, keeps_usage);
+    if (!keeps_usage) recount_begin(q);
     quota_notify(all, q);
 }
 
@@ -210,8 +276,8 @@ static void quota_release_folded(struct quotas *all, const struct object *o)
     if (a && a->persisting) quotas_release(a->persisting);
 }
 
-/* Applies a change to a ResourceQuota object. Returns the quota if it is new, and otherwise NULL. A new quota has
- * already counted all objects, including itself, so the caller must not count this change for it again. */
+/* Applies a change to a ResourceQuota object. Returns the quota if it is new, and otherwise NULL. A new quota
+ * counts all existing objects, including itself, so the caller must not count this change for it again. */
 static struct quota *quota_object_changed(struct quotas *all, const struct change *c)
 {
     const struct object *any = c->after ? c->after : c->before;
@@ -229,11 +295,12 @@ static struct quota *quota_object_changed(struct quotas *all, const struct chang
 static void quota_namespace_changed(struct quotas *all, struct quota_namespace *qn,
                                     const struct change *c, const struct quota *but)
 {
-    const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
+    const struct object *any = c->after ? c->after : c->before;
     list_each(it, &qn->quotas)
     {
         struct quota *q = container_of(it, struct quota, link);
-        if ((but && q == but) || !quota_counts(q, kind)) continue;
+        if ((but && q == but) || !quota_counts(q, any->id->kind) || !quota_has_counted(q, any))
+            continue;
         if (c->before) quota_use(q, c->before, -1);
         if (c->after) quota_use(q, c->after, 1);
         quota_notify(all, q);
@@ -276,11 +343,13 @@ void quotas_restored(struct quotas *all)
     quotas_clear(all);
     for (struct actor *a = world_first(all->world, kind_quota, NULL); a; a = world_next(a, NULL))
         quota_update(all, a->object);
+    quotas_count(all, SIZE_MAX);
 }
 
 void quotas_init(struct quotas *q, struct world *w)
 {
     q->world = w;
+    list_init(&q->recounts);
     quotas_restored(q);
 }
 

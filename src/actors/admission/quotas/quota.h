@@ -3,7 +3,8 @@
  * Usage is updated on every change in a namespace that has quotas, and a new quota counts the objects of its namespace
  * once. A command that is decided but not committed yet has a reservation (struct quota_hold), which counts as usage
  * until its events are folded or have failed. A quota is therefore never exceeded, however many creations are in
- * flight. Admission owns this state, and only the core thread may use it. */
+ * flight. A large namespace is counted over several turns, during which the writes that the quota limits must be
+ * retried. Admission owns this state, and only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_H
 #define LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_H
 
@@ -39,6 +40,8 @@ struct quota {
     struct doc *measured;
     unsigned count;
     struct quota_entry *entries;
+    /* How far the existing objects have been counted, or NULL if the usage is complete. */
+    struct quota_recount *recount;
 };
 
 /* The quota reservation of a command, which lasts from its decision until its events are folded. */
@@ -61,6 +64,7 @@ struct quota_namespace {
 struct quotas {
     struct world *world;
     struct map namespaces;
+    struct list recounts;
     struct quota_observer *observer; /* The observer of all quotas, or NULL. */
 };
 
@@ -70,14 +74,17 @@ struct quota_observer {
     /* Called when a quota is created or updated, and when its usage may have changed. */
     void (*changed)(struct quota_observer *o, struct quota *q);
 };
-/* Sets the observer, and reports every existing quota to it as changed, ordered by namespace and name. NULL removes the
- * observer. */
+/* Sets the observer. NULL removes it. */
 void quotas_observe(struct quotas *q, struct quota_observer *observer);
 
 void quotas_init(struct quotas *q, struct world *w);
 void quotas_free(struct quotas *q);
 void quotas_changed(struct quotas *q, const struct change *c);
 void quotas_restored(struct quotas *q);
+/* Counts at most `objects` more objects for the quotas whose usage is incomplete. */
+void quotas_count(struct quotas *q, size_t objects);
+/* Returns whether the quota limits objects of this kind. */
+bool quota_counts(const struct quota *q, const struct kind *kind);
 /* Drops the references to the most recently measured pod bodies. */
 void quotas_forget(struct quotas *q);
 

@@ -134,8 +134,16 @@ bool quotas_allow(const struct quotas *all, const struct actor *a, struct mp bef
         const struct quota *q = container_of(it, struct quota, link);
         if (new_pod && !has_required(q, a, doc_root(after), out)) return false;
     }
-    list_each(it, &qn->quotas) if (!has_room(container_of(it, struct quota, link), a, before, after,
-                                             out)) return false;
+    list_each(it, &qn->quotas)
+    {
+        struct quota *q = container_of(it, struct quota, link);
+        if (!has_room(q, a, before, after, out)) return false;
+        if (!q->recount || !quota_counts(q, a->kind)) continue;
+        result_refuse(&out->result, 429, "TooManyRequests",
+                      "the usage of quota %s is still being counted, try again",
+                      q->object->id->name);
+        return false;
+    }
     return true;
 }
 
