@@ -4,7 +4,7 @@
 
 #include "actors/fixture.h"
 
-/* An object is written as its kind's key, a space and its JSON. "#" stands for its number, and "@" for the same number as
+/* An object is written as its kind's key, a space and its JSON. "#" stands for its number, and "@" for that number as
  * two bytes of an address. */
 #define OBJECT(kind, name, rest) kind " {'metadata':{'name':'" name "'}" rest "}"
 #define READY                    "'conditions':[{'type':'Ready','status':'True'}]"
