@@ -157,15 +157,15 @@ static bool fits_in_place_of(struct scheduler *s, const struct pod_view *pod, ui
 {
     const struct node_table *t = &s->placer.nodes;
     const struct demands *d = topology_demands(&s->placer.topology, pod);
-    struct node_row row = t->rows[node];
+    struct node_row row = node_row_copy(&t->rows[node]);
     struct pod_volumes freed = *pod->volumes;
     struct pod_view then = *pod;
     freed.problem = NULL;
     then.volumes = &freed;
-    row.pods--;
-    for (unsigned i = 0; i < t->names.count; i++) row.used.amount[i] -= holder->requests.amount[i];
-    return fit_allowed(&row, &then) && fit_room(t, &row, &then) &&
-           !(d && demands_obstacle(d, node));
+    node_row_count(&row, holder, -1);
+    bool fits = fit_allowed(&row, &then) && fit_room(&row, &then);
+    extended_free(&row.extended_used);
+    return fits && !(d && demands_obstacle(d, node));
 }
 
 unsigned evict_holder(struct scheduler *s, struct pending *p)

@@ -79,21 +79,16 @@ static void node_offers(const struct node_info *f, struct resource_row *out)
 
 static bool resources_refuse(struct agent *a, struct mp spec, struct pod_refusal *why)
 {
-    static const char *const names[] = {"cpu", "memory", "ephemeral-storage"};
     static const char text[] = "Pod was rejected: Node didn't have enough resource: %s, requested: "
                                "%lld, used: %lld, capacity: %lld";
-    struct resource_names columns;
-    struct resource_row wanted = {0}, offer = {0};
+    struct resource_row wanted = resource_row_of_pod(spec, NULL), offer = {0};
     struct resource_sum used = {0};
     struct agent_pod *p;
     unsigned pods = 0;
-    resource_names_init(&columns);
     node_offers(&a->info, &offer);
-    (void)resource_row_of_pod(&columns, spec, &wanted);
     for (size_t i = 0; (p = map_next(&a->pods, &i));) {
-        struct resource_row one = {0};
         if (!pod_counts(p)) continue;
-        (void)resource_row_of_pod(&columns, doc_path(p->brief.body, "spec"), &one);
+        struct resource_row one = resource_row_of_pod(doc_path(p->brief.body, "spec"), NULL);
         for (unsigned k = 0; k < RESOURCE_FIXED; k++) used.amount[k] += one.amount[k];
         pods++;
     }
@@ -102,8 +97,8 @@ static bool resources_refuse(struct agent *a, struct mp spec, struct pod_refusal
                       (long long)a->info.pods);
     for (unsigned k = 0; k < RESOURCE_FIXED; k++) {
         if (!wanted.amount[k] || wanted.amount[k] + used.amount[k] <= offer.amount[k]) continue;
-        mem_auto char *reason = mem_printf("OutOf%s", names[k]);
-        return refuse(why, reason, text, names[k], (long long)wanted.amount[k],
+        mem_auto char *reason = mem_printf("OutOf%s", resource_fixed_names[k]);
+        return refuse(why, reason, text, resource_fixed_names[k], (long long)wanted.amount[k],
                       (long long)used.amount[k], (long long)offer.amount[k]);
     }
     return false;

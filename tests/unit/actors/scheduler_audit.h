@@ -12,7 +12,6 @@ static inline void audit_fill(struct placer *fresh, struct scheduler *s, struct 
 {
     placer_init(fresh);
     fresh->strategy = s->placer.strategy;
-    fresh->nodes.names = s->placer.nodes.names; /* views of pods refer to these columns */
     for (struct actor *a = world_first(w, kind_namespace, NULL); a; a = world_next(a, NULL))
         placer_put_namespace(fresh, istr_get(actor_name(a)), a->object);
     for (struct actor *a = world_first(w, kind_node, NULL); a; a = world_next(a, NULL))
@@ -45,6 +44,7 @@ static inline void audit_row(const struct node_table *kept, const struct node_ro
     assert_ptr_equal(row->object, want->object);
     assert_int_equal(row->pods, want->pods);
     assert_memory_equal(&row->used, &want->used, sizeof row->used);
+    assert_true(extended_equal(&row->extended_used, &want->extended_used));
     assert_int_equal(row->ports.count, want->ports.count);
     if (!row->object) return;
     assert_int_equal(row->pods_max, want->pods_max);
@@ -52,6 +52,7 @@ static inline void audit_row(const struct node_table *kept, const struct node_ro
     assert_int_equal(row->unschedulable, want->unschedulable);
     assert_int_equal(row->tainted, want->tainted);
     assert_memory_equal(&row->allocatable, &want->allocatable, sizeof row->allocatable);
+    assert_true(extended_equal(&row->extended_allocatable, &want->extended_allocatable));
     assert_ptr_equal(kept->zones[row->zone], fresh->zones[want->zone]);
 }
 
@@ -207,11 +208,14 @@ static inline void audit_levels(const struct node_residents *on)
             if (on->at[k].pod->priority != sum.priority || on->at[k].state != RESIDENT_RUNNING)
                 continue;
             sum.pods++;
-            for (unsigned r = 0; r < RESOURCE_MAX; r++)
+            extended_add(&sum.extended, &on->at[k].pod->extended, 1);
+            for (unsigned r = 0; r < RESOURCE_FIXED; r++)
                 sum.requests.amount[r] += on->at[k].pod->requests.amount[r];
         }
         assert_int_equal(on->levels[i].pods, sum.pods);
         assert_memory_equal(&on->levels[i].requests, &sum.requests, sizeof sum.requests);
+        assert_true(extended_equal(&on->levels[i].extended, &sum.extended));
+        extended_free(&sum.extended);
         running += sum.pods;
     }
     for (uint32_t k = 0; k < on->count; k++) running -= on->at[k].state == RESIDENT_RUNNING;

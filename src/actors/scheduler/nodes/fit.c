@@ -4,11 +4,13 @@
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
 
-bool fit_room(const struct node_table *t, const struct node_row *row, const struct pod_view *p)
+bool fit_room(const struct node_row *row, const struct pod_view *p)
 {
-    if (row->pods >= row->pods_max || p->unplaced.p) return false;
-    for (unsigned i = 0; i < t->names.count; i++)
+    if (row->pods >= row->pods_max) return false;
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++)
         if (fit_short_of(row, p, i)) return false;
+    for (uint32_t i = 0; i < p->extended.count; i++)
+        if (fit_short_of_extended(row, p, i)) return false;
     return !p->ports.count || !host_ports_collide(&row->ports, &p->ports);
 }
 

@@ -19,12 +19,23 @@ bool fit_allowed(const struct node_row *row, const struct pod_view *p);
 enum { FIT_PENALTY_MAX = 0xfffe, FIT_PENALTY_TAINT = 0x1000 /* The penalty per taint. */ };
 uint32_t fit_penalty(const struct node_row *row, const struct pod_view *p);
 /* Returns whether the node has a free pod slot, enough resources and free host ports for the pod. */
-bool fit_room(const struct node_table *t, const struct node_row *row, const struct pod_view *p);
+bool fit_room(const struct node_row *row, const struct pod_view *p);
 /* Returns whether the node has too little of resource `i` left for the pod. */
 static inline bool fit_short_of(const struct node_row *row, const struct pod_view *p, unsigned i)
 {
     return p->requests.amount[i] > 0 &&
            p->requests.amount[i] + row->used.amount[i] > row->allocatable.amount[i];
+}
+/* Returns how much of an extended resource is free. The result is negative if the node is overcommitted. */
+static inline __int128 fit_extended_left(const struct node_row *row, uint64_t id)
+{
+    return extended_get(&row->extended_allocatable, id) - extended_get(&row->extended_used, id);
+}
+/* Works like fit_short_of for the pod's extended resource `i`. */
+static inline bool fit_short_of_extended(const struct node_row *row, const struct pod_view *p,
+                                         uint32_t i)
+{
+    return p->extended.at[i].amount > fit_extended_left(row, p->extended.at[i].id);
 }
 
 #endif

@@ -1,13 +1,14 @@
 #include "actors/scheduler/nodes/free_space.h"
 
+#include "actors/scheduler/nodes/fit.h"
+
 /* A combined lane holds the memory that is usable by pods with one ratio of memory to CPU: the smaller of the free
  * memory and the free CPU times that ratio. The first ratio is 2^18 bytes per millicore, which is about 256 MiB per
  * CPU, and each further lane doubles it. */
 enum { FRACTION_BITS = 9, FIRST_RATIO_BITS = 18 };
 
-/* Returns 0 for no amount, and otherwise approximately 1 + log2(amount) as a fixed-point number. A larger amount never
- * gets a smaller result. */
-static int16_t space_log(int64_t amount)
+/* Returns 0 for no amount, and otherwise approximately 1 + log2(amount) as a fixed-point number. */
+int16_t space_log(int64_t amount)
 {
     if (amount <= 0) return 0;
     unsigned zeros = (unsigned)__builtin_clzll((uint64_t)amount);
@@ -28,12 +29,16 @@ static void space_combine(struct space *s)
     }
 }
 
-struct space space_free_on(const struct node_table *t, const struct node_row *row)
+struct space space_free_on(const struct node_row *row)
 {
     struct space s = {0};
-    for (unsigned i = 0; i < t->names.count; i++)
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++)
         if (row->used.amount[i] < row->allocatable.amount[i])
             s.lane[i] = space_log(row->allocatable.amount[i] - (int64_t)row->used.amount[i]);
+    for (uint32_t i = 0; i < row->extended_allocatable.count && i < SPACE_EXTENDED; i++) {
+        __int128 left = fit_extended_left(row, row->extended_allocatable.at[i].id);
+        if (left > 0) s.lane[RESOURCE_FIXED + i] = space_log((int64_t)left);
+    }
     if (row->pods < row->pods_max) space_combine(&s);
     return s;
 }
@@ -41,16 +46,25 @@ struct space space_free_on(const struct node_table *t, const struct node_row *ro
 struct space space_needed_by(const struct pod_view *pod)
 {
     struct space s = {0};
-    for (unsigned i = 0; i < RESOURCE_MAX; i++) s.lane[i] = space_log(pod->requests.amount[i]);
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++) s.lane[i] = space_log(pod->requests.amount[i]);
     space_combine(&s);
     return s;
 }
 
-struct space space_enough_for(const struct pod_view *pod)
+int space_lane_of(const struct node_row *row, uint64_t id)
 {
-    struct space s = {.lane[SPACE_POD_SLOT] = 1};
-    for (unsigned i = 0; i < RESOURCE_MAX; i++)
-        if (pod->requests.amount[i])
-            s.lane[i] = (int16_t)(space_log(pod->requests.amount[i] - 1) + 1);
-    return s;
+    int i = extended_find(&row->extended_allocatable, id);
+    return i < 0 ? SPACE_NOT_OFFERED : i < SPACE_EXTENDED ? RESOURCE_FIXED + i : SPACE_NO_LANE;
+}
+
+bool space_need_extended(struct space *needed, const struct pod_view *pod,
+                         const struct node_row *row)
+{
+    memset(&needed->lane[RESOURCE_FIXED], 0, SPACE_EXTENDED * sizeof needed->lane[0]);
+    for (uint32_t i = 0; i < pod->extended.count; i++) {
+        int lane = space_lane_of(row, pod->extended.at[i].id);
+        if (lane == SPACE_NOT_OFFERED) return false;
+        if (lane >= 0) needed->lane[lane] = space_log((int64_t)pod->extended.at[i].amount);
+    }
+    return true;
 }

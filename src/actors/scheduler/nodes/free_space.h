@@ -11,18 +11,37 @@
 
 /* The first lanes are the resources, and the next one stands for a free pod slot. Each remaining lane combines the pod
  * slot, CPU and memory, for one ratio of memory to CPU. Without those lanes, a set in which some nodes lack CPU and all
- * others lack memory would seem to have space. */
-enum { SPACE_POD_SLOT = RESOURCE_MAX, SPACE_COMBINED, SPACE_LANES = 24 };
+ * others lack memory would seem to have space.
+ *
+ * A node's first SPACE_EXTENDED extended resources have lanes, in the order of its own list. Summaries can therefore
+ * be combined only for nodes that offer the same resources. */
+enum {
+    SPACE_EXTENDED = 13,
+    SPACE_POD_SLOT = RESOURCE_FIXED + SPACE_EXTENDED,
+    SPACE_COMBINED,
+    SPACE_LANES = 24
+};
 struct space {
     int16_t lane[SPACE_LANES];
 };
 
-struct space space_free_on(const struct node_table *t, const struct node_row *row);
-/* Returns the summary that a node must cover if the pod is to fit. */
+struct space space_free_on(const struct node_row *row);
+/* Returns the summary that a node must cover if the pod is to fit, without extended resources. */
 struct space space_needed_by(const struct pod_view *pod);
-/* Returns the lowest values that prove, lane by lane, that a node has enough of a resource or a free pod slot. The
- * combined lanes are 0. */
-struct space space_enough_for(const struct pod_view *pod);
+/* Sets the lanes of the pod's extended resources, for nodes that offer the same resources as `row`. Returns false if
+ * they do not offer all that the pod requests. */
+bool space_need_extended(struct space *needed, const struct pod_view *pod,
+                         const struct node_row *row);
+/* Returns the lane of an extended resource on this node, or one of these negative values. */
+enum { SPACE_NOT_OFFERED = -1, SPACE_NO_LANE = -2 };
+int space_lane_of(const struct node_row *row, uint64_t id);
+/* Returns the value of a lane for this amount. A larger amount never gets a smaller value. */
+int16_t space_log(int64_t amount);
+/* Returns the lowest value of a lane that proves that a node has this positive amount. */
+static inline int16_t space_enough_for(int64_t amount)
+{
+    return (int16_t)(space_log(amount - 1) + 1);
+}
 
 static inline bool space_covers(const struct space *free, const struct space *needed)
 {

@@ -9,16 +9,20 @@
 void node_table_init(struct node_table *t)
 {
     *t = (struct node_table){.zone_count = 1};
-    resource_names_init(&t->names);
+}
+
+static void node_row_free(struct node_row *row)
+{
+    object_unref(row->object);
+    extended_free(&row->extended_allocatable);
+    extended_free(&row->extended_used);
+    host_ports_free(&row->ports);
+    mem_free(row->same);
 }
 
 void node_table_clear(struct node_table *t)
 {
-    for (uint32_t i = 0; i < t->count; i++) {
-        object_unref(t->rows[i].object);
-        host_ports_free(&t->rows[i].ports);
-        mem_free(t->rows[i].same);
-    }
+    for (uint32_t i = 0; i < t->count; i++) node_row_free(&t->rows[i]);
     map_free(&t->by_name);
     t->count = t->present = t->free = 0;
     /* Overflowing the change log forces all derived data to be rebuilt. */
@@ -95,8 +99,7 @@ static void node_table_settle(struct node_table *t, uint32_t index)
     if (row->object || row->pods) return;
     assert(!row->ports.count);
     map_del(&t->by_name, &row->name, sizeof row->name);
-    host_ports_free(&row->ports);
-    mem_free(row->same);
+    node_row_free(row);
     *row = (struct node_row){.version = ++t->versions, .next_free = t->free};
     t->free = index + 1;
 }
@@ -115,12 +118,12 @@ static uint32_t zone_of(struct node_table *t, const struct object *node)
 }
 
 /* Reads the node's readiness and allocatable resources. Returns whether they changed. */
-static bool row_read_status(struct node_table *t, struct node_row *row, struct mp status)
+static bool row_read_status(struct node_row *row, struct mp status)
 {
     struct mp allocatable = mp_get(status, "allocatable");
     if (allocatable.type != MP_MAP) allocatable = mp_get(status, "capacity");
-    struct resource_row amounts = {0};
-    resource_row_add(&t->names, allocatable, &amounts);
+    struct extended extended;
+    struct resource_row amounts = resource_row_of_node(allocatable, &extended);
     int64_t pods = resource_count(mp_get(allocatable, "pods"));
     uint32_t pods_max = pods > UINT32_MAX ? UINT32_MAX : (uint32_t)pods;
     bool ready = condition_is_true(mp_get(status, "conditions"), STR("Ready"));
@@ -129,11 +132,14 @@ static bool row_read_status(struct node_table *t, struct node_row *row, struct m
         mp_is(mp_get(status_condition(row->object->status, "Ready"), "status"), "Unknown");
     bool changed = ready != row->ready || unreachable != row->unreachable ||
                    pods_max != row->pods_max ||
+                   !extended_equal(&extended, &row->extended_allocatable) ||
                    memcmp(&amounts, &row->allocatable, sizeof amounts) != 0;
     row->ready = ready;
     row->unreachable = unreachable;
     row->pods_max = pods_max;
     row->allocatable = amounts;
+    extended_free(&row->extended_allocatable);
+    row->extended_allocatable = extended;
     return changed;
 }
 
@@ -153,7 +159,7 @@ bool node_table_put(struct node_table *t, struct object *node)
         row->zone = zone_of(t, node);
     }
     if (!before || !status_is(before->status, node->status))
-        changed |= row_read_status(t, row, doc_root(status_doc(node->status)));
+        changed |= row_read_status(row, doc_root(status_doc(node->status)));
     object_unref(before);
     if (!changed) return false;
     row->version = ++t->versions;
@@ -190,14 +196,20 @@ void node_table_leave(struct node_table *t, uint32_t index, const struct pod_vie
     same->leaving += (uint32_t)more;
 }
 
-static void row_count_pod(struct node_table *t, uint32_t index, const struct pod_view *pod,
-                          int sign)
+struct node_row node_row_copy(const struct node_row *row)
 {
-    struct node_row *row = &t->rows[index];
-    for (unsigned i = 0; i < t->names.count; i++)
+    struct node_row copy = *row;
+    copy.extended_used = (struct extended){0};
+    extended_add(&copy.extended_used, &row->extended_used, 1);
+    return copy;
+}
+
+void node_row_count(struct node_row *row, const struct pod_view *pod, int sign)
+{
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++)
         row->used.amount[i] += sign * (__int128)pod->requests.amount[i];
     row->pods += (uint32_t)sign;
-    node_table_touch(t, index);
+    extended_add(&row->extended_used, &pod->extended, sign);
 }
 
 void node_table_add_pod(struct node_table *t, uint32_t index, const struct pod_view *pod,
@@ -212,7 +224,8 @@ void node_table_add_pod(struct node_table *t, uint32_t index, const struct pod_v
         row->same[row->same_count++] = (struct same_pods){.view = pod, .count = 1};
     }
     host_ports_add(&row->ports, &pod->ports);
-    row_count_pod(t, index, pod, 1);
+    node_row_count(row, pod, 1);
+    node_table_touch(t, index);
 }
 
 void node_table_remove_pod(struct node_table *t, uint32_t index, const struct pod_view *pod)
@@ -222,6 +235,7 @@ void node_table_remove_pod(struct node_table *t, uint32_t index, const struct po
     assert(same && same->count > same->leaving);
     if (!--same->count) *same = row->same[--row->same_count];
     host_ports_drop(&row->ports, &pod->ports);
-    row_count_pod(t, index, pod, -1);
+    node_row_count(row, pod, -1);
+    node_table_touch(t, index);
     node_table_settle(t, index);
 }

@@ -33,6 +33,7 @@ struct node_row {
     uint32_t next_free;
     struct resource_row allocatable;
     struct resource_sum used;
+    struct extended extended_allocatable, extended_used;
     struct host_ports ports;
     /* All pods that are counted on the node, grouped by view, in no particular order. */
     struct same_pods *same;
@@ -42,7 +43,6 @@ struct node_row {
 enum { NODE_LOG = 65536 /* Must be a power of two. */, ZONES_MAX = 64 };
 
 struct node_table {
-    struct resource_names names;
     struct node_row *rows;
     /* A hash of each row's node name, used to break ties between equally good nodes. */
     uint64_t *tiebreak;
@@ -80,6 +80,10 @@ void node_table_touch(struct node_table *t, uint32_t index);
 void node_table_renew(struct node_table *t, istr name);
 /* Adds `more` to the number of pods with this view that are being deleted. Such pods still use capacity. */
 void node_table_leave(struct node_table *t, uint32_t index, const struct pod_view *pod, int more);
+/* Returns a copy of the row from which pods can be removed hypothetically. The caller frees its `extended_used`. */
+struct node_row node_row_copy(const struct node_row *row);
+/* Adds the pod's slot and requests to the row's usage if `sign` is 1, or subtracts them if it is -1. */
+void node_row_count(struct node_row *row, const struct pod_view *pod, int sign);
 struct same_pods *node_row_same(const struct node_row *row, const struct pod_view *pod);
 /* Returns the index of the node's row, or -1 if the name is unknown. */
 int64_t node_table_index(const struct node_table *t, istr name);

@@ -7,6 +7,7 @@
 
 void pod_view_free(struct pod_view *p)
 {
+    extended_free(&p->extended);
     host_ports_free(&p->ports);
     pod_rules_unref(p->rules);
     mem_free(p->node_keys.at);
@@ -55,8 +56,13 @@ static struct digest filter_of(const struct pod_view *p)
 
 static struct digest shape_of(const struct pod_view *p, const struct digest *filter)
 {
+    buf_auto struct buf extended = BUF_INIT;
+    for (uint32_t i = 0; i < p->extended.count; i++) {
+        const uint64_t numbers[] = {p->extended.at[i].id, (uint64_t)p->extended.at[i].amount};
+        buf_append(&extended, numbers, sizeof numbers);
+    }
     const struct str part[] = {{(const char *)&p->requests, sizeof p->requests},
-                               p->unplaced,
+                               buf_str(&extended),
                                {(const char *)filter, sizeof *filter},
                                {(const char *)p->ports.at, p->ports.count * sizeof *p->ports.at}};
     return digest_of_strings(part, COUNT_OF(part));
@@ -150,14 +156,14 @@ static struct mp pod_view_copy(struct pod_view *p, const struct pod_source *from
     return mp_whole(p->bytes + labels, copy.len - labels);
 }
 
-void pod_view_read(struct pod_view *p, struct resource_names *names, const struct pod_source *from,
+void pod_view_read(struct pod_view *p, const struct pod_source *from,
                    const struct resource_row *requests)
 {
     struct mp spec = pod_view_copy(p, from);
     p->ns = from->ns;
     p->owner = from->owner;
     p->rules = pod_rules_read(p->ns, p->labels, spec);
-    p->unplaced = resource_row_of_pod(names, spec, &p->requests);
+    p->requests = resource_row_of_pod(spec, &p->extended);
     if (requests) p->requests = *requests;
     p->selector = filled_or_nothing(mp_get(spec, "nodeSelector"));
     p->affinity = filled_or_nothing(mp_path(spec, "affinity.nodeAffinity"));

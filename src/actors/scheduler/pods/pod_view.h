@@ -21,9 +21,8 @@ struct pod_view {
     /* A digest that is equal for pods with the same labels and rules (topology.h). */
     struct digest rule_group;
     struct resource_row requests;
-    /* The name of a requested resource that does not fit in the RESOURCE_MAX columns, which makes the pod
-     * unschedulable. `p` is NULL if there is none. */
-    struct str unplaced;
+    struct extended
+        extended; /* The requests for all other resources, which a resize cannot change. */
     /* A digest of the requests, node selector, node affinity, tolerations and host ports, which determine where the pod
      * may run. */
     struct digest shape;
@@ -58,7 +57,7 @@ struct pod_source {
 };
 struct pod_source pod_source_of(istr ns, const struct doc *body);
 /* Fills a zeroed view. `requests` replaces the requests in the spec, unless it is NULL. */
-void pod_view_read(struct pod_view *p, struct resource_names *names, const struct pod_source *from,
+void pod_view_read(struct pod_view *p, const struct pod_source *from,
                    const struct resource_row *requests);
 void pod_view_free(struct pod_view *p);
 

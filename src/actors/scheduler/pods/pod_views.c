@@ -60,9 +60,9 @@ static bool shared_view_has_key(const void *item, const void *key)
            v->pod.ns == k->ns && v->pod.owner == k->owner && str_eq(v->pod.labels.raw, k->labels);
 }
 
-void pod_views_init(struct pod_views *t, struct resource_names *names)
+void pod_views_init(struct pod_views *t)
 {
-    *t = (struct pod_views){.names = names, .all.hash = shared_view_hash};
+    *t = (struct pod_views){.all.hash = shared_view_hash};
 }
 
 void pod_views_free(struct pod_views *t)
@@ -98,8 +98,7 @@ static struct view_key view_key_of(const struct pod_source *from, const struct r
         .labels = labels};
 }
 
-/* Gives the body a reference to the view. It replaces a view of an earlier scheduler, whose resource columns may have
- * been different. */
+/* Gives the body a reference to the view. It replaces a view of an earlier scheduler, whose table is gone. */
 static void body_add_view(struct doc *body, struct shared_view *v)
 {
     struct doc_view *view = body->view;
@@ -131,7 +130,7 @@ static const struct pod_view *pod_views_add(struct pod_views *t, istr ns, struct
         v->is_resizing = held != NULL;
         v->table = t;
         v->spec = key.spec;
-        pod_view_read(&v->pod, t->names, &from, held);
+        pod_view_read(&v->pod, &from, held);
         hash_set_add(&t->all, key.spec.low64, v);
     }
     body_add_view(body, v);
@@ -152,9 +151,8 @@ const struct pod_view *pod_views_get_bound(struct pod_views *t, const struct obj
     istr ns = pod->id->ns;
     const struct pod_view *desired = pod_views_get(t, ns, pod->body);
     if (!resize_may_have_occurred(pod)) return desired;
-    struct resource_row requests;
     struct doc *held = resize_held_body(pod, pod->body);
-    (void)resource_row_of_pod(t->names, doc_path(held, "spec"), &requests);
+    struct resource_row requests = resource_row_of_pod(doc_path(held, "spec"), NULL);
     doc_unref(held);
     for (const struct doc_view *view = pod->body->view; view; view = view->next) {
         const struct shared_view *v = view->shared;

@@ -7,12 +7,11 @@
 #include "actors/scheduler/pods/pod_view.h"
 
 struct pod_views {
-    struct resource_names *names; /* The columns to which the requests of the views refer. */
     struct hash_set all;
     size_t sweep_at;
 };
 
-void pod_views_init(struct pod_views *t, struct resource_names *names);
+void pod_views_init(struct pod_views *t);
 void pod_views_free(struct pod_views *t);
 const struct pod_view *pod_views_get(struct pod_views *t, istr ns, struct doc *body);
 /* Returns the view of a pod that is bound to a node. While the pod is being resized, its requests are the maximum of

@@ -1,24 +1,10 @@
 #include "actors/scheduler/pods/resources.h"
 
+#include "base/mem.h"
 #include "proto/object/pod.h"
 #include "proto/scalar/quantity.h"
 
-void resource_names_init(struct resource_names *names)
-{
-    *names = (struct resource_names){
-        .name = {istr_of("cpu"), istr_of("memory"), istr_of("ephemeral-storage")},
-        .count = RESOURCE_FIXED};
-}
-
-/* Returns the column of a resource, adding one if the resource is new. Returns -1 if no column is left. */
-static int resource_place(struct resource_names *names, struct str name)
-{
-    for (unsigned i = 0; i < names->count; i++)
-        if (str_is(name, names->name[i])) return (int)i;
-    if (names->count == RESOURCE_MAX) return -1;
-    names->name[names->count] = istr_get(name);
-    return (int)names->count++;
-}
+const char *const resource_fixed_names[RESOURCE_FIXED] = {"cpu", "memory", "ephemeral-storage"};
 
 static int64_t resource_amount(struct mp quantity, bool milli)
 {
@@ -44,85 +30,120 @@ static int64_t sum_or_most(int64_t a, int64_t b)
     return __builtin_add_overflow(a, b, &sum) ? INT64_MAX : sum;
 }
 
-struct str resource_row_add(struct resource_names *names, struct mp quantities,
-                            struct resource_row *row)
-{
-    struct str unplaced = {0};
-    for (struct mp_iter it = mp_items(quantities); mp_iter_next(&it);) {
-        if (str_is(it.key, "pods")) continue; /* The number of pods is tracked separately. */
-        int index = resource_place(names, it.key);
-        int64_t amount = resource_amount(it.value, index == RESOURCE_CPU);
-        if (index >= 0)
-            row->amount[index] = sum_or_most(row->amount[index], amount);
-        else if (amount && !unplaced.p)
-            unplaced = it.key;
-    }
-    return unplaced;
-}
+/* --- the total of one resource --- */
 
-static void resource_row_sum(struct resource_row *row, const struct resource_row *more)
-{
-    for (unsigned i = 0; i < RESOURCE_MAX; i++)
-        row->amount[i] = sum_or_most(row->amount[i], more->amount[i]);
-}
+/* The part of a pod that requests an amount. */
+enum requester { BY_CONTAINER, BY_SIDECAR, BY_INIT_CONTAINER, BY_WHOLE_POD, BY_OVERHEAD };
 
-static void resource_row_raise(struct resource_row *row, const struct resource_row *to)
-{
-    for (unsigned i = 0; i < RESOURCE_MAX; i++)
-        if (to->amount[i] > row->amount[i]) row->amount[i] = to->amount[i];
-}
+struct resource_total {
+    int64_t running, sidecars, init_peak, overhead;
+};
 
 /* Init containers run one at a time, each alongside the sidecars that started before it. Sidecars keep running
- * alongside the regular containers. */
-static struct str resource_row_add_init(struct resource_names *names, struct mp containers,
-                                        struct resource_row *row)
+ * alongside the regular containers. A pod-level request replaces those of all containers. */
+static void total_add(struct resource_total *t, enum requester by, int64_t amount)
 {
-    struct str unplaced = {0};
-    struct resource_row most = {0}, sidecars = {0};
-    for (struct mp_iter it = mp_items(containers); mp_iter_next(&it);) {
-        struct resource_row one = {0};
-        struct str more = resource_row_add(names, mp_path(it.value, "resources.requests"), &one);
-        if (more.p) unplaced = more;
-        if (container_is_sidecar(it.value)) {
-            resource_row_sum(row, &one);
-            resource_row_sum(&sidecars, &one);
-            one = sidecars;
-        } else {
-            resource_row_sum(&one, &sidecars);
+    int64_t with_sidecars = sum_or_most(t->sidecars, amount);
+    if (by == BY_CONTAINER || by == BY_SIDECAR) t->running = sum_or_most(t->running, amount);
+    if (by == BY_SIDECAR) t->sidecars = with_sidecars;
+    if (by == BY_INIT_CONTAINER && with_sidecars > t->init_peak) t->init_peak = with_sidecars;
+    if (by == BY_WHOLE_POD) t->running = t->init_peak = amount;
+    if (by == BY_OVERHEAD) t->overhead = amount;
+}
+
+static int64_t total_amount(const struct resource_total *t)
+{
+    return sum_or_most(t->running > t->init_peak ? t->running : t->init_peak, t->overhead);
+}
+
+/* --- the totals of all resources --- */
+
+/* Amounts of extended resources are collected and then sorted, so that a pod with many names costs O(n log n). */
+struct resource_reader {
+    struct resource_total fixed[RESOURCE_FIXED];
+    struct extended *extended;
+    struct resource_mention {
+        struct extended_amount of;
+        uint32_t position;
+        enum requester by;
+    } * mentions;
+    uint32_t count, cap;
+};
+
+static bool is_pod_level(struct str name)
+{
+    return str_is(name, "cpu") || str_is(name, "memory") || str_starts(name, "hugepages-");
+}
+
+static void reader_add(struct resource_reader *r, struct mp quantities, enum requester by)
+{
+    for (struct mp_iter it = mp_items(quantities); mp_iter_next(&it);) {
+        /* The number of pods is tracked separately. */
+        if (str_is(it.key, "pods") || (by == BY_WHOLE_POD && !is_pod_level(it.key))) continue;
+        unsigned i = 0;
+        while (i < RESOURCE_FIXED && !str_is(it.key, resource_fixed_names[i])) i++;
+        int64_t amount = resource_amount(it.value, i == RESOURCE_CPU);
+        if (i < RESOURCE_FIXED) {
+            total_add(&r->fixed[i], by, amount);
+        } else if (r->extended && (amount || by == BY_WHOLE_POD)) {
+            mem_grow(r->mentions, r->count, r->cap, 4);
+            r->mentions[r->count] =
+                (struct resource_mention){{amount, extended_id(it.key), it.key}, r->count, by};
+            r->count++;
         }
-        resource_row_raise(&most, &one);
-    }
-    resource_row_raise(row, &most);
-    return unplaced;
-}
-
-/* Pod-level requests for CPU, memory and huge pages in spec.resources replace the sum of the containers' requests.
- * Other resources keep that sum. */
-static void resource_row_of_whole_pod(struct resource_names *names, struct mp requests,
-                                      struct resource_row *row)
-{
-    struct resource_row whole = {0};
-    resource_row_add(names, requests, &whole);
-    for (struct mp_iter it = mp_items(requests); mp_iter_next(&it);) {
-        bool counts =
-            str_is(it.key, "cpu") || str_is(it.key, "memory") || str_starts(it.key, "hugepages-");
-        int index = counts ? resource_place(names, it.key) : -1;
-        if (index >= 0) row->amount[index] = whole.amount[index];
     }
 }
 
-struct str resource_row_of_pod(struct resource_names *names, struct mp spec,
-                               struct resource_row *row)
+static int mention_order(const void *a, const void *b)
 {
-    struct str unplaced = {0}, more;
-    *row = (struct resource_row){0};
-    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);) {
-        more = resource_row_add(names, mp_path(it.value, "resources.requests"), row);
-        if (more.p) unplaced = more;
+    const struct resource_mention *one = a, *other = b;
+    if (one->of.id != other->of.id) return one->of.id < other->of.id ? -1 : 1;
+    return one->position < other->position ? -1 : one->position > other->position;
+}
+
+static struct extended reader_sum_extended(struct resource_reader *r)
+{
+    if (!r->count) return (struct extended){0};
+    struct extended list = {.at = mem_alloc(r->count * sizeof *list.at)};
+    qsort(r->mentions, r->count, sizeof *r->mentions, mention_order);
+    for (uint32_t i = 0; i < r->count;) {
+        struct resource_total total = {0};
+        struct extended_amount one = r->mentions[i].of;
+        for (; i < r->count && r->mentions[i].of.id == one.id; i++)
+            total_add(&total, r->mentions[i].by, (int64_t)r->mentions[i].of.amount);
+        one.amount = total_amount(&total);
+        if (one.amount) list.at[list.count++] = one;
     }
-    more = resource_row_add_init(names, mp_get(spec, "initContainers"), row);
-    if (more.p) unplaced = more;
-    resource_row_of_whole_pod(names, mp_path(spec, "resources.requests"), row);
-    more = resource_row_add(names, mp_get(spec, "overhead"), row);
-    return more.p ? more : unplaced;
+    return list;
+}
+
+static struct resource_row reader_finish(struct resource_reader *r)
+{
+    struct resource_row row;
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++) row.amount[i] = total_amount(&r->fixed[i]);
+    if (r->extended) *r->extended = reader_sum_extended(r);
+    mem_free(r->mentions);
+    return row;
+}
+
+struct resource_row resource_row_of_node(struct mp quantities, struct extended *extended)
+{
+    struct resource_reader r = {.extended = extended};
+    reader_add(&r, quantities, BY_CONTAINER);
+    /* The list outlives the status that contains the names. */
+    for (uint32_t i = 0; i < r.count; i++) r.mentions[i].of.name = (struct str){0};
+    return reader_finish(&r);
+}
+
+struct resource_row resource_row_of_pod(struct mp spec, struct extended *extended)
+{
+    struct resource_reader r = {.extended = extended};
+    for (struct mp_iter it = mp_items(mp_get(spec, "containers")); mp_iter_next(&it);)
+        reader_add(&r, mp_path(it.value, "resources.requests"), BY_CONTAINER);
+    for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);)
+        reader_add(&r, mp_path(it.value, "resources.requests"),
+                   container_is_sidecar(it.value) ? BY_SIDECAR : BY_INIT_CONTAINER);
+    reader_add(&r, mp_path(spec, "resources.requests"), BY_WHOLE_POD);
+    reader_add(&r, mp_get(spec, "overhead"), BY_OVERHEAD);
+    return reader_finish(&r);
 }

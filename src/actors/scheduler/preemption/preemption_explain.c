@@ -1,18 +1,17 @@
 /* Builds the second half of the FailedScheduling message, which explains why preemption does not help either. */
 #include "actors/scheduler/pods/volumes.h"
 #include "actors/scheduler/preemption/preemption.h"
-#include "actors/scheduler/ranking/reasons.h"
+#include "actors/scheduler/ranking/shortages.h"
 #include "base/mem.h"
 
 static const char NO_HELP[] = "Preemption is not helpful for scheduling",
                   NO_VICTIMS[] = "No preemption victims found for incoming pod";
 
 /* Returns whether the pod would not fit even if the node were empty. */
-static bool node_is_too_small(const struct node_table *t, const struct node_row *row,
-                              const struct pod_view *pod)
+static bool node_is_too_small(const struct node_row *row, const struct pod_view *pod)
 {
-    bool small = pod->unplaced.p || !row->pods_max;
-    for (unsigned i = 0; i < t->names.count; i++)
+    bool small = !row->pods_max || !extended_covers(&row->extended_allocatable, &pod->extended);
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++)
         small |= pod->requests.amount[i] > row->allocatable.amount[i];
     return small;
 }
@@ -23,21 +22,14 @@ static void reasons_of_rest(struct reasons *r, struct preemption *e, uint32_t no
 {
     const struct node_table *t = &e->placer->nodes;
     const struct node_residents on = residents_on(&e->residents, node);
-    struct node_row rest = t->rows[node];
+    struct node_row rest = node_row_copy(&t->rows[node]);
     uint32_t first = residents_below(&e->residents, node, pod->priority);
-    for (uint32_t i = first; i < on.count; i++) {
-        if (on.at[i].state == RESIDENT_UNEVICTABLE) continue;
-        rest.pods--;
-        for (unsigned k = 0; k < t->names.count; k++)
-            rest.used.amount[k] -= on.at[i].pod->requests.amount[k];
-    }
-    bool full = rest.pods >= rest.pods_max;
-    if (full) reasons_add(r, "Too many pods");
-    for (unsigned i = 0; i < t->names.count; i++) {
-        if (!fit_short_of(&rest, pod, i)) continue;
-        reasons_add(r, "Insufficient %s", t->names.name[i]);
-        full = true;
-    }
+    for (uint32_t i = first; i < on.count; i++)
+        if (on.at[i].state != RESIDENT_UNEVICTABLE) node_row_count(&rest, on.at[i].pod, -1);
+    struct shortages shortages = shortages_begin(pod);
+    bool full = shortages_add_node(&shortages, &rest, pod);
+    shortages_end(&shortages, pod, r);
+    extended_free(&rest.extended_used);
     if (full) return;
     struct preemption_input in = preemption_input_for(e, pod);
     enum obstacle o = victims_obstacle(&in, node, first);
@@ -65,7 +57,7 @@ static void reasons_of_node(const struct victim_question *q, uint32_t node)
     /* reasons_of_rest may have left the demands as they would be without the previous node's victims. */
     if (d) demands_refresh(d);
     if ((pod->volumes && pod->volumes->problem) || !fit_allowed(&t->rows[node], pod) ||
-        node_is_too_small(t, &t->rows[node], pod) ||
+        node_is_too_small(&t->rows[node], pod) ||
         (d && obstacle_survives_eviction(demands_obstacle(d, node))))
         reasons_add_nodes(r, 1, NO_HELP);
     else if (residents_below(&e->residents, node, pod->priority) == on.count)
@@ -90,9 +82,16 @@ static void reasons_of_tree(const struct victim_question *q, const struct load_i
 static bool bucket_is_uniform(const struct node_bucket *b, const struct victim_question *q)
 {
     bool all_large = true;
-    for (unsigned i = 0; i < RESOURCE_MAX; i++) {
-        if (q->pod->requests.amount[i] > b->largest.amount[i]) return true;
-        all_large &= q->pod->requests.amount[i] <= b->smallest.amount[i];
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++) {
+        if (q->pod->requests.amount[i] > b->largest[i]) return true;
+        all_large &= q->pod->requests.amount[i] <= b->smallest[i];
+    }
+    for (uint32_t i = 0; i < q->pod->extended.count; i++) {
+        const struct extended_amount *wanted = &q->pod->extended.at[i];
+        int lane = space_lane_of(&q->preemption->placer->nodes.rows[b->root], wanted->id);
+        if (lane == SPACE_NOT_OFFERED || (lane >= 0 && wanted->amount > b->largest[lane]))
+            return true;
+        all_large &= lane >= 0 && wanted->amount <= b->smallest[lane];
     }
     return all_large && !q->pod->volumes && !(q->demands && demands_need_peers(q->demands));
 }
@@ -109,7 +108,7 @@ static void reasons_of_class(const struct victim_question *q, const struct share
             reasons_of_tree(q, ranking->items, b->root);
             continue;
         }
-        bool useless = rejected || node_is_too_small(t, &t->rows[b->root], q->pod);
+        bool useless = rejected || node_is_too_small(&t->rows[b->root], q->pod);
         reasons_add_nodes(q->reasons, ranking->items[b->root].count,
                           useless ? NO_HELP : NO_VICTIMS);
     }

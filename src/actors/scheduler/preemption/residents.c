@@ -121,9 +121,10 @@ static void count_state(struct node_residents *on, const struct resident *one, i
     if (one->state != RESIDENT_RUNNING) return;
     struct resident_level *level = level_make(on, one->pod->priority);
     level->pods += (uint32_t)sign;
-    for (unsigned i = 0; i < RESOURCE_MAX; i++)
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++)
         if (one->pod->requests.amount[i])
             level->requests.amount[i] += sign * (__int128)one->pod->requests.amount[i];
+    extended_add(&level->extended, &one->pod->extended, sign);
     if (level->pods) return;
     uint32_t i = (uint32_t)(level - on->levels);
     memmove(level, level + 1, (--on->level_count - i) * sizeof *level);
@@ -208,6 +209,8 @@ uint32_t residents_below(const struct residents *r, uint32_t node, int32_t prior
 void residents_free(struct residents *r)
 {
     for (uint32_t i = 0; i < r->cap; i++) {
+        for (uint32_t k = 0; k < r->nodes[i].level_count; k++)
+            extended_free(&r->nodes[i].levels[k].extended);
         mem_free(r->nodes[i].at);
         mem_free(r->nodes[i].levels);
     }

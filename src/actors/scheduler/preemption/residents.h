@@ -37,6 +37,7 @@ struct resident_level {
     int32_t priority;
     uint32_t pods;
     struct resource_sum requests;
+    struct extended extended;
 };
 struct node_residents {
     struct resident *at;

@@ -1,5 +1,6 @@
 #include "actors/scheduler/preemption/victims.h"
 
+#include "actors/scheduler/nodes/fit.h"
 #include "base/mem.h"
 
 #include <assert.h>
@@ -8,8 +9,10 @@
  * because the node may be overcommitted on the others. */
 struct room {
     unsigned count;
-    uint8_t column[RESOURCE_MAX];
-    __int128 left[RESOURCE_MAX];
+    uint8_t column[RESOURCE_FIXED];
+    __int128 left[RESOURCE_FIXED];
+    struct extended wanted;  /* The new pod's extended resources. */
+    __int128 *extended_left; /* One element for each of them. */
     int64_t pods;
     /* These fields are used to check the new pod's affinity and spread constraints against the pods that stay. */
     struct topology *topology;
@@ -17,22 +20,33 @@ struct room {
     uint32_t node;
 };
 
+static void room_free(struct room *room)
+{
+    mem_free(room->extended_left);
+}
+#define room_auto __attribute__((cleanup(room_free)))
+
 static struct room room_beside(const struct preemption_input *in, uint32_t node,
                                const struct pod_view *pod)
 {
     const struct node_table *t = in->nodes;
     const struct node_row *row = &t->rows[node];
     struct room room = {.pods = (int64_t)row->pods_max - row->pods - 1,
+                        .wanted = pod->extended,
                         .topology = in->topology,
                         .demands = in->demands,
                         .node = node};
-    for (unsigned i = 0; i < t->names.count; i++) {
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++) {
         int64_t request = pod->requests.amount[i];
         if (!request) continue;
         room.column[room.count] = (uint8_t)i;
         room.left[room.count++] =
             (__int128)row->allocatable.amount[i] - row->used.amount[i] - request;
     }
+    if (room.wanted.count) room.extended_left = mem_alloc(room.wanted.count * sizeof(__int128));
+    for (uint32_t i = 0; i < room.wanted.count; i++)
+        room.extended_left[i] =
+            fit_extended_left(row, room.wanted.at[i].id) - room.wanted.at[i].amount;
     return room;
 }
 
@@ -40,6 +54,8 @@ static void room_give_back(struct room *room, const struct pod_view *pod)
 {
     for (unsigned i = 0; i < room->count; i++)
         room->left[i] += pod->requests.amount[room->column[i]];
+    for (uint32_t i = 0; i < room->wanted.count; i++)
+        room->extended_left[i] += extended_get(&pod->extended, room->wanted.at[i].id);
     room->pods++;
     if (room->demands) topology_suppose(room->topology, room->node, pod, -1);
 }
@@ -55,6 +71,7 @@ static bool room_suffices(const struct room *room)
 {
     bool enough = room->pods >= 0;
     for (unsigned i = 0; i < room->count; i++) enough &= room->left[i] >= 0;
+    for (uint32_t i = 0; i < room->wanted.count; i++) enough &= room->extended_left[i] >= 0;
     return enough && room_is_allowed(room);
 }
 
@@ -65,6 +82,8 @@ static bool room_take(struct room *room, const struct pod_view *pod)
     bool enough = room->pods > 0;
     for (unsigned i = 0; i < room->count; i++)
         enough &= room->left[i] >= pod->requests.amount[room->column[i]];
+    for (uint32_t i = 0; i < room->wanted.count; i++)
+        enough &= room->extended_left[i] >= extended_get(&pod->extended, room->wanted.at[i].id);
     if (!enough) return false;
     if (room->demands) topology_suppose(room->topology, room->node, pod, 1);
     if (!room_is_allowed(room)) {
@@ -73,6 +92,8 @@ static bool room_take(struct room *room, const struct pod_view *pod)
     }
     for (unsigned i = 0; i < room->count; i++)
         room->left[i] -= pod->requests.amount[room->column[i]];
+    for (uint32_t i = 0; i < room->wanted.count; i++)
+        room->extended_left[i] -= extended_get(&pod->extended, room->wanted.at[i].id);
     room->pods--;
     return true;
 }
@@ -163,11 +184,19 @@ static void restore(const struct node_residents *on, const struct room *room,
 static bool room_is_out_of_reach(const struct node_residents *on, const struct pod_view *pod,
                                  struct room room)
 {
-    for (uint32_t i = 0; i < on->level_count && on->levels[i].priority < pod->priority; i++) {
+    uint32_t i = 0;
+    for (; i < on->level_count && on->levels[i].priority < pod->priority; i++) {
         room.pods += on->levels[i].pods;
         for (unsigned k = 0; k < room.count; k++)
             room.left[k] += on->levels[i].requests.amount[room.column[k]];
     }
+    for (uint32_t k = 0; k < room.wanted.count; k++) {
+        __int128 left = room.extended_left[k];
+        for (uint32_t level = 0; level < i; level++)
+            left += extended_get(&on->levels[level].extended, room.wanted.at[k].id);
+        if (left < 0) return true;
+    }
+    room.wanted.count = 0;
     room.demands = NULL;
     return !room_suffices(&room);
 }
@@ -195,8 +224,10 @@ struct victims_cost victims_choose(const struct preemption_input *in, uint32_t n
     const struct node_residents on = residents_on(in->residents, node);
     victims_make_room(out, on.count);
     out->first = residents_below(in->residents, node, pod->priority);
-    if (out->first == on.count || pod->unplaced.p) return none_possible;
-    struct room room = room_beside(in, node, pod);
+    if (!extended_covers(&in->nodes->rows[node].extended_allocatable, &pod->extended))
+        out->first = on.count;
+    if (out->first == on.count) return none_possible;
+    room_auto struct room room = room_beside(in, node, pod);
     /* The constraints are satisfied, and removing pods cannot change that. */
     if (room_is_allowed(&room) && room.demands && !demands_need_peers(room.demands))
         room.demands = NULL;
@@ -240,7 +271,7 @@ bool victims_are_gone(const struct preemption_input *in, uint32_t node,
 {
     const struct node_residents on = residents_on(in->residents, node);
     const struct pod_view *pod = coming->pod;
-    struct room room = room_beside(in, node, pod);
+    room_auto struct room room = room_beside(in, node, pod);
     uint32_t own = (uint32_t)(coming - on.at);
     bool clash = false;
     for (uint32_t i = 0; i < on.count; i++) {

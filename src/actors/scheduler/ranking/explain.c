@@ -118,11 +118,7 @@ static void reasons_of_node(struct question *q, uint32_t node)
         reasons_add_nodes(q->reasons, 1, CORDONED);
         return;
     }
-    bool lacks = shortages_add_node(&q->shortages, row, q->pod);
-    if (q->pod->unplaced.p)
-        reasons_add(q->reasons, "Insufficient %.*s", STR_ARGS(q->pod->unplaced));
-    else if (!lacks)
-        reasons_with_space(q, node, 1);
+    if (!shortages_add_node(&q->shortages, row, q->pod)) reasons_with_space(q, node, 1);
 }
 
 /* Has the same result as calling reasons_of_node for each node of the class. */
@@ -149,8 +145,7 @@ static void reasons_of_class(struct question *q, const struct shared_ranking *ra
 
 static void reasons_of_all_nodes(struct question *q, struct placer *placer)
 {
-    const struct shared_ranking *ranking =
-        q->pod->unplaced.p ? NULL : placer_shared_ranking(placer, q->pod, q->demands);
+    const struct shared_ranking *ranking = placer_shared_ranking(placer, q->pod, q->demands);
     if (ranking) {
         list_each(it, &ranking->classes)
             reasons_of_class(q, ranking, container_of(it, struct node_class, link));
@@ -161,14 +156,9 @@ static void reasons_of_all_nodes(struct question *q, struct placer *placer)
     q->work = q->nodes->count;
 }
 
-static void reasons_add_counted(const struct question *q)
+static void reasons_add_counted(struct question *q)
 {
-    char text[REASON_TEXT];
-    reasons_add_nodes(q->reasons, q->shortages.nodes[SPACE_POD_SLOT], "Too many pods");
-    for (unsigned i = 0; i < q->nodes->names.count; i++) {
-        snprintf(text, sizeof text, "Insufficient %s", q->nodes->names.name[i]);
-        reasons_add_nodes(q->reasons, q->shortages.nodes[i], text);
-    }
+    shortages_end(&q->shortages, q->pod, q->reasons);
     for (enum obstacle o = OBSTACLE_NO_LABEL; o <= OBSTACLE_REPELLED; o++)
         reasons_add_nodes(q->reasons, q->obstacles[o], obstacle_text(o));
 }
@@ -197,7 +187,8 @@ void placer_explain(struct placer *placer, const struct pod_view *pod, struct bu
     struct question q = {.nodes = t,
                          .pod = pod,
                          .demands = topology_demands(&placer->topology, pod),
-                         .reasons = mem_new(struct reasons)};
+                         .reasons = mem_new(struct reasons),
+                         .shortages = shortages_begin(pod)};
     if (pod->only_node)
         reasons_of_only_node(&q);
     else

@@ -122,7 +122,7 @@ static struct heap_item ranking_item(const struct ranking *c, const struct nodes
     const struct ranked_node *node = &c->ranked[index];
     struct heap_item item = {
         .key = UNFIT, .tiebreak = (uint32_t)(w->nodes->tiebreak[index] >> 32), .index = index};
-    if (node->penalty == UINT16_MAX || !fit_room(w->nodes, row, pod)) return item;
+    if (node->penalty == UINT16_MAX || !fit_room(row, pod)) return item;
     if (c->partition && partition_forbids(c->partition, index)) return item;
     uint64_t same = spread_count(w->spread, c->id.owner, index);
     uint32_t load = row_load(row, pod, w->strategy);

@@ -40,7 +40,7 @@ void placer_init(struct placer *p)
 {
     *p = (struct placer){0};
     node_table_init(&p->nodes);
-    pod_views_init(&p->views, &p->nodes.names);
+    pod_views_init(&p->views);
     shared_rankings_init(&p->shared);
     topology_init(&p->topology, &p->nodes);
     list_init(&p->recent);
@@ -83,7 +83,7 @@ static int64_t placer_only(struct placer *p, const struct pod_view *pod, const s
 {
     int64_t index = node_table_index(&p->nodes, pod->only_node);
     p->work++;
-    if (index < 0 || !fit_room(&p->nodes, &p->nodes.rows[index], pod)) return -1;
+    if (index < 0 || !fit_room(&p->nodes.rows[index], pod)) return -1;
     if (d && demands_obstacle(d, (uint32_t)index)) return -1;
     return fit_allowed(&p->nodes.rows[index], pod) ? index : -1;
 }
@@ -221,7 +221,7 @@ bool placer_may_fit_now(struct placer *p, const struct pod_view *pod, uint64_t s
         uint32_t index = t->changed[since & (NODE_LOG - 1)];
         const struct node_row *row = &t->rows[index];
         p->work++;
-        if (fit_room(t, row, pod) && fit_allowed(row, pod) && !(d && demands_obstacle(d, index)))
+        if (fit_room(row, pod) && fit_allowed(row, pod) && !(d && demands_obstacle(d, index)))
             return true;
     }
     return false;

@@ -146,12 +146,19 @@ static void bucket_id(const struct shared_ranking *r, const struct node_class *c
                       const struct node_row *row, struct buf *id)
 {
     struct node_size size = node_size_of(row);
-    uint64_t offered = 0; /* One bit for each resource that the node has. */
-    for (unsigned i = 0; i < RESOURCE_MAX; i++)
+    uint64_t offered = 0; /* One bit for each fixed resource that the node has. */
+    for (unsigned i = 0; i < RESOURCE_FIXED; i++)
         offered |= (uint64_t)(row->allocatable.amount[i] > 0) << i;
-    const uint64_t numbers[] = {(uintptr_t) class, row->zone, size.cpu,
-                                size.memory,       offered,   row->pods_max > 0};
+    const uint64_t numbers[] = {(uintptr_t) class,
+                                row->zone,
+                                size.cpu,
+                                size.memory,
+                                offered,
+                                row->pods_max > 0,
+                                row->extended_allocatable.count};
     buf_append(id, numbers, sizeof numbers);
+    for (uint32_t i = 0; i < row->extended_allocatable.count; i++)
+        buf_append(id, &row->extended_allocatable.at[i].id, sizeof(uint64_t));
     for (uint32_t i = r->selected + 1; i < r->key_count; i++)
         id_add_value(id, node_value(row->object, r->keys[i]));
 }
@@ -168,16 +175,18 @@ static struct node_bucket *bucket_for(struct shared_ranking *r, const struct nod
                                   .zone = row->zone,
                                   .size = node_size_of(row),
                                   .class = class,
-                                  .smallest = row->allocatable,
                                   .id_size = id.len};
         memcpy(b->id, id.data, id.len);
         list_push(&class->buckets, &b->link);
         map_put(&r->bucket_by_id, b->id, b->id_size, b);
     }
-    for (unsigned i = 0; i < RESOURCE_MAX; i++) {
-        int64_t amount = row->allocatable.amount[i];
-        if (amount < b->smallest.amount[i]) b->smallest.amount[i] = amount;
-        if (amount > b->largest.amount[i]) b->largest.amount[i] = amount;
+    for (unsigned i = 0; i < RESOURCE_FIXED + row->extended_allocatable.count && i < SPACE_POD_SLOT;
+         i++) {
+        int64_t amount = i < RESOURCE_FIXED
+                             ? row->allocatable.amount[i]
+                             : (int64_t)row->extended_allocatable.at[i - RESOURCE_FIXED].amount;
+        if (b->root == NO_NODE || amount < b->smallest[i]) b->smallest[i] = amount;
+        if (amount > b->largest[i]) b->largest[i] = amount;
     }
     return b;
 }
@@ -221,7 +230,7 @@ static void shared_ranking_refresh(struct shared_ranking *r, uint32_t node)
     struct load_item *item = &r->items[node];
     struct node_bucket *before = member->bucket;
     int32_t load = r->strategy == MOST_ALLOCATED ? -load_of_node(row) : load_of_node(row);
-    struct space own = space_free_on(r->nodes, row);
+    struct space own = space_free_on(row);
     bool same_node = member->version == row->version;
     if (same_node && (!before || (item->load == load && !memcmp(&item->own, &own, sizeof own))))
         return;

@@ -51,8 +51,9 @@ struct node_bucket {
     uint32_t zone;
     struct node_size size;
     struct node_class *class;
-    /* Bounds of the allocatable resources of the nodes. They stay the same when a node leaves the bucket. */
-    struct resource_row smallest, largest;
+    /* Bounds of the allocatable resources of the nodes, by lane (free_space.h). They stay the same when a node leaves
+     * the bucket, whose nodes all offer the same resources. */
+    int64_t smallest[SPACE_POD_SLOT], largest[SPACE_POD_SLOT];
     size_t id_size;
     char id[];
 };

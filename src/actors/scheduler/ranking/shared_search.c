@@ -52,7 +52,7 @@ static void walk_examine(void *ctx, uint32_t node)
     worth.cost += s->demands ? demands_cost(s->demands, node) : 0;
     worth.same = spread_count(s->world->spread, s->owner, node);
     worth.load += w->ranking->items[node].load;
-    if (search_is_improved_by(s, &worth) && fit_room(s->world->nodes, row, w->pod) &&
+    if (search_is_improved_by(s, &worth) && fit_room(row, w->pod) &&
         (!w->pod->volumes || volumes_allow(w->pod->volumes, row->object)))
         s->best = worth;
 }
@@ -84,7 +84,9 @@ static void walk_bucket(struct bucket_walk *w, const struct node_bucket *b, uint
     struct worth bound = w->shared;
     bound.index = b->root;
     bound.load += b->first_load - 1;
-    if (search_is_improved_by(w->search, &bound) && (!d || few_domains_allow(d, b->root)))
+    if (!search_is_improved_by(w->search, &bound) || (d && !few_domains_allow(d, b->root))) return;
+    if (!w->pod->extended.count ||
+        space_need_extended(&w->needed, w->pod, &w->ranking->nodes->rows[b->root]))
         walk_tree(w, b->root);
 }
 
@@ -173,7 +175,7 @@ bool shared_search(const struct shared_ranking *r, const struct pod_view *pod,
                    struct node_search *s)
 {
     struct bucket_walk w = {.ranking = r, .pod = pod, .search = s, .needed = space_needed_by(pod)};
-    if (pod->unplaced.p || (pod->volumes && pod->volumes->problem)) return true;
+    if (pod->volumes && pod->volumes->problem) return true;
     if (!s->demands || !search_near_peers(s, walk_examine, &w)) walk_classes(&w);
     return walk_may_continue(&w);
 }

@@ -3,12 +3,18 @@
 #ifndef LOGSHIP_ACTORS_SCHEDULER_RANKING_SHORTAGES_H
 #define LOGSHIP_ACTORS_SCHEDULER_RANKING_SHORTAGES_H
 
+#include "actors/scheduler/ranking/reasons.h"
 #include "actors/scheduler/ranking/shared_ranking.h"
 
+/* The numbers of nodes that lack a free pod slot and each resource. */
 struct shortages {
-    /* The number of nodes that lack each resource. The last element is for nodes without a free pod slot. */
-    uint32_t nodes[SPACE_POD_SLOT + 1];
+    uint32_t pod_slot, fixed[RESOURCE_FIXED];
+    uint32_t *extended; /* One element for each extended resource of the pod. */
 };
+
+struct shortages shortages_begin(const struct pod_view *pod);
+/* Adds the shortages to the reasons, and frees them. */
+void shortages_end(struct shortages *s, const struct pod_view *pod, struct reasons *r);
 
 /* Adds the shortages of one node, and returns whether it has any. */
 bool shortages_add_node(struct shortages *s, const struct node_row *row,

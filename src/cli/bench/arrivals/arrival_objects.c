@@ -188,26 +188,27 @@ struct reduced_pod {
 /* Sums the requests as the scheduler does, so that one container can replace all of them. */
 static void reduce_requests(struct mp spec, struct reduced_pod *r, struct arrival_template *t)
 {
-    struct resource_names names;
-    struct resource_row row = {0};
-    resource_names_init(&names);
-    resource_row_of_pod(&names, spec, &row);
+    struct extended extended;
+    struct resource_row row = resource_row_of_pod(spec, &extended);
     t->requests.of[AMOUNT_PODS] = 1;
-    for (unsigned i = 0; i < names.count; i++) {
-        if (!row.amount[i]) continue;
-        struct str name = istr_str(names.name[i]);
+    for (unsigned i = 0; i < RESOURCE_FIXED + extended.count; i++) {
+        int64_t amount =
+            i < RESOURCE_FIXED ? row.amount[i] : (int64_t)extended.at[i - RESOURCE_FIXED].amount;
+        if (!amount) continue;
+        struct str name = i < RESOURCE_FIXED ? str_of(resource_fixed_names[i])
+                                             : extended.at[i - RESOURCE_FIXED].name;
         char text[24];
-        snprintf(text, sizeof text, "%" PRId64 "%s", row.amount[i], i == RESOURCE_CPU ? "m" : "");
+        snprintf(text, sizeof text, "%" PRId64 "%s", amount, i == RESOURCE_CPU ? "m" : "");
         record_list_add_pair(&r->requests, name, FIELD_TEXT(NULL, text));
         /* Kubernetes requires an equal limit for extended resources and huge pages. */
         if (i >= RESOURCE_FIXED) record_list_add_pair(&r->limits, name, FIELD_TEXT(NULL, text));
         if (i == RESOURCE_CPU || i == RESOURCE_MEMORY)
-            amounts_add(&t->requests, i == RESOURCE_CPU ? AMOUNT_CPU : AMOUNT_MEMORY,
-                        row.amount[i]);
+            amounts_add(&t->requests, i == RESOURCE_CPU ? AMOUNT_CPU : AMOUNT_MEMORY, amount);
         else if (resource_is_gpu(name))
-            amounts_add(&t->requests, AMOUNT_GPU, row.amount[i]);
+            amounts_add(&t->requests, AMOUNT_GPU, amount);
         t->constrained |= i >= RESOURCE_EPHEMERAL && !str_is(name, ARRIVAL_GPU);
     }
+    extended_free(&extended);
 }
 
 static void reduce_ports(struct mp containers, bool only_sidecars, struct reduced_pod *r)

@@ -13,10 +13,8 @@ static struct doc *body_of(const char *metadata, const char *spec)
 static void only_equivalent_pods_share_a_view(void **state)
 {
     (void)state;
-    struct resource_names names;
     struct pod_views views;
-    resource_names_init(&names);
-    pod_views_init(&views, &names);
+    pod_views_init(&views);
     istr ns = istr_of("one");
     struct doc *first = body_of(LABELS ",'annotations':{'n':'1'}", SPEC),
                *second = body_of(LABELS ",'annotations':{'n':'2'}", SPEC);
@@ -39,20 +37,19 @@ static void only_equivalent_pods_share_a_view(void **state)
     doc_unref(second);
 }
 
-/* A master that leads again starts a new scheduler, which may number the extended resources differently. */
+/* A master that leads again starts a new scheduler. */
 static void a_new_table_does_not_use_the_views_of_an_earlier_one(void **state)
 {
     (void)state;
     struct doc *gpu = body_of("", "'containers':[{'resources':{'requests':{'a.io/gpu':'2'}}}]"),
                *fpga = body_of("", "'containers':[{'resources':{'requests':{'a.io/fpga':'3'}}}]");
     for (unsigned term = 0; term < 2; term++) {
-        struct resource_names names;
         struct pod_views views;
-        resource_names_init(&names);
-        pod_views_init(&views, &names);
+        pod_views_init(&views);
         if (term) pod_views_get(&views, NULL, fpga);
         const struct pod_view *view = pod_views_get(&views, NULL, gpu);
-        assert_int_equal(view->requests.amount[RESOURCE_FIXED + term], 2);
+        assert_int_equal(extended_get(&view->extended, extended_id(STR("a.io/gpu"))), 2);
+        assert_int_equal(views.all.count, 1 + term);
         pod_views_free(&views);
     }
     doc_unref(gpu);

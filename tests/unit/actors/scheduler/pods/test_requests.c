@@ -29,13 +29,10 @@ static void containers_and_their_forerunners_are_added_up(void **state)
         {ONE("1") ",'resources':{'requests':{'cpu':'2'}},'overhead':{'cpu':'250m'}", 2250},
         {ONE("1") ",'initContainers':[{" REQUEST("3") "}],'overhead':{'cpu':'250m'}", 3250},
     };
-    struct resource_names names;
-    resource_names_init(&names);
     for (unsigned i = 0; i < sizeof pods / sizeof pods[0]; i++) {
         mem_auto char *text = mem_printf("{%s}", pods[i].spec);
         struct doc *spec = fixture_doc(text);
-        struct resource_row row;
-        assert_null(resource_row_of_pod(&names, doc_root(spec), &row).p);
+        struct resource_row row = resource_row_of_pod(doc_root(spec), NULL);
         if (row.amount[RESOURCE_CPU] != pods[i].milli)
             fail_msg("%s: %lld", pods[i].spec, (long long)row.amount[RESOURCE_CPU]);
         doc_unref(spec);
@@ -45,16 +42,15 @@ static void containers_and_their_forerunners_are_added_up(void **state)
 static void only_cpu_memory_and_huge_pages_are_requested_for_a_whole_pod(void **state)
 {
     (void)state;
-    struct resource_names names;
-    resource_names_init(&names);
     struct doc *spec = fixture_doc(
         "{'containers':[{'resources':{'requests':{'hugepages-2Mi':'4Mi','example.com/gpu':'1'}}}],"
         "'resources':{'requests':{'hugepages-2Mi':'8Mi','example.com/gpu':'5'}}}");
-    struct resource_row row;
-    resource_row_of_pod(&names, doc_root(spec), &row);
-    assert_string_equal(names.name[RESOURCE_FIXED], "hugepages-2Mi");
-    assert_int_equal(row.amount[RESOURCE_FIXED], 8 << 20);
-    assert_int_equal(row.amount[RESOURCE_FIXED + 1], 1);
+    struct extended extended;
+    resource_row_of_pod(doc_root(spec), &extended);
+    assert_int_equal(extended.count, 2);
+    assert_int_equal(extended_get(&extended, extended_id(STR("hugepages-2Mi"))), 8 << 20);
+    assert_int_equal(extended_get(&extended, extended_id(STR("example.com/gpu"))), 1);
+    extended_free(&extended);
     doc_unref(spec);
 }
 

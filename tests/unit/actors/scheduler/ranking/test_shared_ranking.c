@@ -99,6 +99,9 @@ static void random_node(struct test_cluster *c, unsigned n)
     buf_printf(&status, "%s,", ONE_OF(c, "'cpu':'2'", "'cpu':'2'", "'cpu':'1998m'", "'cpu':'5'"));
     buf_printf(&status, "'memory':'%uKi',", 4000000 + pick(c, 3));
     buf_puts(&status, ONE_OF(c, "", "", "", "'example.com/gpu':'1',", "'example.com/gpu':'4',"));
+    /* Other resources move the GPUs to another lane, or leave them without one. */
+    for (unsigned i = pick(c, 3) ? 0 : pick(c, 2) ? 5 : 100; i > 0; i--)
+        buf_printf(&status, "'example.com/r%u':'1',", i);
     buf_printf(&status, "'pods':'%s'}}", ONE_OF(c, "0", "2", "9", "9", "9", "9", "9", "9"));
     test_cluster_put_node(c, n, body.data, status.data);
 }
@@ -189,7 +192,7 @@ static int64_t best_of_all_nodes(struct placer *p, const struct pod_view *pod)
     int64_t found = -1;
     for (uint32_t i = 0; i < p->nodes.count; i++) {
         const struct node_row *row = &p->nodes.rows[i];
-        if (!fit_room(&p->nodes, row, pod) || !fit_allowed(row, pod)) continue;
+        if (!fit_room(row, pod) || !fit_allowed(row, pod)) continue;
         if (d && demands_obstacle(d, i)) continue;
         struct ref_rank rank = ref_rank(p, pod, i, d ? demands_cost(d, i) : 0);
         if (found >= 0 && !ref_ranks_before(p, &rank, i, &best, (uint32_t)found)) continue;

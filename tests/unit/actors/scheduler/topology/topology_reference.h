@@ -324,7 +324,7 @@ static inline int64_t ref_best(const struct ref_world *w, struct placer *p, stru
         if (!answer.allowed[n]) continue;
         int64_t i = node_table_index(&p->nodes, istr_get(object_name(w->nodes[n])));
         const struct node_row *row = &p->nodes.rows[i];
-        if (!fit_allowed(row, pod) || !fit_room(&p->nodes, row, pod)) continue;
+        if (!fit_allowed(row, pod) || !fit_room(row, pod)) continue;
         struct ref_rank rank = ref_rank(p, pod, (uint32_t)i, answer.cost[n]);
         if (found >= 0 && !ref_ranks_before(p, &rank, (uint32_t)i, &best, (uint32_t)found))
             continue;
