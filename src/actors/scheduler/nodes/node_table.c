@@ -25,6 +25,7 @@ void node_table_clear(struct node_table *t)
     for (uint32_t i = 0; i < t->count; i++) node_row_free(&t->rows[i]);
     map_free(&t->by_name);
     t->count = t->present = t->free = 0;
+    memset(t->zone_nodes, 0, sizeof t->zone_nodes);
     /* Overflowing the change log forces all derived data to be rebuilt. */
     t->sequence += NODE_LOG;
 }
@@ -110,11 +111,22 @@ static uint32_t zone_of(struct node_table *t, const struct object *node)
     struct str zone = mp_str(mp_get(labels, "topology.kubernetes.io/zone"));
     if (!zone.n) zone = mp_str(mp_get(labels, "failure-domain.beta.kubernetes.io/zone"));
     if (!zone.n) return 0;
-    for (uint32_t i = 1; i < t->zone_count; i++)
+    uint32_t unused = t->zone_count;
+    for (uint32_t i = 1; i < t->zone_count; i++) {
         if (str_is(zone, t->zones[i])) return i;
-    if (t->zone_count == ZONES_MAX) return 0;
-    t->zones[t->zone_count] = istr_get(zone);
-    return t->zone_count++;
+        if (!t->zone_nodes[i]) unused = i;
+    }
+    if (unused == ZONES_MAX) return 0;
+    t->zone_count += unused == t->zone_count;
+    t->zones[unused] = istr_get(zone);
+    return unused;
+}
+
+static void row_set_zone(struct node_table *t, struct node_row *row, uint32_t zone)
+{
+    if (row->zone) t->zone_nodes[row->zone]--;
+    if (zone) t->zone_nodes[zone]++;
+    row->zone = zone;
 }
 
 /* Reads the node's readiness and allocatable resources. Returns whether they changed. */
@@ -156,7 +168,7 @@ bool node_table_put(struct node_table *t, struct object *node)
         row->unschedulable = mp_bool(mp_get(spec, "unschedulable"), false);
         struct mp taints = mp_get(spec, "taints");
         row->tainted = taints.type == MP_ARRAY && taints.count > 0;
-        row->zone = zone_of(t, node);
+        row_set_zone(t, row, zone_of(t, node));
     }
     if (!before || !status_is(before->status, node->status))
         changed |= row_read_status(row, doc_root(status_doc(node->status)));
@@ -174,7 +186,7 @@ void node_table_drop(struct node_table *t, istr name)
     struct node_row *row = &t->rows[index];
     object_unref(row->object);
     row->object = NULL; /* The row is kept while pods are bound to it. */
-    row->zone = 0;
+    row_set_zone(t, row, 0);
     row->version = ++t->versions;
     t->present--;
     node_table_touch(t, (uint32_t)index);

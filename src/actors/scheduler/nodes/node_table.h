@@ -53,6 +53,7 @@ struct node_table {
     struct map by_name; /* Maps a node's name to its row. */
     /* The zone names. Index 0 stands for no zone, and for all zones that do not fit in the array. */
     istr zones[ZONES_MAX];
+    uint32_t zone_nodes[ZONES_MAX]; /* The index of a zone without nodes can be reused. */
     uint32_t zone_count;
     uint32_t changed[NODE_LOG];
     uint64_t sequence; /* The sequence number of the next entry in the change log `changed`. */

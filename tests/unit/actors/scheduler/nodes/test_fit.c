@@ -130,6 +130,20 @@ static void pods_with_uncounted_resources_fit_nowhere(void **state)
     yard_close(p);
 }
 
+static void zones_without_nodes_make_way_for_new_ones(void **state)
+{
+    (void)state;
+    struct placer *p = yard_open();
+    yard_node(p, "n1", "'topology.kubernetes.io/zone':'stays'", "", ROOM);
+    for (int i = 0; i < 3 * ZONES_MAX; i++) {
+        mem_auto char *label = mem_printf("'topology.kubernetes.io/zone':'z%d'", i);
+        yard_node(p, "n2", label, "", ROOM);
+        assert_in_range(p->nodes.rows[1].zone, 2, 3);
+        if (i % 2) placer_drop_node(p, istr_of("n2"));
+    }
+    yard_close(p);
+}
+
 static void host_ports_collide_by_address_protocol_and_port(void **state)
 {
     (void)state;
@@ -310,6 +324,7 @@ int main(void)
         cmocka_unit_test(every_resource_is_counted),
         cmocka_unit_test(absurd_requests_do_not_corrupt_the_sums),
         cmocka_unit_test(pods_with_uncounted_resources_fit_nowhere),
+        cmocka_unit_test(zones_without_nodes_make_way_for_new_ones),
         cmocka_unit_test(host_ports_collide_by_address_protocol_and_port),
         cmocka_unit_test(selectors_and_affinity_choose_by_labels_and_names),
         cmocka_unit_test(preferences_decide_between_nodes_that_fit),
