@@ -131,6 +131,7 @@ void pending_follow(struct scheduler *s, struct pending *p, const struct object 
     if (p->assumed) return;
     istr node = p->nominations_sent ? p->nominated : nominated_node(pod);
     if (p->body == pod->body && p->nominated == node) return;
+    if (p->body != pod->body) p->rewrites = 0;
     queue_leave(&s->queue, p);
     pending_unnominate(s, p);
     pending_enter_for(s, p, pod, node);

@@ -1,8 +1,8 @@
 /* Reports why pods fit on no node, with a FailedScheduling event and the PodScheduled condition.
  *
  * The message is built once for each group of pods. A pod's last message is stored in its condition, and the pod is
- * reported again only if the message differs, at most once every AGAIN_MS. The overall rate of reports is limited so
- * that they do not delay scheduling. */
+ * reported again only if the reasons in it have been wrong for some time (rewrite_due_ms). The overall rate of reports
+ * is limited so that they do not delay scheduling. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/commands.h"
@@ -14,6 +14,10 @@ enum {
     AGAIN_MS = 10000, /* The minimum time between two messages for the same group. */
     /* After this time, all pods of a group are checked again in case a report was lost. */
     REFRESH_MS = 30000,
+    DELAY_PER_POD_MS = 100,
+    /* Kubernetes also leaves an unschedulable pod alone for up to five minutes. */
+    FIRST_DELAY_MAX_MS = 5 * 60 * 1000,
+    DELAY_MAX_MS = 24 * 3600 * 1000,
     GROUPS_PER_TURN = 256,
     STEPS_PER_TURN = 1000
 };
@@ -22,7 +26,7 @@ const struct rate_limit report_rate = {.per_s = 1000, .burst = 2000};
 
 static void pod_group_report_from_first(struct pod_group *group, uint64_t now_ms)
 {
-    group->message_is_new = false;
+    group->recheck_ms = UINT64_MAX;
     group->reported_upto = 0;
     group->report_started_ms = now_ms;
 }
@@ -59,11 +63,10 @@ static bool pod_group_explain(struct scheduler *s, struct pod_group *group, uint
     group->message_sequence = nodes->sequence;
     group->message_ms = now_ms;
     if (group->message.len && strcmp(group->message.data, why.data) == 0) return true;
-    bool first = !group->message.len;
     buf_clear(&group->message);
     buf_append(&group->message, why.data, why.len);
-    group->message_is_new = !first;
-    if (first) pod_group_report_from_first(group, now_ms);
+    if (reason_history_note(&group->reasons, buf_str(&why), now_ms))
+        pod_group_report_from_first(group, now_ms);
     return true;
 }
 
@@ -73,20 +76,44 @@ char *report_explain(struct scheduler *s, struct pod_group *group)
     return mem_strndup(group->message.data, group->first_half);
 }
 
-static bool is_reported(const struct object *pod, const struct buf *why)
+/* Returns when the pod's stored message is to be replaced, or UINT64_MAX if its reasons are right.
+ *
+ * One change in the cluster can outdate all waiting pods, so the more there are, the longer a difference must last.
+ * That time quadruples with each rewrite, so that a reason that comes and goes soon causes no more writes. */
+static uint64_t rewrite_due_ms(const struct scheduler *s, const struct pending *p,
+                               struct str stored)
 {
-    struct mp condition = status_condition(pod->status, "PodScheduled");
-    return mp_is(mp_get(condition, "status"), "False") &&
-           mp_is(mp_get(condition, "reason"), "Unschedulable") &&
-           mp_is(mp_get(condition, "message"), why->data);
+    const struct pod_group *group = p->group;
+    if (str_eq(stored, buf_str(&group->message))) return UINT64_MAX;
+    /* A pod that has lost its nomination must learn why preemption no longer helps. */
+    if (reason_first_half(stored).n == stored.n && group->first_half < group->message.len &&
+        !p->rewrites)
+        return 0;
+    struct reason_difference d = reason_history_compare(&group->reasons, stored);
+    if (d.since_ms == UINT64_MAX || (d.is_total && !p->rewrites)) return d.since_ms;
+    uint64_t delay_ms = s->queue.by_uid.count * DELAY_PER_POD_MS;
+    if (delay_ms > FIRST_DELAY_MAX_MS) delay_ms = FIRST_DELAY_MAX_MS;
+    for (uint32_t i = 0; i < p->rewrites && delay_ms < DELAY_MAX_MS; i++) delay_ms *= 4;
+    return d.since_ms + (delay_ms < DELAY_MAX_MS ? delay_ms : DELAY_MAX_MS);
 }
 
-/* Writes `why` to the pod's PodScheduled condition and records a FailedScheduling event, unless the condition already
- * has that message. Returns whether a command was sent. */
-static bool pod_report(struct scheduler *s, const struct pending *p, const struct buf *why)
+/* Writes the group's message to the pod's PodScheduled condition and records a FailedScheduling event, if that is due.
+ * Returns whether a command was sent. */
+static bool pod_report(struct scheduler *s, struct pending *p, uint64_t now_ms)
 {
+    const struct buf *why = &p->group->message;
     struct actor *a = world_by_uid(system_world(s->system), &p->uid);
-    if (!a || !a->object || is_reported(a->object, why)) return false;
+    if (!a || !a->object) return false;
+    struct mp condition = status_condition(a->object->status, "PodScheduled");
+    if (mp_is(mp_get(condition, "status"), "False") &&
+        mp_is(mp_get(condition, "reason"), "Unschedulable")) {
+        uint64_t due_ms = rewrite_due_ms(s, p, mp_str(mp_get(condition, "message")));
+        if (due_ms > now_ms) {
+            if (due_ms < p->group->recheck_ms) p->group->recheck_ms = due_ms;
+            return false;
+        }
+        p->rewrites++;
+    }
     struct object *pod = object_ref(a->object);
     struct command *c = command_on(COMMAND_UNSCHEDULABLE, pod, s->who, p->order);
     c->condition.message = mem_strdup(why->data);
@@ -100,24 +127,24 @@ struct report_limits {
     unsigned commands, steps;
 };
 
-/* Continues reporting on one group. Returns true if all its pods have the current message. */
+/* Continues reporting on one group. Returns true if all its pods have the current reasons. */
 static bool pod_group_report(struct scheduler *s, struct pod_group *group, uint64_t now_ms,
                              uint64_t work_end, struct report_limits *left)
 {
     if (!group->blocked) return true; /* The group is being scheduled again. */
     if (!pod_group_explain(s, group, now_ms, work_end)) return false;
-    if ((group->message_is_new && now_ms >= group->report_started_ms + AGAIN_MS) ||
-        now_ms >= group->report_started_ms + REFRESH_MS)
+    if (now_ms >= group->recheck_ms || now_ms >= group->report_started_ms + REFRESH_MS)
         pod_group_report_from_first(group, now_ms);
     struct pending *p;
     while (left->commands && left->steps && (p = pod_group_after(group, group->reported_upto))) {
         left->steps--;
         group->reported_upto = p->order;
-        if (!pod_report(s, p, &group->message)) continue;
+        if (!pod_report(s, p, now_ms)) continue;
         left->commands--;
         rate_limit_spend(&s->commands, 1);
     }
-    bool fresh = !group->message_is_new && group->message_sequence == s->placer.nodes.sequence;
+    bool fresh =
+        group->recheck_ms == UINT64_MAX && group->message_sequence == s->placer.nodes.sequence;
     return fresh && !pod_group_after(group, group->reported_upto);
 }
 

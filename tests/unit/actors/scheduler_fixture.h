@@ -24,6 +24,17 @@ static inline void sched_close(struct sched_fixture *p)
     fixture_close(p->fixture);
 }
 
+/* Replaces the scheduler with that of a new leader. Its start counts as a turn. */
+static inline void sched_fail_over(struct sched_fixture *p)
+{
+    fixture_settle(p->fixture);
+    scheduler_free(p->scheduler);
+    uint64_t before = work_done();
+    p->scheduler = p->fixture->scheduler = scheduler_start(p->fixture->system, LEAST_ALLOCATED);
+    fixture_note_work(&p->fixture->longest_turn, before);
+    fixture_settle(p->fixture);
+}
+
 /* Advances the clock while all nodes send heartbeats; then audits the indexes. */
 static inline void sched_advance(struct sched_fixture *p, uint64_t ms)
 {

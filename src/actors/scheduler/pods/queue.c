@@ -97,6 +97,7 @@ static void pod_group_free(struct queue *q, struct pod_group *group)
     list_remove(&group->link);
     list_remove(&group->reporting);
     buf_free(&group->message);
+    reason_history_free(&group->reasons);
     mem_free(group);
 }
 

@@ -9,6 +9,7 @@
 #define LOGSHIP_ACTORS_SCHEDULER_PODS_QUEUE_H
 
 #include "actors/scheduler/pods/pod_view.h"
+#include "actors/scheduler/pods/reason_history.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "base/tree.h"
@@ -38,8 +39,9 @@ struct pod_group {
     /* The node table's sequence number when the message was built. */
     uint64_t message_sequence;
     uint64_t message_ms; /* The time at which the message was built. */
-    /* The message differs from the one that is currently being reported. */
-    bool message_is_new;
+    struct reason_history reasons;
+    /* The time at which the messages of all pods must be checked again, or UINT64_MAX. */
+    uint64_t recheck_ms;
     uint64_t reported_upto; /* Pods up to and including this order have been reported. */
     uint64_t report_started_ms;
 };
@@ -66,6 +68,7 @@ struct pending {
     istr nominated;
     /* The number of in-flight commands that write `nominated` to the pod's status. */
     uint32_t nominations_sent;
+    uint32_t rewrites;   /* The number of times that this leader has replaced the pod's reasons. */
     uint32_t refusals;   /* The number of times that admission has rejected the pod's binding. */
     uint64_t due_ms;     /* The time at which a pod in queue.later is retried. */
     uint64_t arrived_ms; /* The time at which this leader first saw the pod. */

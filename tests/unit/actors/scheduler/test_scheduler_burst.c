@@ -85,11 +85,63 @@ static void many_shapes_that_fit_nowhere_cost_a_bounded_share_of_each_turn(void 
     fixture_close(p.fixture);
 }
 
+static void cordon_for_15_s(struct sched_fixture *p, const char *node, bool cordons)
+{
+    fixture_edit(p->fixture, kind_node, node, "spec.unschedulable", cordons ? "true" : "false");
+    sched_advance(p, 15000);
+}
+
+static void only_a_lasting_change_of_the_reasons_is_reported(void **state)
+{
+    (void)state;
+    enum { PODS = 500 };
+    struct tally tally = {.subscriber = {.name = "tally", .changed = tally_changed}};
+    struct sched_fixture p = sched_open();
+    world_subscribe(p.fixture->world, &tally.subscriber);
+    sched_create_node(&p, "n1", ROOM, NULL, NULL);
+    send_pods(&p, PODS, 3);
+    sched_advance(&p, 2000);
+    sched_create_node(&p, "n2", ROOM, NULL, NULL);
+    sched_advance(&p, 100000);
+    for (unsigned i = 0; i < 10; i++) {
+        cordon_for_15_s(&p, "n1", i % 2 == 0);
+        if (i > 5) sched_fail_over(&p);
+    }
+    assert_int_equal(tally.told, PODS);
+    /* A reason that comes and goes does not hide one that lasts. */
+    sched_create_node(&p, "big", "'cpu':'1k','pods':'9'", NULL,
+                      "'taints':[{'key':'k','effect':'NoSchedule'}]");
+    for (unsigned i = 0; i < 10; i++) cordon_for_15_s(&p, "n1", i % 2 == 0);
+    assert_int_equal(tally.told, 2 * PODS);
+    const struct object *pod = fixture_get(p.fixture, kind_pod, "burst-7");
+    struct str said = mp_str(mp_get(status_condition(pod->status, "PodScheduled"), "message"));
+    assert_non_null(memmem(said.p, said.n, "taint {k", 8));
+    sched_close(&p);
+}
+
+static void reports_of_alternating_reasons_come_to_an_end(void **state)
+{
+    (void)state;
+    struct tally tally = {.subscriber = {.name = "tally", .changed = tally_changed}};
+    struct sched_fixture p = sched_open();
+    world_subscribe(p.fixture->world, &tally.subscriber);
+    sched_create_node(&p, "n1", ROOM, NULL, NULL);
+    send_pods(&p, 1, 1);
+    sched_advance(&p, 100);
+    for (unsigned i = 0; i <= 20; i++) cordon_for_15_s(&p, "n1", i % 2 == 0);
+    assert_in_range(tally.told, 3, 6);
+    sched_advance(&p, 120000);
+    sched_assert_waits(&p, "burst-0", "0/1 nodes are available: 1 node(s) were unschedulable.");
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pods_that_fit_nowhere_are_reported_once_and_delay_no_others),
         cmocka_unit_test(many_shapes_that_fit_nowhere_cost_a_bounded_share_of_each_turn),
+        cmocka_unit_test(only_a_lasting_change_of_the_reasons_is_reported),
+        cmocka_unit_test(reports_of_alternating_reasons_come_to_an_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
