@@ -30,7 +30,7 @@ static void placement_end(struct scheduler *s, struct placement *p)
 static bool others_wait(const struct scheduler *s)
 {
     const struct queue *q = &s->queue;
-    return queue_first(q) || !list_empty(&q->later) ||
+    return queue_first(q) || q->later.count || s->is_waking ||
            (!list_empty(&q->blocked) && (s->helped || s->placer.helped));
 }
 
@@ -41,7 +41,7 @@ static istr find_node(struct scheduler *s, const struct pod_view *pod)
     bool fits_nowhere = queue_has_group(&s->queue, &id);
     if (fits_nowhere || !rate_limit_available(&s->work, controller_now_ms(s->system))) return NULL;
     uint64_t before = s->placer.work++;
-    int64_t index = placer_best(&s->placer, pod);
+    int64_t index = placer_try_best(&s->placer, pod);
     rate_limit_spend(&s->work, s->placer.work - before);
     return index < 0 ? NULL : s->placer.nodes.rows[index].name;
 }

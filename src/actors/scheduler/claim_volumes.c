@@ -95,6 +95,7 @@ bool pod_claims_volumes(struct scheduler *s, struct pending *p)
     enum claims_state state = each_claim(s, p, p->assumed, claim_choose);
     if (state == CLAIMS_BOUND) return false;
     p->claiming_ms = now_ms;
+    p->due_ms = now_ms + WAIT_MS;
     if (state == CLAIMS_WAIT)
         list_push(&s->queue.claiming, &p->claiming);
     else
@@ -120,21 +121,35 @@ static enum claims_state claim_check(struct scheduler *s, const struct pending *
     return goes_on && waited_ms <= GIVE_UP_MS ? CLAIMS_WAIT : CLAIMS_FAIL;
 }
 
+void claiming_wake(struct scheduler *s, const struct object *claim)
+{
+    size_t count;
+    if (list_empty(&s->queue.claiming)) return;
+    mem_auto struct object **pods =
+        claim_users_pods(system_claim_users(s->system), claim->id->ns, object_name(claim), &count);
+    while (count) {
+        struct pending *p = queue_find(&s->queue, &pods[--count]->id->uid);
+        if (!p || list_empty(&p->claiming)) continue;
+        p->due_ms = 0;
+        list_remove(&p->claiming);
+        list_push(s->queue.claiming.next, &p->claiming); /* Insert at the front of the list. */
+    }
+}
+
 unsigned claiming_turn(struct scheduler *s, uint64_t now_ms)
 {
     unsigned sent = 0;
-    if (!s->claims_changed && now_ms < s->claims_checked_ms + WAIT_MS) return 0;
-    s->claims_changed = false;
-    s->claims_checked_ms = now_ms;
-    list_each_safe(it, &s->queue.claiming)
-    {
-        struct pending *p = container_of(it, struct pending, claiming);
-        enum claims_state state = each_claim(s, p, p->assumed, claim_check);
-        if (state == CLAIMS_FAIL) claims_fail(s, p, now_ms);
-        if (state != CLAIMS_BOUND) continue;
+    while (!list_empty(&s->queue.claiming)) {
+        struct pending *p = container_of(s->queue.claiming.next, struct pending, claiming);
+        if (p->due_ms > now_ms) break;
         list_remove(&p->claiming);
-        pod_send_binding(s, p);
-        sent++;
+        p->due_ms = now_ms + WAIT_MS;
+        enum claims_state state = each_claim(s, p, p->assumed, claim_check);
+        if (state == CLAIMS_WAIT) list_push(&s->queue.claiming, &p->claiming);
+        if (state == CLAIMS_FAIL) claims_fail(s, p, now_ms);
+        if (state == CLAIMS_BOUND) pod_send_binding(s, p);
+        sent += state == CLAIMS_BOUND;
+        if (system_turn_is_over(s->system)) break;
     }
     return sent;
 }

@@ -46,7 +46,7 @@ void report_restart(struct scheduler *s)
 }
 
 /* Builds the group's message, unless it has a recent one. Returns false if the group has no message and this turn's
- * work budget is used up. */
+ * work budget is used up, or the nodes are not ranked yet. If `work_end` is UINT64_MAX, it always succeeds. */
 static bool pod_group_explain(struct scheduler *s, struct pod_group *group, uint64_t now_ms,
                               uint64_t work_end)
 {
@@ -56,6 +56,7 @@ static bool pod_group_explain(struct scheduler *s, struct pod_group *group, uint
     if (s->placer.work >= work_end) return group->message.len > 0;
     buf_auto struct buf why = BUF_INIT;
     const struct pod_view *pod = pending_view(s, pod_group_first(group));
+    if (work_end != UINT64_MAX && !placer_prepare(&s->placer, pod)) return group->message.len > 0;
     placer_explain(&s->placer, pod, &why);
     group->first_half = why.len;
     if (system_has_feature(s->system, FEATURE_NOMINATION))
@@ -132,16 +133,22 @@ static bool pod_group_report(struct scheduler *s, struct pod_group *group, uint6
                              uint64_t work_end, struct report_limits *left)
 {
     if (!group->blocked) return true; /* The group is being scheduled again. */
-    if (!pod_group_explain(s, group, now_ms, work_end)) return false;
+    uint64_t examined = s->placer.work;
+    bool has_message = pod_group_explain(s, group, now_ms, work_end);
+    work_add((s->placer.work - examined) * WORK_LOOKUP);
+    if (s->placer.work != examined && system_turn_is_over(s->system)) left->steps = 0;
+    if (!has_message) return false;
     if (now_ms >= group->recheck_ms || now_ms >= group->report_started_ms + REFRESH_MS)
         pod_group_report_from_first(group, now_ms);
     struct pending *p;
     while (left->commands && left->steps && (p = pod_group_after(group, group->reported_upto))) {
         left->steps--;
         group->reported_upto = p->order;
-        if (!pod_report(s, p, now_ms)) continue;
-        left->commands--;
-        rate_limit_spend(&s->commands, 1);
+        if (pod_report(s, p, now_ms)) {
+            left->commands--;
+            rate_limit_spend(&s->commands, 1);
+        }
+        if (system_turn_is_over(s->system)) left->steps = 0;
     }
     bool fresh =
         group->recheck_ms == UINT64_MAX && group->message_sequence == s->placer.nodes.sequence;

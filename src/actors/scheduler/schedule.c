@@ -67,7 +67,7 @@ void pod_send_binding(struct scheduler *s, struct pending *p)
 }
 
 /* Schedules the first pod of a group. It binds the pod to a node, preempts other pods for it, or blocks the group.
- * Returns the number of commands sent. */
+ * The group stays ready if an index is not up to date yet. Returns the number of commands sent. */
 static unsigned pod_schedule(struct scheduler *s, struct pending *p)
 {
     if (p->nominated) return evict_again(s, p);
@@ -78,16 +78,19 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     uint64_t since = group->tried_at;
     bool tried = group->tried;
     int64_t index = -1;
-    if (!tried || placer_may_fit_now(&s->placer, pod, since)) index = placer_best(&s->placer, pod);
+    if (!tried || placer_may_fit_now(&s->placer, pod, since))
+        index = placer_try_best(&s->placer, pod);
+    if (index == PLACER_UNFINISHED) return 0;
+    bool may = index < 0 && system_has_feature(s->system, FEATURE_NOMINATION) &&
+               preemption_possible(&s->preemption, pod) &&
+               (!tried || preemption_may_help_now(&s->preemption, pod, since));
+    if (may && coverage_is_stale(s)) return 0;
     group->tried = index < 0;
     group->tried_at = s->placer.nodes.sequence;
     if (index >= 0) {
         pod_bind(s, p, s->placer.nodes.rows[index].name);
         return 1;
     }
-    bool may = system_has_feature(s->system, FEATURE_NOMINATION) &&
-               preemption_possible(&s->preemption, pod) &&
-               (!tried || preemption_may_help_now(&s->preemption, pod, since));
     unsigned sent = may ? evict_for(s, p) : 0;
     if (sent) return sent;
     s->counts.unschedulable++;
@@ -103,6 +106,7 @@ static void schedule_retry(struct scheduler *s, uint64_t now_ms)
         assert(a && a->object);
         /* The pod may have changed while its binding was in flight. */
         pending_enter(s, p, a->object);
+        if (system_turn_is_over(s->system)) break;
     }
     s->helped |= s->placer.helped;
     s->placer.helped = false;
@@ -113,7 +117,15 @@ static void schedule_retry(struct scheduler *s, uint64_t now_ms)
     if (!s->claim_freed && now_ms < s->woken_ms + (again ? WAIT_MS : RETRY_MS)) return;
     s->helped = s->claim_freed = false;
     s->woken_ms = now_ms;
-    queue_wake(&s->queue);
+    s->is_waking = true;
+}
+
+/* No pod is placed until all groups are ready, because one that is still blocked may have a higher priority. */
+static void schedule_wake(struct scheduler *s)
+{
+    while (s->is_waking && queue_wake(&s->queue))
+        if (system_turn_is_over(s->system)) return;
+    s->is_waking = false;
 }
 
 void schedule_turn(struct subscriber *sub, uint64_t now_ms)
@@ -126,10 +138,15 @@ void schedule_turn(struct subscriber *sub, uint64_t now_ms)
     left -= bound < left ? bound : left;
     pod_views_sweep(&s->placer.views, VIEW_SLOTS_PER_TURN);
     schedule_retry(s, now_ms);
-    while (left && s->placer.work < before + allowed && (p = queue_first(&s->queue))) {
-        s->placer.work++;
+    schedule_wake(s);
+    coverage_turn(s);
+    while (left && !s->is_waking && s->placer.work < before + allowed &&
+           (p = queue_first(&s->queue))) {
+        uint64_t examined = s->placer.work++;
         unsigned sent = pod_schedule(s, p);
         left -= sent < left ? sent : left;
+        work_add((s->placer.work - examined) * WORK_LOOKUP);
+        if (system_turn_is_over(s->system)) break;
     }
     /* This part of the work budget is reserved for placing pods, so reports cannot use it. */
     uint64_t own = WORK_BURST / 2;

@@ -17,8 +17,7 @@ static void pending_forget(struct scheduler *s, struct pending *p)
     queue_remove(&s->queue, p);
 }
 
-/* Returns whether the pod uses capacity on a node. */
-static bool pod_counts(const struct object *pod)
+bool pod_counts(const struct object *pod)
 {
     return pod && pod->node && !pod_is_finished(pod);
 }
@@ -121,34 +120,6 @@ static void pod_changed(struct scheduler *s, const struct object *before, struct
     s->helped |= did;
 }
 
-static void pod_renew_guards(void *ctx, struct object *pod)
-{
-    struct scheduler *s = ctx;
-    if (!pod_counts(pod)) return;
-    struct resident like = pod_resident(s, pod);
-    preemption_guard(&s->preemption, pod->node, &like, pod->id->ns, object_labels(pod));
-}
-
-/* Recomputes the budget coverage of the pods that this version of a PodDisruptionBudget selects. Returns true if that
- * included the whole namespace. */
-static bool budget_renew_guards(struct scheduler *s, const struct object *budget)
-{
-    struct selector *selector = NULL;
-    struct mp given = doc_path(budget->body, "spec.selector");
-    if (given.type != MP_MAP || selector_from_doc(given, &selector, NULL)) selector = NULL;
-    bool all = pod_finder_each(&s->finder, budget->id->ns, selector, pod_renew_guards, s);
-    selector_free(selector);
-    return all;
-}
-
-static void budget_changed(struct scheduler *s, const struct object *before,
-                           const struct object *after)
-{
-    if (!preemption_budget_changed(&s->preemption, before, after)) return;
-    bool all = before && budget_renew_guards(s, before);
-    if (after && !all) budget_renew_guards(s, after);
-}
-
 static void scheduler_changed(struct subscriber *sub, const struct change *c)
 {
     struct scheduler *s = container_of(sub, struct scheduler, subscriber);
@@ -169,7 +140,8 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
                              c->after);
     } else if (kind == kind_pvc || kind == kind_pv || kind == kind_storageclass) {
         volume_index_changed(&s->volumes, c);
-        s->helped = s->claims_changed = true;
+        if (kind == kind_pvc) claiming_wake(s, change_object(c));
+        s->helped = true;
     } else if (kind == s->drivers.kinds.node || kind == s->drivers.kinds.capacity) {
         driver_index_changed(&s->drivers, c);
         if (kind == s->drivers.kinds.node)
@@ -178,13 +150,14 @@ static void scheduler_changed(struct subscriber *sub, const struct change *c)
     } else if (kind == s->drivers.kinds.driver) {
         s->helped = true;
     } else if (kind == s->kind_budget) {
-        budget_changed(s, c->before, c->after);
+        coverage_budget_changed(s, c->before, c->after);
     }
 }
 
 static void scheduler_forget(struct scheduler *s)
 {
     at_once_forget(s);
+    coverage_forget(s);
     pod_start_forget(s);
     queue_clear(&s->queue);
     pod_uids_clear(&s->uids);
@@ -198,14 +171,9 @@ static void scheduler_restored(struct subscriber *sub)
     struct scheduler *s = container_of(sub, struct scheduler, subscriber);
     struct world *w = system_world(s->system);
     scheduler_forget(s);
-    volume_index_restored(&s->volumes, w);
+    volume_index_free(&s->volumes);
     driver_index_restored(&s->drivers, w);
-    for (struct actor *a = world_first(w, s->kind_budget, NULL); a; a = world_next(a, NULL))
-        preemption_budget_changed(&s->preemption, NULL, a->object);
-    for (struct actor *a = world_first(w, kind_namespace, NULL); a; a = world_next(a, NULL))
-        placer_put_namespace(&s->placer, istr_get(actor_name(a)), a->object);
-    for (struct actor *a = world_first(w, kind_node, NULL); a; a = world_next(a, NULL))
-        placer_put_node(&s->placer, a->object);
+    node_table_reserve(&s->placer.nodes, world_count(w, kind_node));
 }
 
 static void scheduler_lead(struct subscriber *sub, bool leads)
@@ -213,7 +181,7 @@ static void scheduler_lead(struct subscriber *sub, bool leads)
     struct scheduler *s = container_of(sub, struct scheduler, subscriber);
     if (!leads) return;
     pod_start_forget(s);
-    s->helped = s->claims_changed = true;
+    s->helped = true;
     s->woken_ms = 0;
     report_restart(s);
 }
@@ -234,13 +202,16 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
     queue_init(&s->queue);
     pod_finder_init(&s->finder, system_world(system), &s->subscriber);
     at_once_start(s);
-    s->subscriber = (struct subscriber){.name = "scheduler",
-                                        .changed = scheduler_changed,
-                                        .restored = scheduler_restored,
-                                        .lead = scheduler_lead,
-                                        .turn = schedule_turn,
-                                        .takes = "pods",
-                                        .is_urgent = true};
+    s->subscriber =
+        (struct subscriber){.name = "scheduler",
+                            .changed = scheduler_changed,
+                            .restored = scheduler_restored,
+                            .lead = scheduler_lead,
+                            .turn = schedule_turn,
+                            .takes = "namespaces persistentvolumes csinodes.storage.k8s.io "
+                                     "csistoragecapacities.storage.k8s.io "
+                                     "poddisruptionbudgets.policy nodes pods",
+                            .is_urgent = true};
     world_subscribe(system_world(system), &s->subscriber);
     scheduler_restored(&s->subscriber);
     return s;

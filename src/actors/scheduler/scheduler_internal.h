@@ -6,6 +6,7 @@
  *   at_once.c         places pods while they are being created
  *   claim_volumes.c   obtains volumes for their claims
  *   evict.c           preempts other pods for them
+ *   coverage.c        tracks which pods the PodDisruptionBudgets cover
  *   report.c          reports pods that fit on no node */
 #ifndef LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
 #define LOGSHIP_ACTORS_SCHEDULER_SCHEDULER_INTERNAL_H
@@ -46,6 +47,13 @@ struct at_once {
     struct bound_status status;
 };
 
+/* The versions of budgets, and the pods of one of them, for which the coverage has yet to be recomputed. */
+struct coverage {
+    struct object **budgets;
+    struct uid *pods;
+    size_t budget_count, budget_cap, pod_count, pod_cap;
+};
+
 struct scheduler {
     struct subscriber subscriber;
     struct system *system;
@@ -54,6 +62,7 @@ struct scheduler {
     struct queue queue;
     struct pod_uids uids;
     struct pod_finder finder; /* Finds the pods that a PodDisruptionBudget selects. */
+    struct coverage coverage;
     struct at_once at_once;
     /* While the existing pods are delivered, this caches the `startTime` field of the last status form, because
      * consecutive pods usually share the form. It holds a reference to the form. */
@@ -62,15 +71,13 @@ struct scheduler {
         struct mp field;
     } start;
     bool helped;       /* Something has changed that may allow blocked groups to be scheduled. */
+    bool is_waking;    /* Only some of the blocked groups have been made ready so far. */
     uint64_t woken_ms; /* The time at which the blocked groups were last retried. */
     struct rate_limit work;     /* Limits the rate at which nodes are examined. */
     struct rate_limit commands; /* Limits the rate at which unschedulable pods are reported. */
     struct volume_index volumes;
     struct driver_index drivers;
     bool claim_freed; /* A pod with claims was preempted and has left its node. */
-    /* A claim, volume or StorageClass has changed since the claims of waiting pods were last checked. */
-    bool claims_changed;
-    uint64_t claims_checked_ms;
     struct recorder *recorder;
     istr who; /* The user name under which the scheduler sends commands. */
     const struct kind *kind_budget;
@@ -103,6 +110,15 @@ struct resident pod_resident(struct scheduler *s, const struct object *pod);
 /* Empties the cache of start times. */
 void pod_start_forget(struct scheduler *s);
 
+/* Returns whether the pod, which may be NULL, uses capacity on a node. */
+bool pod_counts(const struct object *pod);
+
+void coverage_budget_changed(struct scheduler *s, struct object *before, struct object *after);
+/* Returns whether some pods may have the wrong budgets. No victims may be chosen until coverage_turn has caught up. */
+bool coverage_is_stale(const struct scheduler *s);
+void coverage_turn(struct scheduler *s);
+void coverage_forget(struct scheduler *s);
+
 /* Preempts pods of lower priority for `p`, the first pod of a group that fits on no node. The pod is nominated for the
  * victims' node, or bound immediately if only nominations were in its way. Returns the number of commands sent, or 0 if
  * preemption would not help. */
@@ -133,6 +149,8 @@ bool pod_claims_volumes(struct scheduler *s, struct pending *p);
 /* Binds the waiting pods whose claims have become bound, and returns how many there were. A pod whose claims have
  * failed or timed out gives up its node and is retried later. */
 unsigned claiming_turn(struct scheduler *s, uint64_t now_ms);
+/* Has the next claiming_turn check the pods that wait for this claim. */
+void claiming_wake(struct scheduler *s, const struct object *claim);
 struct volume_source pending_volume_source(struct scheduler *s);
 
 extern const struct rate_limit report_rate;

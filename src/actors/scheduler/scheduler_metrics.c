@@ -15,7 +15,7 @@ static size_t length(const struct list *l)
 static void put_pending(const struct scheduler *s, struct buf *out)
 {
     static const char name[] = "scheduler_pending_pods";
-    size_t blocked = 0, later = length(&s->queue.later), claiming = length(&s->queue.claiming);
+    size_t blocked = 0, later = s->queue.later.count, claiming = length(&s->queue.claiming);
     list_each(it, &s->queue.blocked)
     {
         blocked += container_of(it, struct pod_group, link)->pods.count;

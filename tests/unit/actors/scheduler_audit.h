@@ -116,13 +116,12 @@ static inline void audit_queue(const struct scheduler *s, struct world *w)
     assert_int_equal(s->queue.by_uid.count, wanting);
     struct pending *p;
     for (size_t i = 0; (p = map_next(&s->queue.by_uid, &i));) {
-        bool listed = !list_empty(&p->link);
+        bool listed = p->is_later;
         assert_int_equal((p->group != NULL) + (p->assumed != NULL) + listed, 1);
         in_lines += p->group != NULL;
         later += listed;
     }
-    list_each(it, &s->queue.later) later--;
-    assert_int_equal(later, 0);
+    assert_int_equal(later, s->queue.later.count);
     struct pod_group *group;
     for (size_t i = 0; (group = map_next(&s->queue.groups, &i)); lines++) {
         assert_non_null(group->pods.root);
@@ -266,6 +265,7 @@ static inline void audit_victims(struct scheduler *s)
 static inline void audit(struct scheduler *s, struct world *w)
 {
     struct placer *fresh = mem_new(struct placer);
+    coverage_turn(s); /* Between turns, this finishes the work that changed budgets have queued. */
     audit_fill(fresh, s, w);
     audit_nodes(&s->placer.nodes, &fresh->nodes);
     audit_spread(&s->placer, fresh);

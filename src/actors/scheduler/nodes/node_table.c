@@ -1,6 +1,7 @@
 #include "actors/scheduler/nodes/node_table.h"
 
 #include "base/mem.h"
+#include "base/work.h"
 #include "proto/object/condition.h"
 
 #include <assert.h>
@@ -50,9 +51,10 @@ bool node_table_before(const struct node_table *t, uint32_t a, uint32_t b)
     return one && other ? strcmp(one, other) < 0 : a < b;
 }
 
-static void node_table_grow(struct node_table *t)
+void node_table_reserve(struct node_table *t, size_t rows)
 {
-    t->cap = t->cap ? t->cap * 2 : 64;
+    if (rows <= t->cap) return;
+    while (t->cap < rows) t->cap = t->cap ? t->cap * 2 : 64;
     t->rows = mem_resize(t->rows, t->cap * sizeof *t->rows);
     t->tiebreak = mem_resize(t->tiebreak, t->cap * sizeof *t->tiebreak);
     map_free(&t->by_name); /* The map points into the rows, which have moved. */
@@ -70,7 +72,7 @@ uint32_t node_table_make(struct node_table *t, istr name)
         index = t->free - 1;
         t->free = t->rows[index].next_free;
     } else {
-        if (t->count == t->cap) node_table_grow(t);
+        node_table_reserve(t, t->count + 1);
         index = t->count++;
     }
     struct node_row *row = &t->rows[index];
@@ -82,6 +84,7 @@ uint32_t node_table_make(struct node_table *t, istr name)
 
 void node_table_touch(struct node_table *t, uint32_t index)
 {
+    work_add(WORK_STEP);
     t->changed[t->sequence++ & (NODE_LOG - 1)] = index;
 }
 

@@ -63,6 +63,8 @@ struct node_table {
 void node_table_init(struct node_table *t);
 void node_table_free(struct node_table *t);
 void node_table_clear(struct node_table *t);
+/* Makes space for this many rows, so that the table need not move while they are added. */
+void node_table_reserve(struct node_table *t, size_t rows);
 /* Adds or updates a node. Returns false if nothing that matters for scheduling has changed. */
 bool node_table_put(struct node_table *t, struct object *node);
 void node_table_drop(struct node_table *t, istr name);

@@ -270,8 +270,4 @@ void driver_index_restored(struct driver_index *x, struct world *w)
     driver_index_free(x);
     x->world = w;
     x->kinds = driver_kinds();
-    for (struct actor *a = world_first(w, x->kinds.node, NULL); a; a = world_next(a, NULL))
-        csi_node_changed(x, NULL, a->object);
-    for (struct actor *a = world_first(w, x->kinds.capacity, NULL); a; a = world_next(a, NULL))
-        room_count(x, a->object, true);
 }

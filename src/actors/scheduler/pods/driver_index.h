@@ -15,7 +15,7 @@ struct driver_index {
     struct map rooms;
     uint64_t rooms_version;
 };
-/* Rebuilds the index from the world. Pods are not included; the caller adds them with driver_index_use. */
+/* Empties the index. The caller fills it with driver_index_changed and driver_index_use. */
 void driver_index_restored(struct driver_index *x, struct world *w);
 void driver_index_free(struct driver_index *x);
 /* Updates the index for a change to a CSINode or a CSIStorageCapacity. */

@@ -29,6 +29,13 @@ static int pod_order(const void *key, const struct tree_node *node)
     return compare_u64(*(const uint64_t *)key, container_of(node, struct pending, node)->order);
 }
 
+static int retry_order(const void *key, const struct tree_node *node)
+{
+    const struct pending *a = key, *b = container_of(node, struct pending, node);
+    return a->due_ms != b->due_ms ? compare_u64(a->due_ms, b->due_ms)
+                                  : compare_u64(a->order, b->order);
+}
+
 static uint32_t tree_priority(uint64_t order)
 {
     return (uint32_t)XXH3_64bits(&order, sizeof order);
@@ -101,10 +108,11 @@ static void pod_group_free(struct queue *q, struct pod_group *group)
     mem_free(group);
 }
 
-void queue_wake(struct queue *q)
+bool queue_wake(struct queue *q)
 {
-    while (!list_empty(&q->blocked))
-        pod_group_unblock(q, container_of(q->blocked.next, struct pod_group, link));
+    if (list_empty(&q->blocked)) return false;
+    pod_group_unblock(q, container_of(q->blocked.next, struct pod_group, link));
+    return true;
 }
 
 void queue_wake_group(struct queue *q, struct pod_group *group)
@@ -114,7 +122,7 @@ void queue_wake_group(struct queue *q, struct pod_group *group)
 
 void queue_enter(struct queue *q, struct pending *p, const struct pod_group_id *id)
 {
-    assert(!p->group && !p->assumed && list_empty(&p->link));
+    assert(!p->group && !p->assumed && !p->is_later);
     struct pod_group *group = pod_group_get(q, id);
     bool fresh = group->pods.root == NULL;
     tree_insert(&group->pods, &p->order, &p->node, tree_priority(p->order));
@@ -130,7 +138,8 @@ void queue_enter(struct queue *q, struct pending *p, const struct pod_group_id *
 
 void queue_leave(struct queue *q, struct pending *p)
 {
-    list_remove(&p->link);
+    if (p->is_later) tree_remove(&q->later, &p->node);
+    p->is_later = false;
     list_remove(&p->claiming);
     struct pod_group *group = p->group;
     if (!group) return;
@@ -145,22 +154,18 @@ void queue_leave(struct queue *q, struct pending *p)
 void queue_retry_at(struct queue *q, struct pending *p, uint64_t due_ms)
 {
     assert(!p->group && !p->assumed);
+    queue_leave(q, p);
     p->due_ms = due_ms;
-    list_remove(&p->link);
-    /* Search from the tail. Only a pod that is backing off can be due later than a newly added one. */
-    struct list *next = &q->later;
-    while (next->prev != &q->later &&
-           container_of(next->prev, struct pending, link)->due_ms > due_ms)
-        next = next->prev;
-    list_push(next, &p->link);
+    p->is_later = true;
+    tree_insert(&q->later, p, &p->node, tree_priority(p->order));
 }
 
 struct pending *queue_due(struct queue *q, uint64_t now_ms)
 {
-    if (list_empty(&q->later)) return NULL;
-    struct pending *p = container_of(q->later.next, struct pending, link);
+    if (!q->later.count) return NULL;
+    struct pending *p = container_of(tree_first(&q->later), struct pending, node);
     if (p->due_ms > now_ms) return NULL;
-    list_remove(&p->link);
+    queue_leave(q, p);
     return p;
 }
 
@@ -182,7 +187,6 @@ struct pending *queue_add(struct queue *q, const struct object *pod)
     p->ns = pod->id->ns;
     p->order = pod->id->created_revision;
     p->body = doc_ref(pod->body);
-    list_init(&p->link);
     list_init(&p->claiming);
     map_put(&q->by_uid, &p->uid, sizeof p->uid, p);
     return p;
@@ -199,9 +203,8 @@ void queue_remove(struct queue *q, struct pending *p)
 
 void queue_init(struct queue *q)
 {
-    *q = (struct queue){.ready.compare = pod_group_order};
+    *q = (struct queue){.ready.compare = pod_group_order, .later.compare = retry_order};
     list_init(&q->blocked);
-    list_init(&q->later);
     list_init(&q->reporting);
     list_init(&q->claiming);
 }

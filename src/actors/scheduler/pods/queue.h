@@ -47,8 +47,8 @@ struct pod_group {
 };
 
 struct pending {
-    struct tree_node node;   /* Links the pod into its group. */
-    struct list link;        /* Links the pod into queue.later. */
+    struct tree_node node;   /* Links the pod into its group or into queue.later. */
+    bool is_later;           /* The pod is in queue.later. */
     struct pod_group *group; /* The pod's group, or NULL if it is not in one. */
     struct uid uid;
     istr ns;
@@ -68,9 +68,10 @@ struct pending {
     istr nominated;
     /* The number of in-flight commands that write `nominated` to the pod's status. */
     uint32_t nominations_sent;
-    uint32_t rewrites;   /* The number of times that this leader has replaced the pod's reasons. */
-    uint32_t refusals;   /* The number of times that admission has rejected the pod's binding. */
-    uint64_t due_ms;     /* The time at which a pod in queue.later is retried. */
+    uint32_t rewrites; /* The number of times that this leader has replaced the pod's reasons. */
+    uint32_t refusals; /* The number of times that admission has rejected the pod's binding. */
+    uint64_t
+        due_ms; /* The time at which a pod in queue.later or queue.claiming is checked again. */
     uint64_t arrived_ms; /* The time at which this leader first saw the pod. */
 };
 
@@ -78,7 +79,8 @@ struct queue {
     struct map by_uid, groups;
     /* The groups that are not blocked, sorted by priority and then by the order of their first pod. */
     struct tree ready;
-    struct list blocked, later, reporting, claiming;
+    struct tree later; /* The pods that wait for a retry, sorted by due_ms. */
+    struct list blocked, reporting, claiming;
 };
 
 void queue_init(struct queue *q);
@@ -91,7 +93,7 @@ bool queue_has_group(const struct queue *q, const struct pod_group_id *id);
 /* Puts the pod into the group with this ID, creating the group if necessary. If the group is blocked and has no
  * nominated node, it is queued for reporting so that the new pod gets the group's message too. */
 void queue_enter(struct queue *q, struct pending *p, const struct pod_group_id *id);
-/* Takes the pod out of its group, or out of the `later` or `claiming` list. */
+/* Takes the pod out of its group, or out of `later` or `claiming`. */
 void queue_leave(struct queue *q, struct pending *p);
 void queue_retry_at(struct queue *q, struct pending *p, uint64_t due_ms);
 /* Removes the next pod whose retry is due from `later` and returns it, or returns NULL if there is none. */
@@ -99,7 +101,8 @@ struct pending *queue_due(struct queue *q, uint64_t now_ms);
 /* Returns the next pod to schedule without removing it from its group, or NULL if no group is ready. */
 struct pending *queue_first(const struct queue *q);
 void queue_block(struct queue *q, struct pod_group *group);
-void queue_wake(struct queue *q); /* Makes all blocked groups ready. */
+/* Makes one blocked group ready. Returns false if there is none. */
+bool queue_wake(struct queue *q);
 void queue_wake_group(struct queue *q, struct pod_group *group);
 struct pending *pod_group_first(const struct pod_group *group);
 /* Returns the group's first pod whose order is greater than `order`, or NULL. */

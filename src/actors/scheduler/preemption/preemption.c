@@ -56,12 +56,19 @@ static void preemption_touch(struct preemption *e, uint32_t node)
 }
 
 /* Re-evaluates the nodes that have pods of this budget after its allowance changed. That is unnecessary if both the old
- * and the new allowance cover all its pods on any one node. */
+ * and the new allowance cover all its pods on any one node, or if both permit no eviction. */
 static void budget_left_changed(struct preemption *e, const struct budget_cover *c, int64_t before)
 {
     int64_t now = budget_left(c);
-    if (now == before || (now < before ? now : before) >= c->most) return;
-    list_each(it, &c->guards) preemption_touch(e, container_of(it, struct guard, link)->node);
+    if (now == before || (now < before ? now : before) >= c->most || (now <= 0 && before <= 0))
+        return;
+    list_each(it, &c->guards)
+    {
+        /* A ranking that is behind by more changes than there are nodes is rebuilt anyway. */
+        if (!e->ranking_count || e->budget_touches > e->placer->nodes.count) return;
+        e->budget_touches++;
+        preemption_touch(e, container_of(it, struct guard, link)->node);
+    }
 }
 
 /* Adds `more` to the number of running pods of each of these budgets. */
@@ -214,6 +221,7 @@ int64_t preemption_best(struct preemption *e, const struct pod_view *pod)
     struct preemption_input in = preemption_input_for(e, pod);
     if (pod->only_node) return preemption_only(e, &in, pod);
     struct victim_ranking *c = preemption_ranking(e, pod);
+    e->budget_touches = 0;
     e->placer->work += victim_ranking_catch_up(c, &in, pod, &e->victims);
     int64_t node = victim_ranking_best(c);
     if (node >= 0) victims_choose(&in, (uint32_t)node, pod, &e->victims);

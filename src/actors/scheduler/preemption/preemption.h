@@ -18,6 +18,8 @@ struct preemption {
     struct map rankings; /* Maps a victim_ranking_id to its struct victim_ranking. */
     struct list recent;  /* The rankings, most recently used first. */
     uint32_t ranking_count;
+    /* The number of nodes that budgets have logged as changed since a ranking was last used. */
+    uint64_t budget_touches;
     struct victims victims; /* The victims on the node that was evaluated last. */
 };
 

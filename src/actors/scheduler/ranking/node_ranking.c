@@ -238,6 +238,31 @@ static void ranking_add_rows(struct ranking *c, const struct node_table *t)
     }
 }
 
+/* Updates the nodes that are already in the heaps, and adds the next ones. Returns the number of nodes examined. */
+static uint32_t ranking_build_slice(struct ranking *c, const struct nodes_and_pods *w,
+                                    const struct pod_view *pod, uint32_t slice)
+{
+    const struct node_table *t = w->nodes;
+    uint32_t looked = 0;
+    if (!c->partial || t->sequence - c->sequence >= NODE_LOG) {
+        for (uint32_t i = 0; i < c->heap_count; i++) c->heaps[i].count = 0;
+        c->partial = 0;
+        c->sequence = t->sequence;
+    }
+    ranking_make_room(c, t->count);
+    for (; c->sequence < t->sequence; c->sequence++, looked++) {
+        uint32_t index = t->changed[c->sequence & (NODE_LOG - 1)];
+        if (index < c->partial) ranking_refresh(c, w, index, pod);
+    }
+    for (; slice && c->partial < t->count; slice--, looked++) {
+        uint32_t i = c->partial++, heap = c->ranked[i].heap = ranking_heap(c, t, i);
+        heap_append(c, &c->heaps[heap], ranked_node_refresh(c, w, i, pod));
+        heap_up(c, t, &c->heaps[heap], c->ranked[i].at);
+    }
+    if (c->partial == t->count) c->partial = 0;
+    return looked;
+}
+
 uint32_t ranking_lag(const struct ranking *c, const struct node_table *t)
 {
     uint64_t behind = t->sequence - c->sequence;
@@ -247,10 +272,12 @@ uint32_t ranking_lag(const struct ranking *c, const struct node_table *t)
 }
 
 uint32_t ranking_catch_up(struct ranking *c, const struct nodes_and_pods *w,
-                          const struct pod_view *pod)
+                          const struct pod_view *pod, uint32_t slice)
 {
     const struct node_table *t = w->nodes;
     uint64_t looked = ranking_lag(c, t);
+    if (c->partial || (!c->partition && looked == t->count && looked > slice))
+        return ranking_build_slice(c, w, pod, slice);
     if (c->partition && c->partition->fine) demands_refresh(c->partition->fine);
     if (looked == t->count) {
         ranking_build(c, w, pod);

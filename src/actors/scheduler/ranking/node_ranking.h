@@ -49,6 +49,8 @@ struct ranking {
     uint64_t sequence;
     struct ranked_node *ranked; /* The state of each node, by its index in the node table. */
     uint32_t count, cap;
+    /* While the ranking is being built in slices, this is the number of nodes in its heaps. Otherwise it is 0. */
+    uint32_t partial;
     struct node_heap *heaps;
     uint32_t heap_count;
     /* The partition that divides the nodes into heaps, or NULL for one heap per zone. */
@@ -66,9 +68,10 @@ struct ranking *ranking_new(const struct ranking_id *id, struct ranking_partitio
 void ranking_free(struct ranking *r);
 /* Returns about how many nodes ranking_catch_up would examine. */
 uint32_t ranking_lag(const struct ranking *r, const struct node_table *t);
-/* Applies the node changes since the last call. Returns the number of nodes examined. */
+/* Applies the node changes since the last call. A ranking without a partition is built `slice` nodes at a time, and
+ * may be used only if `partial` is 0 afterward. Returns the number of nodes examined. */
 uint32_t ranking_catch_up(struct ranking *r, const struct nodes_and_pods *w,
-                          const struct pod_view *pod);
+                          const struct pod_view *pod, uint32_t slice);
 /* An owner with fewer pods than this is small, and shares a ranking with other small owners. */
 enum { SMALL_OWNER = 32 };
 /* The key of a node on which the ranking's pods cannot currently run. */

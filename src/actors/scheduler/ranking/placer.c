@@ -38,7 +38,7 @@ static struct ranking *placer_ranking(struct placer *p, const struct ranking_id 
 
 void placer_init(struct placer *p)
 {
-    *p = (struct placer){0};
+    *p = (struct placer){.slice = 4096};
     node_table_init(&p->nodes);
     pod_views_init(&p->views);
     shared_rankings_init(&p->shared);
@@ -122,7 +122,8 @@ static int64_t placer_search_shape(struct placer *p, const struct pod_view *pod,
     const struct ranking *known = map_get(&p->rankings, first, sizeof *first);
     if (!s.demands || !known || !known->partition->fine) {
         struct ranking *c = placer_ranking(p, first, s.demands, false);
-        p->work += ranking_catch_up(c, s.world, pod);
+        p->work += ranking_catch_up(c, s.world, pod, p->slice);
+        if (c->partial) return PLACER_UNFINISHED;
         if (!s.demands) return ranking_best(c, s.world, s.owner);
         s.ranking = c;
         bool found = search_by_steps(&s);
@@ -131,7 +132,7 @@ static int64_t placer_search_shape(struct placer *p, const struct pod_view *pod,
     }
     struct ranking_id exact = exact_ranking_id(pod, &s);
     struct ranking *c = placer_ranking(p, &exact, s.demands, true);
-    p->work += ranking_catch_up(c, s.world, pod);
+    p->work += ranking_catch_up(c, s.world, pod, p->slice);
     s.ranking = c;
     s.best.index = -1;
     search_tops(&s);
@@ -140,7 +141,7 @@ static int64_t placer_search_shape(struct placer *p, const struct pod_view *pod,
 
 /* --- shared rankings --- */
 
-/* `otherwise` is the number of nodes that the caller examines if the result is NULL. */
+/* `otherwise` is the number of nodes that the caller examines if the result is NULL. The result may be incomplete. */
 static struct shared_ranking *placer_shared(struct placer *p, const struct pod_view *pod,
                                             const struct demands *d, uint32_t otherwise)
 {
@@ -148,7 +149,7 @@ static struct shared_ranking *placer_shared(struct placer *p, const struct pod_v
     shared_ranking_keys(pod, d, &keys);
     struct shared_ranking *r =
         shared_rankings_get(&p->shared, &p->nodes, p->strategy, buf_str(&keys), otherwise);
-    if (r) p->work += shared_ranking_catch_up(r);
+    if (r) p->work += shared_ranking_catch_up(r, p->slice);
     return r;
 }
 
@@ -156,19 +157,32 @@ struct shared_ranking *placer_shared_ranking(struct placer *p, const struct pod_
                                              struct demands *d)
 {
     if (d) partition_mark_demands(&p->topology, d);
-    return placer_shared(p, pod, d, p->nodes.count);
+    struct shared_ranking *r = placer_shared(p, pod, d, p->nodes.count);
+    return r && !r->paused_at ? r : NULL;
+}
+
+bool placer_prepare(struct placer *p, const struct pod_view *pod)
+{
+    if (p->nodes.count <= p->slice || pod->only_node) return true;
+    struct demands *d = topology_demands(&p->topology, pod);
+    if (d) partition_mark_demands(&p->topology, d);
+    const struct shared_ranking *r = placer_shared(p, pod, d, 0);
+    return !r || !r->paused_at;
 }
 
 /* Searches the shared ranking and stores the result in *best. Returns false if the ranking `id` should be used instead,
- * because it is almost up to date, or because long searches have already cost as much as updating it would. */
+ * because it is being built or is almost up to date, or because long searches have already cost as much as
+ * updating it would. */
 static bool placer_search_shared(struct placer *p, const struct pod_view *pod,
                                  const struct ranking_id *id, struct node_search s, int64_t *best)
 {
     const struct ranking *own = map_get(&p->rankings, id, sizeof *id);
     uint32_t lag = own ? ranking_lag(own, &p->nodes) : p->nodes.count, free_steps = s.steps_max;
-    if (own && lag <= free_steps / 4) return false;
+    if (own && (own->partial || lag <= free_steps / 4)) return false;
     const struct shared_ranking *r = placer_shared(p, pod, s.demands, lag);
     if (!r) return false;
+    *best = PLACER_UNFINISHED;
+    if (r->paused_at) return true;
     /* The partition's ID is left out because it contains addresses, and the amount of work must be reproducible. */
     uint32_t *spent = &p->spent_without[(id->shape.lane[0] ^ id->owner) % SPENT_SLOTS];
     s.steps_max += lag > *spent ? lag - *spent : 0;
@@ -179,7 +193,7 @@ static bool placer_search_shared(struct placer *p, const struct pod_view *pod,
     return found;
 }
 
-int64_t placer_best(struct placer *p, const struct pod_view *pod)
+int64_t placer_try_best(struct placer *p, const struct pod_view *pod)
 {
     struct demands *d = topology_demands(&p->topology, pod);
     if (pod->only_node) return placer_only(p, pod, d);
@@ -193,6 +207,13 @@ int64_t placer_best(struct placer *p, const struct pod_view *pod)
     struct ranking_id id = first_ranking_id(p, pod, &s);
     int64_t best;
     return placer_search_shared(p, pod, &id, s, &best) ? best : placer_search_shape(p, pod, &id, s);
+}
+
+int64_t placer_best(struct placer *p, const struct pod_view *pod)
+{
+    int64_t best;
+    while ((best = placer_try_best(p, pod)) == PLACER_UNFINISHED) continue;
+    return best;
 }
 
 int64_t placer_best_again(struct placer *p, const struct pod_view *pod, istr node,

@@ -23,6 +23,7 @@ enum { RANKED_NODES_MAX = 512 * 1024, RANKINGS_MIN = 8, RANKINGS_MAX = 256 };
 
 struct placer {
     enum scoring_strategy strategy; /* Must be set before the first pod is placed. */
+    uint32_t slice; /* The number of nodes that one call adds to a ranking. Tests lower it. */
     struct node_table nodes;
     struct pod_views views;
     struct spread spread;
@@ -48,8 +49,14 @@ const struct pod_view *placer_view(struct placer *p, istr ns, struct doc *body);
 struct digest placer_class(struct placer *p, const struct pod_view *pod);
 /* Returns the index in `nodes` of the best node for this pod, or -1 if it fits nowhere. The pod is not placed. */
 int64_t placer_best(struct placer *p, const struct pod_view *pod);
-/* Returns the up-to-date shared ranking for this pod and its demands, which may be NULL. If there is none and building
- * it is not worthwhile yet, it returns NULL and assumes that the caller examines all nodes instead. */
+/* Works like placer_best, but returns PLACER_UNFINISHED if it has only built a part of a ranking. The next call for
+ * such a pod continues that work. */
+enum { PLACER_UNFINISHED = -2 };
+int64_t placer_try_best(struct placer *p, const struct pod_view *pod);
+/* Builds a part of the shared ranking that explains why the pod fits nowhere. Returns false if parts remain. */
+bool placer_prepare(struct placer *p, const struct pod_view *pod);
+/* Returns the up-to-date shared ranking for this pod and its demands, which may be NULL. If it is incomplete, or
+ * building it is not worthwhile yet, it returns NULL and assumes that the caller examines all nodes instead. */
 struct shared_ranking *placer_shared_ranking(struct placer *p, const struct pod_view *pod,
                                              struct demands *d);
 /* Works like placer_best for a pod that is already counted on `node` with the view `counted`. The pod is not counted

@@ -248,20 +248,28 @@ static void shared_ranking_refresh(struct shared_ranking *r, uint32_t node)
     if (before && before != member->bucket) bucket_settle(r, before);
 }
 
-uint64_t shared_ranking_catch_up(struct shared_ranking *r)
+uint64_t shared_ranking_catch_up(struct shared_ranking *r, uint32_t slice)
 {
     const struct node_table *t = r->nodes;
     uint64_t behind = t->sequence - r->sequence;
-    bool all = !r->count || behind >= NODE_LOG || behind > t->count;
+    bool all = !r->count || behind >= NODE_LOG || (behind > t->count && !r->paused_at);
     if (t->count > r->cap) {
         r->cap = t->cap;
         r->items = mem_resize(r->items, r->cap * sizeof *r->items);
         r->members = mem_resize(r->members, r->cap * sizeof *r->members);
     }
     for (; r->count < t->count; r->count++) r->members[r->count] = (struct bucket_member){0};
-    for (uint32_t i = 0; all && i < t->count; i++) shared_ranking_refresh(r, i);
-    for (uint64_t at = r->sequence; !all && at < t->sequence; at++)
-        shared_ranking_refresh(r, t->changed[at & (NODE_LOG - 1)]);
-    r->sequence = t->sequence;
-    return all ? t->count : behind;
+    /* The changes during a pause come on top of the slice, so that the ranking catches up in a busy cluster too. */
+    uint64_t examined = 0, most = slice + (r->paused_at && !all ? t->sequence - r->paused_at : 0);
+    if (all) {
+        r->sequence = t->sequence;
+        r->next_node = 0;
+        r->end_node = t->count;
+    }
+    for (; examined < most && r->sequence < t->sequence; examined++)
+        shared_ranking_refresh(r, t->changed[r->sequence++ & (NODE_LOG - 1)]);
+    for (; examined < most && r->next_node < r->end_node; examined++)
+        shared_ranking_refresh(r, r->next_node++);
+    r->paused_at = r->sequence < t->sequence || r->next_node < r->end_node ? t->sequence : 0;
+    return examined;
 }

@@ -67,6 +67,10 @@ struct shared_ranking {
     uint32_t key_count, selected;
     /* The sequence number of the first node table change that has not been applied yet. */
     uint64_t sequence;
+    /* While the ranking is being built, this range of nodes has yet to be examined. */
+    uint32_t next_node, end_node;
+    /* The node table's sequence number after the last catch-up if that was incomplete, and otherwise 0. */
+    uint64_t paused_at;
     /* These two arrays are indexed by node. The load in an item is negated for MOST_ALLOCATED, so that smaller is
      * always better. */
     struct load_item *items;
@@ -85,8 +89,9 @@ void shared_ranking_keys(const struct pod_view *pod, const struct demands *d, st
 struct shared_ranking *shared_ranking_new(const struct node_table *nodes,
                                           enum scoring_strategy strategy, struct str keys);
 void shared_ranking_free(struct shared_ranking *r);
-/* Applies the node changes since the last call. Returns the number of nodes examined. */
-uint64_t shared_ranking_catch_up(struct shared_ranking *r);
+/* Applies about `slice` of the node changes since the last call. The ranking may be used only if `paused_at` is 0
+ * afterward. Returns the number of nodes examined. */
+uint64_t shared_ranking_catch_up(struct shared_ranking *r, uint32_t slice);
 /* Returns the classes whose nodes have this label, or NULL if there are none. */
 const struct label_classes *shared_ranking_label(const struct shared_ranking *r, istr key,
                                                  struct str value);

@@ -3,6 +3,7 @@
 #include "actors/scheduler/topology/topology_internal.h"
 
 #include "base/mem.h"
+#include "base/work.h"
 
 #include <xxhash.h>
 
@@ -185,6 +186,7 @@ static void term_count_all(struct topology *t, struct term *term)
 {
     for (uint32_t i = 0; i < t->nodes->count; i++) {
         const struct node_row *row = &t->nodes->rows[i];
+        work_add((1ULL + row->same_count) * WORK_STEP);
         for (uint32_t k = 0; k < row->same_count; k++) {
             const struct same_pods *pods = &row->same[k];
             const struct rule_group *g = pods->group;

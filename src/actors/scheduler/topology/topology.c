@@ -1,6 +1,7 @@
 #include "actors/scheduler/topology/topology_internal.h"
 
 #include "base/mem.h"
+#include "base/work.h"
 
 void topology_init(struct topology *t, struct node_table *nodes)
 {
@@ -110,6 +111,7 @@ static void topology_count_namespace(struct topology *t, istr ns, int sign)
 {
     for (uint32_t i = 0; i < t->nodes->count; i++) {
         struct node_row *row = &t->nodes->rows[i];
+        work_add((1ULL + row->same_count) * WORK_STEP);
         for (uint32_t k = 0; k < row->same_count; k++)
             if (row->same[k].view->ns == ns) same_pods_count(t, i, &row->same[k], sign);
     }

@@ -315,9 +315,30 @@ static void pods_that_all_differ_cost_no_pass_over_the_nodes(void **state)
     }
 }
 
+static void rankings_that_are_built_between_changes_choose_the_same_nodes(void **state)
+{
+    (void)state;
+    unsigned pauses = 0;
+    for (uint64_t seed = 0; seed < 6; seed++) {
+        struct test_cluster *c = test_cluster_open(LEAST_ALLOCATED, seed);
+        c->placer.slice = 16;
+        for (unsigned i = 0; i < NODES - 30; i++) random_node(c, i);
+        for (unsigned i = 0; i < 100; i++) {
+            struct doc *body = random_pod(c);
+            const struct pod_view *pod = placer_view(&c->placer, istr_of("a"), body);
+            for (; placer_try_best(&c->placer, pod) == PLACER_UNFINISHED; pauses++)
+                random_change(c);
+            place_and_compare(c, body);
+        }
+        test_cluster_close(c);
+    }
+    assert_true(pauses > 100);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(rankings_that_are_built_between_changes_choose_the_same_nodes),
         cmocka_unit_test(choices_and_explanations_equal_those_of_a_search_through_all_nodes),
         cmocka_unit_test(pods_that_all_differ_cost_no_pass_over_the_nodes),
     };
