@@ -1,10 +1,7 @@
 #include "base/str.h"
 
-#include "base/map.h"
 #include "base/mem.h"
 #include "base/work.h"
-
-#include <pthread.h>
 
 int str_cmp(struct str a, struct str b)
 {
@@ -108,32 +105,4 @@ bool str_is_utf8(struct str s)
         p += more + 1;
     }
     return true;
-}
-
-static pthread_mutex_t intern_lock = PTHREAD_MUTEX_INITIALIZER;
-static struct map intern_table;
-
-istr istr_get(struct str text)
-{
-    pthread_mutex_lock(&intern_lock);
-    char *found = map_get(&intern_table, text.p, text.n);
-    if (!found) {
-        found = mem_strndup(text.p, text.n);
-        map_put(&intern_table, found, text.n, found);
-    }
-    pthread_mutex_unlock(&intern_lock);
-    return found;
-}
-
-istr istr_of(const char *z)
-{
-    return istr_get(str_of(z));
-}
-
-istr istr_find(struct str text)
-{
-    pthread_mutex_lock(&intern_lock);
-    istr found = map_get(&intern_table, text.p, text.n);
-    pthread_mutex_unlock(&intern_lock);
-    return found;
 }

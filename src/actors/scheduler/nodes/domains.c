@@ -1,5 +1,6 @@
 #include "actors/scheduler/nodes/domains.h"
 
+#include "base/intern.h"
 #include "base/mem.h"
 
 #include <assert.h>
@@ -7,7 +8,7 @@
 struct domains *domains_new(istr key)
 {
     struct domains *d = mem_new(struct domains);
-    d->key = key;
+    d->key = istr_retain(key);
     d->free = NO_DOMAIN;
     return d;
 }
@@ -17,6 +18,7 @@ void domains_free(struct domains *d)
     uint32_t *number;
     for (size_t i = 0; (number = map_next(&d->by_value, &i));) mem_free(number);
     map_free(&d->by_value);
+    istr_release(d->key);
     mem_free(d->all);
     mem_free(d->nodes);
     mem_free(d);

@@ -1,5 +1,6 @@
 #include "actors/scheduler/pods/delayed_claims.h"
 
+#include "base/intern.h"
 #include "base/mem.h"
 
 #include <stdlib.h>
@@ -54,7 +55,7 @@ bool delayed_claim_read(const struct volume_source *from, const struct object *c
         out->rooms = from->drivers;
     if (!node.n && provisions && !out->rooms && !doc_path(class->body, "allowedTopologies").count)
         return false;
-    if (node.n) out->node = istr_get(node);
+    if (node.n) out->node = istr_hold(node);
     if (provisions) out->class = object_ref(class);
     if (node.n) return true;
     volume_index_each(from->index, &needs, from->now_ms, add_candidate, out);
@@ -67,15 +68,16 @@ void delayed_claim_free(struct delayed_claim *c)
     for (uint32_t i = 0; i < c->count; i++) object_unref(c->candidates[i].volume);
     mem_free(c->candidates);
     object_unref(c->class);
+    istr_release(c->node);
     *c = (struct delayed_claim){0};
 }
 
 struct digest delayed_claim_digest(const struct delayed_claim *c)
 {
     struct digest class = c->class ? c->class->digest : (struct digest){0};
+    struct str node = c->node ? istr_text(c->node) : STR("");
     uint64_t room[2] = {c->rooms ? c->rooms->rooms_version : 0, c->rooms ? (uint64_t)c->bytes : 0};
-    struct digest_part parts[] = {
-        {&c->node, sizeof c->node}, {&class, sizeof class}, {room, sizeof room}};
+    struct digest_part parts[] = {{node.p, node.n}, {&class, sizeof class}, {room, sizeof room}};
     struct digest sum = digest_of_parts(parts, 3);
     for (uint32_t i = 0; i < c->count; i++) {
         const struct ident *id = c->candidates[i].volume->id;

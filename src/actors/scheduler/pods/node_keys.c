@@ -1,5 +1,6 @@
 #include "actors/scheduler/pods/node_keys.h"
 
+#include "base/intern.h"
 #include "base/mem.h"
 
 const char node_key_name[] = "metadata.name";
@@ -18,7 +19,7 @@ static void key_list_add(struct key_list *list, istr key)
 static void key_list_add_term(struct key_list *list, struct mp term)
 {
     for (struct mp_iter it = mp_items(mp_get(term, "matchExpressions")); mp_iter_next(&it);)
-        key_list_add(list, istr_get(mp_str(mp_get(it.value, "key"))));
+        key_list_add(list, istr_hold(mp_str(mp_get(it.value, "key"))));
     if (mp_get(term, "matchFields").count) key_list_add(list, node_key_name);
 }
 
@@ -35,7 +36,7 @@ struct node_keys node_keys_read(struct mp node_selector, struct mp node_affinity
     struct mp required = mp_get(node_affinity, "requiredDuringSchedulingIgnoredDuringExecution"),
               preferred = mp_get(node_affinity, "preferredDuringSchedulingIgnoredDuringExecution");
     for (struct mp_iter it = mp_items(node_selector); mp_iter_next(&it);)
-        key_list_add(&list, istr_get(it.key));
+        key_list_add(&list, istr_hold(it.key));
     for (struct mp_iter it = mp_items(mp_get(required, "nodeSelectorTerms")); mp_iter_next(&it);)
         key_list_add_term(&list, it.value);
     for (struct mp_iter it = mp_items(preferred); mp_iter_next(&it);)
@@ -43,6 +44,32 @@ struct node_keys node_keys_read(struct mp node_selector, struct mp node_affinity
     struct node_keys keys = {.at = list.at};
     if (list.count) qsort(list.at, list.count, sizeof *list.at, key_order);
     for (uint32_t i = 0; i < list.count; i++)
-        if (!i || list.at[i] != list.at[i - 1]) keys.at[keys.count++] = list.at[i];
+        if (!i || list.at[i] != list.at[i - 1])
+            keys.at[keys.count++] = list.at[i];
+        else
+            node_key_release(list.at[i]);
     return keys;
+}
+
+void node_keys_free(struct node_keys *keys)
+{
+    for (uint32_t i = 0; i < keys->count; i++) node_key_release(keys->at[i]);
+    mem_free(keys->at);
+}
+
+istr node_key_find(struct str text)
+{
+    istr key = istr_hold(text);
+    istr_release(key);
+    return key;
+}
+
+void node_key_retain(istr key)
+{
+    if (key && key != node_key_name) istr_retain(key);
+}
+
+void node_key_release(istr key)
+{
+    if (key != node_key_name) istr_release(key);
 }

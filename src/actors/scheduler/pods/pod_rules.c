@@ -1,5 +1,6 @@
 #include "actors/scheduler/pods/pod_rules.h"
 
+#include "base/intern.h"
 #include "base/mem.h"
 #include "proto/record/record.h"
 
@@ -60,10 +61,10 @@ static struct peers peers_read(istr ns, struct mp rule, struct mp labels)
     buf_auto struct buf text = BUF_INIT;
     bool own = by.type != MP_MAP && !(names.type == MP_ARRAY && names.count);
     p.namespaces = mem_alloc((1 + (own ? 0 : names.count)) * sizeof *p.namespaces);
-    if (own) p.namespaces[p.namespace_count++] = ns;
+    if (own) p.namespaces[p.namespace_count++] = ns ? istr_hold(istr_str(ns)) : NULL;
     if (!own)
         for (struct mp_iter it = mp_items(names); mp_iter_next(&it);)
-            p.namespaces[p.namespace_count++] = istr_get(mp_str(it.value));
+            p.namespaces[p.namespace_count++] = istr_hold(mp_str(it.value));
     if (by.type == MP_MAP && selector_from_doc(by, &p.namespaces_by_labels, NULL))
         p.namespaces_by_labels = NULL;
     if (!own) qsort(p.namespaces, p.namespace_count, sizeof *p.namespaces, compare_names);
@@ -77,6 +78,7 @@ static struct peers peers_read(istr ns, struct mp rule, struct mp labels)
 
 static void peers_free(struct peers *p)
 {
+    for (uint32_t i = 0; i < p->namespace_count; i++) istr_release(p->namespaces[i]);
     mem_free(p->namespaces);
     selector_free(p->namespaces_by_labels);
     selector_free(p->labels);
@@ -105,7 +107,7 @@ static struct pod_rule *add_rule(struct reader *r, enum rule_kind kind, struct m
     struct peers *peers = &r->out->peers[r->out->peers_count++];
     *peers = peers_read(r->ns, rule, r->labels);
     *new = (struct pod_rule){.kind = kind,
-                             .key = istr_get(mp_str(mp_get(rule, "topologyKey"))),
+                             .key = istr_hold(mp_str(mp_get(rule, "topologyKey"))),
                              .peers = peers,
                              .peers_count = 1};
     return new;
@@ -121,7 +123,7 @@ static void add_near(struct reader *r, struct mp terms)
     for (uint32_t i = 0; i < terms.count; i++) {
         struct pod_rule *rule = &r->out->rules[r->out->count++];
         *rule = (struct pod_rule){.kind = RULE_AFFINITY,
-                                  .key = rule[-(int64_t)terms.count].key,
+                                  .key = istr_retain(rule[-(int64_t)terms.count].key),
                                   .peers = first,
                                   .peers_count = terms.count};
     }
@@ -185,6 +187,7 @@ void pod_rules_unref(struct pod_rules *r)
 {
     if (!r || --r->refs) return;
     for (uint32_t i = 0; i < r->peers_count; i++) peers_free(&r->peers[i]);
+    for (uint32_t i = 0; i < r->count; i++) istr_release(r->rules[i].key);
     mem_free(r->peers);
     mem_free(r->rules);
     mem_free(r);

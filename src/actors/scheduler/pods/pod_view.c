@@ -1,6 +1,7 @@
 #include "actors/scheduler/pods/pod_view.h"
 
 #include "actors/scheduler/pods/volumes.h"
+#include "base/intern.h"
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
 #include "proto/object/pod.h"
@@ -10,7 +11,8 @@ void pod_view_free(struct pod_view *p)
     extended_free(&p->extended);
     host_ports_free(&p->ports);
     pod_rules_unref(p->rules);
-    mem_free(p->node_keys.at);
+    node_keys_free(&p->node_keys);
+    istr_release(p->only_node);
     mem_free(p->bytes);
 }
 
@@ -170,7 +172,7 @@ void pod_view_read(struct pod_view *p, const struct pod_source *from,
     p->tolerations = filled_or_nothing(mp_get(spec, "tolerations"));
     p->node_keys = node_keys_read(p->selector, p->affinity);
     struct str only = affinity_only_node(p->affinity);
-    p->only_node = only.n ? istr_get(only) : NULL;
+    p->only_node = only.n ? istr_hold(only) : NULL;
     host_ports_of_pod(spec, &p->ports);
     p->priority = priority_of(spec);
     struct str scheduler = mp_str(mp_get(spec, "schedulerName"));

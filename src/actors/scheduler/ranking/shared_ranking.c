@@ -25,6 +25,7 @@ struct shared_ranking *shared_ranking_new(const struct node_table *nodes,
     r->strategy = strategy;
     r->keys = mem_copy(keys.p, keys.n);
     r->key_count = (uint32_t)(keys.n / sizeof(istr));
+    for (uint32_t i = 0; i < r->key_count; i++) node_key_retain(r->keys[i]);
     while (r->keys[r->selected]) r->selected++;
     list_init(&r->classes);
     return r;
@@ -215,6 +216,7 @@ void shared_ranking_free(struct shared_ranking *r)
     map_free(&r->bucket_by_id);
     map_free(&r->class_by_id);
     map_free(&r->label_by_id);
+    for (uint32_t i = 0; i < r->key_count; i++) node_key_release(r->keys[i]);
     mem_free(r->keys);
     mem_free(r->items);
     mem_free(r->members);

@@ -119,7 +119,7 @@ static void walk_selector(struct bucket_walk *w)
     const struct label_classes *rarest = NULL;
     for (struct mp_iter it = mp_items(w->pod->selector); mp_iter_next(&it);) {
         const struct label_classes *label =
-            shared_ranking_label(w->ranking, istr_get(it.key), mp_str(it.value));
+            shared_ranking_label(w->ranking, node_key_find(it.key), mp_str(it.value));
         if (!label) return;
         if (!rarest || label->count < rarest->count) rarest = label;
     }
@@ -134,7 +134,7 @@ static struct mp term_listed_values(struct mp term, istr *key)
         if (mp_is(mp_get(it.value, "operator"), "In")) return mp_get(it.value, "values");
     for (struct mp_iter it = mp_items(mp_get(term, "matchExpressions")); mp_iter_next(&it);) {
         if (!mp_is(mp_get(it.value, "operator"), "In")) continue;
-        *key = istr_get(mp_str(mp_get(it.value, "key")));
+        *key = node_key_find(mp_str(mp_get(it.value, "key")));
         return mp_get(it.value, "values");
     }
     return (struct mp){0};

@@ -1,5 +1,6 @@
 #include "actors/scheduler/topology/counted_nodes.h"
 
+#include "base/intern.h"
 #include "base/mem.h"
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
@@ -38,8 +39,8 @@ struct digest counted_nodes_id(const struct pod_constraint *of)
     uint32_t count = list_keys(of, keys);
     buf_auto struct buf b = BUF_INIT;
     buf_putc(&b, of->rule->honors_taints ? 't' : '-');
-    buf_append(&b, &of->rule->key, sizeof of->rule->key);
-    buf_append(&b, keys, count * sizeof *keys);
+    mp_put_str(&b, istr_text(of->rule->key));
+    for (uint32_t i = 0; i < count; i++) mp_put_str(&b, istr_text(keys[i]));
     put_filter(&b, of);
     return digest_of(b.data, b.len);
 }
@@ -52,6 +53,7 @@ struct counted_nodes *counted_nodes_new(const struct pod_constraint *of, struct 
     n->honors_taints = of->rule->honors_taints;
     n->keys = mem_alloc(of->pod->rules->count * sizeof *n->keys);
     n->key_count = list_keys(of, n->keys);
+    for (uint32_t i = 0; i < n->key_count; i++) istr_retain(n->keys[i]);
     put_filter(&n->filter, of);
     struct mp_cursor c = {n->filter.data, n->filter.data + n->filter.len};
     mp_next(&c, &n->selector);
@@ -62,6 +64,7 @@ struct counted_nodes *counted_nodes_new(const struct pod_constraint *of, struct 
 
 void counted_nodes_free(struct counted_nodes *n)
 {
+    for (uint32_t i = 0; i < n->key_count; i++) istr_release(n->keys[i]);
     mem_free(n->keys);
     buf_free(&n->filter);
     mem_free(n->has);

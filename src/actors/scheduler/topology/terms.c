@@ -2,6 +2,7 @@
  * pods it counts. */
 #include "actors/scheduler/topology/topology_internal.h"
 
+#include "base/intern.h"
 #include "base/mem.h"
 #include "base/work.h"
 
@@ -39,8 +40,10 @@ static void counted_nodes_fill(struct topology *t, struct counted_nodes *r)
             if (rows[i].object) counted_nodes_add(r, i, rows[i].object);
         return;
     }
-    r->selected = topology_domains(t, istr_get(label.key));
-    uint32_t domain = domains_find(r->selected, istr_get(mp_str(label.value)));
+    r->selected = topology_domains(t, node_key_find(label.key));
+    /* The values that nodes have are interned by now. */
+    istr value = istr_find(mp_str(label.value));
+    uint32_t domain = value ? domains_find(r->selected, value) : NO_DOMAIN;
     if (domain == NO_DOMAIN) return;
     for (uint32_t n = domain_first(r->selected, domain); n != NO_NODE;
          n = domain_next(r->selected, n))
@@ -229,7 +232,7 @@ static void term_index(struct topology *t, struct term *term)
 static struct digest term_id(const struct pod_rule *rule, const struct counted_nodes *counted)
 {
     buf_auto struct buf b = BUF_INIT;
-    buf_append(&b, &rule->key, sizeof rule->key);
+    mp_put_str(&b, istr_text(rule->key));
     if (counted) buf_append(&b, &counted->id, sizeof counted->id);
     for (uint32_t i = 0; i < rule->peers_count; i++)
         buf_append(&b, &rule->peers[i].id, sizeof rule->peers[i].id);

@@ -3,6 +3,7 @@
 #include "actors/scheduler_fixture.h"
 
 #include "actors/scheduler/ranking/explain.h"
+#include "base/intern.h"
 #include "kube/selector/affinity.h"
 #include "kube/selector/taints.h"
 
@@ -142,6 +143,34 @@ static void zones_without_nodes_make_way_for_new_ones(void **state)
         if (i % 2) placer_drop_node(p, istr_of("n2"));
     }
     yard_close(p);
+}
+
+static void names_that_only_pods_mention_are_freed(void **state)
+{
+    (void)state;
+    static const char *const specs[] = {
+        "'nodeSelector':{'own-1':'own-2'},'topologySpreadConstraints':[{'topologyKey':'own-3'}],",
+        "'affinity':{'podAffinity':{'requiredDuringSchedulingIgnoredDuringExecution':[{'"
+        "topologyKey':'own-4','namespaces':['own-5'],'labelSelector':{}}]}},",
+        "'affinity':{'nodeAffinity':{'requiredDuringSchedulingIgnoredDuringExecution':{'"
+        "nodeSelectorTerms':[{'matchFields':[{'key':'metadata.name','operator':'In','values':['own-"
+        "6']}]}]}}},"};
+    struct placer *p = yard_open();
+    yard_node(p, "n1", "", "", ROOM);
+    size_t before = istr_count();
+    for (size_t i = 0; i < 3 * COUNT_OF(specs); i++) {
+        buf_auto struct buf why = BUF_INIT;
+        struct doc *body = pod_of(specs[i % COUNT_OF(specs)], "");
+        assert_int_equal(placer_best(p, placer_view(p, NULL, body)), -1);
+        placer_explain(p, placer_view(p, NULL, body), &why);
+        doc_unref(body);
+        pod_views_sweep(&p->views, p->views.all.cap);
+    }
+    assert_null(istr_find(STR("own-1")));
+    istr kept = istr_of("own-3");
+    yard_close(p);
+    assert_int_equal(istr_count(), before + 1);
+    assert_ptr_equal(istr_find(STR("own-3")), kept);
 }
 
 static void host_ports_collide_by_address_protocol_and_port(void **state)
@@ -325,6 +354,7 @@ int main(void)
         cmocka_unit_test(absurd_requests_do_not_corrupt_the_sums),
         cmocka_unit_test(pods_with_uncounted_resources_fit_nowhere),
         cmocka_unit_test(zones_without_nodes_make_way_for_new_ones),
+        cmocka_unit_test(names_that_only_pods_mention_are_freed),
         cmocka_unit_test(host_ports_collide_by_address_protocol_and_port),
         cmocka_unit_test(selectors_and_affinity_choose_by_labels_and_names),
         cmocka_unit_test(preferences_decide_between_nodes_that_fit),
