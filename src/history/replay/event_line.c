@@ -275,12 +275,21 @@ static bool kind_is_called(const struct kind *kind, const char *word)
     return false;
 }
 
+/* A new name takes a place in the process's table of kinds for good, and a master whose table is full cannot read the
+ * objects of a new CRD. Names that users merely ask for therefore get only a small part of it. */
+static bool kind_may_be_named(struct str key)
+{
+    enum { UNKNOWN_NAMES_MAX = CRD_KINDS_MAX / 32 };
+    static atomic_ullong unknown_names;
+    return kind_key_is_custom(key) && (kind_known(key) || unknown_names++ < UNKNOWN_NAMES_MAX);
+}
+
 const struct kind *kind_find_by_name(const char *word, struct error *err)
 {
     for (unsigned i = 0; i < kind_count(); i++)
         if (kind_is_called(kind_at(i), word)) return kind_at(i);
     /* This process may not know the custom resource, so its full name is accepted. */
-    if (kind_key_is_custom(str_of(word))) return kind_by_key(str_of(word));
+    if (kind_may_be_named(str_of(word))) return kind_by_key(str_of(word));
     error_set(err, E_INVALID,
               "there is no kind called '%.80s'; custom kinds have names like "
               "crontabs.stable.example.com",

@@ -1,0 +1,31 @@
+/* Looking up kinds by the names in queries. */
+#include "base/mem.h"
+#include "history/replay/event_line.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+static void queries_cannot_fill_the_table_of_kinds(void **state)
+{
+    (void)state;
+    schema_init();
+    for (unsigned i = 0; i < 1100; i++) {
+        mem_auto char *name = mem_printf("guess%u.example.com", i);
+        assert_int_equal(kind_find_by_name(name, NULL) != NULL, i < 1024);
+    }
+    const struct kind *real = kind_by_key(STR("real.example.com"));
+    assert_non_null(real);
+    assert_ptr_equal(kind_find_by_name("real.example.com", NULL), real);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(queries_cannot_fill_the_table_of_kinds),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
