@@ -10,10 +10,13 @@
 #include <pthread.h>
 #include <stdio.h>
 
+/* Each origin has its own limit, so that neither rejected requests nor many CRDs crowd out the other series. */
+enum series_origin { OF_BUILTIN_KIND, OF_CUSTOM_RESOURCE, OF_REJECTION, ORIGINS };
+
 enum {
-    /* The limit on distinct label sets. Requests with further ones are counted together. */
+    /* The limit on distinct label sets of one origin. Requests with further ones are counted together. */
     SERIES_MAX = 1000,
-    SLOTS = 2048,
+    SLOTS = 4096,
     NAME = 64,
 };
 
@@ -37,7 +40,8 @@ struct request_metrics {
     /* A hash table with linear probing. Series are never removed. */
     _Atomic(struct series *) slots[SLOTS];
     pthread_mutex_t adding;
-    atomic_uint count;
+    unsigned counts[ORIGINS];
+    atomic_bool has_others;
     struct series others;
     struct histogram certificates;
     atomic_uint reading, changing;
@@ -123,7 +127,8 @@ static struct series *series_find(struct request_metrics *m, const struct sort *
     return NULL;
 }
 
-static struct series *series_of(struct request_metrics *m, const struct sort *sort)
+static struct series *series_of(struct request_metrics *m, const struct sort *sort,
+                                enum series_origin origin)
 {
     unsigned at;
     uint64_t hash = hash_bytes(sort, sizeof *sort);
@@ -131,15 +136,16 @@ static struct series *series_of(struct request_metrics *m, const struct sort *so
     if (s) return s;
     pthread_mutex_lock(&m->adding);
     s = series_find(m, sort, hash, &at); /* Another thread may have added the series first. */
-    if (!s && m->count < SERIES_MAX) {
+    if (!s && m->counts[origin] < SERIES_MAX) {
         s = mem_new(struct series);
         s->hash = hash;
         s->sort = *sort;
         s->times.scale = &histogram_requests;
-        m->count++;
+        m->counts[origin]++;
         atomic_store_explicit(&m->slots[at], s, memory_order_release);
     }
     pthread_mutex_unlock(&m->adding);
+    if (!s) m->has_others = true;
     return s ? s : &m->others;
 }
 
@@ -170,7 +176,10 @@ void request_ends(struct request *r)
     unsigned i = 0;
     int code = http_response_status(r->x);
     sort_of(r, &sort);
-    struct series *s = series_of(r->api->metrics, &sort);
+    enum series_origin origin = r->route.type == ROUTE_RESOURCE && r->route.kind->custom
+                                    ? OF_CUSTOM_RESOURCE
+                                    : OF_BUILTIN_KIND;
+    struct series *s = series_of(r->api->metrics, &sort, code / 100 == 4 ? OF_REJECTION : origin);
     while (i + 1 < CODES && codes[i] != code) i++;
     atomic_fetch_add_explicit(&s->answers[i], 1, memory_order_relaxed);
     histogram_add(&s->times, clock_now_us() - r->began_us);
@@ -211,7 +220,7 @@ static void put_each(struct request_metrics *m,
     buf_auto struct buf labels = BUF_INIT;
     for (unsigned i = 0; i < SLOTS; i++)
         if ((s = atomic_load_explicit(&m->slots[i], memory_order_acquire))) put(s, &labels, out);
-    if (m->count == SERIES_MAX) put(&m->others, &labels, out);
+    if (m->has_others) put(&m->others, &labels, out);
 }
 
 void request_metrics_put(struct request_metrics *m, struct buf *out)

@@ -1,12 +1,13 @@
 #include "api/webhooks/webhook_metrics.h"
 
+#include "base/list.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/metric_text.h"
 
 #include <pthread.h>
 
-/* The limit on series per metric. Webhook names could otherwise accumulate over years. */
+/* The limit on series per metric. Webhook names accumulate over years, so the least recently used one goes. */
 enum { SERIES_MAX = 2000 };
 
 #define PREFIX "apiserver_admission_webhook_"
@@ -28,6 +29,7 @@ static const struct {
 enum { DURATION, REQUESTS, REJECTIONS, FAIL_OPEN, METRICS };
 
 struct series {
+    struct list link;
     char *labels;
     uint64_t count;
     struct histogram times; /* Only the DURATION metric uses this. */
@@ -35,13 +37,15 @@ struct series {
 
 struct webhook_metrics {
     pthread_mutex_t lock;
-    struct map series[METRICS]; /* The series of each metric, keyed by their labels. */
+    struct map series[METRICS];  /* The series of each metric, keyed by their labels. */
+    struct list recent[METRICS]; /* The same series, least recently used first. */
 };
 
 struct webhook_metrics *webhook_metrics_new(void)
 {
     struct webhook_metrics *m = mem_new(struct webhook_metrics);
     pthread_mutex_init(&m->lock, NULL);
+    for (int k = 0; k < METRICS; k++) list_init(&m->recent[k]);
     return m;
 }
 
@@ -64,13 +68,21 @@ static void count(struct webhook_metrics *m, int metric, const struct buf *label
 {
     struct map *all = &m->series[metric];
     struct series *s = map_get(all, labels->data, labels->len);
-    if (!s && all->count >= SERIES_MAX) return;
-    if (!s) {
+    if (!s && all->count >= SERIES_MAX) {
+        struct series *oldest = container_of(list_shift(&m->recent[metric]), struct series, link);
+        map_del(all, oldest->labels, strlen(oldest->labels));
+        mem_free(oldest->labels);
+        mem_free(oldest);
+    }
+    if (s) {
+        list_remove(&s->link);
+    } else {
         s = mem_new(struct series);
         s->labels = mem_strndup(labels->data, labels->len);
         s->times.scale = &histogram_requests;
         map_put(all, s->labels, labels->len, s);
     }
+    list_push(&m->recent[metric], &s->link);
     s->count++;
     if (metric == DURATION) histogram_add(&s->times, us);
 }
