@@ -209,13 +209,6 @@ void volume_index_free(struct volume_index *x)
     *x = (struct volume_index){0};
 }
 
-void volume_index_restored(struct volume_index *x, struct world *w)
-{
-    volume_index_free(x);
-    for (struct actor *a = world_first(w, kind_pv, NULL); a; a = world_next(a, NULL))
-        volume_put(x, a->object);
-}
-
 /* --- lookups --- */
 
 struct volume_search {

@@ -16,7 +16,6 @@ struct volume_index { /* A zeroed struct is an empty index. */
 /* Updates the index for a change to a PersistentVolume, and ignores changes to other kinds. Returns true if the volume
  * has just become available to claims. */
 bool volume_index_changed(struct volume_index *x, const struct change *change);
-void volume_index_restored(struct volume_index *x, struct world *w);
 /* Frees the contents and leaves the index empty and usable. */
 void volume_index_free(struct volume_index *x);
 
