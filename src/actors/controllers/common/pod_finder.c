@@ -1,22 +1,43 @@
 #include "actors/controllers/common/pod_finder.h"
 
 #include "actors/controllers/common/actor_index.h"
+#include "actors/controllers/common/work_queue.h"
 #include "base/mem.h"
+
+enum {
+    STEP_PODS = 32,
+    /* The most pods that are sorted or indexed in one call. A search for more scans the namespace. */
+    BULK_PODS = 4096,
+};
 
 /* A namespace that had many pods when it was scanned. */
 struct scanned_namespace {
     istr name;
-    /* The number of scans. Once it reaches POD_FINDER_SCANS, `labels` indexes all pods in the namespace. */
-    unsigned scans;
+    unsigned scans; /* The number of scans. The index is built once it reaches POD_FINDER_SCANS. */
+    /* The index has all pods if it is complete, and otherwise those up to the cursor. */
     struct actor_index labels;
-    size_t pods;
+    struct world_cursor cursor;
+    bool is_complete;
+    size_t indexed;
+    size_t pods; /* The number of pods. It is an estimate until the index is complete. */
     /* The number of pods that were created, removed or relabeled since the last search. */
     size_t updates;
 };
 
-static bool is_indexed(const struct scanned_namespace *n)
+struct pod_search {
+    struct pod_finder *finder;
+    istr ns;
+    const struct selector *selector;
+    /* References to the pods that the index has named, or NULL while the namespace is scanned. */
+    struct ident **candidates;
+    size_t count, at;
+    struct world_cursor cursor;
+    size_t scanned;
+};
+
+static bool cursor_has_passed(const struct world_cursor *cursor, struct str name)
 {
-    return n && n->scans >= POD_FINDER_SCANS;
+    return str_cmp(name, (struct str){cursor->name, cursor->name_len}) <= 0;
 }
 
 static struct str label_key(struct buf *out, struct str key, struct str value)
@@ -32,6 +53,7 @@ static void index_labels(struct scanned_namespace *n, struct actor *a, const str
                          int sign)
 {
     buf_auto struct buf key = BUF_INIT;
+    n->indexed += (size_t)sign;
     for (struct mp_iter it = mp_items(object_labels(pod)); mp_iter_next(&it);)
         actor_index_update(&n->labels, label_key(&key, it.key, mp_str(it.value)), a, sign);
 }
@@ -66,16 +88,44 @@ void pod_finder_changed(struct pod_finder *f, const struct object *before,
     if (!after) n->pods--;
     if (!n->pods || ++n->updates > n->pods + POD_FINDER_MANY_PODS) {
         scanned_namespace_free(map_del(&f->namespaces, &ns, sizeof ns));
-    } else if (is_indexed(n)) {
+    } else if (n->is_complete || cursor_has_passed(&n->cursor, object_name(any))) {
         struct actor *a = actor_of(f->world, any);
         if (before) index_labels(n, a, before, -1);
         if (after) index_labels(n, a, after, 1);
     }
 }
 
-/* Visits the pods that have the rarest of the labels that the selector requires. Returns false if it requires none. */
-static bool search_index(const struct scanned_namespace *n, const struct selector *selector,
-                         pod_finder_fn *fn, void *ctx)
+/* Returns the namespace of the search if it should have an index, and otherwise NULL. */
+static struct scanned_namespace *namespace_to_index(const struct pod_search *s)
+{
+    struct str key, value;
+    struct scanned_namespace *n = map_get(&s->finder->namespaces, &s->ns, sizeof s->ns);
+    if (!n || !selector_required_label(s->selector, &key, &value)) return NULL;
+    n->updates = 0;
+    return n->scans >= POD_FINDER_SCANS ? n : NULL;
+}
+
+/* Pods are delivered in name order, so a walk ends at the first one that has not been. */
+static bool is_delivered(const struct pod_finder *f, const struct actor *a)
+{
+    return a && world_has_delivered(f->subscriber, a);
+}
+
+static void index_extend(const struct pod_finder *f, struct scanned_namespace *n, size_t most)
+{
+    struct actor *a = world_resume(f->world, kind_pod, n->name, &n->cursor);
+    for (; most && is_delivered(f, a); a = world_next(a, n->name), most--) {
+        index_labels(n, a, a->object, 1);
+        world_cursor_set(&n->cursor, a);
+    }
+    n->is_complete = !is_delivered(f, a);
+    if (n->is_complete || n->pods < n->indexed) n->pods = n->indexed;
+}
+
+/* Lists the pods that have the rarest of the labels that the selector requires. Returns false if they are more than
+ * `most`. */
+static bool index_find(const struct scanned_namespace *n, const struct selector *selector,
+                       size_t most, struct actor_list *out)
 {
     buf_auto struct buf key = BUF_INIT;
     struct str name, value, best_name = {0}, best_value = {0};
@@ -84,40 +134,102 @@ static bool search_index(const struct scanned_namespace *n, const struct selecto
         size_t count = actor_index_count(&n->labels, label_key(&key, name, value));
         if (count < fewest) fewest = count, best_name = name, best_value = value;
     }
-    if (fewest == SIZE_MAX) return false;
-    actor_list_auto struct actor_list pods = {0};
-    actor_index_collect(&n->labels, label_key(&key, best_name, best_value), &pods);
-    actor_list_sort(&pods);
-    for (size_t i = 0; i < pods.count; i++) fn(ctx, pods.items[i]->object);
+    if (fewest > most) return false;
+    actor_index_collect(&n->labels, label_key(&key, best_name, best_value), out);
+    actor_list_sort(out);
     return true;
 }
 
-/* Visits all pods in the namespace and returns their number. Also indexes them in `building`, unless that is NULL. */
-static size_t scan_namespace(const struct pod_finder *f, istr ns,
-                             struct scanned_namespace *building, pod_finder_fn *fn, void *ctx)
+/* Visits further pods of the namespace, and returns whether they were the last. */
+static bool scan_namespace(struct pod_search *s, size_t most, pod_finder_fn *fn, void *ctx)
 {
-    size_t count = 0;
-    for (struct actor *a = world_first(f->world, kind_pod, ns); a; a = world_next(a, ns)) {
-        if (!world_has_delivered(f->subscriber, a)) continue;
-        if (building) index_labels(building, a, a->object, 1);
+    struct pod_finder *f = s->finder;
+    bool was_long = s->scanned >= POD_FINDER_MANY_PODS;
+    struct actor *a = world_resume(f->world, kind_pod, s->ns, &s->cursor);
+    for (; most && is_delivered(f, a); a = world_next(a, s->ns), s->scanned++) {
         fn(ctx, a->object);
-        count++;
+        if (!--most) world_cursor_set(&s->cursor, a);
     }
-    return count;
+    struct scanned_namespace *n = map_get(&f->namespaces, &s->ns, sizeof s->ns);
+    if (!was_long && s->scanned >= POD_FINDER_MANY_PODS) {
+        if (!n) {
+            n = mem_new(struct scanned_namespace);
+            n->name = s->ns;
+            map_put(&f->namespaces, &n->name, sizeof n->name, n);
+        }
+        n->scans++;
+    }
+    if (n && !n->is_complete && n->pods < s->scanned) n->pods = s->scanned;
+    return !is_delivered(f, a);
 }
 
 bool pod_finder_each(struct pod_finder *f, istr ns, const struct selector *selector,
                      pod_finder_fn *fn, void *ctx)
 {
-    struct scanned_namespace *n = map_get(&f->namespaces, &ns, sizeof ns);
-    if (n) n->updates = 0;
-    if (is_indexed(n) && search_index(n, selector, fn, ctx)) return false;
-    bool builds = n && !is_indexed(n) && ++n->scans == POD_FINDER_SCANS;
-    size_t pods = scan_namespace(f, ns, builds ? n : NULL, fn, ctx);
-    if (!n && pods >= POD_FINDER_MANY_PODS) {
-        n = mem_new(struct scanned_namespace);
-        *n = (struct scanned_namespace){.name = ns, .scans = 1, .pods = pods};
-        map_put(&f->namespaces, &n->name, sizeof n->name, n);
+    actor_list_auto struct actor_list pods = {0};
+    struct pod_search s = {.finder = f, .ns = ns, .selector = selector};
+    struct scanned_namespace *n = namespace_to_index(&s);
+    if (n && !n->is_complete) index_extend(f, n, BULK_PODS);
+    if (!n || !n->is_complete) return scan_namespace(&s, SIZE_MAX, fn, ctx);
+    index_find(n, selector, SIZE_MAX, &pods);
+    for (size_t i = 0; i < pods.count; i++) fn(ctx, pods.items[i]->object);
+    return false;
+}
+
+/* --- searches --- */
+
+struct pod_search *pod_search_begin(struct pod_finder *f, istr ns, const struct selector *selector)
+{
+    if (!selector || world_delivers_later(f->subscriber, kind_pod)) return NULL;
+    struct pod_search *s = mem_alloc(sizeof *s);
+    *s = (struct pod_search){.finder = f, .ns = ns, .selector = selector};
+    return s;
+}
+
+void pod_search_end(struct pod_search **search)
+{
+    struct pod_search *s = *search;
+    if (!s) return;
+    for (size_t i = 0; i < s->count; i++) ident_unref(s->candidates[i]);
+    mem_free(s->candidates);
+    mem_free(s);
+    *search = NULL;
+}
+
+static void search_take_candidates(struct pod_search *s, const struct scanned_namespace *n)
+{
+    actor_list_auto struct actor_list pods = {0};
+    if (!index_find(n, s->selector, BULK_PODS, &pods)) return;
+    s->candidates = mem_alloc((pods.count + 1) * sizeof(struct ident *));
+    for (size_t i = 0; i < pods.count; i++)
+        if (!cursor_has_passed(&s->cursor, actor_name(pods.items[i])))
+            s->candidates[s->count++] = ident_ref(pods.items[i]->object->id);
+}
+
+/* Returns whether this was the last step. Searches that run at the same time build the index together, instead of each
+ * scanning the namespace. */
+static bool search_step(struct pod_search *s, pod_finder_fn *fn, void *ctx)
+{
+    struct scanned_namespace *n = s->candidates ? NULL : namespace_to_index(s);
+    if (n && !n->is_complete) {
+        index_extend(s->finder, n, STEP_PODS);
+        return false;
     }
+    if (n) search_take_candidates(s, n);
+    if (!s->candidates) return scan_namespace(s, STEP_PODS, fn, ctx);
+    for (unsigned i = 0; i < STEP_PODS && s->at < s->count; i++) {
+        struct object *pod =
+            world_get(s->finder->world, kind_pod, s->ns, str_of(s->candidates[s->at++]->name));
+        if (pod) fn(ctx, pod);
+    }
+    return s->at == s->count;
+}
+
+bool pod_search_continue(struct pod_search **search, struct work_item *item, pod_finder_fn *fn,
+                         void *ctx)
+{
+    while (*search && !search_step(*search, fn, ctx))
+        if (work_item_yields(item)) return false;
+    pod_search_end(search);
     return true;
 }
