@@ -13,13 +13,6 @@ static bool has_controllers_label(const struct object *endpoints)
     return mp_is(mp_get(object_labels(endpoints), ENDPOINTS_MANAGER_LABEL), ENDPOINTS_MANAGER);
 }
 
-/* Returns whether only the controller has written these Endpoints. Stored Endpoints have managedFields only if a client
- * has written them through the API. */
-static bool is_of_controller(const struct object *endpoints)
-{
-    return !doc_path(endpoints->body, "metadata.managedFields").count;
-}
-
 /* Remembers the Endpoints of a deleted Service for deletion. Endpoints have no owner reference, so the garbage
  * collector does not delete them. They are remembered until they change, because they may lack the controller's label,
  * or a new Service without a selector may reuse the name. */
@@ -53,47 +46,29 @@ static void orphan_delete(struct reconciler *r, struct work_item *item, bool has
     if (!o || o->deleted_s || r->left & LEAVES_ENDPOINTS) return;
     /* Endpoints that a user wrote are kept if the Service has been recreated in the meantime. Applying an unchanged
      * manifest writes nothing, so the controller cannot tell whether the user still wants them. */
-    if (has_service && !has_controllers_label(o) && !is_of_controller(o)) return;
+    if (has_service && !has_controllers_label(o) && !endpoints_are_of_controller(o)) return;
     if (map_get(&controller_of(r)->orphans, &o->id->uid, sizeof o->id->uid) ||
         (!has_service && has_controllers_label(o)))
         work_item_send(item, command_on_version(COMMAND_DELETE, o, r->queue.user, item->cause));
 }
 
-static void endpoints_write(struct service *s, struct work_item *item)
-{
-    struct reconciler *r = &s->controller->reconciler;
-    char since[TIME_TEXT];
-    struct object *old = world_get(r->world, kind_endpoints, s->ns, object_name(s->object));
-    orphan_forget(s->controller, old);
-    if (service_is_external(s->object)) {
-        /* Existing Endpoints are either left over from a previous Service type, or belong to a user and must stay. */
-        if (old && is_of_controller(old))
-            work_item_send(item, command_on(COMMAND_DELETE, old, r->queue.user, item->cause));
-        return;
-    }
-    struct doc *body = endpoints_body(s, old);
-    if (old && mp_same(doc_root(body), doc_root(old->body))) {
-        doc_unref(body);
-        service_changed_at(s, SINCE_ENDPOINTS, since);
-        return;
-    }
-    struct command *command =
-        old ? command_on_version(COMMAND_UPDATE, old, r->queue.user, item->cause)
-            : command_new(COMMAND_CREATE, kind_endpoints, s->ns, object_name(s->object),
-                          r->queue.user);
-    command->body = slice_with_trigger_time(body, service_changed_at(s, SINCE_ENDPOINTS, since));
-    work_item_send(item, command);
-}
-
 static void endpoints_reconcile(struct reconciler *r, struct work_item *item)
 {
+    struct endpoints_controller *c = controller_of(r);
     const struct object *o = world_get(r->world, kind_service, item->ns, work_item_name(item));
-    struct service *s =
-        o ? map_get(&controller_of(r)->services, &o->id->uid, sizeof o->id->uid) : NULL;
-    if (!s) orphan_delete(r, item, o != NULL);
-    if (!s || o->deleted_s) return;
-    if (!(r->left & LEAVES_ENDPOINTS)) endpoints_write(s, item);
-    if (!(r->left & LEAVES_SLICES)) service_slices_write(s, item);
+    struct service *s = o ? service_find(c, o) : NULL;
+    if (!s) {
+        orphan_delete(r, item, o != NULL);
+        return;
+    }
+    orphan_forget(c, world_get(r->world, kind_endpoints, item->ns, work_item_name(item)));
+    service_write(s, item);
+}
+
+static void endpoints_turn(struct reconciler *r, uint64_t now_ms)
+{
+    (void)now_ms;
+    services_free_retired(controller_of(r));
 }
 
 static void endpoints_changed(struct reconciler *r, const struct change *change)
@@ -102,13 +77,15 @@ static void endpoints_changed(struct reconciler *r, const struct change *change)
     const struct kind *kind = change_object(change)->id->kind;
     c->change_ms = kind == kind_endpointslice ? 0 : change->time_ms;
     if (kind == kind_pod) {
-        services_pod_changed(c, change->before, change->after, change->revision);
+        services_pod_changed(c, change);
+    } else if (kind == kind_node) {
+        services_node_changed(c, change);
     } else if (kind == kind_endpointslice) {
-        service_slices_changed(c, change);
+        services_slice_changed(c, change);
     } else if (kind == kind_endpoints) {
         orphan_forget(c, change->before);
     } else if (kind == kind_service) {
-        services_service_changed(c, change->before, change->after, change->revision);
+        services_service_changed(c, change);
         if (!change->after) {
             orphan_remember(r, change->before);
             work_queue_add(&r->queue, kind_service, change->before->id->ns,
@@ -118,44 +95,45 @@ static void endpoints_changed(struct reconciler *r, const struct change *change)
     c->change_ms = 0;
 }
 
-static void endpoints_restored(struct reconciler *r)
+static void endpoints_clear(struct reconciler *r)
 {
+    services_clear(controller_of(r));
     orphans_clear(controller_of(r));
-    services_restore(controller_of(r));
+}
+
+static void queue_if_orphan(struct work_queue *q, const struct object *o, uint64_t cause)
+{
+    if (!world_get(system_world(q->system), kind_service, o->id->ns, object_name(o)))
+        work_queue_add(q, kind_service, o->id->ns, object_name(o), cause);
 }
 
 /* Endpoints without a Service are queued too, because a previous leader may have failed to delete them. */
 static void endpoints_add_all(struct reconciler *r)
 {
     work_queue_add_all(&r->queue, kind_service);
-    for (struct actor *a = world_first(r->world, kind_endpoints, NULL); a; a = world_next(a, NULL))
-        if (!world_get(r->world, kind_service, a->ns, actor_name(a)))
-            work_queue_add(&r->queue, kind_service, a->ns, actor_name(a), a->object->revision);
+    work_queue_scan(&r->queue, kind_endpoints, NULL, queue_if_orphan, 0);
 }
 
 static void endpoints_init(struct reconciler *r, const struct controller_times *times)
 {
     struct endpoints_controller *c = controller_of(r);
     r->queue.pause_ms = times->endpoints_every_ms;
+    list_init(&c->retired);
+    pod_finder_init(&c->finder, r->world, &r->subscriber);
     c->slices_user = istr_of("system:serviceaccount:kube-system:endpointslice-controller");
-}
-
-static void endpoints_free(struct reconciler *r)
-{
-    services_clear(controller_of(r));
-    orphans_clear(controller_of(r));
 }
 
 static const struct reconciler_type endpoints_type = {
     .name = "endpoints",
     .user = "system:serviceaccount:kube-system:endpoint-controller",
     .size = sizeof(struct endpoints_controller),
-    .takes = "pods",
+    .takes = "services endpointslices.discovery.k8s.io pods",
     .respects_budget = true,
     .init = endpoints_init,
-    .free = endpoints_free,
+    .free = endpoints_clear,
     .changed = endpoints_changed,
-    .restored = endpoints_restored,
+    .restored = endpoints_clear,
+    .turn = endpoints_turn,
     .add_all = endpoints_add_all,
     .reconcile = endpoints_reconcile,
 };

@@ -1,35 +1,73 @@
 /* Declarations that the files of the endpoints controller share. The controller maintains the Endpoints and
  * EndpointSlices of Services.
  *
- * service_index.c tracks which pods each Service selects, and queues a Service when its pods change. The reconciler in
- * endpoints.c then writes the Service's Endpoints and EndpointSlices. */
+ * service_index.c tracks which pods each Service selects, and notes those that change. service_write.c then makes a
+ * pass over the Service: it turns the changed pods into endpoints (service_pods.c), and writes the objects that these
+ * affect (address_list.h, slices.h). A pass can take many turns. Pods that change meanwhile wait for the next one. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ENDPOINTS_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_ENDPOINTS_ENDPOINTS_INTERNAL_H
 
+#include "actors/controllers/common/list_index.h"
 #include "actors/controllers/common/pod_finder.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/selector_index.h"
-#include "actors/controllers/endpoints/slices.h"
-#include "proto/scalar/timefmt.h"
+#include "actors/controllers/endpoints/address_list.h"
 
-struct service { /* The index entry of a Service that has a selector. */
-    struct endpoints_controller *controller;
-    istr ns;
-    struct selector_index_entry entry;
-    struct object *object; /* The current version of the Service, borrowed from the world. */
-    struct selector *selector;
-    /* Maps a UID to its struct object, for each matching pod that has a node and an IP address and has not finished. */
-    struct map pods;
-    /* Maps a UID to its struct object, for each EndpointSlice that the Service owns. */
-    struct map slices;
-    /* The log time of the first change since the Endpoints were last written (SINCE_ENDPOINTS) and since the slices
-     * were last written (SINCE_SLICES). An entry is 0 if this leader has seen no such change. */
-    int64_t since_ms[2];
+enum { SERVICE_ENDPOINTS_PER_SLICE = 100 };
+
+/* A pod that a Service selects, or selected until a change that has not been read yet. */
+struct service_pod {
+    struct service *service;
+    struct ident *id; /* A reference to the pod's identity. */
+    struct list link, changed_link, node_link;
+    struct slice_endpoint *endpoints[2]; /* The endpoint in each family of the Service, or NULL. */
+    struct address *address;             /* The address for the Endpoints object, or NULL. */
 };
-enum { SINCE_ENDPOINTS, SINCE_SLICES };
+
+struct service_pass {
+    enum { PASS_NONE, PASS_READS, PASS_WRITES } stage;
+    size_t pods_left;         /* The number of changed pods that the pass has yet to read. */
+    int64_t since_ms;         /* The log time of the first change that the pass publishes, or 0. */
+    uint64_t paused_until_ms; /* The end of the pause that follows the commands sent so far. */
+};
+
+/* The index entry of a Service. It exists while the Service has a selector, pods or slices. */
+struct service {
+    struct endpoints_controller *controller;
+    struct service_key {
+        istr ns;
+        struct uid uid;
+    } key;
+    /* The current version of the Service, borrowed from the world. It is NULL if the Service is gone or has no
+     * selector, and the entry is then in the controller's `retired` list until it has no pods. */
+    struct object *object;
+    struct list retired_link;
+    struct selector *selector;
+    struct selector_index_entry entry;
+    struct pod_search *search; /* The unfinished search for the pods of a new selector, or NULL. */
+
+    struct map pod_by_uid;
+    struct list pods, changed_pods;
+    size_t changed_count;
+    /* While all pods are being read again, this is the last link of `pods` that is done. Otherwise it is NULL. */
+    struct list *reread;
+
+    struct slice_set slices;
+    struct slice_endpoint *placeholders[2];
+    struct address_list addresses;
+    /* The revision of the Endpoints that were last found to be right, and the body that was sent since then. */
+    uint64_t endpoints_revision;
+    struct doc *endpoints_sent;
+
+    struct service_pass pass;
+    /* Whether anything has changed since the last pass began, and the log time of the first such change or 0. */
+    bool has_changed;
+    int64_t since_ms;
+};
 
 #define ENDPOINTS_MANAGER_LABEL "endpoints.kubernetes.io/managed-by"
 #define ENDPOINTS_MANAGER       "endpoint-controller"
+#define SERVICE_SLICES_MANAGER  "endpointslice-controller.k8s.io"
 
 /* The bits of reconciler.left, which are set if `--controllers` disables writing Endpoints or EndpointSlices. */
 enum { LEAVES_ENDPOINTS = 1, LEAVES_SLICES = 2 };
@@ -38,8 +76,10 @@ struct endpoints_controller {
     struct reconciler reconciler;
     /* EndpointSlices are written as a separate user, because Kubernetes has a separate controller for them. */
     istr slices_user;
-    struct map services; /* Maps a UID to its struct service. */
+    struct map services; /* Maps a struct service_key to its struct service. */
+    struct list retired;
     struct selector_index index;
+    struct list_index pods_by_node; /* Every struct service_pod, by the name of its node. */
     struct pod_finder finder;
     /* Maps a UID to a counted reference, for each Endpoints object whose Service was deleted. */
     struct map orphans;
@@ -48,63 +88,53 @@ struct endpoints_controller {
 };
 
 /* --- service_index.c --- */
-void services_pod_changed(struct endpoints_controller *c, const struct object *before,
-                          struct object *after, uint64_t revision);
-void services_service_changed(struct endpoints_controller *c, const struct object *before,
-                              struct object *after, uint64_t revision);
-void services_restore(struct endpoints_controller *c); /* Rebuilds the index from the world. */
+void services_pod_changed(struct endpoints_controller *c, const struct change *change);
+void services_node_changed(struct endpoints_controller *c, const struct change *change);
+void services_slice_changed(struct endpoints_controller *c, const struct change *change);
+void services_service_changed(struct endpoints_controller *c, const struct change *change);
+/* Frees the pods of retired Services until the turn is over. */
+void services_free_retired(struct endpoints_controller *c);
 void services_clear(struct endpoints_controller *c);
+/* Returns the entry of a Service, or NULL if the Service has no selector. */
+struct service *service_find(struct endpoints_controller *c, const struct object *service);
+/* These functions continue the search for pods, and bring the endpoints of the pass's pods up to date. They return
+ * false if the item has yielded. */
+bool service_find_pods(struct service *s, struct work_item *item);
+bool service_read_pods(struct service *s, struct work_item *item);
+/* Frees all endpoints. The next pass computes them again. */
+void service_drop_endpoints(struct service *s);
+
+/* --- service_pods.c --- */
 bool service_is_headless(const struct object *service);
 /* Returns whether the Service has type ExternalName. Such a Service gets no endpoints even if it has a selector, but
  * endpoints that users write for it are kept. */
 bool service_is_external(const struct object *service);
-void service_enqueue(struct service *s, uint64_t revision);
-/* Formats s->since_ms[of], the time of the first unpublished change, into `out` and resets it. Returns the text, which
- * is empty if the time is unknown. */
-struct str service_changed_at(struct service *s, unsigned of, char out[TIME_TEXT]);
+/* Returns the zone of a node, or an empty string if the node is NULL or has none. */
+struct str endpoint_zone(const struct object *node);
 
-/* One pod of a Service, seen as an endpoint. service_pods.c builds lists of these, sorted by address. */
-struct endpoint {
-    const struct object *pod;
-    /* `hostname` is the pod's name within the Service's DNS domain, or empty if it has none. */
-    struct str ip, hostname;
-    bool ready, serving, terminating;
-    /* The offset and length of the encoded ports in the list's arena. */
-    size_t ports, ports_len;
+/* Holds what the endpoints of a Service have in common. It must not be kept beyond the current turn. */
+struct endpoint_reader {
+    struct service *service;
+    uint8_t families[2]; /* The Endpoints object uses the first family. */
+    unsigned family_count;
+    bool accepts_any_family, publishes_unready;
+    struct str distribution;
+    const struct doc *body; /* The pod body to which `hostname` and `ports` belong. */
+    struct str hostname;
+    struct buf ports, encoded;
 };
-struct endpoint_list {
-    struct endpoint *items;
-    size_t count;
-    struct buf arena;
-};
-/* The IP families, each identified by the size of its addresses in bytes. ANY_FAMILY stands for a Service that an older
- * version stored without spec.ipFamilies. */
-enum { ANY_FAMILY, FAMILY_4 = 4, FAMILY_6 = 16 };
-/* Stores the IP families of the Service in `out` and returns their number, which is 1 or 2. The Endpoints object uses
- * the first family. */
-unsigned service_endpoint_families(const struct object *service, uint8_t out[2]);
-/* Returns the endpoints for the pods that have an address of this family. Terminating pods are included only if the
- * Service sets publishNotReadyAddresses or `with_terminating` is true. The latter is for EndpointSlices, which list
- * such pods so that they can keep serving until other pods are available. */
-struct endpoint_list endpoints_collect(const struct service *s, uint8_t family,
-                                       bool with_terminating);
-/* Truncates the list to `max` endpoints, preferring ready ones. Returns false if the list was already short enough. */
-bool endpoint_list_truncate(struct endpoint_list *l, size_t max);
-void endpoint_list_free(struct endpoint_list *l);
-struct str endpoint_ports(const struct endpoint_list *l, const struct endpoint *e);
+struct endpoint_reader endpoint_reader_of(struct service *s);
+void endpoint_reader_free(struct endpoint_reader *r);
+/* Sets the endpoints and the address of `p` from the pod's current version. */
+void endpoint_reader_read(struct endpoint_reader *r, struct service_pod *p,
+                          const struct object *pod);
+/* Keeps an empty slice for each family that has no endpoints. It is called after the last pod. */
+void endpoint_reader_finish(struct endpoint_reader *r);
 
-/* Returns the body that the Service's Endpoints must have (endpoints_body.c). It keeps the annotations of `old`, which
- * may be NULL. The caller releases the result with doc_unref. */
-struct doc *endpoints_body(const struct service *s, const struct object *old);
-
-/* Updates the index after a change of an EndpointSlice, and queues the Service that owns or owned it
- * (service_slices.c). Slices that are not labeled as managed by this controller are ignored. */
-void service_slices_changed(struct endpoints_controller *c, const struct change *change);
-/* Adds the EndpointSlices of the namespace to the index, or those of all namespaces if `ns` is NULL. */
-void service_slices_index(struct endpoints_controller *c, istr ns);
-void service_slices_write(struct service *s, struct work_item *item);
-
-/* Returns the endpoints that the Service's EndpointSlices must contain (service_slices_body.c). */
-struct slice_content service_slice_content(const struct service *s);
+/* --- service_write.c --- */
+/* Begins or continues a pass. */
+void service_write(struct service *s, struct work_item *item);
+/* Returns whether only the controller has written these Endpoints. */
+bool endpoints_are_of_controller(const struct object *endpoints);
 
 #endif

@@ -1,21 +1,32 @@
 /* The EndpointSlice mirroring controller. When a user writes Endpoints for a Service without a selector, it maintains
  * EndpointSlices with the same content, so that clients only need to read EndpointSlices. */
-#include "actors/controllers/endpoints/mirror_internal.h"
-
-#include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/reconciler.h"
+#include "actors/controllers/endpoints/slices.h"
 #include "base/mem.h"
+#include "proto/record/record.h"
 
-enum { ENDPOINTS_PER_SLICE = 1000 };
+enum {
+    ENDPOINTS_PER_SLICE = 1000,
+    ADDRESSES_PER_SUBSET = 1000, /* Further addresses are dropped, as in Kubernetes. */
+};
 
 static const char manager[] = "endpointslicemirroring-controller.k8s.io";
 
-/* The EndpointSlices that are labeled as mirrors of one Endpoints object. */
+/* The references to the endpoints of one subset. */
+struct mirrored_subset {
+    struct list link;
+    unsigned count;
+    struct slice_endpoint *endpoints[];
+};
+
+/* The mirror of one Endpoints object. It exists while there are endpoints to mirror, or slices with its label. */
 struct mirror_slices {
-    istr ns;
-    struct map by_uid; /* Maps the UID of each slice to its struct object. */
-    uint32_t key_len;
-    char key[]; /* The namespace, a NUL, and the name of the Endpoints object. */
+    struct slice_set set;
+    struct object *source;            /* A reference to the version that is mirrored, or NULL. */
+    struct mp_iter unread;            /* The subsets of `source` that have not been read. */
+    struct list subsets, old_subsets; /* The subsets of `source`, and of earlier versions. */
+    bool is_busy;                     /* The slices for `source` have not all been written. */
+    char key[]; /* The namespace, a slash, and the name of the Endpoints object. */
 };
 
 struct mirror {
@@ -28,73 +39,141 @@ static struct mirror *mirror_of(struct reconciler *r)
     return container_of(r, struct mirror, reconciler);
 }
 
+/* --- the wanted endpoints --- */
+
+static void add_addresses(struct mirror_slices *m, struct mirrored_subset *s, struct mp addresses,
+                          bool ready, struct str ports)
+{
+    buf_auto struct buf b = BUF_INIT;
+    for (struct mp_iter it = mp_items(addresses);
+         s->count < ADDRESSES_PER_SUBSET && mp_iter_next(&it);) {
+        struct mp ip = mp_get(it.value, "ip");
+        enum slice_type type = slice_type_of(mp_str(ip));
+        if (type == SLICE_NO_TYPE) continue;
+        buf_clear(&b);
+        record_write(&b, RECORD(FIELD_ARRAY("addresses", FIELD_VALUE(NULL, ip)),
+                                FIELD_MAP("conditions", FIELD_BOOL("ready", ready)),
+                                FIELD_COPY("hostname", it.value), FIELD_COPY("nodeName", it.value),
+                                FIELD_COPY("targetRef", it.value)));
+        s->endpoints[s->count++] = slice_set_put(&m->set, type, ports, buf_str(&b));
+    }
+}
+
+static void subset_add(struct mirror_slices *m, struct mp subset)
+{
+    buf_auto struct buf ports = BUF_INIT;
+    struct mp ready = mp_get(subset, "addresses"), unready = mp_get(subset, "notReadyAddresses");
+    size_t most = (size_t)ready.count + unready.count;
+    struct mirrored_subset *s = mem_zalloc(sizeof *s + most * sizeof(struct slice_endpoint *));
+    slice_put_ports(&ports, mp_get(subset, "ports"));
+    add_addresses(m, s, ready, true, buf_str(&ports));
+    add_addresses(m, s, unready, false, buf_str(&ports));
+    list_push(&m->subsets, &s->link);
+}
+
+/* Frees the first subset of the list. Returns false if there was none. */
+static bool subset_free_first(struct mirror_slices *m, struct list *subsets)
+{
+    if (list_empty(subsets)) return false;
+    struct mirrored_subset *s = container_of(list_shift(subsets), struct mirrored_subset, link);
+    for (unsigned i = 0; i < s->count; i++) slice_set_release(&m->set, s->endpoints[i]);
+    mem_free(s);
+    return true;
+}
+
+/* Starts to mirror another version, or nothing if `o` is NULL. */
+static void source_set(struct mirror_slices *m, struct object *o)
+{
+    if (o && (!m->source || !uid_equal(&o->id->uid, &m->source->id->uid) ||
+              !doc_same_at(o->body, m->source->body, "metadata.labels") ||
+              !doc_same_at(o->body, m->source->body, "metadata.annotations")))
+        slice_set_reread(&m->set);
+    for (struct list *link; (link = list_shift(&m->subsets));) list_push(&m->old_subsets, link);
+    object_unref(m->source);
+    m->source = o ? object_ref(o) : NULL;
+    m->unread = mp_items(doc_path(o ? o->body : NULL, "subsets"));
+}
+
+/* The old subsets are freed last, so that an endpoint that is still wanted keeps its place. Returns false if the item
+ * has yielded. */
+static bool source_read(struct mirror_slices *m, struct work_item *item)
+{
+    while (mp_iter_next(&m->unread)) {
+        subset_add(m, m->unread.value);
+        if (work_item_yields(item)) return false;
+    }
+    while (subset_free_first(m, &m->old_subsets))
+        if (work_item_yields(item)) return false;
+    return true;
+}
+
 /* --- the index of existing slices --- */
 
 static struct mirror_slices *slices_of(struct mirror *c, istr ns, struct str name, bool make)
 {
-    size_t ns_len = strlen(ns) + 1, n = ns_len + name.n;
-    struct mirror_slices *m = mem_zalloc(sizeof *m + n);
-    memcpy(m->key, ns, ns_len);
-    memcpy(m->key + ns_len, name.p, name.n);
-    m->key_len = (uint32_t)n;
-    m->ns = ns;
-    struct mirror_slices *known = map_get(&c->slices, m->key, n);
-    if (!known && make) {
-        map_put(&c->slices, m->key, n, m);
-        return m;
-    }
-    mem_free(m);
-    return known;
+    mem_auto char *key = mem_printf("%s/%.*s", ns, STR_ARGS(name));
+    size_t n = strlen(key);
+    struct mirror_slices *m = map_get(&c->slices, key, n);
+    if (m || !make) return m;
+    m = mem_zalloc(sizeof *m + n + 1);
+    memcpy(m->key, key, n + 1);
+    slice_set_init(&m->set, ENDPOINTS_PER_SLICE);
+    list_init(&m->subsets);
+    list_init(&m->old_subsets);
+    map_put(&c->slices, m->key, n, m);
+    return m;
 }
 
-static void slices_release(struct mirror *c, struct mirror_slices *m)
+static void slices_free(struct mirror *c, struct mirror_slices *m)
 {
-    if (m->by_uid.count) return;
-    map_del(&c->slices, m->key, m->key_len);
-    map_free(&m->by_uid);
-    mem_free(m);
+    source_set(m, NULL);
+    while (subset_free_first(m, &m->old_subsets)) continue;
+    slice_set_free(&m->set);
+    mem_free(map_del(&c->slices, m->key, strlen(m->key)));
 }
 
-static void slices_clear(struct mirror *c)
+static void slices_free_if_unused(struct mirror *c, struct mirror_slices *m)
 {
+    if (!m->source && !m->set.endpoints.count && !m->set.stored.count) slices_free(c, m);
+}
+
+static void mirror_clear(struct reconciler *r)
+{
+    struct mirror *c = mirror_of(r);
     struct mirror_slices *m;
-    for (size_t i = 0; (m = map_next(&c->slices, &i));) {
-        map_free(&m->by_uid);
-        mem_free(m);
-    }
+    for (size_t i = 0; (m = map_next(&c->slices, &i));) slices_free(c, m);
     map_free(&c->slices);
 }
 
 /* Returns the name of the Endpoints object that the slice mirrors, or an empty string if the slice is not a mirror. */
 static struct str mirrored_endpoints(const struct object *slice)
 {
-    if (!slice) return (struct str){0};
+    if (!slice || slice->deleted_s) return (struct str){0};
     struct mp labels = object_labels(slice);
     if (!mp_is(mp_get(labels, "endpointslice.kubernetes.io/managed-by"), manager))
         return (struct str){0};
     return mp_str(mp_get(labels, "kubernetes.io/service-name"));
 }
 
-static void add_endpoints(struct mirror *c, istr ns, struct str name, uint64_t cause)
+static void queue_mirrored(struct work_queue *q, const struct object *slice, uint64_t cause)
 {
-    work_queue_add(&c->reconciler.queue, kind_endpoints, ns, name, cause);
+    struct str name = mirrored_endpoints(slice);
+    if (name.n) work_queue_add(q, kind_endpoints, slice->id->ns, name, cause);
 }
 
-static void index_slice(struct mirror *c, struct object *before, struct object *after,
-                        uint64_t cause)
+static void index_slice(struct mirror *c, const struct change *change)
 {
-    const struct ident *id = (after ? after : before)->id;
-    struct str was = mirrored_endpoints(before), is = mirrored_endpoints(after);
+    istr ns = change_object(change)->id->ns;
+    struct str was = mirrored_endpoints(change->before), is = mirrored_endpoints(change->after);
     if (was.n && !str_eq(was, is)) {
-        struct mirror_slices *m = slices_of(c, id->ns, was, false);
-        map_del(&m->by_uid, &id->uid, sizeof id->uid);
-        slices_release(c, m);
-        add_endpoints(c, id->ns, was, cause);
+        struct mirror_slices *m = slices_of(c, ns, was, true);
+        slice_set_forget(&m->set, change->before);
+        slices_free_if_unused(c, m);
+        queue_mirrored(&c->reconciler.queue, change->before, change->revision);
     }
-    if (is.n) {
-        map_put(&slices_of(c, id->ns, is, true)->by_uid, &id->uid, sizeof id->uid, after);
-        add_endpoints(c, id->ns, is, cause);
-    }
+    if (!is.n) return;
+    slice_set_store(&slices_of(c, ns, is, true)->set, change->after);
+    queue_mirrored(&c->reconciler.queue, change->after, change->revision);
 }
 
 /* --- reconciling --- */
@@ -109,43 +188,25 @@ static bool wants_mirror(const struct object *endpoints, const struct object *se
            mp_get(doc_path(endpoints->body, "metadata.annotations"), election).type == MP_END;
 }
 
-static void send(void *ctx, struct command *command)
-{
-    work_item_send(ctx, command);
-}
-
-static void write_slices(struct reconciler *r, struct work_item *item, const struct object *o,
-                         const struct mirror_slices *existing)
-{
-    static const struct map none;
-    struct slice_content content = mirror_content(o);
-    struct slice_job job = {.system = r->system,
-                            .user = r->queue.user,
-                            .owner = o,
-                            .manager = str_of(manager),
-                            .copies_annotations = true,
-                            .existing = existing ? &existing->by_uid : &none,
-                            .wanted = &content,
-                            .endpoints_max = ENDPOINTS_PER_SLICE,
-                            .send = send,
-                            .ctx = item};
-    slices_reconcile(&job);
-    slice_content_free(&content);
-}
-
 static void mirror_reconcile(struct reconciler *r, struct work_item *item)
 {
     struct str name = work_item_name(item);
-    const struct object *o = world_get(r->world, kind_endpoints, item->ns, name);
-    struct mirror_slices *existing = slices_of(mirror_of(r), item->ns, name, false);
-    if (wants_mirror(o, world_get(r->world, kind_service, item->ns, name))) {
-        write_slices(r, item, o, existing);
-        return;
-    }
-    struct object *slice;
-    for (size_t i = 0; existing && (slice = map_next(&existing->by_uid, &i));)
-        if (!slice->deleted_s)
-            work_item_send(item, command_on(COMMAND_DELETE, slice, r->queue.user, item->cause));
+    struct object *o = world_get(r->world, kind_endpoints, item->ns, name);
+    if (!wants_mirror(o, world_get(r->world, kind_service, item->ns, name))) o = NULL;
+    struct mirror_slices *m = slices_of(mirror_of(r), item->ns, name, o != NULL);
+    if (!m) return;
+    /* One version is finished before the next is read, so that frequent updates cannot prevent all writes. */
+    bool finishes = m->is_busy && !item->is_retry && o && m->source &&
+                    uid_equal(&o->id->uid, &m->source->id->uid);
+    if (o != m->source && !finishes) source_set(m, o);
+    const struct slice_job job = {.item = item,
+                                  .user = r->queue.user,
+                                  .owner = m->source,
+                                  .manager = str_of(manager),
+                                  .copies_annotations = true};
+    m->is_busy = !source_read(m, item) || !slice_set_write(&m->set, &job);
+    if (o != m->source) work_item_poll_at(item, r->queue.now_ms);
+    slices_free_if_unused(mirror_of(r), m);
 }
 
 static void mirror_changed(struct reconciler *r, const struct change *change)
@@ -154,37 +215,18 @@ static void mirror_changed(struct reconciler *r, const struct change *change)
                         *after = change->after;
     const struct kind *kind = any->id->kind;
     if (kind == kind_endpointslice)
-        index_slice(mirror_of(r), change->before, change->after, change->revision);
+        index_slice(mirror_of(r), change);
     else if (kind == kind_endpoints ||
              (kind == kind_service &&
               (!before || !after || before->body != after->body || after->deleted_s)))
-        add_endpoints(mirror_of(r), any->id->ns, object_name(any), change->revision);
-}
-
-static void mirror_restored(struct reconciler *r)
-{
-    struct mirror *c = mirror_of(r);
-    slices_clear(c);
-    for (struct actor *a = world_first(r->world, kind_endpointslice, NULL); a;
-         a = world_next(a, NULL))
-        index_slice(c, NULL, a->object, a->object->revision);
+        work_queue_add(&r->queue, kind_endpoints, any->id->ns, object_name(any), change->revision);
 }
 
 /* Both sides are queued, because Endpoints may lack their slices and slices may have lost their Endpoints. */
 static void mirror_add_all(struct reconciler *r)
 {
-    struct mirror *c = mirror_of(r);
     work_queue_add_all(&r->queue, kind_endpoints);
-    struct mirror_slices *m;
-    for (size_t i = 0; (m = map_next(&c->slices, &i));) {
-        size_t at = strlen(m->key) + 1;
-        add_endpoints(c, m->ns, (struct str){m->key + at, m->key_len - at}, 0);
-    }
-}
-
-static void mirror_free(struct reconciler *r)
-{
-    slices_clear(mirror_of(r));
+    work_queue_scan(&r->queue, kind_endpointslice, NULL, queue_mirrored, 0);
 }
 
 static const struct reconciler_type mirror_type = {
@@ -192,9 +234,10 @@ static const struct reconciler_type mirror_type = {
     .user = "system:serviceaccount:kube-system:endpointslicemirroring-controller",
     .size = sizeof(struct mirror),
     .respects_budget = true,
-    .free = mirror_free,
+    .takes = "endpointslices.discovery.k8s.io",
+    .free = mirror_clear,
     .changed = mirror_changed,
-    .restored = mirror_restored,
+    .restored = mirror_clear,
     .add_all = mirror_add_all,
     .reconcile = mirror_reconcile};
 const struct controller endpointslice_mirroring_controller = {.duties = {"endpointslicemirroring"},

@@ -1,185 +1,335 @@
-/* Tracks which pods each Service selects. The index is updated with every change of a pod or Service. */
+/* Tracks which pods each Service selects and which EndpointSlices it owns. When a Service is deleted, the garbage
+ * collector deletes its slices. */
+#include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
 #include "base/mem.h"
-#include "proto/object/condition.h"
-#include "proto/object/pod.h"
 
-void service_enqueue(struct service *s, uint64_t revision)
+enum { PODS_PER_STEP = 16 };
+
+static void service_enqueue(struct service *s, uint64_t revision)
 {
     struct endpoints_controller *c = s->controller;
-    for (unsigned i = 0; i < 2; i++)
-        if (!s->since_ms[i]) s->since_ms[i] = c->change_ms;
-    work_queue_add(&c->reconciler.queue, kind_service, s->ns, object_name(s->object), revision);
+    if (!s->object) return;
+    if (!s->since_ms) s->since_ms = c->change_ms;
+    s->has_changed = true;
+    work_queue_add(&c->reconciler.queue, kind_service, s->key.ns, object_name(s->object), revision);
 }
 
-struct str service_changed_at(struct service *s, unsigned of, char out[TIME_TEXT])
+/* --- pods --- */
+
+/* A pod can be an endpoint if it is on a node, has not finished, and has an IP address. */
+static bool service_selects(const struct service *s, const struct object *pod)
 {
-    int64_t since_ms = s->since_ms[of];
-    s->since_ms[of] = 0;
-    if (!since_ms) return (struct str){0};
-    time_format_ms(since_ms, out);
-    return str_of(out);
+    return pod && pod->node && s->selector && selector_matches(s->selector, object_labels(pod)) &&
+           !pod_is_finished(pod) && mp_str(status_path(pod->status, "podIP")).n;
 }
 
-/* Returns whether the pod can be an endpoint, which requires that it is on a node, has not finished, and has an IP
- * address. */
-static bool pod_serves(const struct object *pod)
+static struct str second_address(const struct object *pod)
 {
-    return pod && pod->node && !pod_is_finished(pod) && mp_str(status_path(pod->status, "podIP")).n;
+    struct mp entry = mp_at(status_path(pod->status, "podIPs"), 1);
+    return mp_str(status_value(pod->status, mp_get(entry, "ip")));
 }
 
 /* Returns whether two versions of a pod agree in the state that Endpoints and EndpointSlices show. */
 static bool is_same_endpoint(const struct object *a, const struct object *b)
 {
-    return !a->deleted_s == !b->deleted_s &&
+    return !a->deleted_s == !b->deleted_s && pod_is_ready(a) == pod_is_ready(b) &&
            str_eq(mp_str(status_path(a->status, "podIP")),
                   mp_str(status_path(b->status, "podIP"))) &&
-           str_eq(mp_str(mp_get(status_condition(a->status, "Ready"), "status")),
-                  mp_str(mp_get(status_condition(b->status, "Ready"), "status")));
+           str_eq(second_address(a), second_address(b));
 }
 
-static void service_pod_changed(struct service *s, const struct object *before,
-                                struct object *after, uint64_t revision)
+static void service_pod_touch(struct service_pod *p)
 {
-    const struct object *any = after ? after : before;
-    bool is = after && selector_matches(s->selector, object_labels(after));
-    if (is) {
-        bool was = map_put(&s->pods, &any->id->uid, sizeof any->id->uid, after) != NULL;
-        if (!was || !before || !is_same_endpoint(before, after)) service_enqueue(s, revision);
-    } else if (map_del(&s->pods, &any->id->uid, sizeof any->id->uid)) {
-        service_enqueue(s, revision);
+    if (!list_empty(&p->changed_link)) return;
+    list_push(&p->service->changed_pods, &p->changed_link);
+    p->service->changed_count++;
+}
+
+static struct service_pod *service_pod_get(struct service *s, const struct object *pod)
+{
+    struct service_pod *p = map_get(&s->pod_by_uid, &pod->id->uid, sizeof pod->id->uid);
+    if (p) return p;
+    p = mem_alloc(sizeof *p);
+    *p = (struct service_pod){.service = s, .id = ident_ref(pod->id)};
+    list_init(&p->changed_link);
+    list_push(&s->pods, &p->link);
+    map_put(&s->pod_by_uid, &p->id->uid, sizeof p->id->uid, p);
+    list_index_add(&s->controller->pods_by_node, pod->node, strlen(pod->node), &p->node_link);
+    return p;
+}
+
+static void service_pod_untouch(struct service_pod *p)
+{
+    p->service->changed_count -= !list_empty(&p->changed_link);
+    list_remove(&p->changed_link);
+}
+
+static void release_endpoints(struct service *s, struct slice_endpoint *endpoints[2])
+{
+    for (unsigned i = 0; i < 2; i++) {
+        slice_set_release(&s->slices, endpoints[i]);
+        endpoints[i] = NULL;
     }
 }
 
-struct pod_change {
-    const struct object *before;
-    struct object *after;
-    uint64_t revision;
-};
+static void service_pod_drop_endpoints(struct service_pod *p)
+{
+    p->address = address_list_set(&p->service->addresses, p->address, p->id, NULL, false);
+    release_endpoints(p->service, p->endpoints);
+}
+
+static void service_pod_free(struct service_pod *p)
+{
+    struct service *s = p->service;
+    service_pod_drop_endpoints(p);
+    service_pod_untouch(p);
+    if (s->reread == &p->link) s->reread = p->link.prev;
+    list_remove(&p->link);
+    list_index_remove(&s->controller->pods_by_node, &p->node_link);
+    map_del(&s->pod_by_uid, &p->id->uid, sizeof p->id->uid);
+    ident_unref(p->id);
+    mem_free(p);
+}
 
 static void on_match(void *ctx, struct selector_index_entry *entry)
 {
-    const struct pod_change *c = ctx;
-    struct object *serving = pod_serves(c->after) ? c->after : NULL;
-    if (serving || pod_serves(c->before))
-        service_pod_changed(container_of(entry, struct service, entry), c->before, serving,
-                            c->revision);
+    const struct change *c = ctx;
+    struct service *s = container_of(entry, struct service, entry);
+    bool was = service_selects(s, c->before), is = service_selects(s, c->after);
+    if (was == is && (!is || is_same_endpoint(c->before, c->after))) return;
+    service_pod_touch(service_pod_get(s, is ? c->after : c->before));
+    service_enqueue(s, c->revision);
 }
 
-void services_pod_changed(struct endpoints_controller *c, const struct object *before,
-                          struct object *after, uint64_t revision)
+void services_pod_changed(struct endpoints_controller *c, const struct change *change)
 {
-    struct pod_change change = {before, after, revision};
-    pod_finder_changed(&c->finder, before, after);
-    selector_index_each_changed(&c->index, before, after, on_match, &change);
+    struct change copy = *change;
+    pod_finder_changed(&c->finder, change->before, change->after);
+    selector_index_each_changed(&c->index, change->before, change->after, on_match, &copy);
 }
 
-static struct service *service_make(struct endpoints_controller *c, const struct object *service)
+void services_node_changed(struct endpoints_controller *c, const struct change *change)
 {
-    struct service *s = mem_new(struct service);
+    const struct object *before = change->before, *after = change->after;
+    if (before && after && before->body == after->body) return;
+    struct str name = object_name(change_object(change));
+    struct list *pods = list_index_find(&c->pods_by_node, name.p, name.n);
+    if (!pods || str_eq(endpoint_zone(before), endpoint_zone(after))) return;
+    list_each(it, pods)
+    {
+        struct service_pod *p = container_of(it, struct service_pod, node_link);
+        service_pod_touch(p);
+        service_enqueue(p->service, change->revision);
+    }
+}
+
+static void on_pod_found(void *ctx, struct object *pod)
+{
+    if (service_selects(ctx, pod)) service_pod_touch(service_pod_get(ctx, pod));
+}
+
+bool service_find_pods(struct service *s, struct work_item *item)
+{
+    return pod_search_continue(&s->search, item, on_pod_found, s);
+}
+
+static struct service_pod *next_pod_to_read(struct service *s)
+{
+    if (s->reread) s->reread = s->reread->next == &s->pods ? NULL : s->reread->next;
+    if (s->reread) return container_of(s->reread, struct service_pod, link);
+    if (!s->pass.pods_left || !s->changed_count) return NULL;
+    s->pass.pods_left--;
+    /* The analyzer does not see that a pod is unlinked before it is freed. */
+    // NOLINTNEXTLINE(clang-analyzer-unix.Malloc)
+    return container_of(s->changed_pods.next, struct service_pod, changed_link);
+}
+
+bool service_read_pods(struct service *s, struct work_item *item)
+{
+    struct endpoint_reader reader = endpoint_reader_of(s);
+    struct service_pod *p;
+    for (unsigned n = 1; (p = next_pod_to_read(s)); n++) {
+        const struct object *pod = world_get(s->controller->reconciler.world, kind_pod, s->key.ns,
+                                             (struct str){p->id->name, p->id->name_len});
+        service_pod_untouch(p);
+        if (service_selects(s, pod) && uid_equal(&pod->id->uid, &p->id->uid))
+            endpoint_reader_read(&reader, p, pod);
+        else
+            service_pod_free(p);
+        if (n % PODS_PER_STEP == 0 && work_item_yields(item)) {
+            endpoint_reader_free(&reader);
+            return false;
+        }
+    }
+    endpoint_reader_finish(&reader);
+    endpoint_reader_free(&reader);
+    return true;
+}
+
+void service_drop_endpoints(struct service *s)
+{
+    list_each(it, &s->pods) service_pod_drop_endpoints(container_of(it, struct service_pod, link));
+    release_endpoints(s, s->placeholders);
+    slice_set_reread(&s->slices);
+    s->reread = &s->pods;
+}
+
+/* --- Services --- */
+
+static struct service *service_get(struct endpoints_controller *c, struct service_key key)
+{
+    struct service *s = map_get(&c->services, &key, sizeof key);
+    if (s) return s;
+    s = mem_new(struct service);
     s->controller = c;
-    s->ns = service->id->ns;
+    s->key = key;
+    list_init(&s->retired_link);
+    list_init(&s->pods);
+    list_init(&s->changed_pods);
+    slice_set_init(&s->slices, SERVICE_ENDPOINTS_PER_SLICE);
+    address_list_init(&s->addresses);
+    map_put(&c->services, &s->key, sizeof key, s);
     return s;
+}
+
+struct service *service_find(struct endpoints_controller *c, const struct object *service)
+{
+    struct service_key key = {service->id->ns, service->id->uid};
+    struct service *s = map_get(&c->services, &key, sizeof key);
+    return s && s->object ? s : NULL;
+}
+
+static void service_drop_selector(struct service *s)
+{
+    selector_index_remove(&s->controller->index, &s->entry);
+    pod_search_end(&s->search);
+    selector_free(s->selector);
+    s->selector = NULL;
 }
 
 static void service_read_selector(struct service *s)
 {
     struct endpoints_controller *c = s->controller;
     struct mp selector = doc_path(s->object->body, "spec.selector");
-    selector_index_remove(&c->index, &s->entry);
-    selector_free(s->selector);
-    s->selector = NULL;
-    map_free(&s->pods);
+    service_drop_selector(s);
     if (service_is_external(s->object) || selector_from_map(selector, &s->selector, NULL))
         s->selector = NULL;
-    selector_index_put(&c->index, s->ns, s->selector, &s->entry);
+    selector_index_put(&c->index, s->key.ns, s->selector, &s->entry);
+    s->search = pod_search_begin(&c->finder, s->key.ns, s->selector);
 }
 
-static void on_pod_found(void *ctx, struct object *pod)
+static void service_free(struct service *s)
 {
-    struct service *s = ctx;
-    if (pod_serves(pod) && selector_matches(s->selector, object_labels(pod)))
-        map_put(&s->pods, &pod->id->uid, sizeof pod->id->uid, pod);
+    service_drop_selector(s);
+    list_each_safe(it, &s->pods) service_pod_free(container_of(it, struct service_pod, link));
+    release_endpoints(s, s->placeholders);
+    slice_set_free(&s->slices);
+    map_free(&s->pod_by_uid);
+    doc_unref(s->endpoints_sent);
+    list_remove(&s->retired_link);
+    mem_free(map_del(&s->controller->services, &s->key, sizeof s->key));
 }
 
-static void service_find_pods(struct service *s)
+static void service_free_if_unused(struct service *s)
 {
-    if (s->selector) pod_finder_each(&s->controller->finder, s->ns, s->selector, on_pod_found, s);
+    if (!s->object && !s->pod_by_uid.count && !s->slices.stored.count) service_free(s);
 }
 
-bool service_is_headless(const struct object *service)
-{
-    struct str address = mp_str(doc_path(service->body, "spec.clusterIP"));
-    /* An ExternalName Service has no cluster IP. */
-    return !address.n || str_is(address, "None");
-}
-
-bool service_is_external(const struct object *service)
-{
-    return mp_is(doc_path(service->body, "spec.type"), "ExternalName");
-}
-
-/* The controller manages only Services with a selector. Users write the Endpoints of the others. */
-static bool service_has_selector(const struct object *service)
+/* The controller manages only Services that have a selector and are not being deleted. Users write the Endpoints of
+ * Services without a selector. */
+static bool service_is_managed(const struct object *service)
 {
     struct mp selector = service ? doc_path(service->body, "spec.selector") : (struct mp){0};
-    return selector.type == MP_MAP && selector.count;
+    return selector.type == MP_MAP && selector.count && !service->deleted_s;
 }
 
-static void service_remove(struct service *s)
+static void service_update(struct service *s, struct object *after)
 {
-    selector_index_remove(&s->controller->index, &s->entry);
-    selector_free(s->selector);
-    map_free(&s->pods);
-    map_free(&s->slices);
-    mem_free(s);
+    const struct doc *old = s->object ? s->object->body : NULL;
+    bool has_new_spec = !old || !doc_same_at(old, after->body, "spec");
+    s->object = after;
+    list_remove(&s->retired_link);
+    if (!old || !doc_same_at(old, after->body, "spec.selector") ||
+        !doc_same_at(old, after->body, "spec.type"))
+        service_read_selector(s);
+    if (has_new_spec) {
+        s->reread = &s->pods;
+        s->pass.stage = PASS_NONE;
+    }
+    if (has_new_spec || !doc_same_at(old, after->body, "metadata.labels")) {
+        slice_set_reread(&s->slices);
+        s->addresses.has_changed = true;
+    }
 }
 
-static struct service *service_add(struct endpoints_controller *c, struct object *service)
+void services_service_changed(struct endpoints_controller *c, const struct change *change)
 {
-    struct service *s = service_make(c, service);
-    s->object = service;
-    map_put(&c->services, &service->id->uid, sizeof service->id->uid, s);
-    service_read_selector(s);
-    return s;
-}
-
-void services_service_changed(struct endpoints_controller *c, const struct object *before,
-                              struct object *after, uint64_t revision)
-{
-    const struct object *any = after ? after : before;
-    struct service *s = map_get(&c->services, &any->id->uid, sizeof any->id->uid);
-    if (service_has_selector(after)) {
-        bool added = !s, changed = before && after->body != before->body;
-        if (added) s = service_add(c, after);
-        s->object = after;
-        map_put(&c->services, &after->id->uid, sizeof after->id->uid, s);
-        if (!added && changed) service_read_selector(s);
-        if (added || changed) service_find_pods(s);
-        /* The Service may still own slices from an earlier time when it had a selector. */
-        if (added && before) service_slices_index(c, s->ns);
-        service_enqueue(s, revision);
+    const struct object *any = change_object(change);
+    struct service *s = service_find(c, any);
+    if (service_is_managed(change->after)) {
+        if (!s) s = service_get(c, (struct service_key){any->id->ns, any->id->uid});
+        service_update(s, change->after);
+        service_enqueue(s, change->revision);
     } else if (s) {
-        map_del(&c->services, &any->id->uid, sizeof any->id->uid);
-        service_remove(s);
+        service_drop_selector(s);
+        s->object = NULL;
+        list_push(&c->retired, &s->retired_link);
+    }
+}
+
+void services_free_retired(struct endpoints_controller *c)
+{
+    unsigned steps = 0;
+    list_each_safe(at, &c->retired)
+    {
+        struct service *s = container_of(at, struct service, retired_link);
+        list_each_safe(it, &s->pods)
+        {
+            service_pod_free(container_of(it, struct service_pod, link));
+            if (++steps % PODS_PER_STEP == 0 && system_turn_is_over(c->reconciler.system)) return;
+        }
+        list_remove(&s->retired_link);
+        service_free_if_unused(s);
     }
 }
 
 void services_clear(struct endpoints_controller *c)
 {
     struct service *s;
-    for (size_t i = 0; (s = map_next(&c->services, &i));) service_remove(s);
+    for (size_t i = 0; (s = map_next(&c->services, &i));) service_free(s);
     map_free(&c->services);
     pod_finder_clear(&c->finder);
 }
 
-void services_restore(struct endpoints_controller *c)
+/* --- slices --- */
+
+/* The managed-by label is checked first, because slices of users and of other controllers can have the same owner. */
+static struct service *service_of_slice(struct endpoints_controller *c, const struct object *slice)
 {
-    services_clear(c);
-    pod_finder_init(&c->finder, c->reconciler.world, &c->reconciler.subscriber);
-    for (struct actor *a = world_first(c->reconciler.world, kind_service, NULL); a;
-         a = world_next(a, NULL))
-        if (service_has_selector(a->object)) service_add(c, a->object);
-    service_slices_index(c, NULL);
+    if (!slice || slice->deleted_s ||
+        !mp_is(mp_get(object_labels(slice), "endpointslice.kubernetes.io/managed-by"),
+               SERVICE_SLICES_MANAGER))
+        return NULL;
+    struct service_key key = {.ns = slice->id->ns};
+    struct mp owners = doc_path(slice->body, "metadata.ownerReferences");
+    for (struct mp_iter it = mp_items(owners); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "kind"), "Service") && owner_reference_uid(it.value, &key.uid))
+            return service_get(c, key);
+    return NULL;
+}
+
+void services_slice_changed(struct endpoints_controller *c, const struct change *change)
+{
+    struct service *was = service_of_slice(c, change->before);
+    struct service *is = service_of_slice(c, change->after);
+    if (was && was != is) {
+        slice_set_forget(&was->slices, change->before);
+        service_enqueue(was, change->revision);
+        service_free_if_unused(was);
+    }
+    if (!is) return;
+    slice_set_store(&is->slices, change->after);
+    service_enqueue(is, change->revision);
 }

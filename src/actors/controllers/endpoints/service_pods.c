@@ -1,17 +1,31 @@
 /* Converts the pods of a Service into endpoints. This part is the same for Endpoints and EndpointSlices. */
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
-#include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/object/doc_split.h"
-#include "proto/record/record.h"
+#include "proto/object/object_fields.h"
 #include "proto/scalar/address.h"
 
-static int endpoint_compare(const void *left, const void *right)
+/* The IP families, each identified by the size of its addresses in bytes. ANY_FAMILY stands for a Service that an older
+ * version stored without spec.ipFamilies. */
+enum { ANY_FAMILY, FAMILY_4 = 4, FAMILY_6 = 16 };
+
+bool service_is_headless(const struct object *service)
 {
-    const struct endpoint *a = left, *b = right;
-    int order = str_cmp(a->ip, b->ip);
-    return order ? order : str_cmp(object_name(a->pod), object_name(b->pod));
+    struct str address = mp_str(doc_path(service->body, "spec.clusterIP"));
+    /* An ExternalName Service has no cluster IP. */
+    return !address.n || str_is(address, "None");
+}
+
+bool service_is_external(const struct object *service)
+{
+    return mp_is(doc_path(service->body, "spec.type"), "ExternalName");
+}
+
+struct str endpoint_zone(const struct object *node)
+{
+    if (!node) return (struct str){0};
+    return mp_str(mp_get(object_labels(node), "topology.kubernetes.io/zone"));
 }
 
 static int64_t port_named(struct mp container, struct str name, struct str protocol)
@@ -61,7 +75,7 @@ static void put_ports(struct buf *b, const struct object *service, const struct 
                           OMIT_EMPTY(FIELD_TEXT("name", name)), FIELD_INT("port", number),
                           FIELD_TEXT("protocol", protocol)));
     }
-    record_write(b, FIELD_LIST(NULL, &list));
+    slice_put_ports(b, record_list_end(&list));
 }
 
 /* A pod has a name in the Service's DNS domain only if its spec.subdomain is the name of the Service. */
@@ -70,16 +84,6 @@ static struct str endpoint_hostname(const struct object *service, const struct o
     struct str domain = mp_str(doc_path(pod->body, "spec.subdomain"));
     if (!domain.n || !str_eq(domain, object_name(service))) return (struct str){0};
     return mp_str(doc_path(pod->body, "spec.hostname"));
-}
-
-unsigned service_endpoint_families(const struct object *service, uint8_t out[2])
-{
-    unsigned count = 0;
-    for (struct mp_iter it = mp_items(doc_path(service->body, "spec.ipFamilies"));
-         count < 2 && mp_iter_next(&it);)
-        out[count++] = mp_is(it.value, "IPv6") ? FAMILY_6 : FAMILY_4;
-    if (!count) out[count++] = ANY_FAMILY;
-    return count;
 }
 
 /* Returns the pod's address of this family. If it has none, returns its primary address if `others` is set, and an
@@ -96,77 +100,110 @@ static struct str pod_address(const struct object *pod, uint8_t family, bool oth
     return others ? first : (struct str){0};
 }
 
-static struct endpoint endpoint_of(const struct object *pod, bool in_any_state)
+struct endpoint_reader endpoint_reader_of(struct service *s)
 {
-    bool serving = pod_is_ready(pod), terminating = pod->deleted_s != 0;
-    return (struct endpoint){.pod = pod,
-                             .ready = in_any_state || (serving && !terminating),
-                             .serving = serving,
-                             .terminating = terminating};
-}
-
-/* Sets the hostname and the ports of endpoint `i`. They are copied from the previous endpoint if its pod has the same
- * spec, which is nearly always the case. */
-static void endpoint_read_spec(struct endpoint_list *l, size_t i, const struct object *service)
-{
-    struct endpoint *e = &l->items[i];
-    const struct doc *body = e->pod->body, *previous = i ? e[-1].pod->body : NULL;
-    if (previous && (previous == body ||
-                     (body->part_count && doc_spec_part(previous) == doc_spec_part(body)))) {
-        e->hostname = e[-1].hostname;
-        e->ports = e[-1].ports;
-        e->ports_len = e[-1].ports_len;
-        return;
-    }
-    e->hostname = endpoint_hostname(service, e->pod);
-    e->ports = l->arena.len;
-    put_ports(&l->arena, service, e->pod);
-    e->ports_len = l->arena.len - e->ports;
-}
-
-struct endpoint_list endpoints_collect(const struct service *s, uint8_t family,
-                                       bool with_terminating)
-{
-    struct endpoint_list l = {.items = mem_alloc((s->pods.count + 1) * sizeof *l.items)};
-    bool in_any_state = mp_bool(doc_path(s->object->body, "spec.publishNotReadyAddresses"), false);
+    struct mp spec = doc_path(s->object->body, "spec");
+    struct endpoint_reader r = {.service = s,
+                                .publishes_unready =
+                                    mp_bool(mp_get(spec, "publishNotReadyAddresses"), false),
+                                .distribution = mp_str(mp_get(spec, "trafficDistribution"))};
+    for (struct mp_iter it = mp_items(mp_get(spec, "ipFamilies"));
+         r.family_count < 2 && mp_iter_next(&it);)
+        r.families[r.family_count++] = mp_is(it.value, "IPv6") ? FAMILY_6 : FAMILY_4;
+    if (!r.family_count) r.families[r.family_count++] = ANY_FAMILY;
     /* A single-stack headless Service accepts any family, so that the DNS names of pods also work in clusters where
      * Services and pods use different families. */
-    bool others =
-        service_is_headless(s->object) && doc_path(s->object->body, "spec.ipFamilies").count < 2;
-    struct object *pod;
-    for (size_t i = 0; (pod = map_next(&s->pods, &i));) {
-        struct str ip = pod_address(pod, family, others);
-        if (!ip.n || (pod->deleted_s && !with_terminating && !in_any_state)) continue;
-        l.items[l.count] = endpoint_of(pod, in_any_state);
-        l.items[l.count++].ip = ip;
+    r.accepts_any_family = r.family_count == 1 && service_is_headless(s->object);
+    return r;
+}
+
+void endpoint_reader_free(struct endpoint_reader *r)
+{
+    buf_free(&r->ports);
+    buf_free(&r->encoded);
+}
+
+/* The hostname and the ports of the previous pod are kept if it has the same spec, which is nearly always the case. */
+static void read_spec(struct endpoint_reader *r, const struct object *pod)
+{
+    const struct doc *body = pod->body;
+    if (r->body &&
+        (r->body == body || (body->part_count && doc_spec_part(r->body) == doc_spec_part(body))))
+        return;
+    r->body = body;
+    r->hostname = endpoint_hostname(r->service->object, pod);
+    buf_clear(&r->ports);
+    put_ports(&r->ports, r->service->object, pod);
+}
+
+/* All three conditions are written, because the API defines a missing `serving` as true. */
+static struct str encode_endpoint(struct endpoint_reader *r, const struct object *pod,
+                                  struct str ip, bool ready)
+{
+    struct world *w = r->service->controller->reconciler.world;
+    struct str zone = endpoint_zone(world_get(w, kind_node, NULL, istr_str(pod->node)));
+    bool same_node = ready && str_is(r->distribution, "PreferSameNode");
+    bool same_zone = ready && r->distribution.n && zone.n;
+    struct record_field hints = FIELD_MAP(
+        "hints",
+        FIELD_IF(same_node, FIELD_ARRAY("forNodes", RECORD(FIELD_TEXT("name", pod->node)))),
+        FIELD_IF(same_zone, FIELD_ARRAY("forZones", RECORD(FIELD_TEXT("name", zone)))));
+    buf_clear(&r->encoded);
+    record_write(&r->encoded,
+                 RECORD(FIELD_ARRAY("addresses", FIELD_TEXT(NULL, ip)),
+                        FIELD_MAP("conditions", FIELD_BOOL("ready", ready),
+                                  FIELD_BOOL("serving", pod_is_ready(pod)),
+                                  FIELD_BOOL("terminating", pod->deleted_s)),
+                        OMIT_EMPTY(hints), OMIT_EMPTY(FIELD_TEXT("hostname", r->hostname)),
+                        FIELD_TEXT("nodeName", pod->node),
+                        FIELD_MAP("targetRef", FIELD_IDENTITY(pod)),
+                        OMIT_EMPTY(FIELD_TEXT("zone", zone))));
+    return buf_str(&r->encoded);
+}
+
+/* The old endpoints are released last, so that one that is still wanted keeps its place. */
+static void replace_endpoints(struct service *s, struct slice_endpoint *held[2],
+                              struct slice_endpoint *const next[2])
+{
+    for (unsigned i = 0; i < 2; i++) {
+        slice_set_release(&s->slices, held[i]);
+        held[i] = next[i];
     }
-    qsort(l.items, l.count, sizeof *l.items, endpoint_compare);
-    for (size_t i = 0; i < l.count; i++) endpoint_read_spec(&l, i, s->object);
-    return l;
 }
 
-static int endpoint_compare_ready(const void *left, const void *right)
+void endpoint_reader_read(struct endpoint_reader *r, struct service_pod *p,
+                          const struct object *pod)
 {
-    const struct endpoint *a = left, *b = right;
-    return a->ready != b->ready ? (a->ready ? -1 : 1) : endpoint_compare(left, right);
+    struct service *s = r->service;
+    struct slice_endpoint *next[2] = {0};
+    bool ready = r->publishes_unready || (pod_is_ready(pod) && !pod->deleted_s);
+    read_spec(r, pod);
+    for (unsigned i = 0; i < r->family_count; i++) {
+        struct str ip = pod_address(pod, r->families[i], r->accepts_any_family);
+        enum slice_type type = slice_type_of(ip);
+        if (type == SLICE_NO_TYPE) continue;
+        struct str encoded = encode_endpoint(r, pod, ip, ready);
+        next[i] = slice_set_put(&s->slices, type, buf_str(&r->ports), encoded);
+    }
+    /* Only slices list a terminating pod, so that it can keep serving until other pods are available. */
+    bool has_address = !pod->deleted_s || r->publishes_unready;
+    p->address =
+        address_list_set(&s->addresses, p->address, p->id, has_address ? next[0] : NULL, ready);
+    replace_endpoints(s, p->endpoints, next);
 }
 
-bool endpoint_list_truncate(struct endpoint_list *l, size_t max)
+void endpoint_reader_finish(struct endpoint_reader *r)
 {
-    if (l->count <= max) return false;
-    qsort(l->items, l->count, sizeof *l->items, endpoint_compare_ready);
-    l->count = max;
-    qsort(l->items, l->count, sizeof *l->items, endpoint_compare);
-    return true;
-}
-
-void endpoint_list_free(struct endpoint_list *l)
-{
-    mem_free(l->items);
-    buf_free(&l->arena);
-}
-
-struct str endpoint_ports(const struct endpoint_list *l, const struct endpoint *e)
-{
-    return (struct str){l->arena.data + e->ports, e->ports_len};
+    struct service *s = r->service;
+    struct slice_endpoint *next[2] = {0};
+    const size_t *counts = s->slices.addresses;
+    for (unsigned i = 0; i < r->family_count; i++) {
+        enum slice_type type = r->families[i] == FAMILY_6 ? SLICE_IPV6 : SLICE_IPV4;
+        size_t count = r->family_count > 1 ? counts[type] : counts[SLICE_IPV4] + counts[SLICE_IPV6];
+        if (count || service_is_external(s->object)) continue;
+        buf_auto struct buf ports = BUF_INIT;
+        slice_put_ports(&ports, (struct mp){0});
+        next[i] = slice_set_put(&s->slices, type, buf_str(&ports), (struct str){0});
+    }
+    replace_endpoints(s, s->placeholders, next);
 }

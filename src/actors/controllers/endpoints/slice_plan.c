@@ -2,200 +2,313 @@
  * free capacity. */
 #include "actors/controllers/endpoints/slices.h"
 #include "base/mem.h"
+#include "base/work.h"
+#include "proto/record/record.h"
 
-static int slice_compare(const void *left, const void *right)
+#include <arpa/inet.h>
+
+enum slice_type slice_type_of(struct str address)
 {
-    const struct slice_plan_slice *x = left, *y = right;
-    const struct object *a = x->existing, *b = y->existing;
-    uint64_t first = a->id->created_revision, second = b->id->created_revision;
-    if (first != second) return first < second ? -1 : 1;
-    return str_cmp(object_name(a), object_name(b));
+    unsigned char bytes[16];
+    char text[INET6_ADDRSTRLEN];
+    if (!address.n || address.n >= sizeof text) return SLICE_NO_TYPE;
+    memcpy(text, address.p, address.n);
+    text[address.n] = 0;
+    if (inet_pton(AF_INET, text, bytes) == 1) return SLICE_IPV4;
+    return inet_pton(AF_INET6, text, bytes) == 1 ? SLICE_IPV6 : SLICE_NO_TYPE;
 }
 
-static struct slice_plan_slice *plan_add(struct slice_plan *p, const struct object *existing,
-                                         size_t group)
+void slice_put_ports(struct buf *out, struct mp ports)
 {
-    if (p->slice_count == p->slice_cap) {
-        p->slice_cap = p->slice_cap ? 2 * p->slice_cap : 8;
-        p->slices = mem_resize(p->slices, p->slice_cap * sizeof *p->slices);
+    record_list_auto struct record_list list = {0};
+    for (struct mp_iter it = mp_items(ports); mp_iter_next(&it);)
+        record_list_add(&list,
+                        RECORD(FIELD_TEXT("name", mp_get(it.value, "name")),
+                               FIELD_COPY("appProtocol", it.value), FIELD_COPY("port", it.value),
+                               FIELD_COPY("protocol", it.value)));
+    record_write(out, FIELD_LIST(NULL, &list));
+}
+
+static void push_once(struct list *head, struct list *link)
+{
+    work_add(WORK_STEP);
+    if (list_empty(link)) list_push(head, link);
+}
+
+/* --- groups --- */
+
+static struct slice_group *group_get(struct slice_set *set, enum slice_type type, struct str ports)
+{
+    struct slice_group *g = mem_alloc(sizeof *g + 1 + ports.n);
+    *g = (struct slice_group){.type = type, .ports = {g->key + 1, ports.n}};
+    g->key[0] = (char)type;
+    memcpy(g->key + 1, ports.p, ports.n);
+    struct slice_group *known = map_get(&set->groups, g->key, 1 + ports.n);
+    if (known) {
+        mem_free(g);
+        return known;
     }
-    struct slice_plan_slice *s = &p->slices[p->slice_count++];
-    *s = (struct slice_plan_slice){.existing = existing, .group = group};
+    list_init(&g->with_room);
+    list_init(&g->sparse_link);
+    map_put(&set->groups, g->key, 1 + ports.n, g);
+    return g;
+}
+
+static void group_free_if_unused(struct slice_set *set, struct slice_group *g)
+{
+    if (g->endpoints || g->slices) return;
+    list_remove(&g->sparse_link);
+    mem_free(map_del(&set->groups, g->key, 1 + g->ports.n));
+}
+
+static size_t group_needed_slices(const struct slice_set *set, const struct slice_group *g)
+{
+    return g->endpoints ? (g->endpoints + set->endpoints_max - 1) / set->endpoints_max : 1;
+}
+
+/* A group is compacted once it has more than twice as many slices as it needs. Adding an endpoint can end that. */
+static void group_check_size(struct slice_set *set, struct slice_group *g)
+{
+    if (g->slices > 2 * group_needed_slices(set, g))
+        push_once(&set->sparse, &g->sparse_link);
+    else
+        list_remove(&g->sparse_link);
+}
+
+/* --- slices --- */
+
+static struct slice *slice_new(struct slice_set *set)
+{
+    struct slice *s = mem_new(struct slice);
+    list_init(&s->endpoints);
+    list_init(&s->room_link);
+    list_init(&s->unread_link);
+    list_init(&s->dirty_link);
+    list_push(&set->slices, &s->link);
     return s;
 }
 
-/* A linear search is enough here, because the endpoints of a Service nearly always have the same ports and form few
- * groups. */
-static size_t plan_group(struct slice_plan *p, const char *type, struct str ports)
+static void slice_join(struct slice_set *set, struct slice *s, struct slice_group *g)
 {
-    for (size_t i = 0; i < p->group_count; i++)
-        if (str_eq(p->groups[i].ports, ports) && strcmp(p->groups[i].type, type) == 0) return i;
-    p->groups = mem_resize(p->groups, (p->group_count + 1) * sizeof *p->groups);
-    p->groups[p->group_count] = (struct slice_plan_group){.type = type, .ports = ports};
-    return p->group_count++;
+    s->group = g;
+    g->slices++;
+    list_push(&g->with_room, &s->room_link);
+    group_check_size(set, g);
 }
 
-static bool plan_has_type(const struct slice_plan *p, const char *type)
+/* Takes the slice out of its group, which leaves its endpoints without a place. */
+static void slice_leave(struct slice_set *set, struct slice *s)
 {
-    for (size_t i = 0; i < p->group_count; i++)
-        if (strcmp(p->groups[i].type, type) == 0) return true;
-    return false;
-}
-
-static void plan_groups(struct slice_plan *p, struct slice_job *job)
-{
-    for (size_t i = 0; i < job->wanted->count; i++) {
-        struct slice_endpoint *e = &job->wanted->items[i];
-        e->group = plan_group(p, e->type, slice_content_bytes(job->wanted, e->ports));
-        p->groups[e->group].endpoints++;
+    for (struct list *link; (link = list_shift(&s->endpoints));) {
+        container_of(link, struct slice_endpoint, link)->slice = NULL;
+        push_once(&set->unplaced, link);
     }
-    for (unsigned i = 0; i < 2 && job->keeps_empty[i]; i++) {
-        if (plan_has_type(p, job->keeps_empty[i])) continue;
-        size_t group = plan_group(p, job->keeps_empty[i], (struct str){0});
-        p->groups[group].needs_empty = true;
-    }
+    s->count = 0;
+    if (!s->group) return;
+    list_remove(&s->room_link);
+    s->group->slices--;
+    group_free_if_unused(set, s->group);
+    s->group = NULL;
 }
 
-static size_t plan_group_of(const struct slice_plan *p, const struct object *slice)
+static void slice_free(struct slice_set *set, struct slice *s)
 {
-    struct mp ports = doc_path(slice->body, "ports");
-    struct str type = mp_str(doc_path(slice->body, "addressType"));
-    for (size_t i = 0; i < p->group_count; i++) {
-        struct mp wanted = mp_read(p->groups[i].ports.p, p->groups[i].ports.n);
-        bool none = !wanted.count && !ports.count;
-        if (str_is(type, p->groups[i].type) && (none || mp_same(wanted, ports))) return i;
-    }
-    return PLAN_NONE;
+    slice_leave(set, s);
+    list_remove(&s->link);
+    list_remove(&s->unread_link);
+    list_remove(&s->dirty_link);
+    doc_unref(s->sent);
+    mem_free(s);
 }
 
-static void plan_place(struct slice_plan_slice *s, struct slice_job *job, size_t index)
+/* Marks a slice whose endpoints have changed, and makes it the first to receive new ones. */
+static void slice_touch(struct slice_set *set, struct slice *s)
 {
-    struct slice_endpoint *items = job->wanted->items, *e = &items[index];
-    e->placed = true;
-    e->next = 0;
-    if (s->last)
-        items[s->last - 1].next = index + 1;
+    push_once(&set->dirty, &s->dirty_link);
+    list_remove(&s->room_link);
+    if (s->count < set->endpoints_max) list_push(s->group->with_room.next, &s->room_link);
+}
+
+static void slice_take(struct slice_set *set, struct slice *s, struct slice_endpoint *e)
+{
+    list_remove(&e->link);
+    list_push(&s->endpoints, &e->link);
+    e->slice = s;
+    if (++s->count == set->endpoints_max) list_remove(&s->room_link);
+}
+
+void slice_set_store(struct slice_set *set, const struct object *o)
+{
+    struct slice *s = map_get(&set->stored, &o->id->uid, sizeof o->id->uid);
+    if (!s) s = slice_new(set);
+    s->object = o;
+    map_put(&set->stored, &o->id->uid, sizeof o->id->uid, s);
+    push_once(&set->unread, &s->unread_link);
+}
+
+void slice_set_forget(struct slice_set *set, const struct object *o)
+{
+    struct slice *s = map_del(&set->stored, &o->id->uid, sizeof o->id->uid);
+    if (s) slice_free(set, s);
+}
+
+void slice_set_sent(struct slice_set *set, struct slice *s)
+{
+    if (s->object)
+        push_once(&set->unread, &s->unread_link);
     else
-        s->first = index + 1;
-    s->last = index + 1;
-    s->count++;
+        slice_free(set, s);
 }
 
-/* An endpoint is identified by its group, its pod's UID and its address. */
-struct plan_key {
-    char bytes[80];
-    size_t n;
-};
-
-static bool key_make(struct plan_key *k, size_t group, struct str address, const struct uid *target)
+void slice_set_reread(struct slice_set *set)
 {
-    k->n = sizeof group + sizeof *target + address.n;
-    if (k->n > sizeof k->bytes) return false;
-    memcpy(k->bytes, &group, sizeof group);
-    memcpy(k->bytes + sizeof group, target, sizeof *target);
-    if (address.n) memcpy(k->bytes + sizeof group + sizeof *target, address.p, address.n);
-    return true;
-}
-
-static void plan_keep(struct slice_plan_slice *s, struct slice_job *job, const struct map *by_key)
-{
-    for (struct mp_iter it = mp_items(doc_path(s->existing->body, "endpoints"));
-         mp_iter_next(&it);) {
-        struct plan_key key;
-        struct uid target;
-        if (!uid_parse(mp_str(mp_path(it.value, "targetRef.uid")), &target))
-            target = (struct uid){0};
-        struct str address = mp_str(mp_at(mp_get(it.value, "addresses"), 0));
-        struct slice_endpoint *e = NULL;
-        if (key_make(&key, s->group, address, &target)) e = map_get(by_key, key.bytes, key.n);
-        if (e && !e->placed && s->count < job->endpoints_max)
-            plan_place(s, job, (size_t)(e - job->wanted->items));
-        else
-            s->altered = true;
+    list_each(it, &set->slices)
+    {
+        struct slice *s = container_of(it, struct slice, link);
+        doc_unref(s->sent);
+        s->sent = NULL;
+        if (s->object) push_once(&set->unread, &s->unread_link);
     }
 }
 
-/* Keeps endpoints in the slices that already contain them. A duplicate is placed later, together with the new
- * endpoints. */
-static void plan_existing(struct slice_plan *p, struct slice_job *job)
+/* --- endpoints --- */
+
+static void endpoint_key(struct buf *key, const struct slice_group *g, struct mp endpoint)
 {
-    struct map by_key = {0};
-    struct slice_content *wanted = job->wanted;
-    struct plan_key *keys = mem_alloc((wanted->count + 1) * sizeof *keys);
-    for (size_t i = 0; i < wanted->count; i++) {
-        struct slice_endpoint *e = &wanted->items[i];
-        if (key_make(&keys[i], e->group, e->address, &e->target))
-            map_put(&by_key, keys[i].bytes, keys[i].n, e);
+    struct mp address = {0}, hostname = {0}, target = {0};
+    for (struct mp_iter it = mp_items(endpoint); mp_iter_next(&it);) {
+        if (str_is(it.key, "addresses")) address = mp_at(it.value, 0);
+        if (str_is(it.key, "hostname")) hostname = it.value;
+        if (str_is(it.key, "targetRef")) target = it.value;
     }
-    for (size_t i = 0; i < p->existing_count; i++)
-        if (p->slices[i].group != PLAN_NONE) plan_keep(&p->slices[i], job, &by_key);
-    map_free(&by_key);
-    mem_free(keys);
+    struct str uid = mp_str(mp_get(target, "uid"));
+    uintptr_t group = (uintptr_t)g;
+    buf_clear(key);
+    buf_append(key, &group, sizeof group);
+    mp_put_str(key, mp_str(address));
+    mp_put_str(key, mp_str(hostname));
+    mp_put_str(key, uid);
+    if (uid.n) return;
+    mp_put_str(key, mp_str(mp_get(target, "namespace")));
+    mp_put_str(key, mp_str(mp_get(target, "name")));
 }
 
-/* Returns the index of a slice of the group with free capacity, searching from *at, or adds a new slice. Slices that
- * have to be written anyway are filled first. Once those are full, *any is set and the other slices are used too. */
-static size_t plan_find_room(struct slice_plan *p, size_t group, unsigned max, size_t *at,
-                             bool *any)
+struct slice_endpoint *slice_set_put(struct slice_set *set, enum slice_type type, struct str ports,
+                                     struct str encoded)
 {
-    for (;; *at = 0, *any = true) {
-        for (; *at < p->slice_count; ++*at) {
-            const struct slice_plan_slice *s = &p->slices[*at];
-            if (s->group == group && s->count < max && (*any || s->altered)) return *at;
-        }
-        if (*any) break;
+    buf_auto struct buf key = BUF_INIT;
+    struct slice_group *g = group_get(set, type, ports);
+    endpoint_key(&key, g, encoded.n ? mp_whole(encoded.p, encoded.n) : (struct mp){0});
+    struct slice_endpoint *e = map_get(&set->endpoints, key.data, key.len);
+    if (!e) {
+        e = mem_alloc(sizeof *e + key.len);
+        *e = (struct slice_endpoint){.group = g, .key_len = (uint32_t)key.len};
+        memcpy(e->key, key.data, key.len);
+        map_put(&set->endpoints, e->key, e->key_len, e);
+        list_push(&set->unplaced, &e->link);
+        set->addresses[type] += encoded.n != 0;
+        g->endpoints++;
+        group_check_size(set, g);
     }
-    *at = p->slice_count;
-    plan_add(p, NULL, group)->altered = true;
-    return *at;
+    e->refs++;
+    if (str_eq(encoded, (struct str){e->encoded, e->encoded_len})) return e;
+    mem_free(e->encoded);
+    e->encoded = mem_copy(encoded.p, encoded.n);
+    e->encoded_len = (uint32_t)encoded.n;
+    if (e->slice) slice_touch(set, e->slice);
+    return e;
 }
 
-static void plan_new(struct slice_plan *p, struct slice_job *job, size_t group)
+void slice_set_release(struct slice_set *set, struct slice_endpoint *e)
 {
-    size_t at = 0;
-    bool any = false;
-    for (size_t i = 0; i < job->wanted->count; i++) {
-        if (job->wanted->items[i].placed || job->wanted->items[i].group != group) continue;
-        size_t room = plan_find_room(p, group, job->endpoints_max, &at, &any);
-        plan_place(&p->slices[room], job, i);
+    if (!e || --e->refs) return;
+    list_remove(&e->link);
+    if (e->slice) {
+        e->slice->count--;
+        slice_touch(set, e->slice);
     }
+    set->addresses[e->group->type] -= e->encoded != NULL;
+    e->group->endpoints--;
+    group_check_size(set, e->group);
+    group_free_if_unused(set, e->group);
+    mem_free(e->encoded);
+    mem_free(map_del(&set->endpoints, e->key, e->key_len));
+    if (!set->endpoints.count) map_free(&set->endpoints);
 }
 
-/* If a group has more than twice as many slices as it needs, its newest slices are marked for deletion. */
-static void plan_compact(struct slice_plan *p, unsigned max)
+/* --- the plan --- */
+
+/* Gives the slice those of its stored endpoints that are wanted and are in no other slice. Returns how many it read. */
+static unsigned plan_read(struct slice_set *set, struct slice *s)
 {
-    for (size_t i = 0; i < p->existing_count; i++)
-        if (p->slices[i].group < p->group_count) p->groups[p->slices[i].group].slices++;
-    for (size_t i = 0; i < p->group_count; i++) {
-        struct slice_plan_group *g = &p->groups[i];
-        size_t needed = g->endpoints ? (g->endpoints + max - 1) / max : 1;
-        g->surplus = g->slices > 2 * needed ? g->slices - needed : 0;
+    const struct doc *body = s->object->body;
+    doc_auto struct doc *sent = s->sent;
+    s->sent = NULL;
+    if (doc_equal(sent, body)) return 0;
+    slice_leave(set, s);
+    push_once(&set->dirty, &s->dirty_link);
+    struct mp type = doc_path(body, "addressType"), endpoints = doc_path(body, "endpoints");
+    if (!mp_is(type, "IPv4") && !mp_is(type, "IPv6")) return 0;
+    buf_auto struct buf ports = BUF_INIT, key = BUF_INIT;
+    slice_put_ports(&ports, doc_path(body, "ports"));
+    slice_join(set, s,
+               group_get(set, mp_is(type, "IPv4") ? SLICE_IPV4 : SLICE_IPV6, buf_str(&ports)));
+    for (struct mp_iter it = mp_items(endpoints); mp_iter_next(&it);) {
+        endpoint_key(&key, s->group, it.value);
+        struct slice_endpoint *e = map_get(&set->endpoints, key.data, key.len);
+        if (e && !e->slice && s->count < set->endpoints_max) slice_take(set, s, e);
     }
-    for (size_t i = p->existing_count; i-- > 0;) {
-        struct slice_plan_slice *s = &p->slices[i];
-        if (s->group >= p->group_count || !p->groups[s->group].surplus) continue;
-        p->groups[s->group].surplus--;
-        s->group = PLAN_NONE;
-    }
+    if (s->count != endpoints.count) slice_touch(set, s);
+    return endpoints.count;
 }
 
-struct slice_plan slice_plan_make(struct slice_job *job)
+/* Empties one surplus slice of the group. While there is a surplus, some slice has free capacity. */
+static void plan_compact(struct slice_set *set, struct slice_group *g)
 {
-    struct slice_plan p = {0};
-    struct object *o;
-    plan_groups(&p, job);
-    for (size_t i = 0; (o = map_next(job->existing, &i));)
-        if (!o->deleted_s) plan_add(&p, o, plan_group_of(&p, o));
-    if (p.slice_count) qsort(p.slices, p.slice_count, sizeof *p.slices, slice_compare);
-    p.existing_count = p.slice_count;
-    plan_compact(&p, job->endpoints_max);
-    plan_existing(&p, job);
-    for (size_t group = 0; group < p.group_count; group++) plan_new(&p, job, group);
-    return p;
+    if (g->slices <= group_needed_slices(set, g)) {
+        list_remove(&g->sparse_link);
+        return;
+    }
+    struct slice *s = container_of(g->with_room.prev, struct slice, room_link);
+    slice_leave(set, s);
+    push_once(&set->dirty, &s->dirty_link);
 }
 
-void slice_plan_free(struct slice_plan *p)
+static void plan_place(struct slice_set *set, struct slice_endpoint *e)
 {
-    mem_free(p->slices);
-    mem_free(p->groups);
+    if (list_empty(&e->group->with_room)) slice_join(set, slice_new(set), e->group);
+    struct slice *s = container_of(e->group->with_room.next, struct slice, room_link);
+    slice_take(set, s, e);
+    push_once(&set->dirty, &s->dirty_link);
+}
+
+unsigned slice_set_plan(struct slice_set *set)
+{
+    if (!list_empty(&set->unread))
+        return 1 +
+               plan_read(set, container_of(list_shift(&set->unread), struct slice, unread_link));
+    if (!list_empty(&set->sparse))
+        plan_compact(set, container_of(set->sparse.next, struct slice_group, sparse_link));
+    else if (!list_empty(&set->unplaced))
+        plan_place(set, container_of(set->unplaced.next, struct slice_endpoint, link));
+    else
+        return 0;
+    return 1;
+}
+
+void slice_set_init(struct slice_set *set, unsigned endpoints_max)
+{
+    *set = (struct slice_set){.endpoints_max = endpoints_max};
+    list_init(&set->slices);
+    list_init(&set->unread);
+    list_init(&set->sparse);
+    list_init(&set->unplaced);
+    list_init(&set->dirty);
+}
+
+void slice_set_free(struct slice_set *set)
+{
+    list_each_safe(it, &set->slices) slice_free(set, container_of(it, struct slice, link));
+    map_free(&set->stored);
+    map_free(&set->groups);
 }

@@ -8,6 +8,7 @@
 /* The maximum length of the owner's name within a slice's name. A dash and five random characters follow it, which
  * makes 63 characters in total. */
 enum { NAME_BASE_MAX = 57 };
+enum { ENDPOINTS_PER_STEP = 64 };
 
 static const char trigger_key[] = "endpoints.kubernetes.io/last-change-trigger-time",
                   applied_key[] = "kubectl.kubernetes.io/last-applied-configuration";
@@ -34,20 +35,21 @@ static void put_metadata(struct buf *b, const struct slice_job *job, const struc
                            FIELD_OWNERS(job->owner)));
 }
 
-static struct doc *slice_doc(const struct slice_job *job, const struct slice_plan *p,
-                             const struct slice_plan_slice *s)
+static struct doc *slice_doc(const struct slice_job *job, const struct slice *s)
 {
     buf_auto struct buf metadata = BUF_INIT;
     record_list_auto struct record_list endpoints = {0};
-    const struct slice_plan_group *g = &p->groups[s->group];
-    put_metadata(&metadata, job, s->existing);
-    for (size_t i = s->first; i; i = job->wanted->items[i - 1].next)
-        record_list_add(
-            &endpoints,
-            FIELD_VALUE(NULL, slice_content_bytes(job->wanted, job->wanted->items[i - 1].doc)));
-    return RECORD_DOC(FIELD_VALUE("metadata", &metadata), FIELD_TEXT("addressType", g->type),
+    put_metadata(&metadata, job, s->object);
+    list_each(it, &s->endpoints)
+    {
+        const struct slice_endpoint *e = container_of(it, struct slice_endpoint, link);
+        struct str encoded = {e->encoded, e->encoded_len};
+        if (encoded.n) record_list_add(&endpoints, FIELD_VALUE(NULL, encoded));
+    }
+    return RECORD_DOC(FIELD_VALUE("metadata", &metadata),
+                      FIELD_TEXT("addressType", s->group->type == SLICE_IPV4 ? "IPv4" : "IPv6"),
                       FIELD_LIST("endpoints", &endpoints),
-                      OMIT_EMPTY(FIELD_VALUE("ports", g->ports)));
+                      FIELD_IF(endpoints.count, FIELD_VALUE("ports", s->group->ports)));
 }
 
 struct doc *slice_with_trigger_time(struct doc *d, struct str when)
@@ -57,48 +59,58 @@ struct doc *slice_with_trigger_time(struct doc *d, struct str when)
                                                  OMIT_EMPTY(FIELD_TEXT(trigger_key, when)))));
 }
 
-static void slice_create(struct slice_job *job, struct doc *body)
+static void slice_create(const struct slice_job *job, struct doc *body)
 {
     char name[80];
-    body_generate_name(job->system, mp_str(doc_path(body, "metadata.generateName")), name,
-                       sizeof name);
+    body_generate_name(job->item->queue->system, mp_str(doc_path(body, "metadata.generateName")),
+                       name, sizeof name);
     struct command *c = command_new(COMMAND_CREATE, kind_endpointslice, job->owner->id->ns,
                                     str_of(name), job->user);
     c->body = slice_with_trigger_time(body, job->trigger_time);
     c->generates_name = true;
-    job->send(job->ctx, c);
+    work_item_send(job->item, c);
 }
 
-static void slice_write(struct slice_job *job, const struct slice_plan *p,
-                        const struct slice_plan_slice *s)
+static void slice_write(struct slice_set *set, struct slice *s, const struct slice_job *job)
 {
-    struct doc *body = slice_doc(job, p, s);
-    if (!s->existing) {
-        slice_create(job, body);
-    } else if (mp_same(doc_root(body), doc_root(s->existing->body))) {
+    const struct object *old = s->object;
+    struct doc *body = s->count ? slice_doc(job, s) : NULL;
+    if (!old) {
+        if (body) slice_create(job, body);
+    } else if (!body) {
+        work_item_send(job->item,
+                       command_on_version(COMMAND_DELETE, old, job->user, old->revision));
+    } else if (mp_same(doc_root(body), doc_root(old->body))) {
         doc_unref(body);
+        return;
     } else {
-        struct command *c =
-            command_on_version(COMMAND_UPDATE, s->existing, job->user, s->existing->revision);
+        struct command *c = command_on_version(COMMAND_UPDATE, old, job->user, old->revision);
         c->body = slice_with_trigger_time(body, job->trigger_time);
-        job->send(job->ctx, c);
+        s->sent = doc_ref(c->body);
+        work_item_send(job->item, c);
     }
+    slice_set_sent(set, s);
 }
 
-void slices_reconcile(struct slice_job *job)
+bool slice_set_write(struct slice_set *set, const struct slice_job *job)
 {
-    struct slice_plan p = slice_plan_make(job);
-    for (size_t i = 0; i < p.slice_count; i++) {
-        const struct slice_plan_slice *s = &p.slices[i];
-        bool stays_empty = s->group != PLAN_NONE && !s->count && p.groups[s->group].needs_empty;
-        if (stays_empty) p.groups[s->group].needs_empty = false;
-        if (s->count || stays_empty)
-            slice_write(job, &p, s);
-        else
-            job->send(job->ctx, command_on_version(COMMAND_DELETE, s->existing, job->user,
-                                                   s->existing->revision));
+    unsigned handled = 0;
+    for (unsigned n; (n = slice_set_plan(set));) {
+        handled += n;
+        if (handled < ENDPOINTS_PER_STEP) continue;
+        if (work_item_yields(job->item)) return false;
+        handled = 0;
     }
-    for (size_t i = 0; i < p.group_count; i++)
-        if (p.groups[i].needs_empty) slice_write(job, &p, &(struct slice_plan_slice){.group = i});
-    slice_plan_free(&p);
+    for (struct list *link; (link = list_shift(&set->dirty));) {
+        struct slice *s = container_of(link, struct slice, dirty_link);
+        /* An empty slice is deleted last, so that an endpoint that moves is in some slice at all times. */
+        s->is_deferred = !s->count && !s->is_deferred;
+        if (s->is_deferred) {
+            list_push(&set->dirty, link);
+            continue;
+        }
+        slice_write(set, s, job);
+        if (!list_empty(&set->dirty) && work_item_yields(job->item)) return false;
+    }
+    return true;
 }
