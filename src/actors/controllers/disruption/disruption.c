@@ -18,16 +18,12 @@ static void disruption_changed(struct reconciler *r, const struct change *change
         disruption_pod_changed(c, change->before, change->after, change->revision);
     else if (kind == c->kind_budget)
         disruption_budget_changed(c, change->before, change->after, change->revision);
-    else if (kind_has_scale(kind))
-        disruption_scale_changed(c, change->before, change->after, change->revision);
+    if (c->budgets.count) disruption_controller_changed(c, change);
 }
 
 static void disruption_restored(struct reconciler *r)
 {
-    struct disruption *c = disruption_of(r);
-    disruption_clear(c);
-    for (struct actor *a = world_first(r->world, c->kind_budget, NULL); a; a = world_next(a, NULL))
-        budget_add(c, a->object);
+    disruption_clear(disruption_of(r));
 }
 
 static void disruption_add_all(struct reconciler *r)
@@ -61,7 +57,7 @@ static const struct reconciler_type disruption_type = {
     .name = "disruption",
     .user = "system:serviceaccount:kube-system:disruption-controller",
     .size = sizeof(struct disruption),
-    .takes = "pods",
+    .takes = "poddisruptionbudgets.policy pods",
     .respects_budget = true,
     .init = disruption_init,
     .free = disruption_free,

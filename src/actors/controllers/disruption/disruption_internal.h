@@ -6,6 +6,7 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_DISRUPTION_DISRUPTION_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_DISRUPTION_DISRUPTION_INTERNAL_H
 
+#include "actors/controllers/common/list_index.h"
 #include "actors/controllers/common/pod_finder.h"
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/recorder.h"
@@ -21,18 +22,20 @@ struct budget { /* A PodDisruptionBudget together with the pods that it selects.
     struct selector_index_entry entry;
     struct object *object; /* The current version of the budget, borrowed from the world. */
     struct selector *selector;
-    struct map pods; /* Maps the UID of each selected pod to its struct object. */
-    /* Maps the UID of each controller of the selected pods to its struct pod_controller. */
+    struct map pods;           /* Maps the UID of each selected pod to its struct object. */
+    struct pod_search *search; /* The unfinished search for the pods of a new selector, or NULL. */
+    /* Maps the UID of each controller of the selected pods, and of each Deployment above one, to its struct
+     * pod_controller. */
     struct map controllers;
+    /* The controllers that must be read again, those whose replica count is unknown, and the custom resources. */
+    struct list unread, unknown, custom;
+    uint64_t crd_revision; /* The last change of a CRD that the counts reflect. */
+    int64_t replicas;      /* The sum of the controllers' replica counts. */
     uint32_t healthy;      /* The number of selected pods that are ready and not being deleted. */
     uint32_t uncontrolled; /* The number of selected pods that have no controller. */
     /* The problem found by the last reconciliation, or BUDGET_FINE. An Event is recorded only when a different one
      * appears. */
     enum budget_problem reported;
-};
-struct pod_controller {
-    struct uid uid;
-    uint32_t pods;
 };
 
 struct disruption {
@@ -40,6 +43,7 @@ struct disruption {
     const struct kind *kind_budget;
     struct map budgets; /* Maps a UID to its struct budget. */
     struct selector_index index;
+    struct list_index controllers; /* The struct pod_controller of all budgets, by UID. */
     struct pod_finder finder;
     struct recorder *recorder;
 };
@@ -49,22 +53,24 @@ void disruption_pod_changed(struct disruption *c, const struct object *before, s
                             uint64_t revision);
 void disruption_budget_changed(struct disruption *c, const struct object *before,
                                struct object *after, uint64_t revision);
-/* Handles a change of an object that has spec.replicas, such as a ReplicaSet, by queuing the budgets that may select
- * its pods. */
-void disruption_scale_changed(struct disruption *c, const struct object *before,
-                              const struct object *after, uint64_t revision);
 void disruption_clear(struct disruption *c);
-/* Adds a budget to the index, but does not look for its pods yet. */
-struct budget *budget_add(struct disruption *c, struct object *o);
+/* Continues the search for the budget's pods. Returns false if the item has yielded. */
+bool budget_find_pods(struct budget *b, struct work_item *item);
 bool pod_is_healthy(const struct object *pod);
 void budget_enqueue(struct budget *b, uint64_t revision);
 
 /* --- disruption_scale.c --- */
+/* Adds `sign`, which is 1 or -1, to the budget's pod count for the controller of this pod. */
+void budget_count_controller(struct budget *b, const struct object *pod, int sign);
+/* Forgets all controllers. It also initializes a new budget. */
+void budget_reset_controllers(struct budget *b);
+/* Queues the budgets whose pods the changed object controls. */
+void disruption_controller_changed(struct disruption *c, const struct change *change);
+/* Reads the controllers that have changed, as budget_scale requires. Returns false if the item has yielded. */
+bool budget_read_controllers(struct budget *b, struct work_item *item);
 /* Stores in `out` the total number of replicas that the controllers of the budget's pods want. Pods without a
  * controller add nothing. Returns false and fills `why` if the number cannot be determined. */
 bool budget_scale(const struct budget *b, int64_t *out, struct error *why);
-bool budget_has_custom_controller(const struct budget *b);
-bool kind_has_scale(const struct kind *kind);
 
 /* Writes the budget's status if it has changed, and records an Event for a new problem (disruption_status.c). */
 void budget_write_status(struct budget *b, struct work_item *item);

@@ -9,8 +9,8 @@
 
 /* If a pod still exists this long after its eviction was granted, the eviction is assumed not to have happened. */
 enum { GRANT_S = 120 };
-/* The interval at which budgets with custom controllers are recounted. A budget is not notified when a custom resource
- * is scaled or when its CRD gains a scale subresource. */
+/* The interval at which budgets with custom controllers are recounted. A budget is not notified when a CRD
+ * gains or loses a scale subresource. */
 enum { RECOUNT_MS = 60 * 1000 };
 
 struct budget_counts {
@@ -121,9 +121,11 @@ void budget_write_status(struct budget *b, struct work_item *item)
 {
     struct budget_counts counts;
     struct error why = {0};
+    if (!budget_find_pods(b, item)) return;
+    if (budget_needs_scale(b) && !budget_read_controllers(b, item)) return;
     bool known = budget_expect(b, &counts, &why);
     report_problem(b, problem_of(b, known), &why);
-    if (!known || (budget_needs_scale(b) && budget_has_custom_controller(b)))
+    if (!known || (budget_needs_scale(b) && !list_empty(&b->custom)))
         work_item_requeue_at(item, item->queue->now_ms + RECOUNT_MS);
     struct doc *status =
         budget_with_condition(known ? status_of(b, item, &counts) : status_unknown(b),
