@@ -25,11 +25,22 @@ static void autoscaler_free(struct reconciler *r)
     recorder_free(c->recorder);
 }
 
+/* Every selector must be known before the first evaluation, which looks for HPAs that select the same pods. */
+static void hpa_select_pods(struct autoscaler *c, const struct object *hpa)
+{
+    struct scale_target target;
+    struct mp reference = doc_path(hpa->body, "spec.scaleTargetRef");
+    if (!scale_target_find(c->reconciler.world, hpa->id->ns, reference, &target, NULL))
+        scaler_select(c, scaler_get(c, hpa), target.selector);
+}
+
 static void hpa_changed(struct autoscaler *c, const struct change *change)
 {
     const struct object *before = change->before, *after = change->after;
     if (!after) {
         scaler_remove(c, &before->id->uid);
+    } else if (!c->reconciler.subscriber.leads) {
+        hpa_select_pods(c, after);
     } else if (!before || before->body != after->body) {
         struct scaler *s = map_get(&c->scalers, &after->id->uid, sizeof after->id->uid);
         if (s) s->next_ms = 0;
@@ -53,13 +64,18 @@ static void autoscaler_restored(struct reconciler *r)
     scalers_clear(autoscaler_of(r));
 }
 
+static void hpa_enqueue(struct work_queue *q, const struct object *hpa, uint64_t cause)
+{
+    (void)cause;
+    work_queue_add(q, hpa->id->kind, hpa->id->ns, object_name(hpa), hpa->id->created_revision);
+}
+
 static void autoscaler_add_all(struct reconciler *r)
 {
     struct autoscaler *c = autoscaler_of(r);
     c->leads_since_ms = controller_now_ms(r->system);
-    scalers_rebuild(c);
-    for (struct actor *a = world_first(r->world, c->kind, NULL); a; a = world_next(a, NULL))
-        work_queue_add(&r->queue, c->kind, a->ns, actor_name(a), a->object->id->created_revision);
+    c->term++;
+    work_queue_scan(&r->queue, c->kind, NULL, hpa_enqueue, 0);
 }
 
 static void autoscaler_reconcile(struct reconciler *r, struct work_item *item)
@@ -70,7 +86,9 @@ static void autoscaler_reconcile(struct reconciler *r, struct work_item *item)
     if (!hpa || hpa->deleted_s) return;
     struct scaler *s = scaler_get(c, hpa);
     if (now_ms >= s->next_ms) {
-        bool done = evaluate(c, s, hpa, item->cause);
+        enum evaluation_result result = evaluate(c, s, hpa, item);
+        if (result == EVALUATION_YIELDS) return;
+        bool done = result == EVALUATION_DONE;
         if (done) scaler_forget_answers(s);
         s->next_ms = now_ms + (done ? c->sync_ms : RETRY_MS);
     }
@@ -81,6 +99,7 @@ static const struct reconciler_type autoscaler_type = {
     .name = "horizontalpodautoscaling",
     .user = "system:serviceaccount:kube-system:horizontal-pod-autoscaler",
     .size = sizeof(struct autoscaler),
+    .takes = "horizontalpodautoscalers.autoscaling pods",
     .respects_budget = true,
     .init = autoscaler_init,
     .free = autoscaler_free,

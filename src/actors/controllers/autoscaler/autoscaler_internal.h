@@ -30,6 +30,7 @@ struct autoscaler {
     struct recorder *recorder;
     uint32_t sync_ms;
     uint64_t leads_since_ms;
+    unsigned term;      /* Counts how often the controller has begun to lead. */
     unsigned calls;     /* The number of requests to metrics APIs that are in flight. */
     struct map scalers; /* Maps the UID of an HPA to its struct scaler. */
     struct selector_index selectors; /* The pod selectors of all scalers. */
@@ -44,6 +45,15 @@ struct metric_answer {
     struct api_call *call; /* The request in flight, or NULL. */
     struct doc *doc;       /* The response body, or NULL. */
     struct error err;
+    struct usage_scope *usage; /* What scaler_collect_usage has collected, or NULL. */
+};
+
+/* What the current evaluation has learned about the pods. Visiting them can take many turns. */
+struct pod_summary {
+    bool is_complete;    /* `rival` and `ready` are complete. */
+    struct ident *rival; /* A reference to another HPA that selects one of the pods, or NULL. */
+    size_t ready;        /* The number of pods that are running and ready. */
+    struct list *next;   /* The link at which scaler_visit_pods continues, or NULL at the start. */
 };
 
 struct scaler {       /* The controller's state for one HorizontalPodAutoscaler. */
@@ -54,7 +64,11 @@ struct scaler {       /* The controller's state for one HorizontalPodAutoscaler.
     struct selector *selector;
     struct buf selector_text;
     struct selector_index_entry entry;
-    struct map pods; /* Maps the UID of each selected pod to its current struct object. */
+    struct pod_search *search; /* The unfinished search for the pods of a new selector, or NULL. */
+    struct map pods;           /* Maps the UID of each selected pod to its struct scaler_pod. */
+    struct list pod_list;      /* The same pods, with the last one added first. */
+    struct pod_summary summary;
+    unsigned term; /* The controller's term to which `next_ms`, `history` and `answers` belong. */
     struct autoscaler *controller;
     /* The HPA body for which `answers` were requested, or NULL if there are none. */
     struct doc *asked_for;
@@ -68,14 +82,14 @@ struct scaler {       /* The controller's state for one HorizontalPodAutoscaler.
 struct scaler *scaler_get(struct autoscaler *c, const struct object *hpa);
 void scaler_remove(struct autoscaler *c, const struct uid *uid);
 void scalers_clear(struct autoscaler *c);
-/* Sets the scaler's pod selector, and finds the matching pods if the selector has changed. Takes ownership of
- * `selector`. */
+/* Sets the scaler's pod selector, and begins a search for pods if it has changed. Takes ownership of `selector`. */
 void scaler_select(struct autoscaler *c, struct scaler *s, struct selector *selector);
-/* Creates a scaler for every HPA, and finds the pods of all scalers in a single scan. */
-void scalers_rebuild(struct autoscaler *c);
 void scalers_pod_changed(struct autoscaler *c, const struct object *before, struct object *after);
-/* Returns another scaler whose selector matches one of this scaler's pods, or NULL. */
-const struct scaler *scaler_find_overlapping(struct autoscaler *c, const struct scaler *s);
+/* The next three functions return false if the item has yielded, and continue when they are called again.
+ * scaler_visit_pods leaves out the pods that are added meanwhile, and scaler_summarize_pods fills in s->summary. */
+bool scaler_find_pods(struct scaler *s, struct work_item *item);
+bool scaler_visit_pods(struct scaler *s, struct work_item *item, pod_finder_fn *fn, void *ctx);
+bool scaler_summarize_pods(struct scaler *s, struct work_item *item);
 /* Returns false if a node that runs one of the pods has not reported its usage to this leader yet, and may still do
  * so. */
 bool scaler_knows_nodes(struct autoscaler *c, const struct scaler *s, uint64_t now_ms);
@@ -84,22 +98,26 @@ bool scaler_knows_nodes(struct autoscaler *c, const struct scaler *s, uint64_t n
  * already sent or too many requests are in flight. The HPA is queued when the last response arrives. It is defined in
  * metric_calls.c. */
 bool scaler_has_answers(struct scaler *s, struct object *hpa, uint64_t cause);
+/* Drops the answers and the summary, so that the next evaluation starts again. */
 void scaler_forget_answers(struct scaler *s);
 /* Returns whether any metric of the HPA comes from the nodes' usage reports. */
 bool scaler_needs_nodes(struct autoscaler *c, const struct object *hpa);
 
-/* Selects the values that scaler_usage (pod_usage.c) collects. */
+/* Selects the values that scaler_collect_usage (pod_usage.c) collects. */
 struct usage_question {
     struct str resource;  /* "cpu" or "memory", or empty for a custom metric. */
     struct str container; /* The name of the only container to count, or empty to count all. */
     bool with_requests;
     /* The response of the metrics API. If answer->remote is set, it is a PodMetricsList or a MetricValueList. */
-    const struct metric_answer *answer;
+    struct metric_answer *answer;
 };
-/* Collects the usage of each of the scaler's pods. *out receives an array of s->pods.count items, which the caller
- * frees. On failure, `err` says which value is missing. */
-int scaler_usage(const struct scaler *s, const struct usage_question *question,
-                 struct replica **out, struct error *err);
+/* Collects the usage of each of the scaler's pods in question->answer. Returns false if the item has yielded. */
+bool scaler_collect_usage(struct scaler *s, const struct usage_question *question,
+                          struct work_item *item);
+/* Returns the collected usage as a borrowed array. On failure, `err` says which value is missing. */
+int scaler_usage(const struct metric_answer *answer, const struct replica **out, size_t *count,
+                 struct error *err);
+void usage_scope_free(struct usage_scope *q);
 /* Parses a quantity into thousandths. Returns false if it is not a quantity or is too large to be summed safely. */
 bool metric_value(struct mp quantity, int64_t *out);
 
@@ -113,14 +131,22 @@ struct metrics_result {
     struct error why;
     unsigned failed, count;
 };
+/* Collects the usage that metrics_evaluate needs. Returns false if the item has yielded. */
+bool metrics_collect(struct scaler *s, const struct object *hpa, struct work_item *item);
 void metrics_evaluate(const struct scaler *s, const struct object *hpa, int32_t current,
                       struct metrics_result *out);
 
 /* Returns whether any metric changed by at least a tenth of its target between two values of status.currentMetrics. */
 bool metrics_moved(struct mp spec, struct mp before, struct mp after);
 
-/* Evaluates one HPA (evaluation.c). Returns false if it must be retried later, because a metrics API has not responded
- * yet or because nodes have not reported since a leader change. */
-bool evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa, uint64_t cause);
+enum evaluation_result {
+    EVALUATION_DONE,
+    /* A metrics API has not responded yet, or nodes have not reported since a leader change. */
+    EVALUATION_WAITS,
+    EVALUATION_YIELDS,
+};
+/* Evaluates one HPA (evaluation.c). */
+enum evaluation_result evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa,
+                                struct work_item *item);
 
 #endif

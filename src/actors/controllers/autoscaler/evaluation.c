@@ -176,12 +176,12 @@ static bool check_selector(struct evaluation *e, const struct scaler *s)
                     "the HPA target's scale is missing a selector");
         return false;
     }
-    const struct scaler *rival = scaler_find_overlapping(e->controller, s);
+    const struct ident *rival = s->summary.rival;
     if (!rival) return true;
     mem_auto char *why =
         mem_printf("pods by selector %.*s are controlled by multiple HPAs: [%s/%s %s/%s]",
                    (int)s->selector_text.len, s->selector_text.len ? s->selector_text.data : "",
-                   s->id->ns, s->id->name, rival->id->ns, rival->id->name);
+                   s->id->ns, s->id->name, rival->ns, rival->name);
     set_failure(e, "ScalingActive", "AmbiguousSelector", "AmbiguousSelector", "", why);
     return false;
 }
@@ -246,7 +246,23 @@ static bool decide(struct evaluation *e, struct scaler *s)
     return true;
 }
 
-bool evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa, uint64_t cause)
+/* Gathers the pods and the metrics on which the decision depends. */
+static enum evaluation_result gather(struct scaler *s, struct object *hpa, int32_t replicas,
+                                     struct work_item *item)
+{
+    struct autoscaler *c = s->controller;
+    if (!scaler_find_pods(s, item)) return EVALUATION_YIELDS;
+    if (s->asked_for != hpa->body && scaler_needs_nodes(c, hpa) &&
+        !scaler_knows_nodes(c, s, controller_now_ms(c->reconciler.system)))
+        return EVALUATION_WAITS;
+    if (!replicas || !s->selector) return EVALUATION_DONE;
+    if (!scaler_has_answers(s, hpa, item->cause)) return EVALUATION_WAITS;
+    if (!scaler_summarize_pods(s, item)) return EVALUATION_YIELDS;
+    return s->summary.rival || metrics_collect(s, hpa, item) ? EVALUATION_DONE : EVALUATION_YIELDS;
+}
+
+enum evaluation_result evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa,
+                                struct work_item *item)
 {
     struct reconciler *r = &c->reconciler;
     struct scale_target target = {0};
@@ -254,16 +270,14 @@ bool evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa, uint64
     int rc = scale_target_find(r->world, hpa->id->ns, doc_path(hpa->body, "spec.scaleTargetRef"),
                                &target, &err);
     scaler_select(c, s, target.selector); /* This takes ownership of the selector. */
-    if (!rc && scaler_needs_nodes(c, hpa) &&
-        !scaler_knows_nodes(c, s, controller_now_ms(r->system)))
-        return false;
-    if (!rc && target.replicas && s->selector && !scaler_has_answers(s, hpa, cause)) return false;
+    enum evaluation_result result = rc ? EVALUATION_DONE : gather(s, hpa, target.replicas, item);
+    if (result != EVALUATION_DONE) return result;
     struct evaluation *e = mem_new(struct evaluation);
     *e = (struct evaluation){
         .controller = c,
         .hpa = object_ref(hpa),
         .status = hpa->status.form ? doc_ref(status_doc(hpa->status)) : doc_empty(),
-        .cause = cause,
+        .cause = item->cause,
         .current = target.replicas,
         .desired = (int32_t)mp_i64(status_path(hpa->status, "desiredReplicas"), 0)};
     if (rc) {
@@ -275,9 +289,9 @@ bool evaluate(struct autoscaler *c, struct scaler *s, struct object *hpa, uint64
                       "the HPA controller was able to get the target's current scale");
         if (decide(e, s) && e->desired != e->current) {
             scale(e, &target);
-            return true;
+            return EVALUATION_DONE;
         }
     }
     evaluation_finish(e);
-    return true;
+    return EVALUATION_DONE;
 }

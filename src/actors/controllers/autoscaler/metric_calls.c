@@ -121,7 +121,10 @@ void scaler_forget_answers(struct scaler *s)
     for (unsigned i = 0; i < s->answer_count; i++) {
         if (s->answers[i].call) s->answers[i].call->done = NULL;
         doc_unref(s->answers[i].doc);
+        usage_scope_free(s->answers[i].usage);
     }
+    if (s->summary.rival) ident_unref(s->summary.rival);
+    s->summary = (struct pod_summary){0};
     s->controller->calls -= s->answers_missing;
     mem_free(s->answers);
     doc_unref(s->asked_for);

@@ -4,8 +4,6 @@
  * metrics come from aggregated APIs, which have already been queried when this code runs (metric_calls.c). */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "base/mem.h"
-#include "proto/object/condition.h"
-#include "proto/object/pod.h"
 #include "proto/record/record.h"
 #include "proto/scalar/quantity.h"
 
@@ -71,13 +69,11 @@ static int resource_metric(struct metric *m, int32_t *replicas, struct error *er
                                     .tolerance_up = tolerance(m, "scaleUp"),
                                     .tolerance_down = tolerance(m, "scaleDown")};
     struct replica_count count = {0};
-    struct replica *pods = NULL;
+    const struct replica *pods;
+    size_t pod_count;
     target.in_percent = !quantity_milli(mp_str(mp_get(wanted, "averageValue")), &target.value);
-    const struct usage_question question = {resource, container, target.in_percent, m->answer};
-    int rc = scaler_usage(m->scaler, &question, &pods, err);
-    const char *why =
-        rc ? NULL : replica_count(&target, pods, m->scaler->pods.count, m->current, &count);
-    mem_free(pods);
+    int rc = scaler_usage(m->answer, &pods, &pod_count, err);
+    const char *why = rc ? NULL : replica_count(&target, pods, pod_count, m->current, &count);
     if (why) rc = error_set(err, E_NOTFOUND, "%s", why);
     if (rc)
         return error_wrap(err, rc, "failed to get %.*s %s", STR_ARGS(resource),
@@ -121,29 +117,20 @@ static int pods_metric(struct metric *m, int32_t *replicas, struct error *err)
     struct str name = mp_str(mp_path(m->source, "metric.name"));
     struct replica_target target;
     struct replica_count count = {0};
-    struct replica *pods = NULL;
+    const struct replica *pods;
+    size_t pod_count;
     read_target(m, &target);
-    int rc = scaler_usage(m->scaler, &(struct usage_question){.answer = m->answer}, &pods, err);
+    int rc = scaler_usage(m->answer, &pods, &pod_count, err);
     const char *why = rc ? NULL
                       : target.value <= 0
                           ? "its target has no positive averageValue"
-                          : replica_count(&target, pods, m->scaler->pods.count, m->current, &count);
-    mem_free(pods);
+                          : replica_count(&target, pods, pod_count, m->current, &count);
     if (why) rc = error_set(err, E_NOTFOUND, "%s", why);
     if (rc) return error_wrap(err, rc, "unable to get metric %.*s", STR_ARGS(name));
     put_served(m, "pods", true, count.average);
     snprintf(m->reason, sizeof m->reason, "pods metric %.*s", STR_ARGS(name));
     *replicas = count.replicas;
     return 0;
-}
-
-static size_t count_ready(const struct scaler *s)
-{
-    size_t ready = 0;
-    const struct object *pod;
-    for (size_t i = 0; (pod = map_next(&s->pods, &i));)
-        ready += str_is(pod_phase(pod), "Running") && pod_is_ready(pod);
-    return ready;
 }
 
 static int sum_values(const struct metric *m, const char *api, int64_t *sum, struct error *err)
@@ -178,7 +165,7 @@ static int total_metric(struct metric *m, const char *api, const char *field, in
     if (!each && !m->scaler->pods.count)
         return error_set(err, E_NOTFOUND,
                          "no pods returned by selector while calculating replica count");
-    *replicas = replica_count_of_total(&target, each, sum, m->current, count_ready(m->scaler));
+    *replicas = replica_count_of_total(&target, each, sum, m->current, m->scaler->summary.ready);
     put_served(m, field, each, each ? sum / m->current + (sum % m->current > 0) : sum);
     return 0;
 }
@@ -233,6 +220,27 @@ static const struct source *source_of(struct mp metric)
     size_t i = 0, last = COUNT_OF(sources) - 1;
     while (i < last && !mp_is(mp_get(metric, "type"), sources[i].type)) i++;
     return &sources[i]; /* Validation rejects unknown types. */
+}
+
+bool metrics_collect(struct scaler *s, const struct object *hpa, struct work_item *item)
+{
+    struct metric_answer *answer = s->answers;
+    for (struct mp_iter it = mp_items(doc_path(hpa->body, "spec.metrics")); mp_iter_next(&it);) {
+        const struct source *source = source_of(it.value);
+        struct usage_question question = {.answer = answer++};
+        if (source->evaluate == resource_metric) {
+            int64_t value;
+            struct mp given = mp_get(it.value, source->field);
+            question.resource = mp_str(mp_get(given, "name"));
+            question.container = mp_str(mp_get(given, "container"));
+            question.with_requests =
+                !quantity_milli(mp_str(mp_path(given, "target.averageValue")), &value);
+        } else if (source->evaluate != pods_metric) {
+            continue;
+        }
+        if (!scaler_collect_usage(s, &question, item)) return false;
+    }
+    return true;
 }
 
 static void metric_evaluate(struct metric *m, struct mp metric, struct metrics_result *out)

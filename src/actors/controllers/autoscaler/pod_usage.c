@@ -8,6 +8,8 @@
 #include "proto/scalar/quantity.h"
 #include "proto/scalar/timefmt.h"
 
+enum { ITEMS_PER_STEP = 64 };
+
 struct usage_scope {
     struct str resource, container; /* If `container` is empty, all containers count. */
     bool is_cpu, with_requests;
@@ -17,17 +19,22 @@ struct usage_scope {
     const struct usage_table *usage;
     /* Maps a pod name to its item (struct mp) in the response of the metrics API. */
     struct map items;
+    struct mp *item_array; /* The storage of `items`. */
+    struct mp_iter unindexed;
+    struct replica *replicas;
+    size_t count, cap;
+    bool is_complete;
     bool has_stats; /* At least one pod has usage data. */
     /* The most recent pod body whose request was computed. `request` caches the result. */
     const struct doc *body;
     int64_t request;
     /* The creation revision of the oldest pod with an error, or 0 if there is none. */
     uint64_t flawed;
-    struct error *err;
+    struct error err;
 };
 
 /* Returns whether an error in this pod should replace the one recorded so far. The first error of the oldest pod is
- * reported, so that the result does not depend on the iteration order of the pod map. */
+ * reported, so that the result does not depend on the order in which the pods were found. */
 static bool is_first_flaw(struct usage_scope *q, const struct object *pod)
 {
     if (q->flawed && q->flawed <= pod->id->created_revision) return false;
@@ -58,7 +65,7 @@ static bool requests_add(struct usage_scope *q, const struct object *pod, const 
         if (q->container.n && !str_eq(name, q->container)) continue;
         found = true;
         if (!request_in(it.value, q->resource, sum) && is_first_flaw(q, pod))
-            error_set(q->err, E_INVALID, "missing request for %.*s in container %.*s of Pod %s",
+            error_set(&q->err, E_INVALID, "missing request for %.*s in container %.*s of Pod %s",
                       STR_ARGS(q->resource), STR_ARGS(name), pod->id->name);
     }
     return found;
@@ -68,12 +75,12 @@ static bool requests_add(struct usage_scope *q, const struct object *pod, const 
 static int64_t pod_request(struct usage_scope *q, const struct object *pod)
 {
     int64_t sum = 0;
-    if (q->body == pod->body) return q->request;
+    if (q->body == pod->body && q->flawed <= pod->id->created_revision) return q->request;
     if (q->container.n || !request_in(doc_path(pod->body, "spec"), q->resource, &sum)) {
         bool found = requests_add(q, pod, "spec.containers", false, &sum);
         found |= requests_add(q, pod, "spec.initContainers", true, &sum);
         if (!found && is_first_flaw(q, pod))
-            error_set(q->err, E_INVALID, "container %.*s not found in Pod %s",
+            error_set(&q->err, E_INVALID, "container %.*s not found in Pod %s",
                       STR_ARGS(q->container), pod->id->name);
     }
     q->body = pod->body;
@@ -97,7 +104,7 @@ static bool pod_used(struct usage_scope *q, const struct object *pod,
     }
     q->has_stats |= count != 0;
     if (count && !found && is_first_flaw(q, pod))
-        error_set(q->err, E_INVALID,
+        error_set(&q->err, E_INVALID,
                   "unable to get metrics for resource %.*s: failed to get container metrics: "
                   "container %.*s not present in metrics for pod %s/%s",
                   STR_ARGS(q->resource), STR_ARGS(q->container), pod->id->ns, pod->id->name);
@@ -178,57 +185,90 @@ static struct replica pod_replica(struct usage_scope *q, const struct object *po
     return r;
 }
 
-/* Indexes the items of a metrics response by pod name in q->items. Returns the array that the map points into, which
- * the caller frees. */
-static struct mp *index_items(struct usage_scope *q, struct mp list)
+static void add_replica(void *ctx, struct object *pod)
 {
-    struct mp *all = mem_alloc(((list.type == MP_ARRAY ? list.count : 0) + 1UL) * sizeof *all),
-              *next = all;
-    for (struct mp_iter it = mp_items(list); list.type == MP_ARRAY && mp_iter_next(&it); next++) {
-        struct str name =
-            mp_str(mp_path(it.value, q->resource.n ? "metadata.name" : "describedObject.name"));
-        *next = it.value;
-        if (name.n) map_put(&q->items, name.p, name.n, next);
-    }
-    return all;
+    struct usage_scope *q = ctx;
+    mem_grow(q->replicas, q->count, q->cap, 16);
+    q->replicas[q->count++] = pod_replica(q, pod);
 }
 
-static int explain_missing(const struct usage_question *question, struct error *err)
+/* Indexes the items of a metrics response by pod name. Returns false if the work item has yielded. */
+static bool index_items(struct usage_scope *q, struct work_item *item)
 {
-    const char *api = question->resource.n ? "resource" : "custom";
-    const struct error *why = &question->answer->err;
+    for (unsigned n = 1; mp_iter_next(&q->unindexed); n++) {
+        struct mp *value = &q->item_array[q->unindexed.left];
+        *value = q->unindexed.value;
+        struct str name =
+            mp_str(mp_path(*value, q->resource.n ? "metadata.name" : "describedObject.name"));
+        if (name.n) map_put(&q->items, name.p, name.n, value);
+        if (n % ITEMS_PER_STEP == 0 && work_item_yields(item)) return false;
+    }
+    return true;
+}
+
+static struct usage_scope *usage_scope_new(struct system *system,
+                                           const struct usage_question *question)
+{
+    struct usage_scope *q = mem_alloc(sizeof *q);
+    struct mp list = doc_path(question->answer->doc, "items");
+    *q = (struct usage_scope){.resource = question->resource,
+                              .container = question->container,
+                              .is_cpu = str_is(question->resource, "cpu"),
+                              .with_requests = question->with_requests,
+                              .usage = question->answer->remote ? NULL : system_usage(system),
+                              .is_complete = question->answer->err.code != 0};
+    if (list.type != MP_ARRAY) return q;
+    q->unindexed = mp_items(list);
+    q->item_array = mem_alloc((list.count + 1UL) * sizeof *q->item_array);
+    return q;
+}
+
+void usage_scope_free(struct usage_scope *q)
+{
+    if (!q) return;
+    map_free(&q->items);
+    mem_free(q->item_array);
+    mem_free(q->replicas);
+    mem_free(q);
+}
+
+bool scaler_collect_usage(struct scaler *s, const struct usage_question *question,
+                          struct work_item *item)
+{
+    struct system *system = s->controller->reconciler.system;
+    struct host *host = system_host(system);
+    if (!question->answer->usage) question->answer->usage = usage_scope_new(system, question);
+    struct usage_scope *q = question->answer->usage;
+    if (q->is_complete) return true;
+    /* The wall clock is needed to compare with timestamps in the pods. */
+    q->wall_ms = host->wall_ms(host);
+    q->now_ms = controller_now_ms(system);
+    q->body = NULL; /* The body may have been freed since the last turn. */
+    q->is_complete = index_items(q, item) && scaler_visit_pods(s, item, add_replica, q);
+    return q->is_complete;
+}
+
+static int explain_missing(const struct metric_answer *answer, struct error *err)
+{
+    struct str resource = answer->usage->resource;
+    const char *api = resource.n ? "resource" : "custom";
+    const struct error *why = &answer->err;
     if (why->code)
         error_set(err, why->code, "unable to fetch metrics from %s metrics API: %s", api,
                   why->text);
     else
         error_set(err, E_NOTFOUND, "no metrics returned from %s metrics API", api);
-    if (!question->resource.n) return err->code;
+    if (!resource.n) return err->code;
     return error_wrap(err, err->code, "unable to get metrics for resource %.*s",
-                      STR_ARGS(question->resource));
+                      STR_ARGS(resource));
 }
 
-int scaler_usage(const struct scaler *s, const struct usage_question *question,
-                 struct replica **out, struct error *err)
+int scaler_usage(const struct metric_answer *answer, const struct replica **out, size_t *count,
+                 struct error *err)
 {
-    struct system *system = s->controller->reconciler.system;
-    struct host *host = system_host(system);
-    if (question->answer->err.code) return explain_missing(question, err);
-    struct usage_scope q = {.resource = question->resource,
-                            .container = question->container,
-                            .is_cpu = str_is(question->resource, "cpu"),
-                            .with_requests = question->with_requests,
-                            /* The wall clock is needed to compare with timestamps in the pods. */
-                            .wall_ms = host->wall_ms(host),
-                            .now_ms = controller_now_ms(system),
-                            .usage = question->answer->remote ? NULL : system_usage(system),
-                            .err = err};
-    struct mp *items = index_items(&q, doc_path(question->answer->doc, "items"));
-    struct object *pod;
-    size_t n = 0;
-    *out = mem_alloc((s->pods.count + 1) * sizeof **out);
-    for (size_t i = 0; (pod = map_next(&s->pods, &i));) (*out)[n++] = pod_replica(&q, pod);
-    map_free(&q.items);
-    mem_free(items);
-    if (q.flawed) return E_INVALID;
-    return q.has_stats ? 0 : explain_missing(question, err);
+    const struct usage_scope *q = answer->usage;
+    *out = q->replicas;
+    *count = q->count;
+    if (q->flawed) return error_set(err, E_INVALID, "%s", q->err.text);
+    return q->has_stats ? 0 : explain_missing(answer, err);
 }

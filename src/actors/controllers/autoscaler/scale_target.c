@@ -24,12 +24,16 @@ static const struct kind *find_built_in(struct str group, struct str name)
     return NULL;
 }
 
+/* The name of a CRD ends with its group, which spares reading the large bodies of all the others. */
 static const struct object *find_definition(struct world *w, struct str group, struct str name)
 {
-    for (struct actor *a = world_first(w, kind_crd, NULL); a; a = world_next(a, NULL))
-        if (str_eq(mp_str(doc_path(a->object->body, "spec.group")), group) &&
+    for (struct actor *a = world_first(w, kind_crd, NULL); a; a = world_next(a, NULL)) {
+        struct str rest = actor_name(a), plural;
+        str_split(&rest, '.', &plural);
+        if (str_eq(rest, group) &&
             str_eq(mp_str(doc_path(a->object->body, "spec.names.kind")), name))
             return a->object;
+    }
     return NULL;
 }
 

@@ -2,8 +2,15 @@
  * to scan all pods in the namespace. */
 #include "actors/controllers/autoscaler/autoscaler_internal.h"
 #include "base/mem.h"
+#include "proto/object/pod.h"
 
 enum { SETTLE_MS = 60 * 1000 }; /* The time that nodes are given to report to a new leader. */
+enum { PODS_PER_STEP = 32 };
+
+struct scaler_pod {
+    struct list link;
+    struct object *object; /* The current version, borrowed from the world. */
+};
 
 static struct scaler *scaler_of(struct selector_index_entry *entry)
 {
@@ -12,7 +19,33 @@ static struct scaler *scaler_of(struct selector_index_entry *entry)
 
 static void scaler_put_pod(struct scaler *s, struct object *pod)
 {
-    map_put(&s->pods, &pod->id->uid, sizeof pod->id->uid, pod);
+    struct scaler_pod *p = map_get(&s->pods, &pod->id->uid, sizeof pod->id->uid);
+    if (!p) {
+        p = mem_alloc(sizeof *p);
+        list_push(s->pod_list.next, &p->link);
+        map_put(&s->pods, &pod->id->uid, sizeof pod->id->uid, p);
+    }
+    p->object = pod;
+}
+
+static void scaler_remove_pod(struct scaler *s, const struct object *pod)
+{
+    struct scaler_pod *p = map_del(&s->pods, &pod->id->uid, sizeof pod->id->uid);
+    if (!p) return;
+    if (s->summary.next == &p->link) s->summary.next = p->link.next;
+    list_remove(&p->link);
+    mem_free(p);
+}
+
+static void scaler_drop_selector(struct autoscaler *c, struct scaler *s)
+{
+    scaler_forget_answers(s);
+    selector_index_remove(&c->selectors, &s->entry);
+    pod_search_end(&s->search);
+    selector_free(s->selector);
+    list_each_safe(it, &s->pod_list) mem_free(container_of(it, struct scaler_pod, link));
+    list_init(&s->pod_list);
+    map_free(&s->pods);
 }
 
 /* --- scalers --- */
@@ -20,8 +53,18 @@ static void scaler_put_pod(struct scaler *s, struct object *pod)
 struct scaler *scaler_get(struct autoscaler *c, const struct object *hpa)
 {
     struct scaler *s = map_get(&c->scalers, &hpa->id->uid, sizeof hpa->id->uid);
+    if (s && s->term != c->term) {
+        /* Another leader may have scaled the target in the meantime. */
+        scaler_forget_answers(s);
+        scaling_history_free(&s->history);
+        s->history = (struct scaling_history){0};
+        s->next_ms = 0;
+        s->term = c->term;
+    }
     if (s) return s;
     s = mem_new(struct scaler);
+    list_init(&s->pod_list);
+    s->term = c->term;
     s->controller = c;
     s->id = ident_ref(hpa->id);
     map_put(&c->scalers, &s->id->uid, sizeof s->id->uid, s);
@@ -30,12 +73,9 @@ struct scaler *scaler_get(struct autoscaler *c, const struct object *hpa)
 
 static void scaler_free(struct autoscaler *c, struct scaler *s)
 {
-    scaler_forget_answers(s);
-    selector_index_remove(&c->selectors, &s->entry);
-    selector_free(s->selector);
+    scaler_drop_selector(c, s);
     buf_free(&s->selector_text);
     scaling_history_free(&s->history);
-    map_free(&s->pods);
     ident_unref(s->id);
     mem_free(s);
 }
@@ -56,24 +96,21 @@ void scalers_clear(struct autoscaler *c)
 
 /* --- selectors --- */
 
-/* Takes ownership of `selector`, and returns whether it differs from the scaler's previous selector. */
-static bool scaler_take_selector(struct autoscaler *c, struct scaler *s, struct selector *selector)
+void scaler_select(struct autoscaler *c, struct scaler *s, struct selector *selector)
 {
     buf_auto struct buf text = BUF_INIT;
     if (selector) selector_format(selector, &text);
     if (!selector == !s->selector && text.len == s->selector_text.len &&
         (!text.len || memcmp(text.data, s->selector_text.data, text.len) == 0)) {
         selector_free(selector);
-        return false;
+        return;
     }
-    selector_index_remove(&c->selectors, &s->entry);
-    selector_free(s->selector);
-    map_free(&s->pods);
+    scaler_drop_selector(c, s);
     s->selector = selector;
     buf_clear(&s->selector_text);
     if (text.len) buf_append(&s->selector_text, text.data, text.len);
     selector_index_put(&c->selectors, s->id->ns, selector, &s->entry);
-    return true;
+    s->search = pod_search_begin(&c->finder, s->id->ns, selector);
 }
 
 static void on_pod_found(void *ctx, struct object *pod)
@@ -82,31 +119,9 @@ static void on_pod_found(void *ctx, struct object *pod)
     if (selector_matches(s->selector, object_labels(pod))) scaler_put_pod(s, pod);
 }
 
-void scaler_select(struct autoscaler *c, struct scaler *s, struct selector *selector)
+bool scaler_find_pods(struct scaler *s, struct work_item *item)
 {
-    if (scaler_take_selector(c, s, selector) && selector)
-        pod_finder_each(&c->finder, s->id->ns, selector, on_pod_found, s);
-}
-
-void scalers_rebuild(struct autoscaler *c)
-{
-    struct world *w = c->reconciler.world;
-    struct actor *a;
-    istr ns = NULL;
-    scalers_clear(c);
-    for (a = world_first(w, c->kind, NULL); a; a = world_next(a, NULL)) {
-        struct scale_target target;
-        struct mp reference = doc_path(a->object->body, "spec.scaleTargetRef");
-        struct scaler *s = scaler_get(c, a->object);
-        if (scale_target_find(w, a->ns, reference, &target, NULL)) continue;
-        scaler_take_selector(c, s, target.selector);
-    }
-    for (a = world_first(w, c->kind, NULL); a; a = world_next(a, NULL)) {
-        if (a->ns == ns) continue;
-        ns = a->ns;
-        for (struct actor *pod = world_first(w, kind_pod, ns); pod; pod = world_next(pod, ns))
-            scalers_pod_changed(c, NULL, pod->object);
-    }
+    return pod_search_continue(&s->search, item, on_pod_found, s);
 }
 
 /* --- pods --- */
@@ -123,7 +138,7 @@ static void on_pod_match(void *ctx, struct selector_index_entry *entry)
     if (change->after && selector_matches(s->selector, object_labels(change->after)))
         scaler_put_pod(s, change->after);
     else if (change->before)
-        map_del(&s->pods, &change->before->id->uid, sizeof change->before->id->uid);
+        scaler_remove_pod(s, change->before);
 }
 
 void scalers_pod_changed(struct autoscaler *c, const struct object *before, struct object *after)
@@ -133,8 +148,21 @@ void scalers_pod_changed(struct autoscaler *c, const struct object *before, stru
     selector_index_each_changed(&c->selectors, before, after, on_pod_match, &change);
 }
 
+bool scaler_visit_pods(struct scaler *s, struct work_item *item, pod_finder_fn *fn, void *ctx)
+{
+    struct list **next = &s->summary.next;
+    if (!*next) *next = s->pod_list.next;
+    for (unsigned n = 1; *next != &s->pod_list; *next = (*next)->next, n++) {
+        if (n % PODS_PER_STEP == 0 && work_item_yields(item)) return false;
+        fn(ctx, container_of(*next, struct scaler_pod, link)->object);
+    }
+    *next = NULL;
+    return true;
+}
+
 struct rival_search {
-    const struct scaler *self, *found;
+    struct scaler *self;
+    const struct doc *body; /* Pods that share a body have the same labels. */
     struct mp labels;
 };
 
@@ -145,28 +173,39 @@ static void on_rival(void *ctx, struct selector_index_entry *entry)
     struct rival_search *search = ctx;
     struct scaler *s = scaler_of(entry);
     if (s == search->self || !selector_matches(s->selector, search->labels)) return;
-    if (!search->found || strcmp(s->id->name, search->found->id->name) < 0) search->found = s;
+    struct ident **rival = &search->self->summary.rival;
+    if (*rival && strcmp(s->id->name, (*rival)->name) >= 0) return;
+    if (*rival) ident_unref(*rival);
+    *rival = ident_ref(s->id);
 }
 
-const struct scaler *scaler_find_overlapping(struct autoscaler *c, const struct scaler *s)
+static void summarize_pod(void *ctx, struct object *pod)
+{
+    struct rival_search *search = ctx;
+    struct scaler *s = search->self;
+    s->summary.ready += pod_is_ready(pod) && str_is(pod_phase(pod), "Running");
+    if (pod->body == search->body) return;
+    search->body = pod->body;
+    search->labels = object_labels(pod);
+    selector_index_each(&s->controller->selectors, s->id->ns, search->labels, on_rival, search);
+}
+
+bool scaler_summarize_pods(struct scaler *s, struct work_item *item)
 {
     struct rival_search search = {.self = s};
-    const struct doc *last = NULL; /* Pods that share a body have the same labels. */
-    struct object *pod;
-    for (size_t i = 0; (pod = map_next(&s->pods, &i)); last = pod->body) {
-        if (pod->body == last) continue;
-        search.labels = object_labels(pod);
-        selector_index_each(&c->selectors, s->id->ns, search.labels, on_rival, &search);
-    }
-    return search.found;
+    if (!s->summary.is_complete)
+        s->summary.is_complete = scaler_visit_pods(s, item, summarize_pod, &search);
+    return s->summary.is_complete;
 }
 
 bool scaler_knows_nodes(struct autoscaler *c, const struct scaler *s, uint64_t now_ms)
 {
     const struct usage_table *usage = system_usage(c->reconciler.system);
-    struct object *pod;
     if (now_ms >= c->leads_since_ms + SETTLE_MS) return true;
-    for (size_t i = 0; (pod = map_next(&s->pods, &i));)
-        if (pod->node && !usage_table_get(usage, pod->node, now_ms)) return false;
+    list_each(it, &s->pod_list)
+    {
+        istr node = container_of(it, struct scaler_pod, link)->object->node;
+        if (node && !usage_table_get(usage, node, now_ms)) return false;
+    }
     return true;
 }
