@@ -2,6 +2,7 @@
 #include "actors/admission/addresses/service_families.h"
 #include "actors/admission/addresses/service_range.h"
 #include "actors/controllers/multicluster/multicluster_internal.h"
+#include "base/hash.h"
 #include "base/mem.h"
 #include "kube/multicluster/export.h"
 #include "proto/object/object_fields.h"
@@ -144,7 +145,10 @@ struct slice_copies {
     struct import_work *work;
     struct actor_list existing; /* The derived Service's slices, sorted by name. */
     bool *is_wanted;            /* The elements correspond to those of `existing`. */
-    size_t outside; /* The number of the current exporter's endpoints outside its ranges. */
+    size_t outside;    /* The number of the current exporter's endpoints outside its ranges. */
+    uint64_t settings; /* A hash of what all copies from the current exporter depend on. */
+    unsigned built;    /* The number of copies that had to be computed. */
+    bool has_yielded;
 };
 
 static int compare_name_with_actor(const void *name, const void *item)
@@ -152,11 +156,48 @@ static int compare_name_with_actor(const void *name, const void *item)
     return str_cmp(*(const struct str *)name, actor_name(*(struct actor *const *)item));
 }
 
-static void copy_slice(struct slice_copies *s, const struct exporter *from, struct str source_name,
-                       struct mp slice)
+static struct doc *copy_body(const struct import_work *w, const struct exporter *from,
+                             struct mp slice, const struct object *old, size_t *outside)
 {
-    const struct import_work *w = s->work;
     buf_auto struct buf ports = BUF_INIT, endpoints = BUF_INIT;
+    merged_import_put_slice_ports(&w->merged, from->source.spec, slice, &ports);
+    if (from->peer)
+        *outside = import_ranges_put_endpoints(&from->peer->ranges, slice, &endpoints);
+    else
+        record_write(&endpoints, FIELD_ARRAY(NULL, FIELD_ITEMS_OF(mp_get(slice, "endpoints"))));
+    struct mp traffic =
+        mp_get(mp_get(w->merged.oldest.spec, "annotations"), CLUSTERSET_TRAFFIC_ANNOTATION);
+    struct record_field labels =
+        FIELD_MAP("labels", FIELD_TEXT("kubernetes.io/service-name", w->derived_name),
+                  FIELD_TEXT("endpointslice.kubernetes.io/managed-by", SLICE_MANAGER),
+                  FIELD_TEXT(CLUSTERSET_SERVICE_LABEL, w->name),
+                  FIELD_TEXT(CLUSTERSET_SOURCE_LABEL, from->source.cluster),
+                  FIELD_TEXT(CLUSTERSET_IMPORTED_LABEL, "true"),
+                  FIELD_IF(from->peer && !mp_is(traffic, "Spread"),
+                           FIELD_TEXT(CLUSTERSET_FALLBACK_LABEL, "true")));
+    return RECORD_DOC(FIELD_EDIT("metadata", doc_path(old ? old->body : NULL, "metadata"), labels,
+                                 FIELD_IMPORT_OWNER(w->import)),
+                      FIELD_COPY("addressType", slice), FIELD_VALUE("endpoints", &endpoints),
+                      FIELD_VALUE("ports", &ports));
+}
+
+/* Hashes everything that copy_body reads, apart from the two slices. */
+static uint64_t hash_settings(const struct import_work *w, const struct exporter *from)
+{
+    const uint64_t parts[] = {hash_bytes(w->merged.ports.data, w->merged.ports.len),
+                              hash_bytes(w->merged.oldest.spec.raw.p, w->merged.oldest.spec.raw.n),
+                              hash_bytes(from->source.spec.raw.p, from->source.spec.raw.n),
+                              from->peer ? from->peer->member->revision : 0,
+                              w->import->id->created_revision};
+    return hash_bytes(parts, sizeof parts);
+}
+
+/* `version` differs for each content of the source slice. */
+static void copy_slice(struct slice_copies *s, const struct exporter *from, struct str source_name,
+                       struct mp slice, uint64_t version)
+{
+    enum { COPIES_PER_STEP = 8 };
+    const struct import_work *w = s->work;
     char hash[11];
     /* The address type is part of the name because a slice cannot change it. */
     mem_auto char *identity =
@@ -174,37 +215,38 @@ static void copy_slice(struct slice_copies *s, const struct exporter *from, stru
         world_get(w->controller->reconciler.world, kind_endpointslice, w->item->ns, name);
     if (old && !clusterset_is_imported(old)) return;
 
-    merged_import_put_slice_ports(&w->merged, from->source.spec, slice, &ports);
-    if (from->peer)
-        s->outside += import_ranges_put_endpoints(&from->peer->ranges, slice, &endpoints);
-    else
-        record_write(&endpoints, FIELD_ARRAY(NULL, FIELD_ITEMS_OF(mp_get(slice, "endpoints"))));
-    struct mp traffic =
-        mp_get(mp_get(w->merged.oldest.spec, "annotations"), CLUSTERSET_TRAFFIC_ANNOTATION);
-    struct record_field labels =
-        FIELD_MAP("labels", FIELD_TEXT("kubernetes.io/service-name", w->derived_name),
-                  FIELD_TEXT("endpointslice.kubernetes.io/managed-by", SLICE_MANAGER),
-                  FIELD_TEXT(CLUSTERSET_SERVICE_LABEL, w->name),
-                  FIELD_TEXT(CLUSTERSET_SOURCE_LABEL, from->source.cluster),
-                  FIELD_TEXT(CLUSTERSET_IMPORTED_LABEL, "true"),
-                  FIELD_IF(from->peer && !mp_is(traffic, "Spread"),
-                           FIELD_TEXT(CLUSTERSET_FALLBACK_LABEL, "true")));
-    multicluster_write(
-        w->item, kind_endpointslice, name, old,
-        RECORD_DOC(FIELD_EDIT("metadata", doc_path(old ? old->body : NULL, "metadata"), labels,
-                              FIELD_IMPORT_OWNER(w->import)),
-                   FIELD_COPY("addressType", slice), FIELD_VALUE("endpoints", &endpoints),
-                   FIELD_VALUE("ports", &ports)));
+    struct map *checked = &w->controller->checked_copies;
+    struct checked_copy copy = {.inputs = s->settings ^ version};
+    const struct checked_copy *known =
+        old ? map_get(checked, &old->id->uid, sizeof copy.uid) : NULL;
+    if (known && known->inputs == copy.inputs) {
+        s->outside += known->outside;
+        return;
+    }
+    doc_auto struct doc *body = copy_body(w, from, slice, old, &copy.outside);
+    s->outside += copy.outside;
+    if (old && doc_same_at(old->body, body, NULL)) {
+        copy.uid = old->id->uid;
+        struct checked_copy *kept = mem_copy(&copy, sizeof copy);
+        mem_free(map_del(checked, &copy.uid, sizeof copy.uid));
+        map_put(checked, &kept->uid, sizeof kept->uid, kept);
+    } else {
+        multicluster_write(w->item, kind_endpointslice, name, old, doc_ref(body));
+    }
+    /* The next turn starts again at the first slice. A retry therefore goes on to the end, or else slices that are
+     * always refused would keep the others from being written. */
+    if (++s->built % COPIES_PER_STEP == 0 && !w->item->is_retry)
+        s->has_yielded = work_item_yields(w->item);
 }
 
 static void copy_own_slices(struct slice_copies *s, const struct exporter *from)
 {
     actor_list_auto struct actor_list own = {0};
     slice_index_find(s->work->controller, s->work->item->ns, s->work->name, &own);
-    for (size_t i = 0; i < own.count; i++) {
+    for (size_t i = 0; i < own.count && !s->has_yielded; i++) {
         const struct object *slice = own.items[i]->object;
         if (export_includes_slice(slice))
-            copy_slice(s, from, object_name(slice), doc_root(slice->body));
+            copy_slice(s, from, object_name(slice), doc_root(slice->body), slice->revision);
     }
 }
 
@@ -217,13 +259,15 @@ static void copy_peer_slices(struct slice_copies *s, const struct exporter *from
         return;
     }
     /* Until the peer has answered this leader, the slices that an earlier leader wrote stay as they are. */
-    for (size_t i = 0; from->slices.type == MP_END && i < s->existing.count; i++) {
+    for (size_t i = 0; !from->slices && i < s->existing.count; i++) {
         struct mp labels = object_labels(s->existing.items[i]->object);
         s->is_wanted[i] |= str_eq(mp_str(mp_get(labels, CLUSTERSET_SOURCE_LABEL)), id);
     }
     s->outside = 0;
-    for (struct mp_iter it = mp_items(from->slices); mp_iter_next(&it);)
-        copy_slice(s, from, mp_str(mp_get(it.value, "name")), mp_get(it.value, "body"));
+    for (size_t i = 0; from->slices && i < from->slices->count && !s->has_yielded; i++) {
+        const struct peer_slice *slice = &from->slices->at[i];
+        copy_slice(s, from, slice->name, slice->body, slice->hash);
+    }
     if (s->outside)
         buf_printf(message,
                    "; some of %.*s are not used, because they are outside the podRanges and "
@@ -231,17 +275,20 @@ static void copy_peer_slices(struct slice_copies *s, const struct exporter *from
                    STR_ARGS(id));
 }
 
-void derived_slices_reconcile(struct import_work *w)
+bool derived_slices_reconcile(struct import_work *w)
 {
     struct slice_copies s = {.work = w};
     slice_index_find(w->controller, w->item->ns, w->derived_name, &s.existing);
     s.is_wanted = mem_zalloc(s.existing.count + 1);
-    for (unsigned i = 0; !w->unready && i < w->exporter_count; i++)
+    for (unsigned i = 0; !w->unready && i < w->exporter_count; i++) {
+        s.settings = hash_settings(w, &w->exporters[i]);
         (w->exporters[i].peer ? copy_peer_slices : copy_own_slices)(&s, &w->exporters[i]);
-    for (size_t i = 0; i < s.existing.count; i++) {
+    }
+    for (size_t i = 0; i < s.existing.count && !s.has_yielded; i++) {
         const struct object *slice = s.existing.items[i]->object;
         if (!s.is_wanted[i] && clusterset_is_imported(slice)) multicluster_delete(w->item, slice);
     }
     mem_free(s.is_wanted);
     actor_list_free(&s.existing);
+    return !s.has_yielded;
 }

@@ -11,11 +11,10 @@ static void queue_import(struct reconciler *r, istr ns, struct str name, uint64_
     if (name.n) work_queue_add(&r->queue, clusterset_kind(CLUSTERSET_IMPORT), ns, name, cause);
 }
 
-static void queue_imports_of(struct reconciler *r, enum clusterset_kind kind, uint64_t cause)
+static void queue_import_of(struct work_queue *q, const struct object *export, uint64_t cause)
 {
-    for (struct actor *a = world_first(r->world, clusterset_kind(kind), NULL); a;
-         a = world_next(a, NULL))
-        queue_import(r, a->ns, actor_name(a), cause ? cause : a->object->revision);
+    work_queue_add(q, clusterset_kind(CLUSTERSET_IMPORT), export->id->ns, object_name(export),
+                   cause);
 }
 
 static void queue_marker(struct reconciler *r, uint64_t cause)
@@ -29,8 +28,8 @@ static void queue_everything(struct reconciler *r, uint64_t cause)
     multicluster_of(r)->knows_members = false;
     work_queue_add_all(&r->queue, clusterset_kind(CLUSTERSET_MEMBER));
     queue_marker(r, cause);
-    queue_imports_of(r, CLUSTERSET_EXPORT, cause);
-    queue_imports_of(r, CLUSTERSET_IMPORT, cause);
+    work_queue_scan(&r->queue, clusterset_kind(CLUSTERSET_EXPORT), NULL, queue_import_of, cause);
+    work_queue_scan(&r->queue, clusterset_kind(CLUSTERSET_IMPORT), NULL, NULL, cause);
 }
 
 /* Queues the import that a version of a Service or an EndpointSlice belongs to or feeds. */
@@ -71,7 +70,7 @@ static void multicluster_changed(struct reconciler *r, const struct change *chan
 static void multicluster_reconcile(struct reconciler *r, struct work_item *item)
 {
     struct multicluster *c = multicluster_of(r);
-    if (!c->knows_members) peers_load(c);
+    if (!peers_load(c, item)) return;
     if (item->kind == kind_service)
         marker_service_reconcile(c, item);
     else if (clusterset_kind_of(item->kind) == CLUSTERSET_MEMBER)
@@ -89,8 +88,8 @@ static void multicluster_forget(struct reconciler *r)
 {
     struct multicluster *c = multicluster_of(r);
     peers_free(c);
-    actor_index_clear(&c->slices);
-    c->has_slice_index = c->knows_members = false;
+    slice_index_clear(c);
+    c->knows_members = false;
 }
 
 static void multicluster_init(struct reconciler *r, const struct controller_times *times)
@@ -102,6 +101,7 @@ static const struct reconciler_type multicluster_type = {
     .name = "multicluster",
     .user = "system:serviceaccount:kube-system:multicluster-controller",
     .size = sizeof(struct multicluster),
+    .takes = "endpointslices.discovery.k8s.io",
     .respects_budget = true,
     .init = multicluster_init,
     .free = multicluster_forget,

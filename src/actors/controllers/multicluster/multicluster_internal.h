@@ -8,6 +8,16 @@
 #include "actors/controllers/multicluster/own_cluster.h"
 #include "kube/multicluster/export_feed.h"
 
+/* The slices of one export of a peer. They point into the peer's table. */
+struct peer_slices {
+    size_t count;
+    struct peer_slice {
+        struct str name;
+        struct mp body;
+        uint64_t hash; /* The hash of the body. */
+    } at[];
+};
+
 /* Another cluster of the cluster set. */
 struct peer_cluster {
     struct multicluster *controller;
@@ -18,6 +28,7 @@ struct peer_cluster {
     /* The peer's exports (export_feed.h). The table is NULL until the peer has answered this leader. */
     struct doc *table;
     struct export_entry *exports;
+    struct peer_slices **slices; /* The slices of each export, or NULL until they are needed. */
     size_t export_count;
     bool needs_everything; /* The next request must not resume from the table. */
 
@@ -38,10 +49,18 @@ struct multicluster {
     char id[CLUSTERSET_NAME]; /* The cluster's own ID, which is empty unless it is a member. */
     struct peer_cluster *peers[CLUSTERSET_MEMBERS_MAX - 1];
     unsigned peer_count;
-    /* All EndpointSlices by their namespace and Service. The index is built when it is first needed, so that it costs
-     * nothing in a cluster that is not a member. */
-    struct actor_index slices;
-    bool has_slice_index;
+    bool
+        knows_overlaps; /* The walk over the nodes is complete, and each peer's `overlap` is set. */
+    struct pod_range_walk walk;
+    struct actor_index slices; /* All EndpointSlices by their namespace and Service. */
+    struct map checked_copies; /* Maps the UID of a slice to its struct checked_copy. */
+};
+
+/* Records that an imported slice was found to be right. The record is dropped when the slice changes. */
+struct checked_copy {
+    struct uid uid;
+    uint64_t inputs; /* A hash of everything from which the slice is computed. */
+    size_t outside;  /* The number of endpoints that were left out because of the peer's ranges. */
 };
 
 static inline struct multicluster *multicluster_of(struct reconciler *r)
@@ -51,8 +70,9 @@ static inline struct multicluster *multicluster_of(struct reconciler *r)
 
 /* --- peers.c --- */
 
-/* Brings `id` and `peers` up to date with the world. */
-void peers_load(struct multicluster *c);
+/* Brings `id` and `peers` up to date with the world. Returns false if the item has yielded. */
+bool peers_load(struct multicluster *c, struct work_item *item);
+const struct peer_slices *peer_slices_of(struct peer_cluster *p, const struct export_entry *e);
 void peers_free(struct multicluster *c);
 /* Queues the imports of everything that the peers export into this namespace. */
 void peers_queue_namespace(struct multicluster *c, struct str ns, uint64_t cause);
@@ -62,6 +82,7 @@ void peer_reconcile(struct multicluster *c, struct work_item *item);
 /* --- slice_index.c --- */
 
 void slice_index_follow(struct multicluster *c, const struct change *change);
+void slice_index_clear(struct multicluster *c);
 /* Appends the actors of a Service's EndpointSlices, sorted by name. */
 void slice_index_find(struct multicluster *c, istr ns, struct str service, struct actor_list *out);
 
@@ -71,8 +92,8 @@ void slice_index_find(struct multicluster *c, istr ns, struct str service, struc
 struct exporter {
     struct import_source source;
     const struct peer_cluster *peer; /* This is NULL for the cluster itself. */
-    /* The peer's slices, as in its table. The type is MP_END if the peer has not answered this leader yet. */
-    struct mp slices;
+    /* The peer's slices, or NULL if the peer has not answered this leader yet. */
+    const struct peer_slices *slices;
 };
 /* Everything that is known about one namespace and name while it is being reconciled. */
 struct import_work {
@@ -94,8 +115,9 @@ void service_import_reconcile(struct multicluster *c, struct work_item *item);
 
 /* Creates, updates or replaces the derived Service, or else explains in `work` why there can be none. */
 void derived_service_reconcile(struct import_work *work);
-/* Creates, updates and deletes the imported EndpointSlices. Without exporters, it deletes them all. */
-void derived_slices_reconcile(struct import_work *work);
+/* Creates, updates and deletes the imported EndpointSlices. Without exporters, it deletes them all. Returns false
+ * if the item has yielded. */
+bool derived_slices_reconcile(struct import_work *work);
 /* Makes the marker Service exist exactly while the cluster is a member. */
 void marker_service_reconcile(struct multicluster *c, struct work_item *item);
 

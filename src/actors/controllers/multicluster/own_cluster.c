@@ -21,29 +21,44 @@ static struct import_ranges ranges_or(const struct ip_range *given, unsigned cou
     return ranges;
 }
 
+static void walk_node(struct pod_range_walk *walk, const struct import_ranges *configured,
+                      const struct object *o)
+{
+    struct import_ranges node = {0}, *own = &walk->own;
+    import_ranges_add(&node, doc_path(o->body, "spec.podCIDRs"));
+    for (const struct ip_range *r = node.at; r < node.at + node.count; r++) {
+        uint8_t bits = r->first.size == 4 ? 16 : 48;
+        if (import_ranges_contain(configured, r->first))
+            walk->uses_configured = true;
+        else if (!import_ranges_contain(own, r->first) &&
+                 own->count + configured->count < IMPORT_POD_RANGES_MAX)
+            own->at[own->count++] = r->bits < bits ? *r : ip_range_around(r->first, bits);
+    }
+}
+
+bool own_cluster_walk_pod_ranges(struct system *s, struct pod_range_walk *walk,
+                                 struct import_ranges *out)
+{
+    enum { NODES_PER_STEP = 128 };
+    const struct system_options *o = system_get_options(s);
+    *out = ranges_or(o->pod_ranges, o->pod_range_count, node_ranges_default);
+    struct actor *a = world_resume(system_world(s), kind_node, NULL, &walk->cursor);
+    for (unsigned n = 0; a && n < NODES_PER_STEP; a = world_next(a, NULL), n++) {
+        walk_node(walk, out, a->object);
+        world_cursor_set(&walk->cursor, a);
+    }
+    if (a) return false;
+    if (walk->own.count && !walk->uses_configured) out->count = 0;
+    for (unsigned i = 0; i < walk->own.count; i++) out->at[out->count++] = walk->own.at[i];
+    return true;
+}
+
 struct import_ranges own_cluster_pod_ranges(struct system *s)
 {
-    const struct system_options *o = system_get_options(s);
-    struct import_ranges configured =
-        ranges_or(o->pod_ranges, o->pod_range_count, node_ranges_default);
-    struct import_ranges own = {0};
-    bool is_used = false;
-    for (struct actor *a = world_first(system_world(s), kind_node, NULL); a;
-         a = world_next(a, NULL)) {
-        struct import_ranges node = {0};
-        import_ranges_add(&node, doc_path(a->object->body, "spec.podCIDRs"));
-        for (const struct ip_range *r = node.at; r < node.at + node.count; r++) {
-            uint8_t bits = r->first.size == 4 ? 16 : 48;
-            if (import_ranges_contain(&configured, r->first))
-                is_used = true;
-            else if (!import_ranges_contain(&own, r->first) &&
-                     own.count + configured.count < IMPORT_POD_RANGES_MAX)
-                own.at[own.count++] = r->bits < bits ? *r : ip_range_around(r->first, bits);
-        }
-    }
-    if (own.count && !is_used) return own;
-    for (unsigned i = 0; i < own.count; i++) configured.at[configured.count++] = own.at[i];
-    return configured;
+    struct pod_range_walk walk = {0};
+    struct import_ranges ranges;
+    while (!own_cluster_walk_pod_ranges(s, &walk, &ranges)) continue;
+    return ranges;
 }
 
 struct import_ranges own_cluster_service_ranges(const struct system *s)

@@ -3,6 +3,7 @@
  * nonsense costs the core thread nothing. */
 #include "actors/controllers/multicluster/multicluster_internal.h"
 #include "actors/system/api_call.h"
+#include "base/hash.h"
 #include "base/mem.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
@@ -29,13 +30,20 @@ static struct mp peer_spec(const struct peer_cluster *p, const char *field)
 
 /* --- the list of peers --- */
 
+static void peer_free_table(struct peer_cluster *p)
+{
+    for (size_t i = 0; i < p->export_count; i++) mem_free(p->slices[i]);
+    mem_free(p->slices);
+    mem_free(p->exports);
+    doc_unref(p->table);
+}
+
 static void peer_free(struct peer_cluster *p)
 {
     if (!p) return;
     if (p->call) p->call->done = NULL;
     object_unref(p->member);
-    doc_unref(p->table);
-    mem_free(p->exports);
+    peer_free_table(p);
     mem_free(p);
 }
 
@@ -91,15 +99,14 @@ static void note_overlap(struct peer_cluster *p, const struct import_ranges *oth
               ip_range_text(pair[0], first), what, ip_range_text(pair[1], second), whose);
 }
 
-static void find_overlaps(struct multicluster *c)
+static void find_overlaps(struct multicluster *c, const struct import_ranges *pods)
 {
-    const struct import_ranges pods = own_cluster_pod_ranges(c->reconciler.system);
     const struct import_ranges services = own_cluster_service_ranges(c->reconciler.system);
     for (unsigned i = 0; i < c->peer_count; i++) {
         struct peer_cluster *p = c->peers[i];
         struct import_ranges theirs = {0};
         p->overlap.code = 0;
-        note_overlap(p, &pods, "pod range", c->id);
+        note_overlap(p, pods, "pod range", c->id);
         note_overlap(p, &services, "Service range", c->id);
         /* Two peers may share additional ranges, because their machines may be in one network. */
         for (unsigned k = 0; k < c->peer_count; k++, theirs.count = 0) {
@@ -109,7 +116,7 @@ static void find_overlaps(struct multicluster *c)
     }
 }
 
-void peers_load(struct multicluster *c)
+static void read_members(struct multicluster *c)
 {
     struct world *w = c->reconciler.world;
     struct peer_cluster *old[COUNT_OF(c->peers)];
@@ -131,10 +138,38 @@ void peers_load(struct multicluster *c)
         c->peers[c->peer_count++] = p;
     }
     for (unsigned i = 0; i < old_count; i++) peer_free(old[i]);
-    if (c->peer_count) find_overlaps(c);
+    c->knows_overlaps = !c->peer_count;
+    c->walk = (struct pod_range_walk){0};
+}
+
+bool peers_load(struct multicluster *c, struct work_item *item)
+{
+    struct import_ranges pods;
+    if (!c->knows_members) read_members(c);
+    if (c->knows_overlaps) return true;
+    while (!own_cluster_walk_pod_ranges(c->reconciler.system, &c->walk, &pods))
+        if (work_item_yields(item)) return false;
+    find_overlaps(c, &pods);
+    c->knows_overlaps = true;
+    return true;
 }
 
 /* --- exports --- */
+
+const struct peer_slices *peer_slices_of(struct peer_cluster *p, const struct export_entry *e)
+{
+    struct peer_slices *s = p->slices[e - p->exports];
+    if (s) return s;
+    struct mp list = mp_get(e->whole, "slices");
+    s = p->slices[e - p->exports] = mem_zalloc(sizeof *s + list.count * sizeof *s->at);
+    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+        struct mp body = mp_get(it.value, "body");
+        s->at[s->count++] = (struct peer_slice){.name = mp_str(mp_get(it.value, "name")),
+                                                .body = body,
+                                                .hash = hash_bytes(body.raw.p, body.raw.n)};
+    }
+    return s;
+}
 
 /* Only namespaces that exist are interned, so a peer cannot fill the memory with names. */
 static void queue_entry(struct multicluster *c, const struct export_entry *e, uint64_t cause)
@@ -199,8 +234,8 @@ static void peer_take_table(struct peer_cluster *p, struct doc *table)
     } else {
         queue_all_imports(p->controller);
     }
-    mem_free(p->exports);
-    doc_unref(p->table);
+    peer_free_table(p);
+    p->slices = mem_zalloc((count + 1) * sizeof(struct peer_slices *));
     p->table = doc_ref(table);
     p->exports = exports;
     p->export_count = count;

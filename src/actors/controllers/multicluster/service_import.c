@@ -16,7 +16,7 @@
 /* --- collecting the exports --- */
 
 static void add_exporter(struct import_work *w, struct str cluster, struct mp spec,
-                         const struct peer_cluster *peer, struct mp slices)
+                         const struct peer_cluster *peer, const struct peer_slices *slices)
 {
     w->exporters[w->exporter_count++] =
         (struct exporter){.source = {cluster, spec}, .peer = peer, .slices = slices};
@@ -44,15 +44,15 @@ static void add_peer_exporters(struct import_work *w, struct buf *remembered)
 {
     const struct multicluster *c = w->controller;
     for (unsigned i = 0; i < c->peer_count; i++) {
-        const struct peer_cluster *p = c->peers[i];
+        struct peer_cluster *p = c->peers[i];
         struct str id = object_name(p->member);
         const struct export_entry *e =
             export_entries_find(p->exports, p->export_count, istr_str(w->item->ns), w->name);
-        if (e) add_exporter(w, id, mp_path(e->whole, "spec.body"), p, mp_get(e->whole, "slices"));
+        if (e) add_exporter(w, id, mp_path(e->whole, "spec.body"), p, peer_slices_of(p, e));
         if (p->table) continue;
         if (!remembered->len) put_remembered(w->import, remembered);
         struct mp spec = mp_get_str(mp_read_buf(remembered), id);
-        if (spec.type == MP_MAP) add_exporter(w, id, spec, p, (struct mp){0});
+        if (spec.type == MP_MAP) add_exporter(w, id, spec, p, NULL);
     }
 }
 
@@ -110,9 +110,11 @@ static void write_import_status(const struct import_work *w)
 static void write_import(struct import_work *w)
 {
     if (w->import) derived_service_reconcile(w);
-    if (w->import) derived_slices_reconcile(w);
+    bool has_slices = w->import && derived_slices_reconcile(w);
     multicluster_write(w->item, w->item->kind, w->name, w->import, import_body(w));
-    if (w->import) write_import_status(w);
+    if (has_slices) write_import_status(w);
+    /* The queue's pause does not apply between the turns of one reconciliation. */
+    if (w->import && !has_slices) w->item->paused_until_ms = 0;
 }
 
 /* The ServiceImport goes last, so that a new leader finds it and finishes the work. */
@@ -184,7 +186,7 @@ void service_import_reconcile(struct multicluster *c, struct work_item *item)
     if (export && c->id[0])
         invalid = export_spec_make(export, world_get(world, kind_service, item->ns, w.name),
                                    &own_spec, &err);
-    if (own_spec.len) add_exporter(&w, str_of(c->id), mp_read_buf(&own_spec), NULL, (struct mp){0});
+    if (own_spec.len) add_exporter(&w, str_of(c->id), mp_read_buf(&own_spec), NULL, NULL);
     add_peer_exporters(&w, &remembered);
     if (w.exporter_count) merge_exporters(&w);
 

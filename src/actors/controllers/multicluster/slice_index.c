@@ -15,19 +15,26 @@ static void slice_index_update(struct multicluster *c, const struct object *slic
 
 void slice_index_follow(struct multicluster *c, const struct change *change)
 {
-    if (!c->has_slice_index) return;
-    if (change->before) slice_index_update(c, change->before, -1);
-    if (change->after) slice_index_update(c, change->after, 1);
+    const struct object *before = change->before, *after = change->after;
+    if (before) mem_free(map_del(&c->checked_copies, &before->id->uid, sizeof before->id->uid));
+    if (before && after &&
+        str_eq(clusterset_slice_service(before), clusterset_slice_service(after)))
+        return;
+    if (before) slice_index_update(c, before, -1);
+    if (after) slice_index_update(c, after, 1);
+}
+
+void slice_index_clear(struct multicluster *c)
+{
+    struct checked_copy *copy;
+    for (size_t i = 0; (copy = map_next(&c->checked_copies, &i));) mem_free(copy);
+    map_free(&c->checked_copies);
+    actor_index_clear(&c->slices);
 }
 
 void slice_index_find(struct multicluster *c, istr ns, struct str service, struct actor_list *out)
 {
     buf_auto struct buf key = BUF_INIT;
-    if (!c->has_slice_index)
-        for (struct actor *a = world_first(c->reconciler.world, kind_endpointslice, NULL); a;
-             a = world_next(a, NULL))
-            slice_index_update(c, a->object, 1);
-    c->has_slice_index = true;
     put_slice_key(ns, service, &key);
     actor_index_collect(&c->slices, buf_str(&key), out);
     actor_list_sort(out);
