@@ -1,8 +1,9 @@
 /* An index of label selectors. It finds the selectors that may match an object's labels without testing every selector.
  *
- * A selector that requires a label is stored under that label. The few selectors that require no label are always
- * tested. The cost of a pod change therefore depends on the number of its labels, and not on the number of selectors in
- * its namespace. Only the core thread may use the index. */
+ * A selector is stored under the one of its required labels that the fewest selectors are stored under, so a label that
+ * thousands of them share finds only a few. Selectors that require no label are always tested. The cost of a pod change
+ * therefore depends on the number of its labels, and not on the number of selectors in its namespace. Only the core
+ * thread may use the index. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTOR_INDEX_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_SELECTOR_INDEX_H
 
@@ -11,21 +12,17 @@
 #include "kube/selector/selector.h"
 #include "proto/object/object.h"
 
-/* Many selectors may share a label such as tier=web. Once this many are stored under one label, further selectors are
- * stored under another label that they require. */
-enum { SELECTOR_INDEX_GROUP_FULL = 32 };
-
 /* A zeroed index is empty. Removing the last entry frees all of its memory. */
 struct selector_index {
     struct map groups;
+    size_t key_groups; /* The number of groups for a key with any value. */
 };
-struct selector_index_group;
 /* The entry is embedded in the struct that owns the selector, and must be zeroed before the first
  * selector_index_put. */
 struct selector_index_entry {
-    struct list link;
-    /* The entry's group, or NULL if the entry is not in the index. */
-    struct selector_index_group *group;
+    /* One link for each value that the chosen label may have, or NULL if the entry is not in the index. */
+    struct selector_index_link *links;
+    size_t link_count;
 };
 
 /* Adds the entry, or moves it if it is already in the index. The selector must stay valid until the entry is removed. A

@@ -17,10 +17,11 @@ static void found(void *ctx, struct selector_index_entry *entry)
 
 static void selectors_are_found_by_the_labels_they_require(void **state)
 {
-    static const char *const texts[] = {"app=web", "app in (web)", "app in (a,b)", "x!=y",
-                                        "app=db",  "app=web",      "app"};
+    static const char *const texts[] = {"app=web", "app in (web)",   "app in (a,b)",
+                                        "x!=y",    "app=db",         "app=web",
+                                        "app",     "app in (a,web)", "zone"};
     enum { COUNT = sizeof texts / sizeof *texts };
-    static const unsigned expected[COUNT] = {1, 1, 1, 1, 0, 0, 1};
+    static const unsigned expected[COUNT] = {1, 1, 0, 1, 0, 0, 1, 1, 0};
     (void)state;
     struct selector_index index = {0};
     struct finder f[COUNT] = {0};
@@ -37,7 +38,7 @@ static void selectors_are_found_by_the_labels_they_require(void **state)
     selector_index_each(&index, here, doc_root(labels), found, NULL);
     assert_int_equal(f[0].found, 1);
     assert_int_equal(f[1].found, 1);
-    assert_int_equal(f[2].found, 2);
+    assert_int_equal(f[7].found, 2);
     for (unsigned i = 0; i < COUNT; i++) {
         selector_index_remove(&index, &f[i].entry);
         selector_free(f[i].selector);
@@ -60,7 +61,7 @@ static void a_label_that_all_selectors_share_does_not_find_them_all(void **state
     struct doc *labels = fixture_doc("{'component':'server','instance':'i150'}");
     selector_index_each(&index, istr_of("here"), doc_root(labels), found, NULL);
     for (unsigned i = 0; i < COUNT; i++) {
-        assert_int_equal(f[i].found, i < SELECTOR_INDEX_GROUP_FULL || i == 150);
+        assert_int_equal(f[i].found, i == 0 || i == 150);
         selector_index_remove(&index, &f[i].entry);
         selector_free(f[i].selector);
     }
