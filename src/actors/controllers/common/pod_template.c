@@ -4,6 +4,7 @@
 #include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"
 #include "proto/schema/schema_plain.h"
+#include "proto/schema/schema_tables.h"
 
 /* A pod name consists of at most this many characters of the owner's name, a dash and five random characters. That
  * makes 63 in total, as in Kubernetes. */
@@ -35,20 +36,88 @@ struct doc *pod_template_body(const struct object *owner, struct mp template, is
     return doc_from_buf(&whole);
 }
 
-/* Returns whether `a` and `b` set the same field to different values, in which case defaulting cannot make them
- * equal. */
-static bool template_contradicts(struct mp a, struct mp b)
+/* These functions look for a difference that neither defaulting nor normalizing can remove. They rely on the defaults
+ * of a template adding no element to a list or a map. */
+
+static bool has_other_entry(struct mp a, struct mp b, const char *ignored)
 {
-    if (a.type == MP_NIL || b.type == MP_NIL) return false;
-    if (a.type != b.type || (a.type != MP_MAP && a.type != MP_ARRAY)) return !mp_same(a, b);
-    if (a.type == MP_ARRAY && a.count != b.count) return a.count && b.count;
     struct mp_iter in_b = mp_items(b);
-    for (struct mp_iter it = mp_items(a); mp_iter_next(&it);) {
-        if (a.type == MP_ARRAY) mp_iter_next(&in_b);
-        struct mp other = a.type == MP_MAP ? mp_get_str(b, it.key) : in_b.value;
-        if (other.type != MP_END && template_contradicts(it.value, other)) return true;
+    for (struct mp_iter it = mp_items(a); it.map && mp_iter_next(&it);) {
+        bool aligned = mp_iter_next(&in_b) && str_eq(it.key, in_b.key);
+        if (ignored && str_is(it.key, ignored)) continue;
+        if (!mp_same(it.value, aligned ? in_b.value : mp_get_str(b, it.key))) return true;
     }
     return false;
+}
+
+static bool has_default(const struct type *type, const struct field *f)
+{
+    for (unsigned i = 0; i < type->default_count; i++)
+        if (type->defaults[i].field == f) return true;
+    return false;
+}
+
+static bool is_absent(struct mp v)
+{
+    return v.type == MP_END || v.type == MP_NIL;
+}
+
+static bool object_differs(const struct type *type, struct mp a, struct mp b);
+
+static bool field_differs(const struct type *type, struct str name, struct mp a, struct mp b)
+{
+    if (str_eq(a.raw, b.raw) || (is_absent(a) && is_absent(b))) return false;
+    const struct field *f = type_field(type, name);
+    bool in_both = !is_absent(a) && !is_absent(b);
+    if (!f) return false;
+    if (f->shape == SHAPE_OBJECT && f->type) return object_differs(f->type, a, b);
+    if (f->shape == SHAPE_LIST || f->shape == SHAPE_MAP) {
+        struct mp_iter in_a = mp_items(a), in_b = mp_items(b);
+        if (in_a.left != in_b.left) return true;
+        if (!f->type) return in_a.left && !mp_same(a, b);
+        while (f->shape == SHAPE_LIST && mp_iter_next(&in_a) && mp_iter_next(&in_b))
+            if (object_differs(f->type, in_a.value, in_b.value)) return true;
+        return false;
+    }
+    if (in_both) return !mp_same(a, b);
+    struct mp v = is_absent(a) ? b : a;
+    bool is_set = mp_str(v).n || mp_i64(v, 0) || mp_bool(v, false) ||
+                  (f->proto_presence && !f->always_present);
+    return is_set && !has_default(type, f);
+}
+
+/* The fields usually have the same order in both objects, which saves searching for them. */
+static bool object_differs(const struct type *type, struct mp a, struct mp b)
+{
+    if (str_eq(a.raw, b.raw)) return false;
+    struct mp_iter in_b = mp_items(b);
+    uint32_t only_in_b = in_b.left;
+    for (struct mp_iter it = mp_items(a); it.map && mp_iter_next(&it);) {
+        bool aligned = mp_iter_next(&in_b) && str_eq(it.key, in_b.key);
+        struct mp other = aligned ? in_b.value : mp_get_str(b, it.key);
+        if (field_differs(type, it.key, it.value, other)) return true;
+        only_in_b -= other.type != MP_END;
+    }
+    for (struct mp_iter it = mp_items(b); only_in_b && it.map && mp_iter_next(&it);)
+        if (mp_get_str(a, it.key).type == MP_END &&
+            field_differs(type, it.key, (struct mp){0}, it.value))
+            return true;
+    return false;
+}
+
+bool pod_template_differs(struct mp a, struct mp b, const char *ignored)
+{
+    struct mp one = mp_get(a, "metadata"), two = mp_get(b, "metadata");
+    struct mp labels = mp_get(one, "labels"), other_labels = mp_get(two, "labels");
+    struct mp notes = mp_get(one, "annotations"), other_notes = mp_get(two, "annotations");
+    if ((mp_items(notes).left || mp_items(other_notes).left) && !mp_same(notes, other_notes))
+        return true;
+    /* Searching many labels would take quadratic time, so those are left to the complete comparison. */
+    bool has_few_labels = mp_items(labels).left + mp_items(other_labels).left <= 128;
+    if (has_few_labels && (has_other_entry(labels, other_labels, ignored) ||
+                           has_other_entry(other_labels, labels, ignored)))
+        return true;
+    return object_differs(type_by_name("core.v1.PodSpec"), mp_get(a, "spec"), mp_get(b, "spec"));
 }
 
 static void put_with_defaults(struct mp template, struct buf *out)
@@ -71,10 +140,10 @@ static bool buf_same(const struct buf *a, const struct buf *b)
 
 bool pod_template_same(struct mp a, struct mp b)
 {
-    if (str_eq(mp_get(a, "metadata").raw, mp_get(b, "metadata").raw) &&
-        str_eq(mp_get(a, "spec").raw, mp_get(b, "spec").raw))
+    if (pod_template_differs(a, b, NULL)) return false;
+    if (mp_same(mp_get(a, "metadata"), mp_get(b, "metadata")) &&
+        mp_same(mp_get(a, "spec"), mp_get(b, "spec")))
         return true;
-    if (template_contradicts(mp_get(a, "spec"), mp_get(b, "spec"))) return false;
     buf_auto struct buf one = BUF_INIT, two = BUF_INIT, whole = BUF_INIT, other = BUF_INIT;
     pod_template_plain(a, &one);
     pod_template_plain(b, &two);

@@ -14,6 +14,9 @@ struct doc *pod_template_body(const struct object *owner, struct mp template, is
 /* Returns whether two templates produce the same pods. The comparison ignores differences in notation: one template may
  * contain the defaults of another version, or have null, {} or false where the other omits the field. */
 bool pod_template_same(struct mp a, struct mp b);
+/* A quick test that recognizes almost all templates that are not the same. If it returns false, they may still differ.
+ * The label `ignored` is left out of the comparison, unless it is NULL. */
+bool pod_template_differs(struct mp a, struct mp b, const char *ignored);
 /* Appends the template in the normalized form in which Kubernetes serializes it (proto/schema/schema_plain.h). */
 void pod_template_plain(struct mp template, struct buf *out);
 

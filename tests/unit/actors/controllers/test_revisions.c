@@ -213,6 +213,11 @@ static void templates_are_compared_by_what_they_mean(void **state)
         {"{'containers':[{'name':'c','image':'i'}],'nodeSelector':{'a':'b'}}", false},
         {"{'containers':[{'name':'c','image':'i'},{'name':'d','image':'i'}]}", false},
         {"{'containers':[{'name':'c','image':'j'}]}", false},
+        {"{'containers':[{'name':'c','image':'i','imagePullPolicy':'Always'}]}", true},
+        {"{'containers':[{'name':'c','image':'i','resources':{'limits':{}}}]}", true},
+        {"{'containers':[{'name':'c','image':'i','resources':{'limits':{'cpu':'1'}}}]}", false},
+        {"{'securityContext':{},'hostname':'','containers':[{'name':'c','image':'i'}]}", true},
+        {"{'securityContext':{'runAsUser':0},'containers':[{'name':'c','image':'i'}]}", false},
     };
     struct doc *plain =
         fixture_doc("{'metadata':{},'spec':{'containers':[{'name':'c','image':'i'}]}}");
