@@ -10,28 +10,29 @@
 
 struct dependents_owner {
     struct uid uid;
-    struct object *object; /* The current version of the owner, borrowed from the world. */
-    /* Maps the UID of each dependent to its current struct object, which is borrowed from the world. */
-    struct map objects;
-    struct selector *selector;
-    struct selector_index_entry entry;
+    struct adopter adopter;
     uint64_t cause;
-    /* The revision at which the selector was set, or 0 if that was before the index was rebuilt. */
-    uint64_t selector_revision;
-    bool may_adopt;  /* An orphan may match the selector. */
-    bool unselected; /* A dependent may no longer match the selector. */
+    max_align_t state[];
 };
 
-struct orphan_namespace {
-    istr name;
-    /* Maps a UID to its struct object. Orphans that are being deleted are left out. */
-    struct map objects;
-};
+static void owner_enqueue(struct dependents *d, const struct object *owner, uint64_t revision)
+{
+    work_queue_add(&d->controller->queue, d->owner_kind, owner->id->ns, object_name(owner),
+                   revision);
+}
+
+static void on_offer(struct adoption *a, struct adopter *owner, uint64_t revision)
+{
+    owner_enqueue(container_of(a, struct dependents, adoption), owner->object, revision);
+}
 
 void dependents_init(struct dependents *d, struct reconciler *controller,
                      const struct kind *owner_kind, const struct kind *kind)
 {
-    *d = (struct dependents){.controller = controller, .owner_kind = owner_kind, .kind = kind};
+    *d = (struct dependents){.controller = controller,
+                             .owner_kind = owner_kind,
+                             .kind = kind,
+                             .adoption = {.world = controller->world, .offered = on_offer}};
 }
 
 static void forget_last(struct dependents *d)
@@ -42,9 +43,8 @@ static void forget_last(struct dependents *d)
 
 static void owner_free(struct dependents *d, struct dependents_owner *o)
 {
-    selector_index_remove(&d->selectors, &o->entry);
-    selector_free(o->selector);
-    map_free(&o->objects);
+    if (d->state_clear) d->state_clear(o->state);
+    adopter_clear(&d->adoption, &o->adopter);
     mem_free(o);
 }
 
@@ -53,19 +53,8 @@ void dependents_free(struct dependents *d)
     struct dependents_owner *o;
     for (size_t i = 0; (o = map_next(&d->owners, &i));) owner_free(d, o);
     map_free(&d->owners);
-    struct orphan_namespace *ns;
-    for (size_t i = 0; (ns = map_next(&d->orphans, &i));) {
-        map_free(&ns->objects);
-        mem_free(ns);
-    }
-    map_free(&d->orphans);
+    orphans_clear(&d->adoption.orphans);
     forget_last(d);
-}
-
-static void owner_enqueue(struct dependents *d, const struct dependents_owner *o, uint64_t revision)
-{
-    work_queue_add(&d->controller->queue, d->owner_kind, o->object->id->ns, object_name(o->object),
-                   revision);
 }
 
 /* --- dependents --- */
@@ -87,53 +76,8 @@ static struct dependents_owner *owner_of(struct dependents *d, const struct obje
     }
     *orphan = d->last_orphan && !o->deleted_s;
     /* An owner reference is valid only within the object's own namespace. */
-    bool mine = d->last_owner && d->last_owner->object->id->ns == o->id->ns;
+    bool mine = d->last_owner && d->last_owner->adopter.object->id->ns == o->id->ns;
     return mine && !(d->is_settled && d->is_settled(o)) ? d->last_owner : NULL;
-}
-
-/* Returns whether the owner would adopt or keep the object. The owner must have a selector. */
-static bool is_claimed(const struct dependents *d, const struct dependents_owner *o,
-                       const struct object *dependent)
-{
-    return selector_matches(o->selector, object_labels(dependent)) &&
-           (!d->accepts || d->accepts(o->object, dependent));
-}
-
-struct offer {
-    struct dependents *dependents;
-    const struct object *orphan;
-    uint64_t revision;
-};
-
-static void on_selector(void *ctx, struct selector_index_entry *entry)
-{
-    const struct offer *offer = ctx;
-    struct dependents_owner *o = container_of(entry, struct dependents_owner, entry);
-    if (!is_claimed(offer->dependents, o, offer->orphan)) return;
-    o->may_adopt = true;
-    owner_enqueue(offer->dependents, o, offer->revision);
-}
-
-static void orphan_put(struct dependents *d, struct object *o)
-{
-    istr name = o->id->ns;
-    struct orphan_namespace *ns = map_get(&d->orphans, &name, sizeof name);
-    if (!ns) {
-        ns = mem_new(struct orphan_namespace);
-        ns->name = name;
-        map_put(&d->orphans, &ns->name, sizeof ns->name, ns);
-    }
-    map_put(&ns->objects, &o->id->uid, sizeof o->id->uid, o);
-}
-
-static void orphan_remove(struct dependents *d, const struct object *o)
-{
-    istr name = o->id->ns;
-    struct orphan_namespace *ns = map_get(&d->orphans, &name, sizeof name);
-    if (!ns || !map_del(&ns->objects, &o->id->uid, sizeof o->id->uid) || ns->objects.count) return;
-    map_del(&d->orphans, &name, sizeof name);
-    map_free(&ns->objects);
-    mem_free(ns);
 }
 
 /* Returns whether the object no longer counts for its owner because it was removed, is being deleted, or is a finished
@@ -149,41 +93,34 @@ static void dependent_changed(struct dependents *d, const struct object *before,
     bool was_orphan, is_orphan;
     struct dependents_owner *was = owner_of(d, before, &was_orphan);
     struct dependents_owner *is = owner_of(d, after, &is_orphan);
+    /* An object that named its owner before the owner existed has not joined it yet. */
+    if (before && was && before->revision < was->adopter.object->id->created_revision &&
+        !ident_set_has(&was->adopter.members, before->id))
+        was = NULL;
     if (before && was && was != is) {
-        map_del(&was->objects, &before->id->uid, sizeof before->id->uid);
-        if (d->moved) d->moved(d, was->object, before, NULL);
+        adopter_member_changed(&d->adoption, &was->adopter, before, NULL);
+        if (d->moved) d->moved(d, was->adopter.object, before, NULL);
         was->cause = revision;
-        owner_enqueue(d, was, revision);
+        owner_enqueue(d, was->adopter.object, revision);
     }
     if (after && is) {
-        map_put(&is->objects, &after->id->uid, sizeof after->id->uid, after);
-        if (d->moved) d->moved(d, is->object, was == is ? before : NULL, after);
-        if (was == is && is_lost(after) && !is_lost(before)) is->cause = revision;
-        bool is_new = !before || was != is || before->body != after->body;
-        is->unselected |= is_new && is->selector && !is_claimed(d, is, after);
-        owner_enqueue(d, is, revision);
+        bool stays = was == is;
+        adopter_member_changed(&d->adoption, &is->adopter, stays ? before : NULL, after);
+        if (d->moved) d->moved(d, is->adopter.object, stays ? before : NULL, after);
+        if (stays && is_lost(after) && !is_lost(before)) is->cause = revision;
+        owner_enqueue(d, is->adopter.object, revision);
     }
-    if (before && was_orphan && !is_orphan) orphan_remove(d, before);
-    if (!after || !is_orphan) return;
-    orphan_put(d, after);
-    if (before && was_orphan && before->body == after->body) return;
-    struct offer offer = {d, after, revision};
-    selector_index_each(&d->selectors, after->id->ns, object_labels(after), on_selector, &offer);
+    adoption_orphan_changed(&d->adoption, was_orphan ? before : NULL, is_orphan ? after : NULL,
+                            revision);
 }
 
 /* --- owners --- */
 
-static void owner_read_selector(struct dependents *d, struct dependents_owner *o, uint64_t revision)
+static struct selector *selector_of(const struct object *owner)
 {
-    struct mp selector = doc_path(o->object->body, "spec.selector");
-    selector_index_remove(&d->selectors, &o->entry);
-    selector_free(o->selector);
-    o->selector = NULL;
-    if (selector.type != MP_MAP || selector_from_doc(selector, &o->selector, NULL))
-        o->selector = NULL;
-    selector_index_put(&d->selectors, o->object->id->ns, o->selector, &o->entry);
-    o->selector_revision = revision;
-    o->may_adopt = o->unselected = true;
+    struct mp given = doc_path(owner->body, "spec.selector");
+    struct selector *selector = NULL;
+    return given.type != MP_MAP || selector_from_doc(given, &selector, NULL) ? NULL : selector;
 }
 
 static bool has_same_selector(const struct object *before, const struct object *after)
@@ -207,17 +144,19 @@ static void owner_changed(struct dependents *d, const struct object *before, str
         return;
     }
     if (!o) {
-        o = mem_new(struct dependents_owner);
+        o = mem_zalloc(sizeof *o + d->state_size);
         o->uid = *uid;
         map_put(&d->owners, &o->uid, sizeof o->uid, o);
         forget_last(d);
     }
-    bool same = o->object && before && has_same_selector(before, after);
-    o->object = after;
-    if (!same) owner_read_selector(d, o, revision);
+    bool same = o->adopter.object && before && has_same_selector(before, after);
+    /* The last revision of an owner that a new leader receives need not be the one that set its spec. */
+    if (!before && d->controller->subscriber.behind) revision = 0;
+    o->adopter.object = after;
+    if (!same) adopter_set_selector(&d->adoption, &o->adopter, selector_of(after), revision);
     /* Only a new generation counts as a cause. The controller's own updates of the metadata are not user requests. */
     if (!before || before->generation != after->generation) o->cause = revision;
-    owner_enqueue(d, o, revision);
+    owner_enqueue(d, after, revision);
 }
 
 void dependents_changed(struct dependents *d, const struct change *change)
@@ -232,24 +171,15 @@ void dependents_changed(struct dependents *d, const struct change *change)
 
 void dependents_restored(struct dependents *d)
 {
-    struct world *w = d->controller->world;
-    const struct dependents settings = {.controller = d->controller,
-                                        .owner_kind = d->owner_kind,
-                                        .kind = d->kind,
-                                        .accepts = d->accepts,
-                                        .moved = d->moved,
-                                        .is_settled = d->is_settled,
-                                        .finalizer = d->finalizer};
     dependents_free(d);
-    *d = settings;
-    for (struct actor *a = world_first(w, d->owner_kind, NULL); a; a = world_next(a, NULL))
-        owner_changed(d, NULL, a->object, 0);
-    /* Each orphan finds its possible owners through the selector index, so the owners need not scan all orphans. */
-    struct dependents_owner *o;
-    for (size_t i = 0; (o = map_next(&d->owners, &i));) o->may_adopt = false;
-    if (d->kind == kind_pod) return; /* Pods are delivered later, as changes. */
-    for (struct actor *a = world_first(w, d->kind, NULL); a; a = world_next(a, NULL))
-        dependent_changed(d, NULL, a->object, 0);
+    d->adoption.accepts = d->accepts;
+    struct world *w = d->controller->world;
+    if (!world_delivers_later(&d->controller->subscriber, d->owner_kind))
+        for (struct actor *a = world_first(w, d->owner_kind, NULL); a; a = world_next(a, NULL))
+            owner_changed(d, NULL, a->object, 0);
+    if (!world_delivers_later(&d->controller->subscriber, d->kind))
+        for (struct actor *a = world_first(w, d->kind, NULL); a; a = world_next(a, NULL))
+            dependent_changed(d, NULL, a->object, 0);
 }
 
 static struct dependents_owner *find_owner(const struct dependents *d, const struct object *owner)
@@ -263,6 +193,11 @@ uint64_t dependents_cause(const struct dependents *d, const struct object *owner
     return o && o->cause ? o->cause : owner->revision;
 }
 
+void *dependents_state(const struct dependents *d, const struct object *owner)
+{
+    return find_owner(d, owner)->state;
+}
+
 /* --- lists --- */
 
 void object_list_free(struct object_list *list)
@@ -271,24 +206,22 @@ void object_list_free(struct object_list *list)
     *list = (struct object_list){0};
 }
 
-/* Returns all objects in the map, oldest first. If `owner` is not NULL, returns only the objects that are not being
- * deleted and for which is_claimed equals `claimed`. */
-static struct object_list list_objects(const struct dependents *d, const struct map *objects,
-                                       const struct dependents_owner *owner, bool claimed)
+const struct ident_set *dependents_set(const struct dependents *d, const struct object *owner)
 {
-    struct object_list list = {.at = mem_alloc((objects->count + 1) * sizeof(struct object *))};
-    struct object *o;
-    for (size_t i = 0; (o = map_next(objects, &i));)
-        if (!owner || (!o->deleted_s && is_claimed(d, owner, o) == claimed))
-            list.at[list.count++] = o;
-    pods_sort_by_age(list.at, list.count);
-    return list;
+    return &find_owner(d, owner)->adopter.members;
 }
 
 struct object_list dependents_list(const struct dependents *d, const struct object *owner)
 {
     const struct dependents_owner *o = find_owner(d, owner);
-    return o ? list_objects(d, &o->objects, NULL, true) : (struct object_list){0};
+    struct object_list list = {0};
+    if (!o) return list;
+    list.at = mem_alloc((ident_set_count(&o->adopter.members) + 1) * sizeof(struct object *));
+    ident_set_each(e, &o->adopter.members) {
+        struct object *dependent = ident_object(d->controller->world, e->id);
+        if (dependent) list.at[list.count++] = dependent;
+    }
+    return list;
 }
 
 /* Returns the body that the object has after the owner adopts it (`adopt` is true) or releases it. */
@@ -304,35 +237,22 @@ static struct doc *claimed_body(const struct dependents *d, const struct object 
     return held;
 }
 
-static unsigned claim_each(const struct dependents *d, struct work_item *item,
-                           const struct dependents_owner *owner, const struct object_list *list,
-                           bool adopt)
-{
-    for (size_t i = 0; i < list->count; i++) {
-        const struct object *o = list->at[i];
-        struct command *c = command_claim(o, item->queue->user, owner->selector_revision);
-        c->body = claimed_body(d, o, owner->object, adopt);
-        work_item_send(item, c);
-    }
-    return (unsigned)list->count;
-}
-
 unsigned dependents_claim(struct dependents *d, struct work_item *item, const struct object *owner)
 {
     struct dependents_owner *o = find_owner(d, owner);
-    if (!o || !o->selector || owner->deleted_s) return 0;
     unsigned sent = 0;
-    istr name = owner->id->ns;
-    const struct orphan_namespace *ns = map_get(&d->orphans, &name, sizeof name);
-    if (o->may_adopt && ns) {
-        object_list_auto orphans = list_objects(d, &ns->objects, o, true);
-        sent += claim_each(d, item, o, &orphans, true);
+    while (o && adopter_has_work(&o->adopter)) {
+        struct adoption_step step;
+        /* The next pass waits for the results of this one. */
+        if (!adopter_step(&d->adoption, &o->adopter, &step) && sent) break;
+        if (step.object) {
+            struct command *c =
+                command_claim(step.object, item->queue->user, o->adopter.selector_revision);
+            c->body = claimed_body(d, step.object, owner, step.adopts);
+            work_item_send(item, c);
+            sent++;
+        }
+        if (work_item_yields(item)) return sent ? sent : 1;
     }
-    if (o->unselected) {
-        object_list_auto others = list_objects(d, &o->objects, o, false);
-        sent += claim_each(d, item, o, &others, false);
-    }
-    /* If a command is rejected, the owner is reconciled again and has to repeat the search. */
-    o->may_adopt = o->unselected = sent > 0;
     return sent;
 }

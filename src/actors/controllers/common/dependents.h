@@ -11,15 +11,14 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_COMMON_DEPENDENTS_H
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_DEPENDENTS_H
 
+#include "actors/controllers/common/adoption.h"
 #include "actors/controllers/common/reconciler.h"
-#include "actors/controllers/common/selector_index.h"
 
 struct dependents {
     struct reconciler *controller;
     const struct kind *owner_kind, *kind; /* `kind` is the kind of the dependents. */
     struct map owners;                    /* Maps a UID to its struct dependents_owner. */
-    struct map orphans;                   /* Maps a namespace to its struct orphan_namespace. */
-    struct selector_index selectors;
+    struct adoption adoption;
     /* The last body whose controller was looked up. last_owner and last_orphan cache the result of that lookup. */
     struct doc *last_body;
     struct dependents_owner *last_owner;
@@ -37,6 +36,9 @@ struct dependents {
     bool (*is_settled)(const struct object *o);
     /* A finalizer that is added to objects when they are adopted and removed when they are released. */
     const char *finalizer;
+    /* The size of the controller's state for each owner (dependents_state), and a function that frees its parts. */
+    size_t state_size;
+    void (*state_clear)(void *state);
 };
 
 /* Call these two functions from the `init` and `free` callbacks of the reconciler. */
@@ -45,7 +47,8 @@ void dependents_init(struct dependents *d, struct reconciler *controller,
 void dependents_free(struct dependents *d);
 /* Updates the index. Call it from the reconciler's `changed` for every change; it ignores unrelated kinds. */
 void dependents_changed(struct dependents *d, const struct change *change);
-/* Rebuilds the index from the world. Call it from the reconciler's `restored`. */
+/* Empties the index. Call it from the reconciler's `restored`. The reconciler's `takes` must list the kind of the owners
+ * before that of the dependents. */
 void dependents_restored(struct dependents *d);
 
 /* A list of objects that are borrowed from the world until the end of the turn. Initialize it with {0}. */
@@ -59,9 +62,13 @@ void object_list_free(struct object_list *list);
 /* Returns the owner's dependents, oldest first, including those that are being deleted. */
 struct object_list dependents_list(const struct dependents *d, const struct object *owner);
 
-/* Adopts matching orphans and releases dependents that no longer match. Returns the number of commands sent. If it is
- * not 0, the list of dependents is about to change, and the owner is reconciled again when the commands have
- * completed. */
+/* Returns the same objects as dependents_list in constant time. The owner must be in the index. */
+const struct ident_set *dependents_set(const struct dependents *d, const struct object *owner);
+/* Returns the controller's state for an owner in the index. It starts out zeroed and is freed with the owner. */
+void *dependents_state(const struct dependents *d, const struct object *owner);
+
+/* Adopts matching orphans and releases dependents that no longer match. Returns 0 if there are none. Otherwise it has
+ * sent commands or the turn has ended during the search, and the owner will be reconciled again. */
 unsigned dependents_claim(struct dependents *d, struct work_item *item, const struct object *owner);
 
 /* Returns the revision that caused the controller's current work: the last change of the owner's generation, or the
