@@ -1,6 +1,9 @@
-#include "actors/controllers/common/pods.h"
+#include "actors/controllers/common/pod_rank.h"
 
+#include "actors/controllers/common/pods.h"
+#include "base/hash.h"
 #include "base/mem.h"
+#include "base/work.h"
 #include "proto/object/condition.h"
 #include "proto/scalar/timefmt.h"
 
@@ -21,6 +24,7 @@ static int by_size(int64_t a, int64_t b)
 static int ranked_compare(const void *left, const void *right)
 {
     const struct ranked *a = left, *b = right;
+    work_add(2 * WORK_STEP);
     int order = by_size(a->assigned, b->assigned);
     if (!order) order = by_size(a->phase, b->phase);
     if (!order) order = by_size(a->ready, b->ready);
@@ -99,4 +103,113 @@ void pods_rank(struct object **pods, size_t count)
     count_neighbours(all, count);
     qsort(all, count, sizeof *all, ranked_compare);
     for (size_t i = 0; i < count; i++) pods[i] = all[i].pod;
+}
+
+/* --- the incremental ranking --- */
+
+/* The pods on one node, or those without a node. Their number is part of the rank of each, but does not affect their
+ * order among themselves. A pod that comes or goes therefore moves only this entry. */
+struct ranked_node {
+    struct tree_node link;
+    istr name;
+    uint32_t count;
+    struct tree pods;    /* The pods that have not been taken. */
+    struct ranked first; /* The complete rank of the first of them. */
+};
+
+struct ranked_pod {
+    struct tree_node link;
+    struct ranked rank; /* The rank without the number of pods on the node. */
+    struct ranked_node *node;
+    bool is_taken;
+};
+
+static int compare_with_pod(const void *key, const struct tree_node *link)
+{
+    return ranked_compare(key, &container_of(link, struct ranked_pod, link)->rank);
+}
+
+static int compare_with_node(const void *key, const struct tree_node *link)
+{
+    return ranked_compare(key, &container_of(link, struct ranked_node, link)->first);
+}
+
+static void rank_insert(struct tree *t, const struct ranked *rank, struct tree_node *link)
+{
+    tree_insert(t, rank, link, (uint32_t)hash_bytes(&rank->pod->id->uid, sizeof(struct uid)));
+}
+
+/* Moves the node to its new place after its pods have changed, or frees it if it has none. */
+static void node_reorder(struct pod_ranking *r, struct ranked_node *n)
+{
+    if (n->first.pod) tree_remove(&r->order, &n->link);
+    n->first.pod = NULL;
+    if (n->pods.count) {
+        n->first = container_of(tree_first(&n->pods), struct ranked_pod, link)->rank;
+        n->first.neighbours = n->count;
+        r->order.compare = compare_with_node;
+        rank_insert(&r->order, &n->first, &n->link);
+    } else if (!n->count) {
+        mem_free(map_del(&r->nodes, &n->name, sizeof n->name));
+    }
+}
+
+static void node_drop_pod(struct pod_ranking *r, struct ranked_pod *p)
+{
+    if (!p->is_taken) tree_remove(&p->node->pods, &p->link);
+    p->node->count--;
+    node_reorder(r, p->node);
+}
+
+void pod_ranking_put(struct pod_ranking *r, struct object *pod)
+{
+    struct ranked_pod *p = map_get(&r->pods, &pod->id->uid, sizeof pod->id->uid);
+    if (p) {
+        node_drop_pod(r, p);
+    } else {
+        p = mem_new(struct ranked_pod);
+        map_put(&r->pods, &pod->id->uid, sizeof pod->id->uid, p);
+    }
+    p->rank = ranked_of(pod);
+    p->node = map_get(&r->nodes, &pod->node, sizeof pod->node);
+    if (!p->node) {
+        p->node = mem_new(struct ranked_node);
+        p->node->name = pod->node;
+        p->node->pods.compare = compare_with_pod;
+        map_put(&r->nodes, &p->node->name, sizeof p->node->name, p->node);
+    }
+    if (!p->is_taken) rank_insert(&p->node->pods, &p->rank, &p->link);
+    p->node->count++;
+    node_reorder(r, p->node);
+}
+
+void pod_ranking_remove(struct pod_ranking *r, const struct object *pod)
+{
+    struct ranked_pod *p = map_del(&r->pods, &pod->id->uid, sizeof pod->id->uid);
+    if (!p) return;
+    node_drop_pod(r, p);
+    r->taken -= p->is_taken;
+    mem_free(p);
+}
+
+struct object *pod_ranking_take(struct pod_ranking *r)
+{
+    if (!r->order.count) return NULL;
+    struct ranked_node *n = container_of(tree_first(&r->order), struct ranked_node, link);
+    struct ranked_pod *p = container_of(tree_first(&n->pods), struct ranked_pod, link);
+    tree_remove(&n->pods, &p->link);
+    p->is_taken = true;
+    r->taken++;
+    node_reorder(r, n);
+    return p->rank.pod;
+}
+
+void pod_ranking_clear(struct pod_ranking *r)
+{
+    void *entry;
+    for (size_t i = 0; (entry = map_next(&r->pods, &i));) mem_free(entry);
+    for (size_t i = 0; (entry = map_next(&r->nodes, &i));) mem_free(entry);
+    map_free(&r->pods);
+    map_free(&r->nodes);
+    *r = (struct pod_ranking){0};
 }

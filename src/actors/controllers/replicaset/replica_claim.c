@@ -2,11 +2,10 @@
  * commands for existing pods, and tracks them so that each pod has at most one in flight. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
-#include "actors/controllers/common/pods.h"
 #include "actors/controllers/replicaset/replicaset_internal.h"
 #include "base/mem.h"
 
-enum { RETRY_MS = 100, CLAIMS_PER_TURN = 2000 };
+enum { RETRY_MS = 100 };
 
 bool replica_pod_is_busy(const struct replica_controller *c, const struct object *pod)
 {
@@ -40,19 +39,19 @@ static void on_answer(struct command *command, const struct result *r)
         s->deleting--;
     else
         s->claiming--;
-    if (p->deletes && r->http < 400 && s->object && s->events_left) {
+    if (p->deletes && r->http < 400 && s->owner.object && s->events_left) {
         s->events_left--;
-        recorder_event(replica_recorder(s), s->object, "Normal", "SuccessfulDelete",
+        recorder_event(replica_recorder(s), s->owner.object, "Normal", "SuccessfulDelete",
                        "Deleted pod: %s", command->name);
     }
-    if (p->deletes && result_calls_for_backoff(r) && s->object)
-        recorder_event(replica_recorder(s), s->object, "Warning", "FailedDelete",
+    if (p->deletes && result_calls_for_backoff(r) && s->owner.object)
+        recorder_event(replica_recorder(s), s->owner.object, "Warning", "FailedDelete",
                        "Error deleting: %s", r->message);
     backoff_note(p->deletes ? &s->delete_backoff : &s->claim_backoff, r, c->now_ms);
-    if (!p->deletes && (r->http >= 400 || r->is_futile)) s->may_adopt = true;
-    if (s->object && r->http < 400)
+    s->has_claim_conflict |= !p->deletes && r->http == 409 && !r->is_futile;
+    if (s->owner.object && r->http < 400)
         delay_queue_add(&c->queue, &s->queue_item);
-    else if (s->object)
+    else if (s->owner.object)
         delay_queue_add_at(&c->queue, &s->queue_item, c->now_ms + RETRY_MS);
     mem_free(p);
     replica_set_release(s);
@@ -74,43 +73,27 @@ void replica_send(struct replica_set *s, const struct object *pod, struct comman
     system_send(s->controller->system, command);
 }
 
-/* Stores in `out` the pods that the set selects if `matching` is true, or those that it does not select otherwise,
- * oldest first. Pods that are being deleted or have a command in flight are skipped. Returns the number stored. */
-static size_t choose_pods(struct replica_set *s, struct map *pods, bool matching,
-                          struct object **out)
+bool replica_claim_pods(struct replica_set *s)
 {
-    size_t n = 0;
-    struct object *pod;
-    for (size_t i = 0; (pod = map_next(pods, &i));)
-        if (!pod->deleted_s && selector_matches(s->selector, object_labels(pod)) == matching &&
-            !replica_pod_is_busy(s->controller, pod))
-            out[n++] = pod;
-    pods_sort_by_age(out, n);
-    return n;
-}
-
-static void claim_each(struct replica_set *s, struct map *pods, bool adopt)
-{
-    mem_auto struct object **chosen = mem_alloc((pods->count + 1) * sizeof(struct object *));
-    size_t n = choose_pods(s, pods, adopt, chosen);
-    if (n > CLAIMS_PER_TURN) {
-        n = CLAIMS_PER_TURN;
-        s->may_adopt |= adopt;
+    struct replica_controller *c = s->controller;
+    if (!adopter_has_work(&s->owner) || s->claiming || replica_in_backoff(s, &s->claim_backoff))
+        return true;
+    for (struct adoption_step step; adopter_step(&c->adoption, &s->owner, &step);) {
+        const struct object *pod = step.object;
+        if (pod && !replica_pod_is_busy(c, pod)) {
+            struct command *command =
+                command_claim(pod, replica_user(s), s->owner.selector_revision);
+            command->body = step.adopts ? body_with_controller(pod->body, s->owner.object)
+                                        : body_without_owner(pod->body, s->owner.object);
+            replica_send(s, pod, command);
+        }
+        if (replica_yields(s)) return false;
     }
-    for (size_t i = 0; i < n; i++) {
-        struct command *c = command_claim(chosen[i], replica_user(s), s->selector_revision);
-        c->body = adopt ? body_with_controller(chosen[i]->body, s->object)
-                        : body_without_owner(chosen[i]->body, s->object);
-        replica_send(s, chosen[i], c);
-    }
-}
-
-void replica_claim_pods(struct replica_set *s)
-{
-    if (s->object->deleted_s || !s->selector || replica_in_backoff(s, &s->claim_backoff)) return;
-    if (s->may_adopt) {
-        s->may_adopt = false;
-        claim_each(s, &s->ns->orphans, true);
-    }
-    if (s->unselected) claim_each(s, &s->pods, false);
+    if (adopter_has_work(&s->owner))
+        delay_queue_add_at(&c->queue, &s->queue_item, c->now_ms + RETRY_MS);
+    /* The set must not create a pod in place of one whose adoption has met a conflict earlier in this pass. */
+    bool repeats = s->has_claim_conflict;
+    s->has_claim_conflict = false;
+    if (repeats) delay_queue_add_at(&c->queue, &s->queue_item, c->now_ms + 1);
+    return !repeats || s->claiming;
 }

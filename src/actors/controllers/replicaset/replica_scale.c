@@ -6,13 +6,11 @@
 #include "actors/controllers/replicaset/replicaset_internal.h"
 #include "base/mem.h"
 
-enum { EVENTS_PER_BURST = 10 };
-
-static int64_t wanted_replicas(const struct replica_set *s)
-{
-    int64_t n = mp_i64(doc_path(s->object->body, "spec.replicas"), 1);
-    return n < 0 ? 0 : n;
-}
+enum {
+    EVENTS_PER_BURST = 10,
+    /* This many pods are handled without a break, so a small set is scaled in one turn. It also keeps no ranking. */
+    STEP_PODS = 32,
+};
 
 /* Records why pods cannot be created, or clears the failure if `why` is NULL. */
 static void set_failure(struct replica_set *s, const char *why)
@@ -33,8 +31,8 @@ static void create_failed(struct replica_set *s, const struct result *r)
          * pod. */
         s->failures++;
         set_failure(s, r->message);
-        if (s->object)
-            recorder_event(replica_recorder(s), s->object, "Warning", "FailedCreate",
+        if (s->owner.object)
+            recorder_event(replica_recorder(s), s->owner.object, "Warning", "FailedCreate",
                            "Error creating: %s", r->message);
     }
 }
@@ -48,17 +46,17 @@ static void create_done(struct command *command, const struct result *r)
     } else {
         s->failures = 0;
         set_failure(s, NULL);
-        if (s->object && s->events_left) {
+        if (s->owner.object && s->events_left) {
             s->events_left--;
-            recorder_event(replica_recorder(s), s->object, "Normal", "SuccessfulCreate",
+            recorder_event(replica_recorder(s), s->owner.object, "Normal", "SuccessfulCreate",
                            "Created pod: %s", command->name);
         }
     }
     /* A rejection may arrive synchronously, while the set is being processed. The delay keeps the retry out of the same
      * turn. */
-    if (s->object && r->http >= 400)
+    if (s->owner.object && r->http >= 400)
         delay_queue_add_at(&s->controller->queue, &s->queue_item, s->controller->now_ms + 1);
-    else if (s->object)
+    else if (s->owner.object)
         delay_queue_add(&s->controller->queue, &s->queue_item);
     replica_set_release(s);
 }
@@ -68,8 +66,8 @@ static void create_one(struct replica_set *s, struct str prefix)
     struct replica_controller *c = s->controller;
     char name[80];
     body_generate_name(c->system, prefix, name, sizeof name);
-    struct command *command =
-        command_new(COMMAND_CREATE, kind_pod, s->ns->name, str_of(name), replica_user(s));
+    struct command *command = command_new(COMMAND_CREATE, kind_pod, s->owner.object->id->ns,
+                                          str_of(name), replica_user(s));
     command->cause = s->scale_cause;
     command->body = doc_ref(s->pod_body);
     command->node = s->pod_node;
@@ -84,12 +82,12 @@ static void create_one(struct replica_set *s, struct str prefix)
 static void update_pod_body(struct replica_set *s)
 {
     /* The cached body is no longer interned if the world, and with it all interned documents, has been replaced. */
-    if (s->template_of == s->object->body && s->pod_body->interned) return;
+    if (s->template_of == s->owner.object->body && s->pod_body->interned) return;
     doc_unref(s->template_of);
     doc_unref(s->pod_body);
-    s->template_of = doc_ref(s->object->body);
-    struct doc *body =
-        pod_template_body(s->object, doc_path(s->object->body, "spec.template"), &s->pod_node);
+    s->template_of = doc_ref(s->owner.object->body);
+    struct doc *body = pod_template_body(
+        s->owner.object, doc_path(s->owner.object->body, "spec.template"), &s->pod_node);
     s->pod_body = docs_intern(&s->controller->world->docs, body);
 }
 
@@ -107,67 +105,74 @@ static unsigned create_missing(struct replica_set *s, uint64_t missing, unsigned
     struct doc *body = doc_ref(s->pod_body);
     struct str prefix = mp_str(doc_path(body, "metadata.generateName"));
     unsigned sent = 0;
-    while (sent < n && s->object && c->now_ms >= s->next_create_ms) {
+    while (sent < n && s->owner.object && c->now_ms >= s->next_create_ms) {
         create_one(s, prefix);
-        sent++;
+        if (++sent % STEP_PODS == 0 && replica_yields(s)) break;
     }
     doc_unref(body);
+    s->is_in_burst = sent < missing && !s->failures;
     if (sent < missing) delay_queue_add_at(&c->queue, &s->queue_item, c->now_ms + 1);
     return sent;
 }
 
-void replica_forget_victims(struct replica_set *s)
+void replica_forget_ranking(struct replica_set *s)
 {
-    mem_free(s->victims);
-    s->victims = NULL;
-    s->victim_count = s->victim_at = 0;
+    if (s->ranking) pod_ranking_clear(s->ranking);
+    mem_free(s->ranking);
+    s->ranking = NULL;
+    s->ranked_until = 0;
 }
 
-/* Chooses all pods to delete with a single sort. They are then deleted over several turns. */
-static void choose_victims(struct replica_set *s, uint64_t extra)
+/* Ranks the pods that are not ranked yet. Returns false if the turn ended first. */
+static bool complete_ranking(struct replica_set *s)
 {
-    mem_auto struct object **pods = mem_alloc((s->pods.count + 1) * sizeof(struct object *));
-    size_t n = 0;
-    struct object *pod;
-    for (size_t i = 0; (pod = map_next(&s->pods, &i));)
-        if (pod_is_active(pod)) pods[n++] = pod;
-    pods_rank(pods, n);
-    replica_forget_victims(s);
-    s->victims = mem_alloc(extra * sizeof *s->victims);
-    for (size_t i = 0; i < n && s->victim_count < extra; i++)
-        if (!replica_pod_is_busy(s->controller, pods[i]))
-            s->victims[s->victim_count++] = pods[i]->id->uid;
+    if (!s->ranking) s->ranking = mem_new(struct pod_ranking);
+    for (unsigned n = 1;; n++) {
+        struct object *pod =
+            ident_set_step(&s->owner.members, s->controller->world, &s->ranked_until);
+        if (!pod) return true;
+        if (pod_is_active(pod)) pod_ranking_put(s->ranking, pod);
+        if (n % STEP_PODS == 0 && replica_yields(s)) return false;
+    }
 }
 
+/* A pod whose deletion is rejected stays taken, so that no other pod is deleted in its place. */
 static unsigned delete_extra(struct replica_set *s, uint64_t extra, unsigned budget)
 {
     struct replica_controller *c = s->controller;
-    if (replica_in_backoff(s, &s->delete_backoff)) return 0;
-    if (s->victim_at == s->victim_count) choose_victims(s, extra);
+    if (replica_in_backoff(s, &s->delete_backoff) || !complete_ranking(s)) return 0;
     unsigned sent = 0;
-    while (sent < extra && sent < budget && s->victim_at < s->victim_count) {
-        struct uid *victim = &s->victims[s->victim_at++];
-        const struct object *pod = map_get(&s->pods, victim, sizeof *victim);
-        if (!pod || pod->deleted_s || replica_pod_is_busy(c, pod)) continue;
+    while (s->ranking->taken < extra && s->deleting < extra && sent < budget) {
+        const struct object *pod = pod_ranking_take(s->ranking);
+        if (replica_pod_is_busy(c, pod)) continue;
         replica_send(s, pod, command_on(COMMAND_DELETE, pod, replica_user(s), s->scale_cause));
-        sent++;
+        if (++sent % STEP_PODS == 0 && replica_yields(s)) break;
     }
-    if (sent < extra) delay_queue_add_at(&c->queue, &s->queue_item, c->now_ms + 1);
+    s->is_in_burst = s->ranking->taken < extra;
+    if (s->is_in_burst || !sent) delay_queue_add_at(&c->queue, &s->queue_item, c->now_ms + 1);
     return sent;
+}
+
+/* A ranking is also dropped when only rejected deletions are left, so that the next attempt chooses again. */
+static bool keeps_ranking(const struct replica_set *s, uint64_t wanted)
+{
+    if (s->deleting || s->active > wanted + s->ranking->taken) return true;
+    return !s->ranking->taken && ident_set_count(&s->owner.members) > STEP_PODS && s->active;
 }
 
 /* Creations and deletions are never in flight at the same time. All pending commands therefore move `active` in the
  * same direction, and no pod is created or deleted twice. */
 unsigned replica_scale(struct replica_set *s, unsigned budget)
 {
-    if (s->object->deleted_s || !s->selector || s->claiming) return 0;
-    uint64_t wanted = (uint64_t)wanted_replicas(s), active = s->active;
-    if (!s->creating && !s->deleting) s->events_left = EVENTS_PER_BURST;
+    if (s->owner.object->deleted_s || !s->owner.selector || s->claiming) return 0;
+    uint64_t wanted = s->replicas < 0 ? 0 : (uint64_t)s->replicas, active = s->active;
+    if (!s->creating && !s->deleting && !s->is_in_burst) s->events_left = EVENTS_PER_BURST;
+    s->is_in_burst = false;
+    if (s->ranking && !keeps_ranking(s, wanted)) replica_forget_ranking(s);
     if (active + s->creating < wanted && !s->deleting)
         return create_missing(s, wanted - active - s->creating, budget);
     if (active > wanted + s->deleting && !s->creating)
-        return delete_extra(s, active - wanted - s->deleting, budget);
-    if (active <= wanted) replica_forget_victims(s);
+        return delete_extra(s, active - wanted, budget);
     if (active == wanted) set_failure(s, NULL);
     return 0;
 }

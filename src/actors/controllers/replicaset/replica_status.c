@@ -1,40 +1,16 @@
 /* Computes and writes the status of a ReplicaSet or ReplicationController. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
-#include "actors/controllers/common/pods.h"
 #include "actors/controllers/replicaset/replicaset_internal.h"
 #include "proto/object/condition.h"
 #include "proto/object/object_fields.h"
-
-/* Counts the pods that have been ready for minReadySeconds, and requeues the set for the time when the next pod becomes
- * available. It uses the wall clock, because the times in a pod's status come from the log. */
-static uint32_t count_available(struct replica_set *s)
-{
-    struct replica_controller *c = s->controller;
-    int64_t min_s = mp_i64(doc_path(s->object->body, "spec.minReadySeconds"), 0);
-    if (min_s <= 0) return s->ready;
-    int64_t now_s = controller_wall_s(c->system), soonest_s = INT64_MAX;
-    uint32_t available = 0;
-    struct object *pod;
-    for (size_t i = 0; (pod = map_next(&s->pods, &i));) {
-        int64_t left_s;
-        if (!pod_is_active(pod)) continue;
-        if (pod_is_available(pod, min_s, now_s, &left_s))
-            available++;
-        else if (left_s && left_s < soonest_s)
-            soonest_s = left_s;
-    }
-    if (soonest_s != INT64_MAX)
-        delay_queue_add_at(&c->queue, &s->queue_item, c->now_ms + (uint64_t)soonest_s * 1000);
-    return available;
-}
 
 /* Lists the set's existing conditions, adding ReplicaFailure while pods cannot be created and dropping it once this
  * leader has seen the failure end. An existing ReplicaFailure keeps the message of the first failure. */
 static void list_conditions(const struct replica_set *s, struct record_list *list)
 {
     bool has_failure = false;
-    struct mp conditions = status_path(s->object->status, "conditions");
+    struct mp conditions = status_path(s->owner.object->status, "conditions");
     for (struct mp_iter it = mp_items(conditions); mp_iter_next(&it);) {
         bool failure = mp_is(mp_get(it.value, "type"), "ReplicaFailure");
         if (failure && s->tried && !s->failure) continue;
@@ -51,14 +27,14 @@ static void list_conditions(const struct replica_set *s, struct record_list *lis
 static struct doc *status_now(struct replica_set *s)
 {
     record_list_auto struct record_list conditions = {0};
-    uint32_t available = count_available(s);
+    uint32_t available = s->ready - (uint32_t)ident_set_count(&s->maturing);
     list_conditions(s, &conditions);
     return RECORD_DOC(FIELD_INT("replicas", s->active),
                       OMIT_EMPTY(FIELD_INT("fullyLabeledReplicas", s->labeled)),
                       OMIT_EMPTY(FIELD_INT("readyReplicas", s->ready)),
                       OMIT_EMPTY(FIELD_INT("availableReplicas", available)),
                       FIELD_IF(!replica_is_rc(s), FIELD_INT("terminatingReplicas", s->ending)),
-                      FIELD_INT("observedGeneration", s->object->generation),
+                      FIELD_INT("observedGeneration", s->owner.object->generation),
                       OMIT_EMPTY(FIELD_LIST("conditions", &conditions)));
 }
 
@@ -69,7 +45,7 @@ static void on_answer(struct command *command, const struct result *r)
     s->status_in_flight = false;
     s->status_refusals = result_calls_for_backoff(r) ? s->status_refusals + 1 : 0;
     if (s->status_refusals) s->next_status_ms = c->now_ms + command_backoff_ms(s->status_refusals);
-    if (s->object)
+    if (s->owner.object)
         delay_queue_add_at(&c->queue, &s->queue_item,
                            r->http < 400 ? s->next_status_ms : c->now_ms + 1000);
     replica_set_release(s);
@@ -80,13 +56,14 @@ void replica_write_status(struct replica_set *s)
     struct replica_controller *c = s->controller;
     if (s->status_in_flight) return;
     struct doc *status = status_now(s);
-    if (status_same(s->object->status, status)) {
+    if (status_same(s->owner.object->status, status)) {
         doc_unref(status);
     } else if (c->now_ms < s->next_status_ms) {
         delay_queue_add_at(&c->queue, &s->queue_item, s->next_status_ms);
         doc_unref(status);
     } else {
-        struct command *command = command_on(COMMAND_STATUS, s->object, replica_user(s), s->cause);
+        struct command *command =
+            command_on(COMMAND_STATUS, s->owner.object, replica_user(s), s->cause);
         command->status = status;
         command->done = on_answer;
         command->data = s;

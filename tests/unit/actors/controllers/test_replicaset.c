@@ -272,6 +272,25 @@ static void a_replication_controller_works_like_a_replica_set(void **state)
     fixture_close(s);
 }
 
+static void a_new_selector_exchanges_the_pods(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    s->has_short_turns = true;
+    fixture_create(s, kind_pod, "{'metadata':{'name':'p','labels':{'app':'b'}}}");
+    fixture_create(s, kind_rc,
+                   "{'metadata':{'name':'rc'},'spec':{'replicas':3,'selector':{'app':'a'},"
+                   "'template':{'metadata':{'labels':{'app':'a'}},'spec':{}}}}");
+    fixture_advance(s, 1000);
+    fixture_edit(s, kind_rc, "rc", "spec",
+                 "{'replicas':3,'selector':{'app':'b'},"
+                 "'template':{'metadata':{'labels':{'app':'b'}},'spec':{}}}");
+    fixture_advance(s, 1000);
+    assert_int_equal(fixture_count_pods(s, NULL, true), 6);
+    assert_int_equal(fixture_status(fixture_get(s, kind_rc, "rc"), "fullyLabeledReplicas"), 3);
+    fixture_close(s);
+}
+
 static void a_pod_is_available_after_min_ready_seconds(void **state)
 {
     (void)state;
@@ -373,6 +392,7 @@ int main(void)
         cmocka_unit_test(commands_in_flight_are_counted),
         cmocka_unit_test(the_status_is_not_written_for_every_pod),
         cmocka_unit_test(a_replication_controller_works_like_a_replica_set),
+        cmocka_unit_test(a_new_selector_exchanges_the_pods),
         cmocka_unit_test(a_pod_is_available_after_min_ready_seconds),
         cmocka_unit_test(a_refused_create_is_tried_again),
         cmocka_unit_test(a_new_leader_continues),
