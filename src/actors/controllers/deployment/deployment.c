@@ -75,28 +75,23 @@ static bool carry_out(struct reconciler *r, struct work_item *item, const struct
     return sent;
 }
 
-/* Returns whether at least `limit` newer old ReplicaSets remain for `kubectl rollout undo` if `s` is deleted. */
-static bool is_expendable(const struct rollout *rollout, const struct rollout_set *s, int64_t limit)
-{
-    int64_t newer = 0;
-    for (size_t i = 0; i + 1 < rollout->count; i++) {
-        const struct rollout_set *other = &rollout->sets[i];
-        newer +=
-            !other->object->deleted_s && (other->revision > s->revision ||
-                                          (other->revision == s->revision && other->age > s->age));
-    }
-    return newer >= limit;
-}
-
+/* Deletes the old ReplicaSets with the lowest revision numbers that exceed the limit, unless they have pods. */
 static void delete_history(struct reconciler *r, struct work_item *item, const struct object *o,
                            const struct rollout *rollout)
 {
     int64_t limit = mp_i64(doc_path(o->body, "spec.revisionHistoryLimit"), INT32_MAX);
     if (limit == INT32_MAX || !rollout->observed || rollout->halted) return;
-    for (size_t i = 0; i + 1 < rollout->count; i++) {
-        const struct rollout_set *s = &rollout->sets[i];
-        if (!s->pods && !s->object->deleted_s && is_expendable(rollout, s, limit))
-            work_item_send(item, command_on(COMMAND_DELETE, s->object, r->queue.user, item->cause));
+    const struct set_index *index = dependents_state(&deployments_of(r)->sets, o);
+    const struct object *current = rollout_current(rollout)->object;
+    int64_t extra =
+        (int64_t)ident_set_count(&index->history) - (current && !current->deleted_s) - limit;
+    ident_set_each(e, &index->history) {
+        if (current && e->id == current->id) continue;
+        if (extra-- <= 0) return;
+        struct object *set = ident_object(r->world, e->id);
+        if (rollout_read_set(set).pods) continue;
+        work_item_send(item, command_on(COMMAND_DELETE, set, r->queue.user, item->cause));
+        if (work_item_yields(item)) return;
     }
 }
 
@@ -130,10 +125,18 @@ static void write_status(struct reconciler *r, struct work_item *item, const str
     work_item_send(item, c);
 }
 
-static bool has_old_pods(const struct world *w, const struct rollout *rollout)
+/* The status of a ReplicaSet can lag behind its pods, so even idle ones are checked. That is needed only while the
+ * current ReplicaSet waits to be created or resized. */
+static bool waits_for_old_pods(struct deployments *d, const struct object *o,
+                               const struct rollout *rollout)
 {
-    for (size_t i = 0; i + 1 < rollout->count; i++)
-        if (replicaset_has_pods(w, &rollout->sets[i].object->id->uid)) return true;
+    const struct rollout_set *current = rollout_current(rollout);
+    if (!rollout->recreate || (current->object && current->size == rollout->replicas)) return false;
+    const struct ident_set *all = dependents_set(&d->sets, o);
+    for (const struct ident_entry *e = ident_set_last(all); e; e = ident_set_previous(e)) {
+        if (current->object && e->id == current->object->id) continue;
+        if (replicaset_has_pods(d->reconciler.world, &e->id->uid)) return true;
+    }
     return false;
 }
 
@@ -146,12 +149,11 @@ static void deployment_reconcile(struct reconciler *r, struct work_item *item)
     if (!o) return;
     item->cause = dependents_cause(&d->sets, o);
     if (dependents_claim(&d->sets, item, o)) return;
-    object_list_auto list = dependents_list(&d->sets, o);
     rollout_auto rollout = {0};
-    rollout_read(&rollout, o, &list);
+    if (!set_index_read(&d->sets, item, o, &rollout)) return;
     rollout.halted = !rollout_current(&rollout)->object && halt_still_applies(r->world, o);
     if (!o->deleted_s) {
-        rollout.old_pods = rollout.recreate && has_old_pods(r->world, &rollout);
+        rollout.old_pods = waits_for_old_pods(d, o, &rollout);
         rollout_plan(&rollout);
         if (carry_out(r, item, o, &rollout)) return;
     }
@@ -242,13 +244,16 @@ static void deployment_answered(struct reconciler *r, struct work_item *item,
 
 /* --- the reconciler --- */
 
+static void queue_if_halted(struct work_queue *q, const struct object *o, uint64_t cause)
+{
+    if (halt_is_recorded(o)) work_queue_add(q, kind_deployment, o->id->ns, object_name(o), cause);
+}
+
 static void deployment_changed(struct reconciler *r, const struct change *change)
 {
-    dependents_changed(&deployments_of(r)->sets, change);
-    if (!halt_depends_on((change->after ? change->after : change->before)->id->kind)) return;
-    for (struct actor *a = world_first(r->world, kind_deployment, NULL); a; a = world_next(a, NULL))
-        if (halt_is_recorded(a->object))
-            work_queue_add(&r->queue, kind_deployment, a->ns, actor_name(a), change->revision);
+    set_index_changed(&deployments_of(r)->sets, change);
+    if (halt_depends_on(change_object(change)->id->kind))
+        work_queue_scan(&r->queue, kind_deployment, NULL, queue_if_halted, change->revision);
 }
 
 static void deployment_restored(struct reconciler *r)
@@ -265,7 +270,7 @@ static void deployment_init(struct reconciler *r, const struct controller_times 
 {
     struct deployments *d = deployments_of(r);
     (void)times;
-    dependents_init(&d->sets, r, kind_deployment, kind_replicaset);
+    set_index_init(&d->sets, r);
     d->recorder = recorder_new(r->system, "deployment-controller", r->queue.user);
 }
 
@@ -280,6 +285,7 @@ static const struct reconciler_type deployment_type = {
     .name = "deployment",
     .user = "system:serviceaccount:kube-system:deployment-controller",
     .size = sizeof(struct deployments),
+    .takes = "deployments.apps replicasets.apps",
     .respects_budget = true,
     .init = deployment_init,
     .free = deployment_free,

@@ -2,6 +2,7 @@
  *
  * deployment.c takes the Deployments that need work from the queue and performs one rollout step for each. A step uses
  * these files:
+ *   set_index.c          finds the current ReplicaSet and the others that matter to the step
  *   rollout_read.c       summarizes the Deployment and its ReplicaSets as numbers (rollout.h)
  *   rollout_plan.c       decides the sizes of the ReplicaSets
  *   replica_set.c        builds the bodies of new and updated ReplicaSets, with their sizes and annotations
@@ -26,9 +27,33 @@ static inline struct str body_annotation(const struct doc *body, const char *key
     return mp_str(mp_get(doc_path(body, "metadata.annotations"), key));
 }
 
-/* Fills `r` from the Deployment and from `list`, which holds its ReplicaSets, oldest first (rollout_read.c). */
-void rollout_read(struct rollout *r, const struct object *deployment,
-                  const struct object_list *list);
+/* The index of one Deployment's ReplicaSets, which is its dependents_state. */
+struct set_index {
+    /* The ReplicaSets that have the Deployment's template. Those from the position compare_from on have yet to be
+     * compared. */
+    struct ident_set matching;
+    int64_t compare_from;
+    struct ident_set busy; /* The ReplicaSets for which rollout_set_is_idle is false. */
+    /* The ReplicaSets that are not being deleted, with their revision numbers as keys. */
+    struct ident_set history;
+};
+
+/* --- set_index.c --- */
+void set_index_init(struct dependents *d, struct reconciler *r);
+void set_index_changed(struct dependents *d, const struct change *change);
+/* Fills `r` with the Deployment and those of its ReplicaSets that can affect the plan or the status. Returns false if
+ * the turn ended first. */
+bool set_index_read(struct dependents *d, struct work_item *item, const struct object *deployment,
+                    struct rollout *r);
+
+/* --- rollout_read.c --- */
+/* Fills `r` from the Deployment, its old ReplicaSets, oldest first, and the current one, which may be NULL. */
+void rollout_read(struct rollout *r, const struct object *deployment, const struct object_list *old,
+                  struct object *current);
+struct rollout_set rollout_read_set(struct object *o);
+int64_t rollout_set_revision(const struct object *set);
+/* Returns whether the ReplicaSet has no pods, wants none, and adds nothing to the status of its Deployment. */
+bool rollout_set_is_idle(const struct object *set);
 void rollout_free(struct rollout *r);
 #define rollout_auto __attribute__((cleanup(rollout_free))) struct rollout
 

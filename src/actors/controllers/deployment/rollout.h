@@ -37,7 +37,7 @@ struct rollout {
     bool observed; /* The status of every ReplicaSet reflects its latest generation. */
     /* The strategy is Recreate, and old ReplicaSets still have pods, which may be terminating. */
     bool old_pods;
-    /* The old ReplicaSets, oldest first, followed by the current one. */
+    /* The old ReplicaSets, oldest first, followed by the current one. Most old ones without pods are left out. */
     struct rollout_set *sets;
     size_t count; /* The number of entries in `sets`, which is at least 1. */
     bool creates; /* Set by rollout_plan if the current ReplicaSet must be created. */

@@ -16,9 +16,25 @@ static bool has_observed(const struct object *set)
     return mp_i64(status_path(set->status, "observedGeneration"), 0) >= set->generation;
 }
 
+int64_t rollout_set_revision(const struct object *set)
+{
+    return annotated_number(set, REVISION_ANNOTATION, 0);
+}
+
+bool rollout_set_is_idle(const struct object *set)
+{
+    static const char *const counts[] = {"replicas", "readyReplicas", "availableReplicas"};
+    for (size_t i = 0; i < COUNT_OF(counts); i++)
+        if (mp_i64(status_path(set->status, counts[i]), 0)) return false;
+    return !set->deleted_s && has_observed(set) &&
+           !mp_i64(status_path(set->status, "terminatingReplicas"), 1) &&
+           !mp_items(status_path(set->status, "conditions")).left &&
+           !mp_i64(doc_path(set->body, "spec.replicas"), 1);
+}
+
 /* The status may lag behind the pods, so this function assumes the worst case. Of the status and spec.replicas, it
  * takes the higher value as the number of pods and the lower value as the number of available pods. */
-static struct rollout_set read_set(struct object *o)
+struct rollout_set rollout_read_set(struct object *o)
 {
     int64_t size = mp_i64(doc_path(o->body, "spec.replicas"), 1);
     int64_t pods = mp_i64(status_path(o->status, "replicas"), 0);
@@ -26,7 +42,7 @@ static struct rollout_set read_set(struct object *o)
     return (struct rollout_set){
         .object = o,
         .age = o->id->created_revision,
-        .revision = annotated_number(o, REVISION_ANNOTATION, 0),
+        .revision = rollout_set_revision(o),
         .size = size,
         .wanted = size,
         .pods = pods > size ? pods : size,
@@ -51,53 +67,33 @@ static void read_limits(struct rollout *r, const struct doc *body)
     if (r->unavailable > r->replicas) r->unavailable = r->replicas;
 }
 
-/* Stores spec.template in `out` and returns it, without the hash label that only ReplicaSets have. */
-static struct mp template_of(const struct doc *body, struct buf *out)
+/* Stores the template in `out` and returns it, without the hash label that only ReplicaSets have. */
+static struct mp without_hash(struct mp template, struct buf *out)
 {
-    buf_clear(out);
-    edit_put(out, doc_path(body, "spec.template"), "metadata.labels." TEMPLATE_HASH_LABEL,
-             (struct str){0});
+    edit_put(out, template, "metadata.labels." TEMPLATE_HASH_LABEL, (struct str){0});
     return mp_read_buf(out);
 }
 
 bool rollout_has_template(const struct object *deployment, const struct doc *set)
 {
     buf_auto struct buf one = BUF_INIT, two = BUF_INIT;
-    return pod_template_same(template_of(deployment->body, &one), template_of(set, &two));
+    struct mp a = doc_path(deployment->body, "spec.template"), b = doc_path(set, "spec.template");
+    return !pod_template_differs(a, b, TEMPLATE_HASH_LABEL) &&
+           pod_template_same(without_hash(a, &one), without_hash(b, &two));
 }
 
-/* Returns the index of the current ReplicaSet, or list->count if there is none. If several have the Deployment's
- * template, the oldest wins, and the name breaks ties within one second. The Kubernetes controller makes the same
- * choice. */
-static size_t find_current(const struct object *deployment, const struct object_list *list)
+void rollout_read(struct rollout *r, const struct object *deployment, const struct object_list *old,
+                  struct object *current)
 {
-    buf_auto struct buf one = BUF_INIT, two = BUF_INIT;
-    struct mp template = template_of(deployment->body, &one);
-    size_t found = list->count;
-    for (size_t i = 0; i < list->count; i++) {
-        const struct ident *id = list->at[i]->id;
-        if (found < list->count && (id->created_s > list->at[found]->id->created_s ||
-                                    strcmp(id->name, list->at[found]->id->name) > 0))
-            continue;
-        if (pod_template_same(template, template_of(list->at[i]->body, &two))) found = i;
-    }
-    return found;
-}
-
-void rollout_read(struct rollout *r, const struct object *deployment,
-                  const struct object_list *list)
-{
-    *r = (struct rollout){.observed = true};
+    *r = (struct rollout){.observed = !current || has_observed(current)};
     read_limits(r, deployment->body);
-    r->sets = mem_alloc((list->count + 1) * sizeof *r->sets);
-    size_t at = find_current(deployment, list);
-    for (size_t i = 0; i < list->count; i++) {
-        r->observed &= has_observed(list->at[i]);
-        if (i != at) r->sets[r->count++] = read_set(list->at[i]);
+    r->sets = mem_alloc((old->count + 1) * sizeof *r->sets);
+    for (size_t i = 0; i < old->count; i++) {
+        r->observed &= has_observed(old->at[i]);
+        r->sets[r->count++] = rollout_read_set(old->at[i]);
     }
-    r->sets[r->count++] = at < list->count
-                              ? read_set(list->at[at])
-                              : (struct rollout_set){.scaled_for = -1, .scaled_max = -1};
+    r->sets[r->count++] = current ? rollout_read_set(current)
+                                  : (struct rollout_set){.scaled_for = -1, .scaled_max = -1};
 }
 
 void rollout_free(struct rollout *r)

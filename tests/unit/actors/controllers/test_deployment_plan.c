@@ -101,7 +101,7 @@ static void a_status_that_lags_is_read_with_care(void **state)
     for (unsigned generation = 1; generation <= 2; generation++) {
         rollout_auto r = {0};
         set->generation = generation;
-        rollout_read(&r, deployment, &list);
+        rollout_read(&r, deployment, &list, NULL);
         assert_int_equal(r.count, 2);
         assert_int_equal(r.sets[0].pods, 10);
         assert_int_equal(r.sets[0].available, 8);
