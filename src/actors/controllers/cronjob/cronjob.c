@@ -101,18 +101,18 @@ static bool read_schedule(struct cronjobs *c, const struct object *o, struct sch
 }
 
 /* Returns the time up to which all runs count as already handled. */
-static int64_t last_run(const struct object *o, int64_t now_s)
+static int64_t last_run(const struct object *o, int64_t last_s, int64_t now_s)
 {
-    int64_t last_s = cronjob_status_s(o, "lastScheduleTime");
     if (last_s) return last_s;
     /* The creation time in the log can be ahead of this master's clock. In that case, only a run that has just become
      * due counts. */
     return o->id->created_s <= now_s ? o->id->created_s : now_s - ON_TIME_S;
 }
 
-static struct cron_runs find_runs(const struct object *o, const struct schedule *s, int64_t now_s)
+static struct cron_runs find_runs(const struct object *o, const struct schedule *s, int64_t last_s,
+                                  int64_t now_s)
 {
-    int64_t after_s = last_run(o, now_s), every_s = s->cron.every_s,
+    int64_t after_s = last_run(o, last_s, now_s), every_s = s->cron.every_s,
             deadline_s = mp_i64(doc_path(o->body, "spec.startingDeadlineSeconds"), -1);
     bool limited = deadline_s >= 0 && now_s - deadline_s > after_s;
     /* The search starts at the deadline, because runs before it may no longer start. */
@@ -165,66 +165,54 @@ static void start_job(struct cronjobs *c, struct work_item *item, const struct o
         item, work_item_create(item, kind_job, o->id->ns, str_of(name), job_body(o, s, run_s)));
 }
 
-static void delete_job(struct work_item *item, const struct object *job)
+/* Deletes the oldest Jobs until `keep` are left. Returns false if the turn ended first. */
+static bool delete_jobs(struct work_item *item, const struct ident_set *jobs, int64_t keep)
 {
-    struct command *c = command_on(COMMAND_DELETE, job, item->queue->user, item->cause);
-    c->propagation = PROPAGATION_BACKGROUND;
-    work_item_send(item, c);
+    int64_t left = (int64_t)ident_set_count(jobs);
+    for (const struct ident_entry *e = ident_set_first(jobs); e && left > keep;
+         e = ident_set_next(e)) {
+        const struct object *job = ident_object(system_world(item->queue->system), e->id);
+        struct command *c = command_on(COMMAND_DELETE, job, item->queue->user, item->cause);
+        c->propagation = PROPAGATION_BACKGROUND;
+        work_item_send(item, c);
+        if (--left > keep && work_item_yields(item)) return false;
+    }
+    return true;
 }
 
-static bool is_active(const struct object *job)
+/* Deletes the oldest Jobs that exceed the history limit at the path `limit`. Returns whether there are any. */
+static bool delete_finished(struct work_item *item, const struct object *o,
+                            const struct ident_set *jobs, const char *limit)
 {
-    return !cronjob_finished_condition(job) && cronjob_scheduled_time(job);
-}
-
-/* Deletes the oldest Jobs with the condition `end` that exceed the history limit at the path `limit`. Returns their
- * number. */
-static unsigned delete_finished(struct work_item *item, const struct object *o,
-                                const struct object_list *jobs, const char *end, const char *limit)
-{
-    int64_t extra = -mp_i64(doc_path(o->body, limit), INT32_MAX);
-    unsigned deleted = 0;
-    for (size_t i = 0; i < jobs->count; i++) {
-        const char *has = cronjob_finished_condition(jobs->at[i]);
-        extra += has && !strcmp(has, end) && !jobs->at[i]->deleted_s;
-    }
-    for (size_t i = 0; i < jobs->count && extra > 0; i++) {
-        const char *has = cronjob_finished_condition(jobs->at[i]);
-        if (!has || strcmp(has, end) != 0 || jobs->at[i]->deleted_s) continue;
-        delete_job(item, jobs->at[i]);
-        deleted++;
-        extra--;
-    }
-    return deleted;
+    int64_t keep = mp_i64(doc_path(o->body, limit), INT32_MAX),
+            count = (int64_t)ident_set_count(jobs);
+    delete_jobs(item, jobs, keep);
+    return count && count > keep;
 }
 
 /* --- one CronJob --- */
 
 /* Applies spec.concurrencyPolicy to the active Jobs. Returns false if the run that is due must not start now. */
 static bool make_room(struct cronjobs *c, struct work_item *item, const struct object *o,
-                      const struct object_list *jobs, bool on_time)
+                      const struct cronjob_index *jobs, bool on_time)
 {
     struct mp policy = doc_path(o->body, "spec.concurrencyPolicy");
-    for (size_t i = 0; i < jobs->count; i++) {
-        if (!is_active(jobs->at[i])) continue;
-        if (mp_is(policy, "Replace") && !jobs->at[i]->deleted_s) delete_job(item, jobs->at[i]);
-        if (!mp_is(policy, "Forbid")) continue;
-        if (on_time)
-            recorder_event(c->recorder, o, "Normal", "JobAlreadyActive",
-                           "Not starting job because prior execution is running and concurrency "
-                           "policy is Forbid");
-        return false;
-    }
-    return true;
+    if (mp_is(policy, "Replace")) return delete_jobs(item, &jobs->groups[JOBS_REPLACEABLE], 0);
+    if (!mp_is(policy, "Forbid") || !ident_set_count(&jobs->groups[JOBS_ACTIVE])) return true;
+    if (on_time)
+        recorder_event(c->recorder, o, "Normal", "JobAlreadyActive",
+                       "Not starting job because prior execution is running and concurrency "
+                       "policy is Forbid");
+    return false;
 }
 
 static void run_schedule(struct cronjobs *c, struct work_item *item, const struct object *o,
-                         const struct object_list *jobs)
+                         const struct cronjob_index *jobs)
 {
     struct schedule s;
     if (mp_bool(doc_path(o->body, "spec.suspend"), false) || !read_schedule(c, o, &s)) return;
     int64_t now_ms = wall_ms(c), now_s = now_ms / 1000;
-    struct cron_runs runs = find_runs(o, &s, now_s);
+    struct cron_runs runs = find_runs(o, &s, jobs->last_schedule_s, now_s);
     if (runs.missed > MANY_MISSED && runs.due_s)
         recorder_event(c->recorder, o, "Warning", "TooManyMissedTimes",
                        "too many missed start times. Set or decrease "
@@ -237,10 +225,13 @@ static void run_schedule(struct cronjobs *c, struct work_item *item, const struc
 }
 
 static bool write_status(struct cronjobs *c, struct work_item *item, const struct object *o,
-                         const struct object_list *jobs)
+                         struct cronjob_index *jobs)
 {
-    struct doc *status = cronjob_status(o, jobs, c->recorder);
+    if (jobs->checked_revision == o->revision) return false;
+    struct doc *status = cronjob_status(o, &c->jobs, c->recorder);
     if (status_same(o->status, status)) {
+        jobs->checked_revision = o->revision;
+        jobs->last_schedule_s = cronjob_status_s(o, "lastScheduleTime");
         doc_unref(status);
         return false;
     }
@@ -256,12 +247,12 @@ static void cronjob_reconcile(struct reconciler *r, struct work_item *item)
     const struct object *o = world_get(r->world, kind_cronjob, item->ns, work_item_name(item));
     if (!o) return;
     item->cause = dependents_cause(&c->jobs, o);
-    object_list_auto jobs = dependents_list(&c->jobs, o);
-    if (write_status(c, item, o, &jobs) || o->deleted_s) return;
-    if (delete_finished(item, o, &jobs, "Complete", "spec.successfulJobsHistoryLimit") +
-        delete_finished(item, o, &jobs, "Failed", "spec.failedJobsHistoryLimit"))
-        return;
-    run_schedule(c, item, o, &jobs);
+    struct cronjob_index *jobs = dependents_state(&c->jobs, o);
+    if (write_status(c, item, o, jobs) || o->deleted_s) return;
+    bool deletes =
+        delete_finished(item, o, &jobs->groups[JOBS_COMPLETE], "spec.successfulJobsHistoryLimit");
+    deletes |= delete_finished(item, o, &jobs->groups[JOBS_FAILED], "spec.failedJobsHistoryLimit");
+    if (!deletes) run_schedule(c, item, o, jobs);
 }
 
 /* --- the reconciler --- */
@@ -299,7 +290,9 @@ static void cronjob_changed(struct reconciler *r, const struct change *change)
 {
     struct cronjobs *c = cronjobs_of(r);
     dependents_changed(&c->jobs, change);
-    if (change->after && change->after->id->kind == kind_job) report_foreign(c, change);
+    /* The existing Jobs that a new leader receives have been reported before. */
+    if (change->after && change->after->id->kind == kind_job && !r->subscriber.behind)
+        report_foreign(c, change);
 }
 
 static void cronjob_restored(struct reconciler *r)
@@ -327,7 +320,7 @@ static void cronjob_init(struct reconciler *r, const struct controller_times *ti
 {
     struct cronjobs *c = cronjobs_of(r);
     (void)times;
-    dependents_init(&c->jobs, r, kind_cronjob, kind_job);
+    cronjob_index_init(&c->jobs, r);
     c->recorder = recorder_new(r->system, "cronjob-controller", r->queue.user);
 }
 
@@ -345,6 +338,7 @@ static const struct reconciler_type cronjob_type = {
     .name = "cronjob",
     .user = "system:serviceaccount:kube-system:cronjob-controller",
     .size = sizeof(struct cronjobs),
+    .takes = "cronjobs.batch jobs.batch",
     .respects_budget = true,
     .init = cronjob_init,
     .free = cronjob_free,

@@ -19,49 +19,46 @@ const char *cronjob_finished_condition(const struct object *job)
 
 /* --- the list of running jobs --- */
 
-static bool is_listed(struct mp active, const struct object *job)
+/* Returns the Job that an element of status.active names if it is still running. Otherwise it reports what became of
+ * the Job. */
+static const struct object *check_listed(const struct object *cronjob, struct mp reference,
+                                         const struct dependents *jobs, struct recorder *recorder)
 {
-    char uid[UID_TEXT];
-    uid_text(&job->id->uid, uid);
-    for (struct mp_iter it = mp_items(active); mp_iter_next(&it);)
-        if (mp_is(mp_get(it.value, "uid"), uid)) return true;
-    return false;
-}
-
-static void report_missing(const struct object *cronjob, struct mp active,
-                           const struct object_list *jobs, struct recorder *recorder)
-{
-    for (struct mp_iter it = mp_items(active); mp_iter_next(&it);) {
-        struct uid uid;
-        struct str name = mp_str(mp_get(it.value, "name"));
-        bool found = !uid_parse(mp_str(mp_get(it.value, "uid")), &uid);
-        for (size_t i = 0; i < jobs->count && !found; i++)
-            found = uid_equal(&jobs->at[i]->id->uid, &uid);
-        if (!found)
-            recorder_event(recorder, cronjob, "Normal", "MissingJob",
-                           "Active job went missing: %.*s", STR_ARGS(name));
+    struct uid uid;
+    if (!uid_parse(mp_str(mp_get(reference, "uid")), &uid)) return NULL;
+    const struct actor *a = world_by_uid(jobs->controller->world, &uid);
+    if (!a || !ident_set_has(dependents_set(jobs, cronjob), a->object->id)) {
+        struct str name = mp_str(mp_get(reference, "name"));
+        recorder_event(recorder, cronjob, "Normal", "MissingJob", "Active job went missing: %.*s",
+                       STR_ARGS(name));
+        return NULL;
     }
+    const char *end = cronjob_finished_condition(a->object);
+    if (!end) return a->object;
+    recorder_event(recorder, cronjob, "Normal", "SawCompletedJob",
+                   "Saw completed job: %s, condition: %s", a->name, end);
+    return NULL;
 }
 
 /* A manually created Job is not listed as active, and does not prevent scheduled Jobs from starting. */
 static void list_active(struct record_list *active, const struct object *cronjob,
-                        const struct object_list *jobs, struct recorder *recorder)
+                        const struct dependents *jobs, struct recorder *recorder)
 {
-    struct mp before = status_path(cronjob->status, "active");
-    for (size_t i = 0; i < jobs->count; i++) {
-        const struct object *job = jobs->at[i];
-        const char *end = cronjob_finished_condition(job);
-        bool listed = is_listed(before, job);
-        if (end && listed)
-            recorder_event(recorder, cronjob, "Normal", "SawCompletedJob",
-                           "Saw completed job: %s, condition: %s", job->id->name, end);
-        if (end || (!listed && !cronjob_scheduled_time(job))) continue;
+    const struct cronjob_index *index = dependents_state(jobs, cronjob);
+    struct ident_set listed = {0};
+    ident_set_each(e, &index->groups[JOBS_ACTIVE]) ident_set_update(&listed, e->id, 1);
+    for (struct mp_iter it = mp_items(status_path(cronjob->status, "active")); mp_iter_next(&it);) {
+        const struct object *job = check_listed(cronjob, it.value, jobs, recorder);
+        if (job) ident_set_update(&listed, job->id, 1);
+    }
+    ident_set_each(e, &listed) {
+        const struct object *job = ident_object(jobs->controller->world, e->id);
         record_list_add(active,
                         RECORD(FIELD_IDENTITY(job),
                                FIELD_TEXT("apiVersion", job->id->kind->versions[0].api_version),
                                FIELD_DIGITS("resourceVersion", job->id->created_revision)));
     }
-    report_missing(cronjob, before, jobs, recorder);
+    ident_set_clear(&listed);
 }
 
 /* --- times --- */
@@ -71,18 +68,22 @@ int64_t cronjob_status_s(const struct object *o, const char *field)
     return time_parse_s(mp_str(status_path(o->status, field)));
 }
 
-struct doc *cronjob_status(const struct object *cronjob, const struct object_list *jobs,
+static int64_t latest_s(const struct object *cronjob, const char *field,
+                        const struct ident_set *jobs)
+{
+    const struct ident_entry *last = ident_set_last(jobs);
+    int64_t recorded_s = cronjob_status_s(cronjob, field);
+    return last && last->key > recorded_s ? last->key : recorded_s;
+}
+
+struct doc *cronjob_status(const struct object *cronjob, const struct dependents *jobs,
                            struct recorder *recorder)
 {
     record_list_auto struct record_list active = {0};
-    int64_t started_s = cronjob_status_s(cronjob, "lastScheduleTime"),
-            succeeded_s = cronjob_status_s(cronjob, "lastSuccessfulTime");
-    for (size_t i = 0; i < jobs->count; i++) {
-        int64_t run_s = cronjob_scheduled_time(jobs->at[i]),
-                done_s = cronjob_status_s(jobs->at[i], "completionTime");
-        if (run_s > started_s) started_s = run_s;
-        if (done_s > succeeded_s) succeeded_s = done_s;
-    }
+    const struct cronjob_index *index = dependents_state(jobs, cronjob);
+    int64_t started_s = latest_s(cronjob, "lastScheduleTime", &index->groups[JOBS_BY_SCHEDULE]);
+    int64_t succeeded_s =
+        latest_s(cronjob, "lastSuccessfulTime", &index->groups[JOBS_BY_COMPLETION]);
     list_active(&active, cronjob, jobs, recorder);
     return RECORD_DOC(OMIT_EMPTY(FIELD_LIST("active", &active)),
                       OMIT_EMPTY(FIELD_TIME("lastScheduleTime", started_s)),
