@@ -8,32 +8,49 @@
 
 enum scope { SCOPE_UNKNOWN, SCOPE_CLUSTER, SCOPE_NAMESPACE };
 
-static enum scope scope_of_custom(struct world *w, struct str group, struct str kind)
+static struct str custom_key(struct buf *out, struct str group, struct str kind, enum scope scope)
 {
-    for (struct actor *a = world_first(w, kind_crd, NULL); a; a = world_next(a, NULL)) {
-        struct mp spec = doc_path(a->object->body, "spec");
-        if (!str_eq(mp_str(mp_get(spec, "group")), group) ||
-            !str_eq(mp_str(mp_path(spec, "names.kind")), kind))
-            continue;
-        return mp_is(mp_get(spec, "scope"), "Namespaced") ? SCOPE_NAMESPACE : SCOPE_CLUSTER;
-    }
+    buf_clear(out);
+    mp_put_str(out, group);
+    mp_put_str(out, kind);
+    mp_put_int(out, scope);
+    return buf_str(out);
+}
+
+void owner_kinds_update(struct collector *c, const struct object *crd, int sign)
+{
+    buf_auto struct buf key = BUF_INIT;
+    struct str group = mp_str(doc_path(crd->body, "spec.group"));
+    struct str kind = mp_str(doc_path(crd->body, "spec.names.kind"));
+    bool namespaced = mp_is(doc_path(crd->body, "spec.scope"), "Namespaced");
+    tally_add(&c->crd_scopes,
+              custom_key(&key, group, kind, namespaced ? SCOPE_NAMESPACE : SCOPE_CLUSTER), sign);
+}
+
+static enum scope scope_of_custom(const struct collector *c, struct str group, struct str kind)
+{
+    buf_auto struct buf key = BUF_INIT;
+    if (tally_get(&c->crd_scopes, custom_key(&key, group, kind, SCOPE_NAMESPACE)))
+        return SCOPE_NAMESPACE;
+    if (tally_get(&c->crd_scopes, custom_key(&key, group, kind, SCOPE_CLUSTER)))
+        return SCOPE_CLUSTER;
     return SCOPE_UNKNOWN;
 }
 
-static enum scope scope_of(struct world *w, struct mp reference)
+static enum scope scope_of(const struct collector *c, struct mp reference)
 {
     struct str version = mp_str(mp_get(reference, "apiVersion")), group = {0};
     struct str kind = mp_str(mp_get(reference, "kind"));
     const struct kind *builtin = kind_by_gvk(version, kind, NULL);
     if (builtin) return builtin->namespaced ? SCOPE_NAMESPACE : SCOPE_CLUSTER;
-    return str_split(&version, '/', &group) && version.n ? scope_of_custom(w, group, kind)
+    return str_split(&version, '/', &group) && version.n ? scope_of_custom(c, group, kind)
                                                          : SCOPE_UNKNOWN;
 }
 
 bool owner_is_gone(const struct collector *c, const struct object *dependent, struct mp reference)
 {
     struct uid uid;
-    enum scope scope = scope_of(c->world, reference);
+    enum scope scope = scope_of(c, reference);
     if (!dependent->id->ns && scope == SCOPE_NAMESPACE) return false;
     if (scope != SCOPE_UNKNOWN) return true;
     struct owner *o = owner_reference_uid(reference, &uid) ? owners_find(c, &uid) : NULL;

@@ -11,7 +11,7 @@
 #include "proto/object/finalizers.h"
 #include "proto/object/object_fields.h"
 
-enum { OWNERS_PER_TURN = 2000, RETRY_MS = 100 };
+enum { RETRY_MS = 100 };
 
 static struct collector *collector_of(struct subscriber *s)
 {
@@ -24,7 +24,6 @@ static void owner_back_off(struct collector *c, struct owner *o)
     if (c->now_ms >= o->backoff_until_ms)
         o->backoff_until_ms = c->now_ms + command_backoff_ms(++o->refusals);
     o->next_ms = o->backoff_until_ms;
-    delay_queue_add_at(&c->queue, &o->queue_item, o->next_ms);
 }
 
 static void on_answer(struct command *command, const struct result *r)
@@ -32,12 +31,19 @@ static void on_answer(struct command *command, const struct result *r)
     struct pending_command *p = command->data;
     struct collector *c = p->collector;
     map_del(&c->pending, &p->object, sizeof p->object);
-    struct owner *o = owners_find(c, &p->owner);
+    struct owner *o = owners_find(c, &p->owner), *as_owner = owners_find(c, &p->object);
+    const struct actor *a = world_by_uid(c->world, &p->object);
+    /* A command that leaves the object as it was must not be repeated at once, whatever its result. */
+    bool failed = r->http >= 400 || (a && a->object->revision == command->revision);
     mem_free(p);
     if (o && result_calls_for_backoff(r))
         owner_back_off(c, o);
-    else if (o && r->http >= 400)
-        delay_queue_add_at(&c->queue, &o->queue_item, c->now_ms + RETRY_MS);
+    else if (o && failed && o->next_ms <= c->now_ms)
+        o->next_ms = c->now_ms + RETRY_MS;
+    /* The object was skipped in both of its roles while the command was in flight. */
+    if (a) owners_recheck(c, a->object);
+    if (as_owner && owner_waits(as_owner))
+        delay_queue_add_at(&c->queue, &as_owner->queue_item, as_owner->next_ms);
 }
 
 static void send(struct collector *c, const struct owner *o, const struct object *object,
@@ -77,8 +83,7 @@ static struct owner_summary summarize_owners(const struct collector *c,
         struct object *owner = NULL;
         if (owner_reference_uid(it.value, &uid)) owner = owners_object(c, &uid, dependent->id->ns);
         bool orphans = owner && owner->deleted_s && body_has_finalizer(owner->body, "orphan");
-        bool waits =
-            owner && owner->deleted_s && body_has_finalizer(owner->body, "foregroundDeletion");
+        bool waits = owner && owner_is_in_foreground(owner);
         bool stays = owner ? !waits && !orphans : !owner_is_gone(c, dependent, it.value);
         if (stays) {
             record_list_add(&sum.kept, FIELD_VALUE(NULL, it.value));
@@ -105,7 +110,7 @@ static void remove_references(struct collector *c, const struct owner *by, const
 static bool has_dependents(const struct collector *c, const struct object *o)
 {
     struct owner *as_owner = owners_find(c, &o->id->uid);
-    return as_owner && as_owner->dependents.count;
+    return as_owner && ident_set_count(&as_owner->dependents);
 }
 
 static void delete_dependent(struct collector *c, const struct owner *by, const struct object *o,
@@ -129,10 +134,10 @@ static void break_cycle(struct collector *c, const struct owner *by, const struc
     send(c, by, o, command);
 }
 
-/* Sends at most one command for the dependent, and returns whether it sent one. */
-static bool settle_dependent(struct collector *c, const struct owner *by, const struct object *o)
+/* Sends at most one command for the dependent. */
+static void settle_dependent(struct collector *c, const struct owner *by, const struct object *o)
 {
-    if (has_pending(c, o)) return false;
+    if (has_pending(c, o)) return;
     struct owner_summary sum = summarize_owners(c, o);
     bool strips = sum.removed && sum.keeping,
          deletes = sum.removed && !sum.keeping && !o->deleted_s;
@@ -141,47 +146,20 @@ static bool settle_dependent(struct collector *c, const struct owner *by, const 
     if (deletes) delete_dependent(c, by, o, sum.foreground);
     if (breaks_cycle) break_cycle(c, by, o);
     record_list_free(&sum.kept);
-    return strips || deletes || breaks_cycle;
 }
 
-static int by_creation(const void *left, const void *right)
+/* Returns the next dependent to check, or NULL if none is due. */
+static const struct object *next_dependent(struct collector *c, struct owner *o)
 {
-    const struct ident *a = *(struct ident *const *)left, *b = *(struct ident *const *)right;
-    return a->created_revision < b->created_revision ? -1 : a != b;
-}
-
-/* Processes the owner's dependents, oldest first, until `budget` commands have been sent. Returns the number sent. */
-static unsigned settle_dependents(struct collector *c, struct owner *o, unsigned budget)
-{
-    size_t n = 0;
-    mem_auto struct ident **all = mem_alloc((o->dependents.count + 1) * sizeof(struct ident *));
-    struct ident *id;
-    for (size_t i = 0; (id = map_next(&o->dependents, &i));) all[n++] = id;
-    qsort(all, n, sizeof(struct ident *), by_creation);
-    unsigned sent = 0;
-    for (size_t i = 0; i < n && sent < budget; i++) {
-        struct actor *a = world_by_uid(c->world, &all[i]->uid);
-        if (a && a->object) sent += settle_dependent(c, o, a->object);
-    }
-    return sent;
-}
-
-/* Returns whether a dependent's reference to this owner has blockOwnerDeletion set. */
-static bool is_blocked(const struct collector *c, const struct owner *o)
-{
-    struct ident *id;
-    for (size_t i = 0; (id = map_next(&o->dependents, &i));) {
-        struct actor *a = world_by_uid(c->world, &id->uid);
-        if (!a || !a->object) continue;
-        struct mp list = doc_path(a->object->body, "metadata.ownerReferences");
-        for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
-            struct uid uid;
-            if (owner_reference_uid(it.value, &uid) && uid_equal(&uid, &o->uid) &&
-                mp_bool(mp_get(it.value, "blockOwnerDeletion"), false))
-                return true;
+    if (o->recheck_from || c->now_ms >= o->next_ms) {
+        const struct object *changed = ident_set_step(&o->unchecked, c->world, &o->recheck_from);
+        if (changed) {
+            ident_set_update(&o->unchecked, changed->id, -1);
+            return changed;
         }
+        o->recheck_from = 0;
     }
-    return false;
+    return ident_set_step(&o->dependents, c->world, &o->check_from);
 }
 
 static void remove_finalizer(struct collector *c, const struct owner *o,
@@ -193,43 +171,37 @@ static void remove_finalizer(struct collector *c, const struct owner *o,
     send(c, o, object, command);
 }
 
-/* Removes the owner's finalizer when possible, and processes its dependents. Returns the number of commands sent for
- * the dependents. */
-static unsigned reconcile(struct collector *c, struct owner *o, unsigned budget)
+static bool must_stop(struct collector *c)
 {
-    struct actor *a = world_by_uid(c->world, &o->uid);
-    struct object *object = a ? a->object : NULL;
-    bool waits = object && o->waits;
-    if (waits && body_has_finalizer(object->body, "orphan")) {
-        if (!o->dependents.count) remove_finalizer(c, o, object, "orphan");
-    } else if (waits && !is_blocked(c, o)) {
-        remove_finalizer(c, o, object, "foregroundDeletion");
+    return system_turn_is_over(c->system) || !controller_budget(c->system);
+}
+
+/* Removes the owner's finalizer when possible, and processes its dependents, oldest first. */
+static void reconcile(struct collector *c, struct owner *o)
+{
+    const struct actor *a = world_by_uid(c->world, &o->uid);
+    if (!owner_refresh(c, o, a ? a->object : NULL)) return;
+    if (a && o->state == OWNER_ORPHANS && !ident_set_count(&o->dependents))
+        remove_finalizer(c, o, a->object, "orphan");
+    if (a && o->state == OWNER_FOREGROUND && !o->blocking)
+        remove_finalizer(c, o, a->object, "foregroundDeletion");
+    for (const struct object *dependent; (dependent = next_dependent(c, o));) {
+        settle_dependent(c, o, dependent);
+        if (!must_stop(c)) continue;
+        delay_queue_add(&c->queue, &o->queue_item);
+        return;
     }
-    if (!o->dependents.count) return 0;
-    if (c->now_ms < o->next_ms) {
-        delay_queue_add_at(&c->queue, &o->queue_item, o->next_ms);
-        return 0;
-    }
-    unsigned sent = settle_dependents(c, o, budget);
-    /* The owner is requeued until there is nothing left to send. A waiting owner is also queued whenever one of its
-     * dependents is removed. */
-    if (sent)
-        delay_queue_add_at(&c->queue, &o->queue_item, c->now_ms + (sent < budget ? RETRY_MS : 1));
-    else
-        o->next_ms = c->now_ms + RETRY_MS;
-    return sent;
+    if (ident_set_count(&o->unchecked)) delay_queue_add_at(&c->queue, &o->queue_item, o->next_ms);
 }
 
 static void gc_turn(struct subscriber *s, uint64_t now_ms)
 {
     struct collector *c = collector_of(s);
     c->now_ms = now_ms;
-    unsigned budget = controller_budget(c->system);
-    for (unsigned n = 0; n < OWNERS_PER_TURN && budget; n++) {
-        struct delay_queue_item *item = delay_queue_take(&c->queue, now_ms);
-        if (!item) return;
-        unsigned sent = reconcile(c, container_of(item, struct owner, queue_item), budget);
-        budget -= sent < budget ? sent : budget;
+    if (!controller_budget(c->system)) return;
+    for (struct delay_queue_item *item; (item = delay_queue_take(&c->queue, now_ms));) {
+        reconcile(c, container_of(item, struct owner, queue_item));
+        if (must_stop(c)) return;
     }
 }
 
@@ -240,20 +212,7 @@ static void gc_changed(struct subscriber *s, const struct change *change)
 
 static void gc_restored(struct subscriber *s)
 {
-    struct collector *c = collector_of(s);
-    owners_clear(c);
-    for (unsigned i = 0; i < kind_count(); i++) {
-        const struct kind *kind = kind_at(i);
-        if (kind == kind_pod) continue;
-        for (struct actor *a = world_first(c->world, kind, NULL); a; a = world_next(a, NULL))
-            owners_changed(c, NULL, a->object, a->object->revision);
-    }
-}
-
-/* A new leader queues all owners that need work, because commands of the previous leader may have been lost. */
-static void gc_lead(struct subscriber *s, bool leads)
-{
-    if (leads) owners_enqueue_all(collector_of(s));
+    owners_clear(collector_of(s));
 }
 
 static struct subscriber *gc_start(struct system *s, const struct controller_times *times)
@@ -263,14 +222,12 @@ static struct subscriber *gc_start(struct system *s, const struct controller_tim
     c->subscriber = (struct subscriber){.name = "gc",
                                         .changed = gc_changed,
                                         .restored = gc_restored,
-                                        .lead = gc_lead,
                                         .turn = gc_turn,
-                                        .takes = "pods"};
+                                        .takes = "*"};
     c->system = s;
     c->world = system_world(s);
     c->user = istr_of("system:serviceaccount:kube-system:generic-garbage-collector");
     delay_queue_init(&c->queue);
-    gc_restored(&c->subscriber);
     world_subscribe(c->world, &c->subscriber);
     return &c->subscriber;
 }

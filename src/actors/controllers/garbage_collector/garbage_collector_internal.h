@@ -8,18 +8,34 @@
 
 #include "actors/controllers/common/controller.h"
 #include "actors/controllers/common/delay_queue.h"
+#include "actors/controllers/common/ident_set.h"
+#include "actors/controllers/common/tally.h"
+
+enum owner_state {
+    OWNER_STAYS,
+    OWNER_ABSENT,
+    OWNER_ORPHANS,    /* The owner is being deleted and has the "orphan" finalizer. */
+    OWNER_FOREGROUND, /* The owner is being deleted and has the "foregroundDeletion" finalizer. */
+};
 
 /* The index entry for a UID that appears in an owner reference, or for an object that is waiting for the collector to
  * remove its finalizer. An object with this UID need not exist. */
 struct owner {
     struct uid uid;
     struct delay_queue_item queue_item;
-    struct map dependents; /* Maps the UID of each dependent to its struct ident. */
-    bool gone;             /* The collector has seen the change that removed this owner. */
-    /* The owner exists, is being deleted, and has the "orphan" or "foregroundDeletion" finalizer. */
-    bool waits;
+    enum owner_state state;
+    bool gone; /* The collector has seen the change that removed this owner. */
+    struct ident_set dependents;
+    /* The numbers of references with blockOwnerDeletion, and of those from objects in foreground deletion. */
+    uint32_t blocking, in_foreground;
+    /* All dependents are checked once when `state` changes. This is the position of that walk. */
+    int64_t check_from;
+    /* The dependents that need another check, because they have changed or a command for them has completed. They are
+     * checked in rounds, and recheck_from is the position of the current one. */
+    struct ident_set unchecked;
+    int64_t recheck_from;
     uint64_t cause;
-    uint64_t next_ms;  /* The owner's dependents are not checked again before this time. */
+    uint64_t next_ms;  /* After a failed command, no round starts before this time. */
     uint32_t refusals; /* The number of attempts in which admission rejected a command. */
     uint64_t backoff_until_ms;
 };
@@ -35,8 +51,9 @@ struct collector {
     struct system *system;
     struct world *world;
     istr user;
-    struct map owners;  /* Maps a UID to its struct owner. */
-    struct map pending; /* Maps the UID of an object to its struct pending_command. */
+    struct map owners;       /* Maps a UID to its struct owner. */
+    struct map pending;      /* Maps the UID of an object to its struct pending_command. */
+    struct tally crd_scopes; /* The group, kind and scope of each CRD (absent_owner.c). */
     struct delay_queue queue;
     uint64_t now_ms;
 };
@@ -45,8 +62,12 @@ struct collector {
 void owners_changed(struct collector *c, const struct object *before, const struct object *after,
                     uint64_t revision);
 void owners_clear(struct collector *c);
-/* Queues all owners that do not exist or that are waiting for the collector. */
-void owners_enqueue_all(struct collector *c);
+/* Has the object checked again by those of its owners that do not keep it. */
+void owners_recheck(struct collector *c, const struct object *dependent);
+/* Updates the owner's state from its object, which may be NULL. Returns false if that has freed the entry. */
+bool owner_refresh(struct collector *c, struct owner *o, const struct object *object);
+bool owner_waits(const struct owner *o);
+bool owner_is_in_foreground(const struct object *o);
 struct owner *owners_find(const struct collector *c, const struct uid *uid);
 /* Returns the object with this UID, or NULL if it does not exist or cannot own objects in `dependent_ns`. An owner must
  * be cluster-scoped or in the same namespace as its dependent. */
@@ -55,6 +76,8 @@ struct object *owners_object(const struct collector *c, const struct uid *uid, i
 /* Returns whether an owner that does not exist counts as permanently deleted, so that its dependents may be collected
  * (absent_owner.c). */
 bool owner_is_gone(const struct collector *c, const struct object *dependent, struct mp reference);
+/* Adds a version of a CRD to `crd_scopes` if `sign` is 1, or removes it if `sign` is -1. */
+void owner_kinds_update(struct collector *c, const struct object *crd, int sign);
 
 /* Returns whether the object blocks an owner while it waits in foreground deletion for a dependent that is waiting too
  * (ownership_cycle.c). */

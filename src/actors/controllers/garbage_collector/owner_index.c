@@ -18,6 +18,7 @@ static struct owner *owners_make(struct collector *c, const struct uid *uid)
     if (o) return o;
     o = mem_new(struct owner);
     o->uid = *uid;
+    o->check_from = IDENT_SET_END;
     delay_queue_item_init(&o->queue_item);
     map_put(&c->owners, &o->uid, sizeof o->uid, o);
     return o;
@@ -26,16 +27,43 @@ static struct owner *owners_make(struct collector *c, const struct uid *uid)
 static void owner_free(struct owner *o)
 {
     delay_queue_remove(&o->queue_item);
-    map_free(&o->dependents);
+    ident_set_clear(&o->dependents);
+    ident_set_clear(&o->unchecked);
     mem_free(o);
 }
 
-/* Frees the index entry if the owner has no dependents and is not waiting for the collector. */
-static void owners_release(struct collector *c, struct owner *o)
+bool owner_waits(const struct owner *o)
 {
-    if (o->dependents.count || o->waits) return;
+    return o->state == OWNER_ORPHANS || o->state == OWNER_FOREGROUND;
+}
+
+/* Frees the index entry if the owner has no dependents and is not waiting for the collector. Returns whether it did. */
+static bool owners_release(struct collector *c, struct owner *o)
+{
+    if (ident_set_count(&o->dependents) || owner_waits(o)) return false;
     map_del(&c->owners, &o->uid, sizeof o->uid);
     owner_free(o);
+    return true;
+}
+
+bool owner_is_in_foreground(const struct object *o)
+{
+    return o->deleted_s && body_has_finalizer(o->body, "foregroundDeletion");
+}
+
+static enum owner_state state_of(const struct object *o)
+{
+    if (!o) return OWNER_ABSENT;
+    if (o->deleted_s && body_has_finalizer(o->body, "orphan")) return OWNER_ORPHANS;
+    return owner_is_in_foreground(o) ? OWNER_FOREGROUND : OWNER_STAYS;
+}
+
+bool owner_refresh(struct collector *c, struct owner *o, const struct object *object)
+{
+    enum owner_state state = state_of(object);
+    if (state != o->state) o->check_from = 0;
+    o->state = state;
+    return !owners_release(c, o);
 }
 
 struct object *owners_object(const struct collector *c, const struct uid *uid, istr dependent_ns)
@@ -56,80 +84,96 @@ static struct mp owners_of(const struct object *o)
     return o ? doc_path(o->body, "metadata.ownerReferences") : (struct mp){0};
 }
 
+static struct owner *owner_of(const struct collector *c, struct mp reference)
+{
+    struct uid uid;
+    return owner_reference_uid(reference, &uid) ? owners_find(c, &uid) : NULL;
+}
+
+static void count_reference(struct owner *o, const struct object *dependent, struct mp reference,
+                            int sign)
+{
+    ident_set_update(&o->dependents, dependent->id, sign);
+    if (mp_bool(mp_get(reference, "blockOwnerDeletion"), false)) o->blocking += (uint32_t)sign;
+    if (owner_is_in_foreground(dependent)) o->in_foreground += (uint32_t)sign;
+}
+
+/* Makes sure that the dependent will be checked, unless the owner keeps it. Returns whether it will. */
+static bool mark_unchecked(const struct collector *c, struct owner *o, const struct ident *id)
+{
+    if (o->state == OWNER_STAYS && owners_object(c, &o->uid, id->ns)) return false;
+    if (ident_key(id) < o->check_from) ident_set_update(&o->unchecked, id, 1);
+    return true;
+}
+
+void owners_recheck(struct collector *c, const struct object *dependent)
+{
+    for (struct mp_iter it = mp_items(owners_of(dependent)); mp_iter_next(&it);) {
+        struct owner *o = owner_of(c, it.value);
+        if (o && ident_set_has(&o->dependents, dependent->id) &&
+            mark_unchecked(c, o, dependent->id))
+            delay_queue_add_at(&c->queue, &o->queue_item, o->next_ms);
+    }
+}
+
 static void unlink_dependent(struct collector *c, const struct object *before, uint64_t revision)
 {
-    struct mp list = owners_of(before);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
-        struct uid uid;
-        if (!owner_reference_uid(it.value, &uid)) continue;
-        struct owner *o = owners_find(c, &uid);
+    for (struct mp_iter it = mp_items(owners_of(before)); mp_iter_next(&it);) {
+        struct owner *o = owner_of(c, it.value);
         if (!o) continue;
-        map_del(&o->dependents, &before->id->uid, sizeof before->id->uid);
-        if (o->waits) owner_enqueue(c, o, revision);
+        count_reference(o, before, it.value, -1);
+        ident_set_update(&o->unchecked, before->id, -1);
+        if (owner_waits(o)) owner_enqueue(c, o, revision);
         owners_release(c, o);
     }
 }
 
+/* Returns whether the owner could be removed without the collector being notified. */
+static bool is_undelivered(const struct collector *c, const struct owner *o)
+{
+    const struct actor *a = c->subscriber.behind ? world_by_uid(c->world, &o->uid) : NULL;
+    return a && !world_has_delivered(&c->subscriber, a);
+}
+
 static void link_dependent(struct collector *c, const struct object *after, uint64_t revision)
 {
-    struct mp list = owners_of(after);
-    for (struct mp_iter it = mp_items(list); mp_iter_next(&it);) {
+    for (struct mp_iter it = mp_items(owners_of(after)); mp_iter_next(&it);) {
         struct uid uid;
         if (!owner_reference_uid(it.value, &uid)) continue;
         struct owner *o = owners_make(c, &uid);
-        map_put(&o->dependents, &after->id->uid, sizeof after->id->uid, after->id);
-        if (o->waits || !owners_object(c, &uid, after->id->ns)) owner_enqueue(c, o, revision);
+        count_reference(o, after, it.value, 1);
+        if (mark_unchecked(c, o, after->id) || is_undelivered(c, o)) owner_enqueue(c, o, revision);
     }
 }
 
-/* Returns whether the object is being deleted and has a finalizer that the collector must remove. */
-static bool waits_for_collector(const struct object *o)
-{
-    return o && o->deleted_s &&
-           (body_has_finalizer(o->body, "orphan") ||
-            body_has_finalizer(o->body, "foregroundDeletion"));
-}
-
 /* Handles the change of an object in its possible role as an owner. */
-static void owner_changed(struct collector *c, const struct object *before,
-                          const struct object *after, uint64_t revision)
+static void owner_changed(struct collector *c, const struct uid *uid, const struct object *after,
+                          uint64_t revision)
 {
-    assert(before || after);
-    bool waits = waits_for_collector(after);
-    const struct uid *uid = &(after ? after : before)->id->uid;
-    struct owner *o = waits ? owners_make(c, uid) : owners_find(c, uid);
+    bool stays = state_of(after) == OWNER_STAYS;
+    struct owner *o = after && !stays ? owners_make(c, uid) : owners_find(c, uid);
     if (!o) return;
-    o->waits = waits;
     o->gone = !after;
-    if (waits || !after) owner_enqueue(c, o, revision);
-    owners_release(c, o);
+    if (!stays) owner_enqueue(c, o, revision);
+    owner_refresh(c, o, after);
 }
 
 void owners_changed(struct collector *c, const struct object *before, const struct object *after,
                     uint64_t revision)
 {
     assert(before || after);
-    bool same_body = before && after && before->body == after->body;
-    if (!same_body && before) unlink_dependent(c, before, revision);
-    if (!same_body && after) link_dependent(c, after, revision);
-    if (!before || !after || after->deleted_s) owner_changed(c, before, after, revision);
-}
-
-static int by_uid(const void *left, const void *right)
-{
-    const struct owner *a = *(struct owner *const *)left, *b = *(struct owner *const *)right;
-    return memcmp(&a->uid, &b->uid, sizeof a->uid);
-}
-
-void owners_enqueue_all(struct collector *c)
-{
-    mem_auto struct owner **all = mem_alloc((c->owners.count + 1) * sizeof(struct owner *));
-    size_t n = 0;
-    struct owner *o;
-    for (size_t i = 0; (o = map_next(&c->owners, &i));)
-        if (o->waits || !world_by_uid(c->world, &o->uid)) all[n++] = o;
-    qsort(all, n, sizeof(struct owner *), by_uid);
-    for (size_t i = 0; i < n; i++) delay_queue_add(&c->queue, &all[i]->queue_item);
+    const struct ident *id = (after ? after : before)->id;
+    bool same = before && after && before->body == after->body &&
+                owner_is_in_foreground(before) == owner_is_in_foreground(after);
+    if (!same && before) {
+        unlink_dependent(c, before, revision);
+        if (id->kind == kind_crd) owner_kinds_update(c, before, -1);
+    }
+    if (!same && after) {
+        link_dependent(c, after, revision);
+        if (id->kind == kind_crd) owner_kinds_update(c, after, 1);
+    }
+    if (!before || !after || after->deleted_s) owner_changed(c, &id->uid, after, revision);
 }
 
 void owners_clear(struct collector *c)
@@ -137,4 +181,5 @@ void owners_clear(struct collector *c)
     struct owner *o;
     for (size_t i = 0; (o = map_next(&c->owners, &i));) owner_free(o);
     map_free(&c->owners);
+    tally_clear(&c->crd_scopes);
 }

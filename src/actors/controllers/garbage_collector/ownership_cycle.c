@@ -2,13 +2,7 @@
  * Kubernetes, an object that waits for another waiting object is assumed to be part of a cycle and stops blocking its
  * owners. This heuristic can also affect an object that is not in a cycle. */
 #include "actors/controllers/garbage_collector/garbage_collector_internal.h"
-#include "proto/object/finalizers.h"
 #include "proto/object/object_fields.h"
-
-static bool waits_in_foreground(const struct object *o)
-{
-    return o->deleted_s && body_has_finalizer(o->body, "foregroundDeletion");
-}
 
 static bool blocks_an_owner(const struct object *o)
 {
@@ -21,13 +15,7 @@ static bool blocks_an_owner(const struct object *o)
 bool ownership_cycle_suspected(const struct collector *c, const struct object *o)
 {
     struct owner *as_owner = owners_find(c, &o->id->uid);
-    if (!as_owner || !waits_in_foreground(o) || !blocks_an_owner(o)) return false;
-    struct ident *id;
-    for (size_t i = 0; (id = map_next(&as_owner->dependents, &i));) {
-        struct actor *a = world_by_uid(c->world, &id->uid);
-        if (a && a->object && waits_in_foreground(a->object)) return true;
-    }
-    return false;
+    return as_owner && as_owner->in_foreground && owner_is_in_foreground(o) && blocks_an_owner(o);
 }
 
 struct doc *ownership_cycle_broken(const struct object *o)

@@ -242,6 +242,26 @@ static void a_foreground_replica_set_waits_for_its_pods(void **state)
     fixture_close(s);
 }
 
+static void an_owner_is_removed_before_a_new_leader_has_received_it(void **state)
+{
+    (void)state;
+    for (int turns = 0; turns < 40; turns += 4) {
+        struct fixture *s = fixture_open_as(NULL, &(struct system_options){.catch_up_objects = 20});
+        fixture_create(s, kind_configmap, "{'metadata':{'name':'z'}}");
+        for (int i = 0; i < 200; i++) {
+            mem_auto char *text = mem_printf("{'metadata':{'name':'m%d'}}", i);
+            fixture_create(s, kind_configmap, text);
+        }
+        owned(s, "a", "z", "");
+        fixture_fail_over(s);
+        for (int i = 0; i < turns; i++) fixture_turn(s);
+        fixture_delete(s, kind_configmap, "z");
+        fixture_settle(s);
+        assert_false(fixture_has(s, kind_configmap, "a"));
+        fixture_close(s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +269,7 @@ int main(void)
         cmocka_unit_test(a_dependent_that_loses_its_reference_in_time_stays),
         cmocka_unit_test(in_the_foreground_the_owner_is_removed_last),
         cmocka_unit_test(an_ownership_cycle_is_deleted_as_a_whole),
+        cmocka_unit_test(an_owner_is_removed_before_a_new_leader_has_received_it),
         cmocka_unit_test(orphaned_dependents_stay),
         cmocka_unit_test(one_existing_owner_keeps_a_dependent),
         cmocka_unit_test(a_dependent_created_after_its_owner_was_removed_is_deleted),

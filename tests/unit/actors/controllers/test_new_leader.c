@@ -37,6 +37,7 @@ static void the_lead_is_lost_and_taken_again_before_all_pods_are_known(void **st
         for (int i = 0; i < turns; i++) fixture_turn(s);
     }
     uint64_t before = s->world->revision;
+    fixture_settle(s);
     fixture_run(s, 1000);
     assert_int_equal(fixture_count_pods(s, NULL, false), 5);
     assert_int_equal(s->world->revision, before);
