@@ -20,6 +20,7 @@ const struct controller_times controller_times_default = {
     .event_ttl_ms = 3600 * 1000,
     .autoscaler_sync_ms = 15 * 1000,
     .namespace_terminating_ms = 5000,
+    .terminated_pods_max = 12500,
 };
 
 struct controller_times controller_times_complete(struct controller_times given)
@@ -77,6 +78,7 @@ static const struct controller *const all_controllers[] = {
     &node_dns_controller,
     &kubelet_usage_controller,
     &multicluster_controller,
+    &pod_gc_controller,
 };
 #define SCHEDULER "scheduler"
 enum { CONTROLLER_COUNT = COUNT_OF(all_controllers) };

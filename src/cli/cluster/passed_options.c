@@ -88,6 +88,7 @@ static const struct passed_option {
                   "starts; '' clears it"},
      .setting = "audit-webhook",
      .is_file = true},
+    {SAVED_BY_UP("terminated-pod-gc-threshold", "N"), .inherited = true},
     {SAVED_BY_UP("authentication-config", "FILE"), .is_file = true},
     {SAVED_BY_UP("oidc-issuer-url", "URL")},
     {SAVED_BY_UP("oidc-client-id", "ID")},

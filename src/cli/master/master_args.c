@@ -123,6 +123,21 @@ static bool read_history_query_ms(const char *verb, const char *text)
     return good;
 }
 
+static bool read_pod_gc_threshold(const char *verb, const char *text)
+{
+    int64_t n = 0;
+    o.core.times.terminated_pods_max = 0;
+    if (!text || !*text) return true;
+    if (!str_to_i64(str_of(text), &n) || n > INT32_MAX) {
+        fprintf(stderr,
+                "logship %s: --terminated-pod-gc-threshold must be a number up to %d, not %s\n",
+                verb, INT32_MAX, text);
+        return false;
+    }
+    o.core.times.terminated_pods_max = n > 0 ? (uint32_t)n : UINT32_MAX;
+    return true;
+}
+
 static bool read_audit_words(const char *verb, const char *text)
 {
     if (audit_words_parse(text, &o.api.audit)) return true;
@@ -302,6 +317,10 @@ static const struct option_row rows[] = {
      OPTION_READ_BY(read_controllers),
      .help = "LIST  controllers to run, in kube-controller-manager's syntax: '*,-job,-scheduler' "
              "leaves Jobs and pod scheduling to external controllers (default: *)"},
+    {.name = "terminated-pod-gc-threshold",
+     OPTION_READ_BY(read_pod_gc_threshold),
+     .help = "N  number of finished pods above which the oldest are deleted; 0 keeps all (default: "
+             "12500)"},
     {.name = "scoring-strategy",
      OPTION_READ_BY(read_scoring_strategy),
      .help = "NAME  whether the scheduler prefers the emptiest nodes (LeastAllocated, the default) "
@@ -420,7 +439,7 @@ static const char *const *shared_options(void)
                                         "node-grace-ms",      "kubernetes-version",
                                         "autoscaler-sync-ms", "keep-past",
                                         "legacy-behavior",    "node-mtu",
-                                        "max-lag-ms"};
+                                        "max-lag-ms",         "terminated-pod-gc-threshold"};
     static struct arg_list shared;
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         const char *value = option_text(options_find(master_rows, str_of(names[i])));

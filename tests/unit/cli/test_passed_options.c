@@ -47,6 +47,9 @@ static void values_are_checked_as_by_a_master(void **state)
     assert_true(parse(PASSED_BY_UP, "--history-query-ms", "1000") < 0);
     assert_int_equal(parse(PASSED_BY_UP, "--history-query-ms", "5000"), 0);
     assert_int_equal(master_args()->history_query_ms, 5000);
+    assert_true(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "few") < 0);
+    assert_int_equal(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "0"), 0);
+    assert_int_equal(master_args()->core.times.terminated_pods_max, UINT32_MAX);
     assert_true(parse(PASSED_BY_FORK, "--scoring-strategy", "Best") < 0);
     assert_int_equal(parse(PASSED_BY_FORK, "--scoring-strategy", "MostAllocated"), 0);
     assert_int_equal(master_args()->core.scoring_strategy, MOST_ALLOCATED);

@@ -5,7 +5,7 @@
 
 #include "actors/system/system.h"
 
-/* The durations and rates of controllers that an operator or a test can configure. All fields are uint32_t. */
+/* The durations and limits of controllers that an operator or a test can configure. All fields are uint32_t. */
 struct controller_times {
     /* How long a node may be silent before its status becomes Unknown. The default is 40,000. */
     uint32_t node_grace_ms;
@@ -27,6 +27,8 @@ struct controller_times {
     /* The minimum time that a deleted namespace stays Terminating, so that clients can observe that phase. The default
      * is 5,000. */
     uint32_t namespace_terminating_ms;
+    /* The number of finished pods that are kept, or UINT32_MAX to keep all. The default is 12,500. */
+    uint32_t terminated_pods_max;
 };
 extern const struct controller_times controller_times_default;
 /* Returns `given` with every field that is 0 replaced by its default. */
@@ -80,6 +82,7 @@ extern const struct controller namespace_controller;
 extern const struct controller node_dns_controller;
 extern const struct controller node_ipam_controller;
 extern const struct controller node_lifecycle_controller;
+extern const struct controller pod_gc_controller;
 extern const struct controller quota_controller;
 extern const struct controller replicaset_controller;
 extern const struct controller roles_controller;

@@ -12,6 +12,7 @@ static const struct {
     {.name = "root-ca-cert-publisher", .renamed = "root-ca-certificate-publisher-controller"},
     {.name = "pvc-protection", .renamed = "persistentvolumeclaim-protection-controller"},
     {.name = "pv-protection", .renamed = "persistentvolume-protection-controller"},
+    {.name = "podgc", .renamed = "pod-garbage-collector-controller"},
     {.name = "nodeipam", .renamed = "node-ipam-controller"},
     {.name = "csrapproving", .renamed = "certificatesigningrequest-approving-controller"},
     {.name = "csrsigning", .renamed = "certificatesigningrequest-signing-controller"},

@@ -13,6 +13,7 @@ static void names_of_all_releases_are_known(void **state)
         {"*,-replicaset,-replicationcontroller,-endpoint,-endpointslice", ""},
         {"*,-replicaset-controller,-endpoints-controller,-garbage-collector-controller", ""},
         {"*,-scheduler", ""},
+        {"*,-podgc,-pod-garbage-collector-controller", ""},
         {"deployment,job-controller", ""},
         {"*,-nodelifecycle", "-nodelifecycle"}, /* only the leader hears nodes */
         {"*,jobs", "jobs"},
