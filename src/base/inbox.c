@@ -1,5 +1,8 @@
 #include "base/inbox.h"
 
+#include "base/budget.h"
+#include "base/inbox_budget.h"
+
 void inbox_init(struct inbox *in, void (*wake)(void *arg), void *arg)
 {
     *in = (struct inbox){.wake = wake, .wake_arg = arg};
@@ -43,22 +46,69 @@ void inbox_wake(struct inbox *in)
     inbox_add(in, NULL, true);
 }
 
-size_t inbox_drain(struct inbox *in)
+struct drain {
+    const struct budget *budget; /* The limit, or NULL if there is none. */
+    bool has_yielded;
+};
+static _Thread_local struct drain current_drain;
+
+bool inbox_task_yields(void)
+{
+    return current_drain.has_yielded =
+               current_drain.budget && budget_is_spent(current_drain.budget);
+}
+
+bool inbox_task_has_yielded(void)
+{
+    return current_drain.has_yielded;
+}
+
+/* Puts a chain of tasks back, ahead of those that were posted in the meantime. */
+static void inbox_put_back(struct inbox *in, struct inbox_task *first, struct inbox_task **tail,
+                           size_t count)
 {
     pthread_mutex_lock(&in->lock);
-    struct inbox_task *task = in->head;
+    *tail = in->head;
+    if (!in->head) in->tail = tail;
+    in->head = first;
+    in->count += count;
+    pthread_mutex_unlock(&in->lock);
+    inbox_wake(in);
+}
+
+static size_t inbox_run(struct inbox *in, const struct budget *budget)
+{
+    pthread_mutex_lock(&in->lock);
+    struct inbox_task *task = in->head, **tail = in->tail;
+    size_t count = in->count, n = 0;
     in->head = NULL;
     in->tail = &in->head;
     in->count = 0;
     in->woken = false;
     pthread_mutex_unlock(&in->lock);
-    size_t n = 0;
+    const struct drain outer = current_drain;
+    current_drain = (struct drain){.budget = budget};
     while (task) {
         /* `next` is read first because `run` may free the task. */
         struct inbox_task *next = task->next;
         task->run(task);
+        if (current_drain.has_yielded) break;
         task = next;
         n++;
+        if (task && budget && budget_is_spent(budget)) break;
     }
+    current_drain = outer;
+    if (task) inbox_put_back(in, task, tail, count - n);
     return n;
+}
+
+size_t inbox_drain(struct inbox *in)
+{
+    return inbox_run(in, NULL);
+}
+
+void inbox_drain_some(struct inbox *in)
+{
+    const struct budget budget = budget_of_ms(BUDGET_PHASE_MS);
+    inbox_run(in, &budget);
 }

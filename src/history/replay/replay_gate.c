@@ -1,6 +1,7 @@
 #include "history/replay/replay_gate.h"
 
 #include "actors/system/gate_status.h"
+#include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "base/real_host.h"
 
@@ -39,13 +40,21 @@ static void replay_gate_post(struct gate *gate, struct inbox *home,
     inbox_post(home, &t->task);
 }
 
+static void replay_answer_query(struct inbox_task *n)
+{
+    struct replay_task *t = container_of(n, struct replay_task, task);
+    struct gate_query *a = t->subject;
+    a->done(a, 0);
+    if (!inbox_task_has_yielded()) mem_free(t);
+}
+
 static void replay_run_query(struct inbox_task *n)
 {
     struct replay_task *t = container_of(n, struct replay_task, task);
     struct gate_query *a = t->subject;
     if (a->on_core) a->on_core(a, t->g->system);
-    mem_free(t);
-    a->done(a, 0);
+    n->run = replay_answer_query;
+    replay_answer_query(n);
 }
 
 static void replay_run_command(struct inbox_task *n)

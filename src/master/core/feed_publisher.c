@@ -2,6 +2,7 @@
  * that the response to a command can return the object version that the command produced. */
 #include "master/core/core_internal.h"
 
+#include "base/inbox_budget.h"
 #include "base/mem.h"
 
 enum { RECENT_MAX = 8192 }; /* The number of changes cached for feed_publisher_recent. */
@@ -36,7 +37,7 @@ static void feed_task_run(struct inbox_task *n)
         t->listener->batch(t->listener, t->batch);
     else
         t->listener->started(t->listener, t->revision);
-    mem_free(t);
+    if (!inbox_task_has_yielded()) mem_free(t);
 }
 
 static struct inbox_task *feed_task_new(struct feed_listener *l, struct feed_batch *b,

@@ -3,6 +3,7 @@
 
 #include "api/api.h"
 #include "api/encoding/seal.h"
+#include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "base/rate_limit.h"
 #include "base/trace.h"
@@ -49,7 +50,7 @@ static void edge_wake(void *arg)
 static void edge_drain(uv_async_t *async)
 {
     struct edge *e = container_of(async, struct edge, wake);
-    inbox_drain(&e->inbox);
+    inbox_drain_some(&e->inbox);
 }
 
 static int edge_open_api(struct edge *e)

@@ -10,6 +10,7 @@
 #include "api/encoding/seal.h"
 #include "api/server/request_metrics.h"
 #include "base/files.h"
+#include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "base/open_files.h"
 #include "base/real_host.h"
@@ -51,7 +52,7 @@ static void loop_wake(void *arg)
 static void loop_drain(uv_async_t *async)
 {
     struct master *m = container_of(async, struct master, wake);
-    inbox_drain(&m->inbox);
+    inbox_drain_some(&m->inbox);
 }
 
 /* This timer only wakes the loop, after which loop_check calls core_turn. */

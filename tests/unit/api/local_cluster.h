@@ -6,6 +6,7 @@
 
 #include "actors/system/gate_status.h"
 #include "api/local_past.h"
+#include "base/inbox_budget.h"
 
 static uint64_t local_monotonic_ms(struct host *h)
 {
@@ -85,7 +86,7 @@ static void local_feed_run(struct inbox_task *n)
         d->listener->batch(d->listener, d->batch);
     else
         d->listener->started(d->listener, d->revision);
-    mem_free(d);
+    if (!inbox_task_has_yielded()) mem_free(d);
 }
 
 static void local_feed_post(struct feed_listener *l, struct feed_batch *b, uint64_t revision)
