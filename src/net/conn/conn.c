@@ -92,6 +92,7 @@ void conn_set_tunneled(struct conn *c)
 void conn_set_open(struct conn *c)
 {
     c->state = CONN_OPEN;
+    handshakes_leave(c);
     c->deadline = 0;
     if (c->events->open) c->events->open(c);
 }
@@ -190,6 +191,7 @@ static void conn_start_closing(struct conn *c)
     /* The peer is not authenticated yet, so it must not receive the queued data. */
     if (c->state == CONN_HANDSHAKE) conn_discard_output(c);
     c->state = CONN_FINISHING;
+    handshakes_leave(c);
     c->paused = c->resume = false;
     buf_free(&c->held);
     /* Reading continues only to detect the peer's end of stream. Any data is dropped. */
@@ -305,6 +307,7 @@ void conn_close_handles(struct conn *c)
     if (c->state == CONN_CLOSED) return;
     bool reset = c->state == CONN_OPEN && c->reason;
     c->state = CONN_CLOSED;
+    handshakes_leave(c);
     list_remove(&c->dirty);
     conn_connect_cancel(c);
     if (c->pair) conn_pair_end(c);

@@ -51,7 +51,8 @@ struct conn {
     /* The ciphertext that OpenSSL has yet to consume during the current read callback. */
     const char *in;
     size_t in_n;
-    struct buf held; /* Input that arrived while reading was paused. */
+    struct buf
+        held; /* Input that arrived while reading was paused, or that waits in `handshakes`. */
 
     /* The owner's output. The bytes from offset plain_at onward have not been encrypted or sent yet. */
     struct buf plain;
@@ -64,6 +65,10 @@ struct conn {
     struct conn_connect *connecting;
     /* The other end of an in-process connection (conn_connect_in_process). It is NULL once either end has closed. */
     struct conn *pair;
+    /* The listener's queue while an accepted connection is in its TLS handshake, and NULL otherwise. */
+    struct handshakes *handshakes;
+    struct list queued;
+    bool is_admitted; /* The queue has started this connection's handshake. */
     unsigned short state, open_handles;
     bool paused, resume, sent_event, eof, shutdown_sent, check_name, tunneled;
 };
@@ -109,6 +114,14 @@ void conn_tls_free(struct conn *c);
 /* Encrypts the next `n` bytes of c->plain into c->out. Returns false, after aborting the connection, if that fails. */
 bool conn_tls_encrypt(struct conn *c, size_t n);
 void conn_tls_shutdown(struct conn *c);
+
+/* Creates a listener's queue of TLS handshakes (conn_handshakes.c). A client has `timeout_ms` to send its first bytes,
+ * and the same time again from the start of its handshake. 0 selects the default. */
+struct handshakes *handshakes_new(uv_loop_t *loop, unsigned timeout_ms);
+void handshakes_unref(struct handshakes *q);
+void handshakes_join(struct handshakes *q, struct conn *c);
+void handshakes_input(struct conn *c, const char *bytes, size_t n);
+void handshakes_leave(struct conn *c); /* Does nothing if the connection is in no queue. */
 
 /* Splits "host:port" or "[IPv6]:port" into host and port. Returns 0 or E_INVALID (conn_address.c). */
 int conn_split_address(const char *address, char host[256], char port[8], struct error *err);

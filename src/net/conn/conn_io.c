@@ -29,6 +29,8 @@ void conn_input(struct conn *c, const char *bytes, size_t n)
     if (c->state >= CONN_FINISHING) return;
     if (c->paused)
         buf_append(&c->held, bytes, n);
+    else if (c->handshakes)
+        handshakes_input(c, bytes, n);
     else if (c->ssl)
         conn_tls_input(c, bytes, n);
     else if (n)

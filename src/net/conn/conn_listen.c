@@ -5,8 +5,14 @@
 #include "base/trace.h"
 #include "net/tls/tls_internal.h"
 
+/* The number of connections that one iteration of the event loop accepts. The others wait in the kernel. */
+enum { LISTENER_ACCEPTS = 128 };
+
 struct conn_listener {
     uv_tcp_t tcp;
+    uv_idle_t idle; /* Resets `offered` in the next iteration. */
+    unsigned offered, open_handles;
+    struct handshakes *handshakes;
     struct conn_loop *loop;
     struct conn_listener_options options;
     char address[64];
@@ -36,8 +42,7 @@ static void listener_adopt(struct conn_listener *l, struct conn *c)
     c->state = CONN_HANDSHAKE;
     conn_start_reading(c);
     if (c->ssl)
-        conn_set_state_deadline(c, l->options.handshake_ms ? l->options.handshake_ms
-                                                           : CONN_HANDSHAKE_MS);
+        handshakes_join(l->handshakes, c);
     else
         conn_set_open(c);
 }
@@ -62,19 +67,34 @@ static bool listener_has_room(const struct conn *c)
     return uv_fileno((const uv_handle_t *)&c->tcp, &fd) == 0 && open_files_allow_connection(fd);
 }
 
-static void listener_on_connection(uv_stream_t *stream, int status)
+static void listener_accept(struct conn_listener *l)
 {
-    struct conn_listener *l = container_of((uv_tcp_t *)stream, struct conn_listener, tcp);
-    /* An error such as too many open files is temporary, so keep listening. */
-    if (status < 0) return;
     struct conn *c = conn_new(l->loop, l->options.tls, true);
     if (c->ssl && l->options.http2) tls_offer_http2(c->ssl);
-    if (uv_accept(stream, (uv_stream_t *)&c->tcp) != 0)
+    if (uv_accept((uv_stream_t *)&l->tcp, (uv_stream_t *)&c->tcp) != 0)
         conn_close_handles(c);
     else if (listener_has_room(c))
         listener_adopt(l, c);
     else
         listener_refuse(l, c);
+}
+
+static void listener_on_idle(uv_idle_t *idle)
+{
+    struct conn_listener *l = container_of(idle, struct conn_listener, idle);
+    uv_idle_stop(idle);
+    if (l->offered > LISTENER_ACCEPTS) listener_accept(l);
+    l->offered = 0;
+}
+
+static void listener_on_connection(uv_stream_t *stream, int status)
+{
+    struct conn_listener *l = container_of((uv_tcp_t *)stream, struct conn_listener, tcp);
+    /* An error such as too many open files is temporary, so keep listening. */
+    if (status < 0) return;
+    uv_idle_start(&l->idle, listener_on_idle);
+    /* libuv offers no further connection until this one has been accepted. */
+    if (++l->offered <= LISTENER_ACCEPTS) listener_accept(l);
 }
 
 void conn_listener_accept_socket(struct conn_listener *l, int fd, const char *address)
@@ -138,6 +158,9 @@ int conn_listen(struct conn_listener **out, const struct conn_listener_options *
     l->options.address = NULL;
     l->loop = conn_loop_get(options->loop);
     uv_tcp_init_ex(options->loop, &l->tcp, sa.ss_family);
+    uv_idle_init(options->loop, &l->idle);
+    l->open_handles = 2;
+    l->handshakes = handshakes_new(options->loop, options->handshake_ms);
     int status = listener_bind(l, (const struct sockaddr *)&sa);
     if (status != 0) {
         conn_listener_close(l, NULL, NULL);
@@ -155,7 +178,8 @@ const char *conn_listener_address(const struct conn_listener *l)
 
 static void listener_on_closed(uv_handle_t *handle)
 {
-    struct conn_listener *l = container_of((uv_tcp_t *)handle, struct conn_listener, tcp);
+    struct conn_listener *l = handle->data;
+    if (--l->open_handles) return;
     if (l->closed) l->closed(l->closed_arg);
     conn_loop_put(l->loop);
     mem_free(l);
@@ -165,5 +189,8 @@ void conn_listener_close(struct conn_listener *l, void (*closed)(void *arg), voi
 {
     l->closed = closed;
     l->closed_arg = arg;
+    handshakes_unref(l->handshakes);
+    l->tcp.data = l->idle.data = l;
+    uv_close((uv_handle_t *)&l->idle, listener_on_closed);
     uv_close((uv_handle_t *)&l->tcp, listener_on_closed);
 }

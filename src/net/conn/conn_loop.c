@@ -1,6 +1,7 @@
 /* Flushes the connections that have pending work at the end of each event loop iteration. */
 #include "net/conn/conn_loop.h"
 
+#include "base/budget.h"
 #include "base/wipe.h"
 #include "net/conn/conn_internal.h"
 
@@ -15,6 +16,8 @@ enum {
     CONN_LOOP_SPARE_BYTES = 2 * 1024 * 1024, /* The maximum total size of all spare buffers. */
     /* The maximum number of passes over the dirty connections before the loop polls the sockets again. */
     CONN_LOOP_PASSES = 4,
+    /* A flush serves this many connections even if its budget is spent, which covers all peers of a master. */
+    CONN_LOOP_FLUSHED_MIN = 16,
 };
 
 static pthread_mutex_t conn_loops_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -25,16 +28,27 @@ static void conn_loop_on_idle(uv_idle_t *idle)
     (void)idle;
 }
 
-void conn_loop_flush(struct conn_loop *cl)
+static void conn_loop_run_dirty(struct conn_loop *cl)
 {
+    const struct budget budget = budget_of_ms(BUDGET_PHASE_MS);
+    unsigned flushed = 0;
     for (int pass = 0; pass < CONN_LOOP_PASSES && !list_empty(&cl->dirty); pass++) {
         struct list mark;
         list_init(&mark);
         /* Connections that become dirty after this mark run in the next pass. */
         list_push(&cl->dirty, &mark);
-        for (struct list *node; (node = list_shift(&cl->dirty)) != &mark;)
+        for (struct list *node; (node = list_shift(&cl->dirty)) != &mark;) {
             conn_run(container_of(node, struct conn, dirty));
+            if (++flushed < CONN_LOOP_FLUSHED_MIN || !budget_is_spent(&budget)) continue;
+            list_remove(&mark);
+            return;
+        }
     }
+}
+
+void conn_loop_flush(struct conn_loop *cl)
+{
+    if (!list_empty(&cl->dirty)) conn_loop_run_dirty(cl);
     if (list_empty(&cl->dirty))
         uv_idle_stop(&cl->idle);
     else if (!uv_is_active((uv_handle_t *)&cl->idle))

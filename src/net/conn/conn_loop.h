@@ -39,7 +39,7 @@ struct conn_loop *conn_loop_get(uv_loop_t *loop);
 void conn_loop_ref(struct conn_loop *cl);
 /* Releases a reference, and frees the state if it was the last one. */
 void conn_loop_put(struct conn_loop *cl);
-/* Calls conn_run for each dirty connection. */
+/* Calls conn_run for each dirty connection. If that takes too long, the rest stay dirty for the next call. */
 void conn_loop_flush(struct conn_loop *cl);
 /* Gives the memory of a spare buffer, if there is one, to `b`, which must not have any memory yet. */
 void conn_loop_lend_buffer(struct conn_loop *cl, struct buf *b);
