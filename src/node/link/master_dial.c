@@ -163,6 +163,7 @@ static void dial_connect(struct master_dial *d)
     struct conn_target target = {.address = route->relay[0] ? route->relay : d->address,
                                  .tls = d->options.tls,
                                  .check_name = route->relay[0] != '\0',
+                                 .handshake_ms = route->relay[0] ? 0 : d->options.handshake_ms,
                                  .connect_ms = route->connect_ms,
                                  .unacked_ms = route->unacked_ms};
     d->path = (struct master_path){.route = *route};

@@ -21,7 +21,8 @@ struct master_dial_options {
     struct tls_config *tls;
     const char *address; /* The master's address for nodes. The string is copied. */
     struct master_routes routes;
-    bool is_tunnel; /* The connection will be a hop of a tunnel (conn_set_tunneled). */
+    unsigned handshake_ms; /* The timeout of a direct TLS handshake, or 0 for the default. */
+    bool is_tunnel;        /* The connection will be a hop of a tunnel (conn_set_tunneled). */
     /* Called once, unless the dial is canceled. It receives either the open connection, on which it must set an owner,
      * and its path, or NULL for both and an error. `address` is valid only during the call. */
     void (*done)(void *arg, const char *address, struct conn *c, const struct master_path *path,

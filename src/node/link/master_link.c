@@ -4,16 +4,22 @@
 #include "node/link/link_tunnels.h"
 #include "proto/node/join_token.h"
 
+#include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 enum {
-    /* The limit on concurrent connection attempts. Thousands of simultaneous TLS handshakes would all time out. */
+    /* The limit on concurrent connection attempts grows with each quick attempt and shrinks with each slow one. A
+     * simulator that is short of CPU time would otherwise start so many TLS handshakes that all of them time out. */
+    CONNECTING_MIN = 4,
     CONNECTING_MAX = 64,
+    ATTEMPT_SLOW_MS = 2000,
     /* The limit on concurrent attempts to join for nodes that share connections. */
     JOINING_MAX = 1000,
     RETRY_FIRST_MS = 50,
     RETRY_MAX_MS = 2000,
+    /* The timeout of a TLS handshake doubles after a timeout, so that a node keeps its place with a busy leader. */
+    HANDSHAKE_FIRST_MS = 5000,
+    HANDSHAKE_DOUBLINGS = 2,
     REFUSED_RETRY_MS = 15 * 1000,
     /* A silent master is detected at the third heartbeat, which leaves time to find another master. */
     HEARTBEATS_MISSED = 2,
@@ -70,7 +76,7 @@ int masters_init(struct masters *m, uv_loop_t *loop, const struct masters_access
                  struct error *err)
 {
     const char *const *addresses = access->addresses;
-    *m = (struct masters){.loop = loop, .addresses = addresses};
+    *m = (struct masters){.loop = loop, .addresses = addresses, .window = CONNECTING_MIN};
     list_init(&m->waiting);
     list_init(&m->tunnel_dials);
     while (addresses && addresses[m->address_count]) m->address_count++;
@@ -111,7 +117,7 @@ static void master_link_connect(struct master_link *l);
 /* Starts connection attempts for waiting links, as far as the limit allows. */
 static void masters_connect_waiting(struct masters *m)
 {
-    unsigned most = m->pool && link_pool_shares(m->pool) ? JOINING_MAX : CONNECTING_MAX;
+    unsigned most = m->pool && link_pool_shares(m->pool) ? JOINING_MAX : m->window;
     while (m->connecting < most) {
         struct list *first = list_shift(&m->waiting);
         if (!first) return;
@@ -123,7 +129,12 @@ static void master_link_attempt_done(struct master_link *l)
 {
     if (!l->counted) return;
     l->counted = false;
-    l->masters->connecting--;
+    struct masters *m = l->masters;
+    m->connecting--;
+    if (uv_now(m->loop) - l->heard_ms < ATTEMPT_SLOW_MS)
+        m->window += m->window < CONNECTING_MAX;
+    else
+        m->window -= m->window > CONNECTING_MIN;
 }
 
 void master_link_send(struct master_link *l, const struct node_message *m)
@@ -208,7 +219,7 @@ static void master_link_note_route(struct master_link *l, struct str seen_from)
 static void master_link_welcomed(struct master_link *l, const struct node_message *m)
 {
     l->welcomed = true;
-    l->tries = 0;
+    l->tries = l->timeouts = 0;
     l->heartbeat_ms =
         m->heartbeat_ms && m->heartbeat_ms < 3600 * 1000 ? (unsigned)m->heartbeat_ms : 10 * 1000;
     const char *address = link_address(l->link);
@@ -217,7 +228,7 @@ static void master_link_welcomed(struct master_link *l, const struct node_messag
     uint64_t longest = l->is_fragile ? FRAGILE_HEARTBEAT_MS : USAGE_MS;
     uint64_t period = l->heartbeat_ms < longest ? l->heartbeat_ms : longest;
     /* A random first delay spreads the heartbeats of many nodes over the period. */
-    uint64_t first = (uint64_t)rand() % period; // NOLINT: only spreads load
+    uint64_t first = randombytes_uniform((uint32_t)period);
     uv_timer_start(&l->timer, master_link_on_heartbeat, first, period);
     node_identity_wake(l->masters->identity);
     l->events->welcome(l, m);
@@ -228,8 +239,8 @@ static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
     struct master_link *l = link_data(link);
     struct node_message m;
     struct error err = {0};
-    l->heard_ms = uv_now(l->masters->loop);
     master_link_attempt_done(l);
+    l->heard_ms = uv_now(l->masters->loop);
     if (l->stopping) return;
     if (node_message_read(bytes, n, &m, &err) < 0) {
         link_close(link, E_INVALID, err.text);
@@ -284,7 +295,7 @@ static void master_link_retry(struct master_link *l)
     uint64_t wait = (uint64_t)RETRY_FIRST_MS << shift;
     if (wait > RETRY_MAX_MS) wait = RETRY_MAX_MS;
     if (l->refused) wait = l->refused_ms ? l->refused_ms : REFUSED_RETRY_MS;
-    wait = wait / 2 + (uint64_t)rand() % wait; // NOLINT: only spreads load
+    wait = wait / 2 + randombytes_uniform((uint32_t)wait);
     if (l->away_ms) wait = l->away_ms;
     l->away_ms = 0;
     l->refused = false;
@@ -317,6 +328,8 @@ static void master_link_failed(struct master_link *l, const char *address, const
     if (l->refused || l->stopping || why->code == E_NOTLEADER) return;
     node_identity_wake(m->identity);
     m->routes.failures++;
+    /* A follower's redirect resets the backoff, which must not speed up the attempts to reach an overloaded leader. */
+    if (why->code == E_TIMEOUT) l->tries += 2 * l->timeouts++;
     if (++l->failures >= m->address_count)
         link_problem_report(&m->problem, l->name, address, why, uv_now(m->loop));
 }
@@ -398,9 +411,11 @@ static void master_link_connect(struct master_link *l)
         l->link = link_connect(m->loop, address, &options, l);
         return;
     }
+    unsigned doublings = l->timeouts < HANDSHAKE_DOUBLINGS ? l->timeouts : HANDSHAKE_DOUBLINGS;
     struct master_dial_options options = {.loop = m->loop,
                                           .tls = m->tls,
                                           .address = address,
+                                          .handshake_ms = HANDSHAKE_FIRST_MS << doublings,
                                           .done = master_link_on_dialed,
                                           .arg = l};
     master_routes_plan(m->known ? &m->known->masters : NULL, &m->routes, address, &options.routes);

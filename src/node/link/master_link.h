@@ -34,6 +34,8 @@ struct masters {
     char *leader;        /* The last known address of the leader, or NULL if it is unknown. */
     char boot[40];       /* The machine's boot ID. */
     unsigned connecting; /* The number of connection attempts in progress. */
+    unsigned
+        window; /* The number of attempts that may be in progress, unless connections are shared. */
     struct list waiting; /* The links that are waiting for their turn to connect. */
     struct buf frame;    /* A buffer that is reused for each outgoing message. */
     struct link_problem problem;
@@ -84,6 +86,7 @@ struct master_link {
     uv_timer_t timer;         /* Fires at the next connection attempt or the next heartbeat. */
     uint64_t heard_ms;        /* The time of the last message from the master. */
     unsigned heartbeat_ms;
+    unsigned timeouts; /* The number of attempts that have timed out since the last welcome. */
     unsigned tries;    /* The number of failed attempts since the last welcome message. */
     unsigned turn;     /* The index of the next address to try. */
     unsigned failures; /* The number of failed attempts since any master last responded. */
