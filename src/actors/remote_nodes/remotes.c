@@ -1,4 +1,3 @@
-#include "actors/remote_nodes/pod_references.h"
 #include "actors/remote_nodes/remotes_internal.h"
 #include "proto/object/condition.h"
 
@@ -13,6 +12,7 @@ struct remote *remote_of(struct remotes *r, istr name)
     map_put(&r->by_name, &remote->name, sizeof remote->name, remote);
     list_push(&r->all, &remote->known);
     list_init(&remote->joining);
+    list_init(&remote->session);
     return remote;
 }
 
@@ -28,14 +28,36 @@ static void remote_drop_pod(struct remotes *r, const struct object *pod)
     struct remote *remote = remote_of(r, pod->node);
     struct ident *id = map_del(&remote->pods, pod->id->uid.bytes, sizeof pod->id->uid.bytes);
     if (id) ident_unref(id);
+    interests_drop_pod(r, remote, pod->id);
+    remote_release(r, remote);
 }
 
-static void remote_clear_pods(struct remote *remote)
+static void remote_clear_pods(struct remotes *r, struct remote *remote)
 {
     struct ident *id;
-    for (size_t i = 0; (id = map_next(&remote->pods, &i));) ident_unref(id);
+    for (size_t i = 0; (id = map_next(&remote->pods, &i));) {
+        interests_drop_pod(r, remote, id);
+        ident_unref(id);
+    }
     map_free(&remote->pods);
-    remote->pods = (struct map){0};
+    map_free(&remote->users);
+    remote->pods = remote->users = (struct map){0};
+}
+
+static void remote_free(struct remotes *r, struct remote *remote)
+{
+    if (remote->edge) remotes_disconnected(r, remote);
+    remote_clear_pods(r, remote);
+    rival_forget(remote);
+    map_del(&r->by_name, &remote->name, sizeof remote->name);
+    list_remove(&remote->known);
+    mem_free(remote);
+}
+
+void remote_release(struct remotes *r, struct remote *remote)
+{
+    if (remote->edge || remote->pods.count || remote->rival) return;
+    if (!world_get(r->world, kind_node, NULL, istr_str(remote->name))) remote_free(r, remote);
 }
 
 static bool node_is_ready(const struct object *node)
@@ -72,8 +94,8 @@ static void remotes_pod_changed(struct remotes *r, const struct change *c)
     if (before && before != after) remote_drop_pod(r, c->before);
     if (after && before != after) remote_add_pod(r, c->after);
     if (r->connected == 0 || (!before && !after)) return;
-    struct remote *remote = remote_of(r, after ? after : before);
-    if (!remote->edge) return;
+    struct remote *remote = map_get(&r->by_name, after ? &after : &before, sizeof(istr));
+    if (!remote || !remote->edge) return;
     if (!after) {
         remotes_queue(remote->edge, remote->link, NODE_MESSAGE_POD_REMOVED)->uid =
             c->before->id->uid;
@@ -128,6 +150,7 @@ static void remotes_node_created(struct remotes *r, const struct change *c)
  * as not ready in the meantime. */
 static void remotes_node_changed(struct remotes *r, const struct change *c)
 {
+    if (!c->after) remote_release(r, remote_of(r, istr_get(object_name(c->before))));
     if (!c->after || r->connected == 0) return;
     if (c->type == EVENT_CREATED) remotes_node_created(r, c);
     struct remote *remote = remote_of(r, istr_get(object_name(c->after)));
@@ -139,39 +162,11 @@ static void remotes_node_changed(struct remotes *r, const struct change *c)
         remotes_request_marked(r, remote);
 }
 
-struct reference_search {
-    const struct kind *kind;
-    struct str name;
-    bool found;
-};
-
-static void reference_search_add(void *ctx, const struct kind *kind, struct str name)
-{
-    struct reference_search *m = ctx;
-    if (m->kind == kind && str_eq(m->name, name)) m->found = true;
-}
-
 struct object *remotes_pod(struct remotes *r, const struct ident *id)
 {
     struct object *pod =
         world_get(r->world, kind_pod, id->ns, (struct str){id->name, id->name_len});
     return pod && uid_equal(&pod->id->uid, &id->uid) ? pod : NULL;
-}
-
-static void remotes_reference_changed(struct remotes *r, const struct change *c)
-{
-    const struct object *o = c->after ? c->after : c->before;
-    struct interest *in = interest_find(r, o);
-    for (size_t i = 0; in && i < in->count; i++) {
-        struct remote *remote = in->nodes[i];
-        struct ident *id;
-        for (size_t at = 0; remote->edge && (id = map_next(&remote->pods, &at));) {
-            struct object *pod = id->ns == o->id->ns ? remotes_pod(r, id) : NULL;
-            struct reference_search m = {o->id->kind, object_name(o), false};
-            if (pod) pod_references_each(doc_path(pod->body, "spec"), reference_search_add, &m);
-            if (m.found) remotes_queue_pod(r, remote, pod);
-        }
-    }
 }
 
 static void remotes_changed(struct subscriber *s, const struct change *c)
@@ -182,7 +177,7 @@ static void remotes_changed(struct subscriber *s, const struct change *c)
     if (c->before && change_gives_up(c, c->before->body)) remotes_forget_body(r, c->before->body);
     if (kind == kind_node) remotes_node_changed(r, c);
     if (r->connected && (kind == kind_secret || kind == kind_configmap))
-        remotes_reference_changed(r, c);
+        interests_note_change(r, c->after ? c->after : c->before);
 }
 
 static void remotes_entry_done(struct subscriber *s)
@@ -190,12 +185,25 @@ static void remotes_entry_done(struct subscriber *s)
     remotes_flush(container_of(s, struct remotes, subscriber));
 }
 
+void remotes_redirect_some(struct remotes *r)
+{
+    enum { NODES_AT_ONCE = 2048 };
+    for (unsigned i = 0; i < NODES_AT_ONCE && !list_empty(&r->dismissed); i++)
+        remotes_disconnect(r, container_of(r->dismissed.next, struct remote, session),
+                           NODE_MESSAGE_REDIRECT, "no longer the leader");
+}
+
 static void remotes_turn(struct subscriber *s, uint64_t now_ms)
 {
     struct remotes *r = container_of(s, struct remotes, subscriber);
     (void)now_ms;
+    remotes_redirect_some(r);
     /* Nodes report every pod that they are sent, which would delay the scheduler of a new leader by seconds. */
-    if (remotes_have_work(r) && !world_urgent_is_behind(r->world)) remotes_sync_joined(r);
+    bool syncs = !list_empty(&r->joining) && !world_urgent_is_behind(r->world), has_sent;
+    do {
+        has_sent = interests_resend_one(r);
+        has_sent |= syncs && remotes_sync_one(r);
+    } while (has_sent && !system_turn_is_over(r->options.system));
     remotes_flush(r);
 }
 
@@ -203,7 +211,7 @@ static void remotes_restored(struct subscriber *s)
 {
     struct remotes *r = container_of(s, struct remotes, subscriber);
     remotes_forget_bodies(r);
-    list_each(it, &r->all) remote_clear_pods(container_of(it, struct remote, known));
+    list_each(it, &r->all) remote_clear_pods(r, container_of(it, struct remote, known));
     for (struct actor *a = world_first(r->world, kind_pod, NULL); a; a = world_next(a, NULL)) {
         if (a->object->node) remote_add_pod(r, a->object);
     }
@@ -213,13 +221,14 @@ static void remotes_lead(struct subscriber *s, bool leads)
 {
     struct remotes *r = container_of(s, struct remotes, subscriber);
     if (leads) return;
-    list_each(it, &r->all)
-    {
-        struct remote *remote = container_of(it, struct remote, known);
-        if (remote->edge)
-            remotes_disconnect(r, remote, NODE_MESSAGE_REDIRECT, "no longer the leader");
-    }
-    interests_clear(r);
+    /* Joining the two rings and removing one head moves all sessions in constant time. */
+    struct list *last = r->sessions.prev;
+    r->dismissed.prev->next = &r->sessions;
+    r->sessions.prev = r->dismissed.prev;
+    last->next = &r->dismissed;
+    r->dismissed.prev = last;
+    list_remove(&r->sessions);
+    remotes_redirect_some(r);
     remotes_forget_bodies(r);
     remotes_flush(r);
 }
@@ -245,12 +254,23 @@ void remotes_detach(struct remotes *r, struct remote_edge *e)
 
 bool remotes_have_work(const struct remotes *r)
 {
-    return !list_empty(&r->joining);
+    return system_leads(r->options.system) &&
+           !(list_empty(&r->joining) && list_empty(&r->outdated));
 }
 
 size_t remotes_connected(const struct remotes *r)
 {
     return r->connected;
+}
+
+struct remotes *remotes_of(struct world *w)
+{
+    list_each(it, &w->subscribers)
+    {
+        struct subscriber *s = container_of(it, struct subscriber, link);
+        if (s->changed == remotes_changed) return container_of(s, struct remotes, subscriber);
+    }
+    return NULL;
 }
 
 struct remotes *remotes_new(const struct remotes_options *options)
@@ -262,6 +282,9 @@ struct remotes *remotes_new(const struct remotes_options *options)
     list_init(&r->edges);
     list_init(&r->all);
     list_init(&r->joining);
+    list_init(&r->outdated);
+    list_init(&r->sessions);
+    list_init(&r->dismissed);
     r->subscriber = (struct subscriber){
         .name = "remotes",
         .changed = remotes_changed,
@@ -280,16 +303,9 @@ void remotes_free(struct remotes *r)
 {
     if (!r) return;
     list_remove(&r->subscriber.link);
-    interests_clear(r);
     remotes_forget_bodies(r);
-    list_each_safe(it, &r->all)
-    {
-        struct remote *remote = container_of(it, struct remote, known);
-        remote_clear_pods(remote);
-        mem_free(remote->agent);
-        rival_forget(remote);
-        mem_free(remote);
-    }
+    list_each_safe(it, &r->all) remote_free(r, container_of(it, struct remote, known));
+    map_free(&r->interests);
     map_free(&r->by_name);
     recorder_free(r->recorder);
     mem_free(r);

@@ -76,6 +76,7 @@ struct remote_batch {
     struct remote_edge *edge;
     struct remote_message *items;
     size_t count, cap;
+    size_t sent; /* The number of messages that the edge has sent so far. */
     /* Too many reports are waiting to be written to the log, so the edge should read fewer. */
     bool crowded;
 };
@@ -121,8 +122,7 @@ void remotes_report(struct remotes *r, struct remote_edge *e, struct remote_repo
 /* Releases everything that the report owns. Any thread may call it. */
 void remote_report_free(struct remote_report *report);
 
-/* Returns whether newly connected nodes are still waiting for their pods, in which case the next turn should run
- * immediately. */
+/* Returns whether nodes are still waiting for messages, in which case the next turn should run immediately. */
 bool remotes_have_work(const struct remotes *r);
 /* Returns the number of connected nodes. */
 size_t remotes_connected(const struct remotes *r);

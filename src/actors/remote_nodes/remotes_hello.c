@@ -130,6 +130,7 @@ static void hello_welcome(struct remotes *r, struct remote *remote, struct remot
     remote->left = false;
     report->agent = NULL;
     r->connected++;
+    list_push(&r->sessions, &remote->session);
     struct remote_message *welcome = remotes_queue(e, report->link, NODE_MESSAGE_WELCOME);
     welcome->heartbeat_ms = r->options.heartbeat_ms;
     hello_put_cluster(r, remote, welcome);
@@ -161,20 +162,35 @@ void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_repor
     remotes_report_node(r, remote, report);
 }
 
-/* After a leader change, all nodes join at once. Sending them a million pods in one go would take so long that the
- * masters would elect another leader. */
-void remotes_sync_joined(struct remotes *r)
+void remotes_stop_joining(struct remotes *r, struct remote *remote)
 {
-    enum { PODS_AT_ONCE = 4000 };
-    struct list *it;
-    for (size_t told = 0; told < PODS_AT_ONCE && (it = list_shift(&r->joining));) {
-        struct remote *remote = container_of(it, struct remote, joining);
-        struct ident *id;
-        for (size_t i = 0; (id = map_next(&remote->pods, &i));) {
-            struct object *pod = remotes_pod(r, id);
-            if (pod) remotes_queue_pod(r, remote, pod);
-        }
-        remotes_queue(remote->edge, remote->link, NODE_MESSAGE_SYNCED);
-        told += remote->pods.count + 1;
+    if (r->joining.next == &remote->joining) {
+        while (r->unsent_count) ident_unref(r->unsent[--r->unsent_count]);
+        mem_free(r->unsent);
+        r->unsent = NULL;
     }
+    list_remove(&remote->joining);
+}
+
+/* Pods that change in the meantime are sent at once, so the node has them all before NODE_MESSAGE_SYNCED. */
+bool remotes_sync_one(struct remotes *r)
+{
+    if (list_empty(&r->joining)) return false;
+    struct remote *remote = container_of(r->joining.next, struct remote, joining);
+    struct ident *id;
+    if (!r->unsent) {
+        r->unsent = mem_alloc((remote->pods.count + 1) * sizeof(struct ident *));
+        for (size_t i = 0; (id = map_next(&remote->pods, &i));)
+            r->unsent[r->unsent_count++] = ident_ref(id);
+    }
+    if (!r->unsent_count) {
+        remotes_queue(remote->edge, remote->link, NODE_MESSAGE_SYNCED);
+        remotes_stop_joining(r, remote);
+        return true;
+    }
+    id = r->unsent[--r->unsent_count];
+    struct object *pod = remotes_pod(r, id);
+    if (pod) remotes_queue_pod(r, remote, pod);
+    ident_unref(id);
+    return true;
 }

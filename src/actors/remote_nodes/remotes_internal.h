@@ -16,13 +16,16 @@ struct rival {
     int64_t since_s;
 };
 
-/* The state of one node: the pods that are bound to it, and its connection if it has one. There is one for every node
- * name that was ever seen, and they are never removed. */
+/* The state of one node: the pods that are bound to it, and its connection if it has one. It is freed when the
+ * node has neither, and no Node object. */
 struct remote {
     struct list known;   /* Links the node into remotes.all. */
     struct list joining; /* Links the node into remotes.joining while it waits for its pods. */
+    struct list session; /* Links a connected node into remotes.sessions or remotes.dismissed. */
     istr name, who;
     struct map pods; /* Maps the UID of each pod on the node to a reference to its ident. */
+    struct map
+        users; /* Maps the UID of each sent pod that uses ConfigMaps or Secrets to its struct using_pod. */
     /* The edge to which the node is connected, or NULL if it is not connected. */
     struct remote_edge *edge;
     uint64_t link, heard_ms;
@@ -34,16 +37,6 @@ struct remote {
     struct rival *rival; /* The rival agent, or NULL if there is none. This struct owns it. */
 };
 
-/* The nodes whose pods use one ConfigMap or Secret. It may include nodes that no longer need the object, but never
- * misses one. */
-struct interest {
-    char *key;
-    size_t key_len;
-    struct remote **nodes; /* The nodes in the order in which they were added. */
-    size_t count;
-    struct map known; /* The same nodes as in `nodes`, keyed by name. */
-};
-
 struct remotes {
     struct subscriber subscriber;
     struct remotes_options options;
@@ -52,18 +45,28 @@ struct remotes {
     /* All nodes, oldest first. Messages to all nodes are sent in this order, which does not depend on memory
      * addresses. */
     struct list all;
-    struct map interests;
+    struct map interests; /* The ConfigMaps and Secrets that sent pods use (remotes_interests.c). */
+    struct list outdated; /* The interests whose pods have to be sent again. */
+    /* The connected nodes. Those in `dismissed` joined before the leadership was lost, and are yet to be redirected. */
+    struct list sessions, dismissed;
     struct list edges;
     struct recorder *recorder;
     size_t connected;
     /* The nodes that were welcomed but have not been sent their pods yet. */
     struct list joining;
+    /* References to the pods that the first joining node has yet to be sent, or NULL if its turn has not begun. */
+    struct ident **unsent;
+    size_t unsent_count;
     /* Maps the address of a recently sent pod body to its struct referring. */
     struct map referring;
 };
 
+/* Returns the world's subscriber of this type, or NULL if it has none. */
+struct remotes *remotes_of(struct world *w);
 /* Returns the state of the node with this name, creating it if necessary. */
 struct remote *remote_of(struct remotes *r, istr name);
+/* Frees the state of the node if nothing needs it any more. */
+void remote_release(struct remotes *r, struct remote *remote);
 /* Returns a borrowed pointer to the pod with this ident, or NULL if it was removed. */
 struct object *remotes_pod(struct remotes *r, const struct ident *id);
 
@@ -85,12 +88,18 @@ void remotes_flush(struct remotes *r);
 void remotes_disconnected(struct remotes *r, struct remote *remote);
 /* Returns the value of the node's NODE_FORGET_REVISION annotation, or 0 if it has none. */
 uint64_t remotes_forget_revision(const struct object *node);
-struct interest *interest_find(struct remotes *r, const struct object *need);
-void interests_clear(struct remotes *r);
 /* Drops the cached references of a body. Call it when an object stops using the body, because erased values must not
  * stay in memory. */
 void remotes_forget_body(struct remotes *r, const struct doc *body);
 void remotes_forget_bodies(struct remotes *r);
+
+/* Records which ConfigMaps and Secrets were sent with the pod in this message (remotes_interests.c). */
+void interests_add_pod(struct remotes *r, struct remote *remote, const struct remote_message *m);
+void interests_drop_pod(struct remotes *r, struct remote *remote, const struct ident *pod);
+/* Marks the pods that use this ConfigMap or Secret as due to be sent again. */
+void interests_note_change(struct remotes *r, const struct object *used);
+/* Sends one such pod. Returns false if none is due. */
+bool interests_resend_one(struct remotes *r);
 
 /* Returns whether the node has a rival that is known to be a clone, because both agents were alive at the same time
  * (remotes_rival.c). */
@@ -114,8 +123,12 @@ struct doc *rival_mark_status(struct remote *remote, struct doc *status);
 /* Handles the hello message of a connecting agent (remotes_hello.c). */
 void remotes_hello(struct remotes *r, struct remote_edge *e, struct remote_report *report,
                    uint64_t now_ms);
-/* Sends the next batch of newly connected nodes their pods. */
-void remotes_sync_joined(struct remotes *r);
+/* Sends one message to the first node that is waiting for its pods. Returns false if no node is waiting. */
+bool remotes_sync_one(struct remotes *r);
+void remotes_stop_joining(struct remotes *r, struct remote *remote);
+/* Redirects a batch of dismissed nodes. A follower has no turns, but the edges report each closed connection, and their
+ * reports lead to the next batch. */
+void remotes_redirect_some(struct remotes *r);
 /* Turns the node status in a report, if it has one, into a command (remotes_report.c). */
 void remotes_report_node(struct remotes *r, struct remote *remote, struct remote_report *report);
 

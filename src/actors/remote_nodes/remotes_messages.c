@@ -83,48 +83,6 @@ void remotes_flush(struct remotes *r)
     }
 }
 
-static void interest_add(struct remotes *r, struct remote *remote, const char *key, size_t n)
-{
-    struct interest *in = map_get(&r->interests, key, n);
-    if (!in) {
-        in = mem_new(struct interest);
-        in->key = mem_copy(key, n);
-        in->key_len = n;
-        map_put(&r->interests, in->key, n, in);
-    }
-    if (map_put(&in->known, &remote->name, sizeof remote->name, remote)) return;
-    in->nodes = mem_resize(in->nodes, (in->count + 1) * sizeof(struct remote *));
-    in->nodes[in->count++] = remote;
-}
-
-void interests_clear(struct remotes *r)
-{
-    struct interest *in;
-    for (size_t i = 0; (in = map_next(&r->interests, &i));) {
-        mem_free(in->key);
-        mem_free(in->nodes);
-        map_free(&in->known);
-        mem_free(in);
-    }
-    map_free(&r->interests);
-    r->interests = (struct map){0};
-}
-
-/* The key contains the addresses of the kind and the interned namespace, which are unique within a process. */
-static void interest_key(struct buf *out, const struct kind *kind, istr ns, struct str name)
-{
-    buf_append(out, &kind, sizeof(struct kind *));
-    buf_append(out, &ns, sizeof ns);
-    buf_append(out, name.p, name.n);
-}
-
-struct interest *interest_find(struct remotes *r, const struct object *need)
-{
-    struct buf buf_auto key = BUF_INIT;
-    interest_key(&key, need->id->kind, need->id->ns, object_name(need));
-    return map_get(&r->interests, key.data, key.len);
-}
-
 /* The cached list of ConfigMaps and Secrets that a pod body refers to. The pods of a ReplicaSet share one body, and the
  * pods of one node belong to many ReplicaSets, so many bodies are cached. */
 struct referring {
@@ -188,7 +146,6 @@ static const struct referring *referring_of(struct remotes *r, struct doc *body)
 void remotes_queue_pod(struct remotes *r, struct remote *remote, struct object *pod)
 {
     struct remote_message *m = remotes_queue(remote->edge, remote->link, NODE_MESSAGE_POD);
-    struct buf buf_auto key = BUF_INIT;
     m->pod = object_ref(pod);
     const struct referring *known = referring_of(r, pod->body);
     if (!known->count) return;
@@ -197,16 +154,15 @@ void remotes_queue_pod(struct remotes *r, struct remote *remote, struct object *
     for (size_t i = 0; i < m->reference_count; i++) {
         struct remote_reference *need = &m->references[i];
         need->object = object_ref(world_get(r->world, need->kind, pod->id->ns, need->name));
-        buf_clear(&key);
-        interest_key(&key, need->kind, pod->id->ns, need->name);
-        interest_add(r, remote, key.data, key.len);
     }
+    interests_add_pod(r, remote, m);
 }
 
 void remotes_disconnected(struct remotes *r, struct remote *remote)
 {
     mem_free(remote->agent);
-    list_remove(&remote->joining);
+    remotes_stop_joining(r, remote);
+    list_remove(&remote->session);
     remote->agent = NULL;
     remote->edge = NULL;
     r->connected--;

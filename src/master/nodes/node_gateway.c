@@ -1,10 +1,12 @@
 #include "master/nodes/node_gateway_internal.h"
 
+#include "base/inbox_budget.h"
 #include "base/trace.h"
 
 #include <assert.h>
 
 enum {
+    NODE_HANDSHAKE_MS = 20 * 1000, /* The longest time that an agent waits for a TLS handshake. */
     HELLO_MS = 10 * 1000,
     SILENCE_MS = 60 * 1000, /* A link that has received no frame for this long is closed. */
     SWEEP_MS = 1000,
@@ -138,11 +140,13 @@ static void gateway_deliver(struct remote_edge *e, struct remote_batch *b)
 {
     enum { MESSAGES_AT_ONCE = 64 };
     struct node_gateway *g = container_of(e, struct node_gateway, edge);
-    for (size_t i = 0; i < b->count; i++) {
+    while (b->sent < b->count) {
+        size_t i = b->sent++;
         struct node_link *nl = map_get(&g->by_id, &b->items[i].link, sizeof b->items[i].link);
         if (!nl || nl->closing) continue;
         node_link_deliver(nl, &b->items[i]);
         if (i % MESSAGES_AT_ONCE == MESSAGES_AT_ONCE - 1) link_flush_all(nl->link);
+        if (inbox_task_yields()) return;
     }
     g->crowded = b->crowded;
     remote_batch_free(b);
@@ -183,6 +187,13 @@ static void gateway_on_closed(struct link *link, const struct error *why)
     gateway_finish(g);
 }
 
+/* The time for the hello starts only now, because the handshake may have waited for thousands of others. */
+static void gateway_on_open(struct link *link)
+{
+    struct node_link *nl = link_data(link);
+    nl->heard_ms = uv_now(nl->gateway->options.loop);
+}
+
 static void *gateway_on_accept(void *arg, struct link *link)
 {
     struct node_gateway *g = arg;
@@ -190,7 +201,6 @@ static void *gateway_on_accept(void *arg, struct link *link)
     nl->gateway = g;
     nl->link = link;
     nl->id = ++g->last_id;
-    nl->heard_ms = uv_now(g->options.loop);
     nl->refusals = rate_limit_full(1, 10);
     list_init(&nl->beating);
     list_push(&g->links, &nl->all);
@@ -211,7 +221,7 @@ static void gateway_on_sweep(uv_timer_t *timer)
         list_push(&g->links, it);
         uint64_t limit = nl->name ? SILENCE_MS : HELLO_MS;
         node_access_renew(nl, now);
-        if (nl->closing || now - nl->heard_ms < limit) continue;
+        if (nl->closing || !nl->heard_ms || now - nl->heard_ms < limit) continue;
         nl->closing = true;
         link_close(nl->link, E_TIMEOUT,
                    nl->name ? "the node sent nothing for 60 s" : "no hello within 10 s");
@@ -231,8 +241,11 @@ int node_gateway_start(struct node_gateway **out, const struct node_gateway_opti
         struct link_options link = {
             .tls = options->tls,
             .frame_max = NODE_MESSAGE_FRAME_MAX,
+            .handshake_ms = NODE_HANDSHAKE_MS,
             .shared = true,
-            .events = {.frame = node_link_on_frame, .closed = gateway_on_closed},
+            .events = {.open = gateway_on_open,
+                       .frame = node_link_on_frame,
+                       .closed = gateway_on_closed},
         };
         rc = link_listen(&g->listener, options->loop, options->address, options->reuse_port, &link,
                          gateway_on_accept, g, err);

@@ -167,12 +167,14 @@ static void pods_come_with_their_secrets_and_again_when_these_change(void **stat
     assert_null(m->references[0].object);
     fixture_create(p.s, kind_secret,
                    "{'metadata':{'name':'key','namespace':'default'},'data':{'k':'dg=='}}");
+    fixture_turn(p.s);
     expect(&p.e, 1, 1, NODE_MESSAGE_POD);
     m = heard(&p.e, 1, 1);
     assert_true(m->references[0].kind == kind_secret && m->references[0].object);
     assert_null(m->references[1].object);
     fixture_create(p.s, kind_configmap,
                    "{'metadata':{'name':'other','namespace':'default'},'data':{}}");
+    fixture_turn(p.s);
     assert_null(heard(&p.e, 1, 2)); /* no pod uses that one */
     remotes_fixture_close(&p);
 }
