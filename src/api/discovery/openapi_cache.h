@@ -1,8 +1,8 @@
 /* A cache of OpenAPI documents. Documents without custom resources or aggregated APIs are shared by the whole process,
  * and the others belong to one API instance.
  *
- * A document's text is immutable and reference-counted, so it can still be sent after a newer one has replaced it. Each
- * shared text is generated once, under a lock, which takes some tens of milliseconds. */
+ * A document's text is immutable and reference-counted, so it can still be sent after a newer one has replaced it.
+ * Generating it can take seconds, so that happens on a bulk thread, once for all waiting requests. */
 #ifndef LOGSHIP_API_DISCOVERY_OPENAPI_CACHE_H
 #define LOGSHIP_API_DISCOVERY_OPENAPI_CACHE_H
 
@@ -15,6 +15,8 @@ struct openapi_text {
     atomic_uint refs;
     char hash[DIGEST_HEX]; /* The digest of `bytes`, in hexadecimal. */
     size_t len;
+    size_t
+        gzip_len; /* The length of the compressed copy that follows the first `len` bytes, or 0. */
     char bytes[];
 };
 /* Returns a new text with a copy of the bytes. */
@@ -23,10 +25,9 @@ void openapi_text_unref(struct openapi_text *t); /* `t` may be NULL. */
 
 enum openapi_document { OPENAPI_V2_JSON, OPENAPI_V2_PROTOBUF, OPENAPI_V3 };
 
-/* The custom resources that are currently served. Each has a stamp, which changes whenever its CRD does. */
+/* The custom resources that are currently served. */
 struct openapi_crd_kinds {
     const struct openapi_kind *kinds;
-    const uint64_t *stamps;
     size_t count;
     /* The documents of aggregated APIs, which are merged into OpenAPI v2. They share one stamp, which is 0 if there are
      * none. */
@@ -37,12 +38,16 @@ struct openapi_crd_kinds {
 };
 
 struct openapi_cache;
+struct request;
 struct openapi_cache *openapi_cache_new(void);
 void openapi_cache_free(struct openapi_cache *l); /* `l` may be NULL. */
-/* Returns a new reference to the document, generating it if it is not cached. OPENAPI_V3 has one document per group and
- * version, which must be served. Only one thread at a time may use a cache. */
-struct openapi_text *openapi_cache_get(struct openapi_cache *l, enum openapi_document which,
+/* Returns a new reference to the document, or NULL if it has to be generated. OPENAPI_V3 has one document per group and
+ * version, which must be served. The call uses r->state. The handler must call openapi_cache_waits before it returns. */
+struct openapi_text *openapi_cache_get(struct request *r, enum openapi_document which,
                                        struct str group, struct str version,
                                        const struct openapi_crd_kinds *customs);
+/* Returns whether the request has asked for a document that has to be generated. If so, `again` is called later and must
+ * ask for its documents again. They are then at least as new as the request, even if CRDs keep changing. */
+bool openapi_cache_waits(struct request *r, void (*again)(struct request *r));
 
 #endif

@@ -15,8 +15,8 @@ enum {
 
 struct openapi_sending {
     struct openapi_text *text;
-    size_t at;
-    struct gzip *gzip; /* The compressor, or NULL if the response is not compressed. */
+    size_t at, end;
+    struct gzip *gzip; /* The compressor, or NULL if the bytes are sent as they are. */
 };
 
 static void openapi_sending_free(void *state)
@@ -38,7 +38,7 @@ static void openapi_drained(struct http_exchange *x)
 static void openapi_step(struct request *r)
 {
     struct openapi_sending *s = r->state;
-    struct str piece = {s->text->bytes + s->at, s->text->len - s->at};
+    struct str piece = {s->text->bytes + s->at, s->end - s->at};
     bool last = piece.n <= OPENAPI_PIECE;
     if (!last) piece.n = OPENAPI_PIECE;
     s->at += piece.n;
@@ -81,7 +81,14 @@ void openapi_send(struct request *r, struct openapi_text *text, const char *type
     }
     struct openapi_sending *s = mem_new(struct openapi_sending);
     s->text = text;
-    s->gzip = text->len > GZIP_ABOVE ? reply_compress(r) : NULL;
+    s->end = text->len;
+    if (text->gzip_len && reply_may_compress(r)) {
+        buf_puts(&r->headers, GZIP_HEADERS);
+        s->at = text->len;
+        s->end += text->gzip_len;
+    } else if (text->len > GZIP_ABOVE) {
+        s->gzip = reply_compress(r);
+    }
     r->state = s;
     r->state_free = openapi_sending_free;
     http_stream_begin(r->x, 200, type, r->headers.data);

@@ -56,17 +56,16 @@ static void openapi_crd_kinds(struct request *r, struct openapi_crd_kinds *out)
     for (size_t i = 0; i < definitions_count(all); i++)
         size += definitions_at(all, i)->version_count;
     struct openapi_kind *kinds = http_alloc(r->x, size * sizeof *kinds);
-    uint64_t *stamps = http_alloc(r->x, size * sizeof *stamps);
     for (size_t i = 0; i < definitions_count(all); i++) {
         const struct definition *d = definitions_at(all, i);
         for (unsigned v = 0; v < d->version_count; v++) {
             const struct definition_version *version = &d->versions[v];
             if (!version->is_served) continue;
-            kinds[n] = (struct openapi_kind){&version->served, version->list_kind, version->schema};
-            stamps[n++] = d->revision; /* A revision is unique, so it can serve as the stamp. */
+            kinds[n++] =
+                (struct openapi_kind){&version->served, version->list_kind, version->schema};
         }
     }
-    *out = (struct openapi_crd_kinds){.kinds = kinds, .stamps = stamps, .count = n};
+    *out = (struct openapi_crd_kinds){.kinds = kinds, .count = n};
 }
 
 static void openapi_add_others(struct request *r, struct openapi_crd_kinds *out)
@@ -97,7 +96,6 @@ void openapi_v2(struct request *r)
     openapi_crd_kinds(r, &customs);
     openapi_add_others(r, &customs);
     customs.without_removed = !legacy_setting_is_enabled(r->api);
-    struct openapi_text *text =
-        openapi_cache_get(r->api->openapi, which, STR(""), STR(""), &customs);
-    openapi_send(r, text, type, openapi_revalidate);
+    struct openapi_text *text = openapi_cache_get(r, which, STR(""), STR(""), &customs);
+    if (!openapi_cache_waits(r, openapi_v2)) openapi_send(r, text, type, openapi_revalidate);
 }

@@ -47,18 +47,17 @@ static struct openapi_text *group_version_cached(struct request *r, const struct
     size_t count, n = 0;
     const struct kind_version *const *all = discovery_find_kinds(d, p->group, p->version, &count);
     mem_auto struct openapi_kind *kinds = mem_alloc((count + 1) * sizeof *kinds);
-    mem_auto uint64_t *stamps = mem_alloc((count + 1) * sizeof *stamps);
     for (size_t i = 0; i < count; i++) {
         if (!all[i]->kind->custom) continue;
         const struct definition_version *v = definition_of(all[i]->kind);
-        kinds[n] = (struct openapi_kind){all[i], v->list_kind, v->schema};
-        stamps[n++] = v->definition->revision;
+        kinds[n++] = (struct openapi_kind){all[i], v->list_kind, v->schema};
     }
-    struct openapi_crd_kinds customs = {.kinds = kinds, .stamps = stamps, .count = n};
-    return openapi_cache_get(r->api->openapi, OPENAPI_V3, p->group, p->version, &customs);
+    struct openapi_crd_kinds customs = {.kinds = kinds, .count = n};
+    return openapi_cache_get(r, OPENAPI_V3, p->group, p->version, &customs);
 }
 
-/* Returns a reference to the document, or NULL for an aggregated API whose server has not provided one. */
+/* Returns a reference to the document, or NULL if it has to be generated or an aggregated API's server has not
+ * provided one. */
 static struct openapi_text *group_version_text(struct request *r, const struct discovery *d,
                                                const struct group_version *p)
 {
@@ -93,6 +92,7 @@ void openapi_v3(struct request *r)
             index_put(r, &d, &p, &paths);
         }
     discovery_free(&d);
+    if (openapi_cache_waits(r, openapi_v3)) return;
     record_write_json(&json, RECORD(FIELD_MAP("paths", FIELD_PAIRS(&paths))));
     openapi_send(r, openapi_text_new(&json), "application/json", openapi_revalidate);
 }
@@ -160,6 +160,7 @@ void openapi_v3_document(struct request *r)
     struct openapi_text *text =
         group_version_is_served(&d, &place) ? group_version_text(r, &d, &place) : NULL;
     discovery_free(&d);
+    if (openapi_cache_waits(r, openapi_v3_document)) return;
     if (text)
         group_version_reply(r, &place, text);
     else
