@@ -3,6 +3,7 @@
 #include "actors/objects/volumes/drivers.h"
 #include "api/auth/nodes/node_permissions.h"
 #include "api/server/core_access.h"
+#include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "kube/gateway/gateway.h"
 
@@ -18,7 +19,7 @@ struct rbac_query {
     struct gate_query query;
     struct authorizer *authorizer;
     struct object **objects;
-    size_t count;
+    size_t count, at;
 };
 
 struct authorizer *authorizer_new(struct api *a)
@@ -82,13 +83,18 @@ static void rbac_read(struct gate_query *a, int status)
 {
     struct rbac_query *q = container_of(a, struct rbac_query, query);
     struct authorizer *z = q->authorizer;
-    z->loading = false;
     if (!status && !z->again) {
-        rbac_clear(z->rbac);
-        node_index_clear(z->nodes);
-        for (size_t i = 0; i < q->count; i++) put(z, q->objects[i]);
+        if (!q->at) {
+            rbac_clear(z->rbac);
+            node_index_clear(z->nodes);
+        }
+        while (q->at < q->count) {
+            put(z, q->objects[q->at++]);
+            if (inbox_task_yields()) return;
+        }
         z->loaded = true;
     }
+    z->loading = false;
     objects_free(q->objects, q->count);
     mem_free(q);
     if (z->again) authorizer_load(z);

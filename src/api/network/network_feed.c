@@ -1,6 +1,8 @@
 /* Keeps the record indexes up to date with the cluster's changes, for the network streams of nodes. */
 #include "api/network/network_feed.h"
 
+#include "base/budget.h"
+#include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "kube/network/network_record.h"
 
@@ -34,7 +36,7 @@ struct record_set_query {
     struct gate_query query;
     struct record_set *records;
     struct object **objects;
-    size_t count;
+    size_t count, at;
     uint64_t revision;
 };
 
@@ -55,9 +57,33 @@ static void load_on_core(struct gate_query *a, struct system *s)
     }
 }
 
+static void stream_serve_in_round(struct node_stream *s)
+{
+    struct network_feed *f = s->records->feed;
+    uint64_t before = f->told_bytes;
+    bool is_live = s->begun && !s->behind;
+    node_stream_serve(s);
+    if (is_live) f->round_bytes += f->told_bytes - before;
+}
+
+static void stream_serve_later(struct task *t)
+{
+    struct node_stream *s = container_of(t, struct request, task)->state;
+    if (!list_empty(&s->link)) stream_serve_in_round(s);
+}
+
+/* With thousands of nodes, a round takes several iterations of the event loop. */
 static void record_set_serve(struct record_set *t)
 {
-    list_each_safe(it, &t->streams) node_stream_serve(container_of(it, struct node_stream, link));
+    const struct budget budget = budget_of_ms(BUDGET_STEP_MS);
+    list_each_safe(it, &t->streams)
+    {
+        struct node_stream *s = container_of(it, struct node_stream, link);
+        if (budget_is_spent(&budget))
+            request_run_later(s->request, stream_serve_later);
+        else
+            stream_serve_in_round(s);
+    }
 }
 
 /* This result and the feed's batches arrive in the order in which the core produced them, so no change is missed. */
@@ -65,9 +91,12 @@ static void load_done(struct gate_query *a, int status)
 {
     struct record_set_query *q = container_of(a, struct record_set_query, query);
     struct record_set *t = q->records;
+    while (!status && !t->again && q->at < q->count) {
+        record_index_load(&t->index, q->objects[q->at++]);
+        if (inbox_task_yields()) return;
+    }
     t->phase = RECORD_SET_IDLE;
     if (!status && !t->again) {
-        for (size_t i = 0; i < q->count; i++) record_index_load(&t->index, q->objects[i]);
         record_index_loaded(&t->index, q->revision);
         t->phase = RECORD_SET_READY;
         t->used_ms = uv_now(t->feed->api->options.loop);
@@ -158,11 +187,9 @@ bool record_set_catch_up(struct record_set *t, uint64_t since)
 static void feed_on_timer(uv_timer_t *timer)
 {
     struct network_feed *f = container_of(timer, struct network_feed, timer);
-    uint64_t before = f->told_bytes;
+    f->round_bytes = 0;
     f->told_ms = uv_now(f->api->options.loop);
     for (unsigned i = 0; i < 2; i++) record_set_serve(&f->record_sets[i]);
-    uint64_t pause_ms = (f->told_bytes - before) / PAUSE_BYTES;
-    f->pause_ms = pause_ms < PAUSE_MAX_MS ? (unsigned)pause_ms : PAUSE_MAX_MS;
 }
 
 /* Schedules the next round of sending. The first change after a quiet period is sent immediately, and later ones are
@@ -170,7 +197,9 @@ static void feed_on_timer(uv_timer_t *timer)
 static void feed_tell_soon(struct network_feed *f, unsigned gap_ms)
 {
     uint64_t now = uv_now(f->api->options.loop);
-    uint64_t due = f->told_ms + (gap_ms > f->pause_ms ? gap_ms : f->pause_ms);
+    uint64_t pause_ms = f->round_bytes / PAUSE_BYTES;
+    if (pause_ms > PAUSE_MAX_MS) pause_ms = PAUSE_MAX_MS;
+    uint64_t due = f->told_ms + (gap_ms > pause_ms ? gap_ms : pause_ms);
     if (uv_is_active((uv_handle_t *)&f->timer) && f->due_ms <= due) return;
     f->due_ms = due;
     uv_timer_start(&f->timer, feed_on_timer, due > now ? due - now : 0, 0);

@@ -37,9 +37,8 @@ struct network_feed {
     uv_timer_t timer; /* Fires when the pending changes are due to be sent to the streams. */
     uint64_t due_ms, told_ms;
     uint64_t told_bytes; /* The total number of bytes written to all streams. */
-    /* The minimum delay between the last round of sending changes to the streams and the next one. It grows with the
-     * number of bytes that the last round sent. */
-    unsigned pause_ms;
+    /* The number of bytes that the last round of changes has sent. The delay until the next round grows with it. */
+    uint64_t round_bytes;
 };
 
 struct network_feed *network_feed_new(struct api *a);

@@ -4,6 +4,7 @@
 #include "api/overview/overview_rows.h"
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
+#include "base/budget.h"
 #include "base/mem.h"
 #include "proto/record/record.h"
 
@@ -80,7 +81,8 @@ static void overview_step(struct task *t)
     struct request *r = container_of(t, struct request, task);
     struct overview *v = r->state;
     struct buf *json = &v->rows.json;
-    for (; v->at < v->count && json->len < OVERVIEW_PIECE; v->at++) {
+    const struct budget budget = budget_of_ms(BUDGET_STEP_MS);
+    for (; v->at < v->count && json->len < OVERVIEW_PIECE && !budget_is_spent(&budget); v->at++) {
         const struct object *o = v->objects[v->at];
         if (!viewer_covers(v->viewer, o->id->kind, istr_str(o->id->ns), object_name(o))) continue;
         (overview_shows(v, o) ? overview_rows_add : overview_rows_hide)(&v->rows, o);

@@ -64,3 +64,9 @@ struct str filter_name(const struct filter *f)
 {
     return f->fields ? field_selector_required_value(f->fields, "metadata.name") : (struct str){0};
 }
+
+struct str filter_node(const struct filter *f, const struct kind *kind)
+{
+    struct str node = field_selector_required_value(f->fields, "spec.nodeName");
+    return kind == kind_pod && node.n ? node : (struct str){0};
+}

@@ -18,5 +18,8 @@ bool filter_matches(const struct filter *f, const struct object *o);
 /* Returns the only name that the filter can match, which lets the caller read one object instead of all. The result has
  * p == NULL if the filter does not require a name. */
 struct str filter_name(const struct filter *f);
+/* Returns the only node whose pods the filter can match. The result has p == NULL if the kind is not Pod or the filter
+ * does not require a node. */
+struct str filter_node(const struct filter *f, const struct kind *kind);
 
 #endif

@@ -10,13 +10,15 @@
 #include "api/server/conversion.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
+#include "base/budget.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "proto/log/erased_entry.h"
 
 enum {
-    LIST_PIECE = 64 * 1024, /* The number of bytes written in one step. */
-    LIST_FILTERED = 1024,   /* The number of objects filtered in one step. */
+    LIST_PIECE = 64 * 1024,  /* The number of bytes written in one step. */
+    LIST_STRIDE = 16 * 1024, /* The number of bytes encoded between two checks of the budget. */
+    LIST_FILTERED = 1024,    /* The number of objects filtered in one step. */
     /* The number of buffered bytes above which the list pauses. It is small enough to fit in a reusable buffer. */
     LIST_AHEAD = 128 * 1024,
     /* The size limit of a response that has to be built in one piece instead of being streamed. */
@@ -36,14 +38,20 @@ static void listing_free(void *state)
     mem_free(l);
 }
 
-/* Sends the encoded output, and returns the number of bytes that the stream has buffered. */
+/* Sends the next piece of the encoded output, and returns the number of bytes that the stream has buffered. */
 static size_t list_flush(struct request *r, struct listing *l, bool last)
 {
     buf_auto struct buf pretty = BUF_INIT;
-    request_audit_answer(r, buf_str(&l->out), last);
-    if (r->form.pretty) json_indent(&l->indent, buf_str(&l->out), &pretty);
-    size_t queued = reply_piece(r, l->gzip, buf_str(r->form.pretty ? &pretty : &l->out), last);
-    buf_clear(&l->out);
+    struct str piece = {l->out.data + l->flushed, l->out.len - l->flushed};
+    if (!last && piece.n > LIST_AHEAD) piece.n = LIST_AHEAD;
+    request_audit_answer(r, piece, last);
+    if (r->form.pretty) json_indent(&l->indent, piece, &pretty);
+    size_t queued = reply_piece(r, l->gzip, r->form.pretty ? buf_str(&pretty) : piece, last);
+    l->flushed += piece.n;
+    if (l->flushed == l->out.len) {
+        buf_clear(&l->out);
+        l->flushed = 0;
+    }
     return queued;
 }
 
@@ -51,7 +59,7 @@ static void list_end(struct request *r, struct listing *l)
 {
     encode_list_tail(&l->out);
     if (!l->streaming) {
-        reply_json(r, 200, &l->out);
+        reply_large_json(r, &l->out);
     } else {
         if (!r->form.pretty) buf_putc(&l->out, '\n');
         list_flush(r, l, true);
@@ -100,6 +108,20 @@ static void list_fail(struct request *r, const struct listing *l, const struct e
     http_stream_break(r->x);
 }
 
+/* Encodes items until the output has `enough` bytes or the step is over. A Secret is decrypted whole even if only its
+ * name is shown, so the size of the output says nothing about its cost. */
+static int list_encode_some(struct listing *l, size_t enough, struct error *err)
+{
+    const struct budget budget = budget_of_ms(BUDGET_STEP_MS);
+    size_t stride = l->snapshot->kind == kind_secret ? 1 : LIST_STRIDE;
+    int rc;
+    do {
+        size_t next = l->out.len + stride < enough ? l->out.len + stride : enough;
+        rc = encode_items(&l->encoder, l->page, &l->at, l->count, next, &l->out, err);
+    } while (!rc && l->at < l->count && l->out.len < enough && !budget_is_spent(&budget));
+    return rc;
+}
+
 /* Encodes and sends the next piece of the page. */
 static void list_encode(struct request *r, struct listing *l)
 {
@@ -110,9 +132,11 @@ static void list_encode(struct request *r, struct listing *l)
     /* The first piece shows whether the answer is large enough to be compressed. */
     size_t piece = !l->streaming && reply_may_compress(r) ? GZIP_ABOVE : LIST_PIECE;
     struct error err = {0};
-    if (encode_items(&l->encoder, l->page, &l->at, l->count, at_once ? whole : piece, &l->out,
-                     &err))
+    size_t enough = at_once && !l->streaming ? whole : piece;
+    if (list_encode_some(l, enough, &err))
         list_fail(r, l, &err);
+    else if (l->at < l->count && l->out.len < enough)
+        request_run_later(r, list_continue);
     else if (l->at < l->count || l->out.len > whole)
         list_write(r, l);
     else
@@ -191,7 +215,10 @@ static void list_step(struct request *r)
         l->chosen = true;
         list_begin(r, l);
     }
-    list_encode(r, l);
+    if (l->flushed)
+        list_write(r, l);
+    else
+        list_encode(r, l);
 }
 
 static void list_continue(struct task *t)
@@ -267,9 +294,11 @@ static void list_present(struct request *r, struct object **objects, size_t coun
 {
     struct listing *l = r->state;
     snapshot_unref(l->snapshot);
-    list_answer(r,
-                snapshot_new(kind_identity(r->route.kind), r->route.ns, revision, objects, count),
-                revision);
+    struct snapshot *s =
+        snapshot_new(kind_identity(r->route.kind), r->route.ns, revision, objects, count);
+    struct str node = filter_node(&l->filter, r->route.kind);
+    if (node.p) s->node = mem_strndup(node.p, node.n);
+    list_answer(r, s, revision);
 }
 
 static void list_fetched(struct request *r, struct fetch *f)
@@ -339,8 +368,9 @@ static struct snapshot *list_kept(struct request *r, uint64_t revision)
     struct snapshots *all = r->api->snapshots;
     uint64_t now = uv_now(r->api->options.loop);
     const struct kind *kind = kind_identity(r->route.kind);
-    struct snapshot *s = snapshots_find(all, kind, r->route.ns, revision, now);
-    return s ? s : snapshots_find(all, kind, (struct str){0}, revision, now);
+    struct str node = filter_node(&((struct listing *)r->state)->filter, kind);
+    struct snapshot *s = snapshots_find(all, kind, r->route.ns, node, revision, now);
+    return s ? s : snapshots_find(all, kind, (struct str){0}, node, revision, now);
 }
 
 static void list_old_secrets(struct request *r)
@@ -399,6 +429,11 @@ static void list_from_present(struct request *r, struct listing *l)
     struct str name = filter_name(&l->filter);
     if (name.p && (r->route.ns.p || !r->route.kind->namespaced)) {
         fetch_start(r, r->route.kind, r->route.ns, name, freshness, list_fetched);
+        return;
+    }
+    struct str node = filter_node(&l->filter, r->route.kind);
+    if (node.p) {
+        fetch_node_pods(r, r->route.ns, node, freshness, list_fetched);
         return;
     }
     if (l->limit && r->route.kind != kind_lease)

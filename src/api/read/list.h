@@ -38,6 +38,7 @@ struct listing {
     size_t count, at;
     struct encoder encoder;
     struct buf out;
+    size_t flushed; /* The number of bytes of `out` that have been sent. */
     struct json_indent indent;
     struct gzip *gzip; /* The compressor of a streamed response, or NULL. */
     bool chosen;       /* All objects of the page have been selected. */

@@ -30,6 +30,7 @@ void snapshot_unref(struct snapshot *s)
     for (size_t i = 0; i < s->count; i++) object_unref(s->objects[i]);
     mem_free(s->objects);
     mem_free(s->ns);
+    mem_free(s->node);
     mem_free(s);
 }
 
@@ -97,12 +98,13 @@ static bool snapshot_is_of(const struct snapshot *s, const struct kind *kind, st
 }
 
 struct snapshot *snapshots_find(struct snapshots *all, const struct kind *kind, struct str ns,
-                                uint64_t revision, uint64_t now_ms)
+                                struct str node, uint64_t revision, uint64_t now_ms)
 {
     list_each(it, &all->kept)
     {
         struct snapshot *s = container_of(it, struct snapshot, link);
         if (!snapshot_is_of(s, kind, ns) || revision < s->revision || revision > s->until) continue;
+        if (s->node && !str_is(node, s->node)) continue;
         snapshots_keep(all, s, now_ms);
         return s;
     }
@@ -115,7 +117,8 @@ struct snapshot *snapshots_latest(struct snapshots *all, const struct kind *kind
     list_each(it, &all->kept)
     {
         struct snapshot *s = container_of(it, struct snapshot, link);
-        if (snapshot_is_of(s, kind, ns) && (!latest || s->until > latest->until)) latest = s;
+        if (snapshot_is_of(s, kind, ns) && !s->node && (!latest || s->until > latest->until))
+            latest = s;
     }
     return latest;
 }

@@ -17,7 +17,8 @@ struct snapshot {
     struct list link;
     uint64_t used_ms;
     const struct kind *kind;
-    char *ns; /* The namespace, or NULL for all namespaces. */
+    char *ns;   /* The namespace, or NULL for all namespaces. */
+    char *node; /* If this is not NULL, the snapshot may lack the pods of all other nodes. */
     /* The snapshot is valid for all revisions from `revision` to `until`, because none of its objects changed in
      * between. */
     uint64_t revision, until;
@@ -43,9 +44,9 @@ void snapshots_free(struct snapshots *all);
  * even if it exceeds the memory limit. */
 void snapshots_keep(struct snapshots *all, struct snapshot *s, uint64_t now_ms);
 /* Returns a borrowed pointer to the cached snapshot that is valid at `revision` and marks it as used. Returns NULL if
- * there is none. */
+ * there is none. `node` is the only node whose pods the caller needs, or empty. */
 struct snapshot *snapshots_find(struct snapshots *all, const struct kind *kind, struct str ns,
-                                uint64_t revision, uint64_t now_ms);
+                                struct str node, uint64_t revision, uint64_t now_ms);
 /* Returns a borrowed pointer to the newest cached snapshot of this kind and namespace, or NULL. */
 struct snapshot *snapshots_latest(struct snapshots *all, const struct kind *kind, struct str ns);
 void snapshots_expire(struct snapshots *all, uint64_t now_ms);

@@ -5,6 +5,7 @@
 #include "api/read/handlers.h"
 #include "api/read/list.h"
 #include "api/server/reply.h"
+#include "base/budget.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/quantity.h"
@@ -19,7 +20,9 @@ struct usage_reading {
     struct filter filter;
     struct object **objects;
     size_t *report_of;
-    size_t count;
+    size_t count, at;
+    struct object **found; /* The metrics of the objects before index `at`. */
+    size_t found_count;
     uint64_t revision;
 };
 
@@ -28,6 +31,7 @@ static void reading_free(void *state)
     struct usage_reading *u = state;
     filter_free(&u->filter);
     objects_free(u->objects, u->count);
+    objects_free(u->found, u->found_count);
     for (size_t i = 0; i < u->query.count; i++) usage_report_unref(u->query.reports[i]);
     mem_free(u->query.reports);
     mem_free(u->query.nodes);
@@ -78,13 +82,9 @@ static struct object *metrics_new(const struct kind *kind, const struct object *
 
 static void usage_reply(struct request *r, struct usage_reading *u)
 {
-    size_t count = 0;
-    struct object **found = mem_alloc((u->count + 1) * sizeof(struct object *));
-    for (size_t i = 0; i < u->count; i++) {
-        struct object *o =
-            metrics_new(r->route.kind, u->objects[i], u->query.reports[u->report_of[i]]);
-        if (o) found[count++] = o;
-    }
+    size_t count = u->found_count;
+    struct object **found = u->found;
+    u->found = NULL;
     r->form.protobuf = false; /* Metrics fall back to JSON, as custom resources do. */
     if (!r->route.name.p) {
         list_reply(r, u->revision, found, count); /* This takes ownership of `found`. */
@@ -97,6 +97,22 @@ static void usage_reply(struct request *r, struct usage_reading *u)
     objects_free(found, count);
 }
 
+static void usage_step(struct task *t)
+{
+    struct request *r = container_of(t, struct request, task);
+    struct usage_reading *u = r->state;
+    const struct budget budget = budget_of_ms(BUDGET_STEP_MS);
+    for (; u->at < u->count && !budget_is_spent(&budget); u->at++) {
+        struct object *o =
+            metrics_new(r->route.kind, u->objects[u->at], u->query.reports[u->report_of[u->at]]);
+        if (o) u->found[u->found_count++] = o;
+    }
+    if (u->at < u->count)
+        request_run_later(r, usage_step);
+    else
+        usage_reply(r, u);
+}
+
 /* --- reading --- */
 
 static void usage_done(struct usage_query *q, int status)
@@ -107,7 +123,7 @@ static void usage_done(struct usage_query *q, int status)
         reply_error(r, 503, NULL, "the leader, which knows what nodes use, did not answer: %s",
                     error_string(status));
     else if (r->x)
-        usage_reply(r, u);
+        usage_step(&r->task);
     request_unref(r);
 }
 
@@ -155,6 +171,7 @@ static void usage_fetched(struct request *r, struct fetch *f)
     u->revision = f->revision;
     f->objects = NULL;
     choose_nodes(u);
+    u->found = mem_alloc((u->count + 1) * sizeof(struct object *));
     u->request = request_ref(r);
     u->query.home = r->api->options.home;
     u->query.done = usage_done;

@@ -1,6 +1,7 @@
 #include "api/server/core_access.h"
 
 #include "actors/objects/command/review.h"
+#include "actors/remote_nodes/remotes_walk.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
@@ -31,6 +32,7 @@ static void fetch_free(struct fetch *f)
     mem_free(f->status);
     mem_free(f->ns);
     mem_free(f->name);
+    mem_free(f->node);
     mem_free(f);
 }
 
@@ -42,11 +44,21 @@ static void fetch_one(struct fetch *f, struct world *w, istr ns)
     f->objects[f->count++] = object_ref(o);
 }
 
+/* The core runs all reads that the quorum has confirmed in one step. A large one therefore stops early and is posted
+ * again, so that it gets a step of its own. The state can only become newer meanwhile. */
 static void fetch_all(struct fetch *f, struct world *w, istr ns)
 {
+    enum { CONFIRMED_OBJECTS_MAX = 1024 };
     size_t cap = ns ? 64 : world_count(w, f->kind);
     f->objects = mem_alloc((cap + 1) * sizeof(struct object *));
     for (struct actor *a = world_first(w, f->kind, ns); a; a = world_next(a, ns)) {
+        if (f->count == CONFIRMED_OBJECTS_MAX && f->query.freshness == FRESH_LINEARIZABLE) {
+            mem_free(f->objects);
+            f->objects = NULL;
+            f->count = 0;
+            f->is_postponed = true;
+            return;
+        }
         if (f->count == cap) {
             cap = cap * 2 + 1;
             f->objects = mem_resize(f->objects, (cap + 1) * sizeof(struct object *));
@@ -79,7 +91,7 @@ static void fetch_on_core(struct gate_query *a, struct system *s)
     if (f->known && f->unchanged != f->if_unchanged) return;
     if (f->name)
         fetch_one(f, w, ns);
-    else
+    else if (!f->node || !remotes_list_pods(w, str_of(f->node), ns, &f->objects, &f->count))
         fetch_all(f, w, ns);
 }
 
@@ -87,6 +99,12 @@ static void fetch_done(struct gate_query *a, int status)
 {
     struct fetch *f = container_of(a, struct fetch, query);
     struct request *r = f->request;
+    if (r->x && f->is_postponed) {
+        f->is_postponed = false;
+        a->awaited_revision = 0;
+        api_query(r->api, a, FRESH_ANY);
+        return;
+    }
     if (r->x && status)
         reply_error(r, status == E_TIMEOUT ? 504 : 503, NULL,
                     "the masters have no leader that could confirm this read: %s",
@@ -116,6 +134,14 @@ void fetch_start(struct request *r, const struct kind *kind, struct str ns, stru
 {
     struct fetch *f = fetch_new(r, kind, ns, then);
     f->name = name.p ? mem_strndup(name.p, name.n) : NULL;
+    api_query(r->api, &f->query, freshness);
+}
+
+void fetch_node_pods(struct request *r, struct str ns, struct str node, enum freshness freshness,
+                     void (*then)(struct request *r, struct fetch *f))
+{
+    struct fetch *f = fetch_new(r, kind_pod, ns, then);
+    f->node = mem_strndup(node.p, node.n);
     api_query(r->api, &f->query, freshness);
 }
 

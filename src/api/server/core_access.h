@@ -15,8 +15,10 @@ struct fetch {
     struct gate_query query;
     struct request *request;
     const struct kind *kind;
-    char *ns;   /* The namespace, or NULL for all namespaces and for cluster-scoped kinds. */
-    char *name; /* The object's name, or NULL to read all objects. */
+    char *ns;          /* The namespace, or NULL for all namespaces and for cluster-scoped kinds. */
+    char *name;        /* The object's name, or NULL to read all objects. */
+    char *node;        /* The node whose pods are wanted, or NULL. */
+    bool is_postponed; /* The read has been confirmed, but the objects need another query. */
     struct object **objects;
     size_t count;
     uint64_t known; /* An earlier revision to compare with, or 0 for an unconditional read. */
@@ -34,6 +36,10 @@ struct fetch {
  * response and `then` is not called either. */
 void fetch_start(struct request *r, const struct kind *kind, struct str ns, struct str name,
                  enum freshness freshness, void (*then)(struct request *r, struct fetch *f));
+/* Like fetch_start for the pods of one node. An earlier state has no index of them and yields all pods, so the caller
+ * must still filter. */
+void fetch_node_pods(struct request *r, struct str ns, struct str node, enum freshness freshness,
+                     void (*then)(struct request *r, struct fetch *f));
 /* Like fetch_start for all objects of a kind, but reads nothing if none has changed since the revision `known`. */
 void fetch_changed(struct request *r, const struct kind *kind, struct str ns, uint64_t known,
                    enum freshness freshness, void (*then)(struct request *r, struct fetch *f));

@@ -16,9 +16,10 @@ static void put_service(void *table, const struct object *service)
 
 void definitions_load(struct api *a)
 {
+    if (a->api_services) {
+        api_services_clear(a->api_services);
+        kind_load(a, kind_apiservice, put_service, a->api_services);
+    }
     definitions_clear(a->definitions);
     kind_load(a, kind_crd, put_definition, a->definitions);
-    if (!a->api_services) return;
-    api_services_clear(a->api_services);
-    kind_load(a, kind_apiservice, put_service, a->api_services);
 }

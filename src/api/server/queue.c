@@ -30,18 +30,30 @@ static void queue_refuse(struct request *r)
     reply_error(r, 429, NULL, "Too many requests, please try again later.");
 }
 
-static void queue_serve_large(struct task *t)
+static void queue_serve_later(struct task *t)
 {
     struct request *r = container_of(t, struct request, task);
-    r->api->serve(r);
+    if (r->api->is_loading)
+        request_run_later(r, queue_serve_later);
+    else
+        r->api->serve(r);
 }
 
-/* A large body takes a long time to parse and validate, so its request runs as a separate task. */
+/* The loop's time is that of its last poll. */
+static bool queue_loop_is_late(const uv_loop_t *loop)
+{
+    enum { LATE_MS = 20 };
+    return uv_hrtime() / 1000000 > uv_now(loop) + LATE_MS;
+}
+
+/* A large body takes a long time to parse and validate, so its request runs as a separate task. So do the remaining
+ * requests when thousands arrive at once. */
 static void queue_seated(struct flow_ticket *t)
 {
     struct request *r = container_of(t, struct request, seat);
-    if (http_body(r->x).n > QUEUE_LARGE_BODY)
-        request_run_later(r, queue_serve_large);
+    if (http_body(r->x).n > QUEUE_LARGE_BODY || r->api->is_loading ||
+        queue_loop_is_late(r->api->options.loop))
+        request_run_later(r, queue_serve_later);
     else
         r->api->serve(r);
 }

@@ -5,8 +5,10 @@
 #include "api/server/conversion.h"
 #include "api/server/request_audit.h"
 #include "base/mem.h"
+#include "base/wipe.h"
 #include "kube/protobuf/protobuf.h"
 #include "proto/codec/json.h"
+#include "proto/codec/json_forget.h"
 #include "proto/codec/json_indent.h"
 #include "proto/codec/yaml_write.h"
 
@@ -52,40 +54,95 @@ void reply_bytes(struct request *r, int code, const char *content_type, struct s
     http_reply(r->x, code, content_type, reply_headers(r), body.p, body.n);
 }
 
-/* YAML is converted from the finished JSON. That is slow but simple, and few clients request YAML. */
-static bool reply_as_yaml(struct request *r, int code, const struct buf *json)
+/* Converts JSON to the requested form, and returns the media type. *body then points into `json` or `converted`. A
+ * value without a protobuf encoding stays JSON. Converting the finished JSON is slow but simple. */
+static const char *reply_convert(struct form form, struct buf *json, struct buf *converted,
+                                 struct str *body)
 {
-    buf_auto struct buf doc = BUF_INIT, yaml = BUF_INIT;
-    if (json_parse(json->data, json->len, &doc, NULL)) return false;
-    if (yaml_write(mp_read_buf(&doc), &yaml)) return false;
-    reply_bytes(r, code, "application/yaml", buf_str(&yaml));
-    return true;
-}
-
-/* Returns false if the value has no protobuf encoding, in which case the caller sends JSON. */
-static bool reply_as_protobuf(struct request *r, int code, const struct buf *json)
-{
-    buf_auto struct buf doc = BUF_INIT, bytes = BUF_INIT;
-    if (json_parse(json->data, json->len, &doc, NULL)) return false;
-    if (!protobuf_encode(mp_read_buf(&doc), &bytes)) return false;
-    reply_bytes(r, code, "application/vnd.kubernetes.protobuf", buf_str(&bytes));
-    return true;
+    buf_auto struct buf doc = BUF_INIT;
+    const char *type = "application/json";
+    bool is_parsed = (form.yaml || form.protobuf) && !json_parse(json->data, json->len, &doc, NULL);
+    if (is_parsed && form.yaml && !yaml_write(mp_read_buf(&doc), converted)) {
+        type = "application/yaml";
+    } else if (is_parsed && !form.yaml && protobuf_encode(mp_read_buf(&doc), converted)) {
+        type = "application/vnd.kubernetes.protobuf";
+    } else if (form.pretty) {
+        buf_clear(converted);
+        json_indent(&(struct json_indent){.depth = 0}, buf_str(json), converted);
+    } else {
+        /* Go's encoder also ends a value with a newline, and some clients read by line. */
+        buf_putc(json, '\n');
+        converted = json;
+    }
+    *body = buf_str(converted);
+    return type;
 }
 
 void reply_json(struct request *r, int code, struct buf *json)
 {
-    buf_auto struct buf pretty = BUF_INIT;
+    buf_auto struct buf converted = BUF_INIT;
+    struct str body;
     request_audit_answer(r, buf_str(json), true);
-    if (r->form.yaml && reply_as_yaml(r, code, json)) return;
-    if (r->form.protobuf && reply_as_protobuf(r, code, json)) return;
-    if (r->form.pretty) {
-        json_indent(&(struct json_indent){.depth = 0}, buf_str(json), &pretty);
-        json = &pretty;
+    const char *type = reply_convert(r->form, json, &converted, &body);
+    reply_bytes(r, code, type, body);
+}
+
+struct large_reply {
+    uv_work_t work;
+    struct request *request;
+    struct form form;
+    bool compresses;
+    struct buf json, body;
+    const char *type;
+};
+
+/* Runs on a bulk thread, which must keep no copy of the objects (base/wipe.h). */
+static void large_reply_encode(uv_work_t *work)
+{
+    struct large_reply *l = container_of(work, struct large_reply, work);
+    buf_auto struct buf converted = BUF_INIT;
+    struct str body;
+    l->type = reply_convert(l->form, &l->json, &converted, &body);
+    l->compresses &= body.n > GZIP_ABOVE;
+    if (l->compresses) {
+        struct gzip *g = gzip_new();
+        gzip_put(g, body, true, &l->body);
+        gzip_free(g);
     } else {
-        /* Go's encoder also ends a value with a newline, and some clients read by line. */
-        buf_putc(json, '\n');
+        buf_append(&l->body, body.p, body.n);
     }
-    reply_bytes(r, code, "application/json", buf_str(json));
+    buf_free(&l->json);
+    json_forget();
+    wipe_stack();
+}
+
+static void large_reply_send(uv_work_t *work, int status)
+{
+    (void)status;
+    struct large_reply *l = container_of(work, struct large_reply, work);
+    struct request *r = l->request;
+    if (l->compresses) buf_puts(&r->headers, GZIP_HEADERS);
+    if (r->x) http_reply(r->x, 200, l->type, reply_headers(r), l->body.data, l->body.len);
+    buf_free(&l->body);
+    mem_free(l);
+    request_unref(r);
+}
+
+void reply_large_json(struct request *r, struct buf *json)
+{
+    enum { ON_LOOP_MAX = 256 * 1024 };
+    if (json->len <= ON_LOOP_MAX || !(r->form.yaml || r->form.protobuf || reply_may_compress(r))) {
+        reply_json(r, 200, json);
+        return;
+    }
+    request_audit_answer(r, buf_str(json), true);
+    struct large_reply *l = mem_new(struct large_reply);
+    *l = (struct large_reply){.request = request_ref(r),
+                              .form = r->form,
+                              .compresses = reply_may_compress(r),
+                              .json = *json};
+    *json = BUF_INIT;
+    uv_queue_work(r->api->options.loop, &l->work, large_reply_encode, large_reply_send);
 }
 
 void reply_doc(struct request *r, int code, struct mp doc)

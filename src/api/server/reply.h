@@ -61,4 +61,8 @@ bool reply_may_compress(const struct request *r);
 struct gzip *reply_compress(struct request *r);
 size_t reply_piece(struct request *r, struct gzip *g, struct str piece, bool last);
 
+/* Like reply_json with status 200, but a large body is converted and compressed on a bulk thread and sent later. The
+ * call may take the memory of `json`. */
+void reply_large_json(struct request *r, struct buf *json);
+
 #endif

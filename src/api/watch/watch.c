@@ -169,7 +169,10 @@ void serve_watch(struct request *r)
     w->phase = (w->at && !w->initial_events) || only_later ? WATCH_RING : WATCH_OBJECTS;
     struct str one =
         name.p && (r->route.ns.p || !r->route.kind->namespaced) ? name : (struct str){0};
-    if (w->phase == WATCH_OBJECTS)
+    struct str node = filter_node(&w->filter, r->route.kind);
+    if (w->phase == WATCH_OBJECTS && node.p && !one.p)
+        fetch_node_pods(r, r->route.ns, node, list_freshness(r), watch_fetched);
+    else if (w->phase == WATCH_OBJECTS)
         fetch_start(r, r->route.kind, r->route.ns, one, list_freshness(r), watch_fetched);
     else if (!w->at || w->at > w->hub->last || !w->hub->started)
         fetch_start(r, NULL, one, one, FRESH_LINEARIZABLE, watch_fetched);

@@ -67,6 +67,10 @@ struct watch_hub {
     uint64_t first_after, last;
     struct feed_batch *ring[RING_BATCHES];
     size_t head, batches, changes;
+    /* The batch that follows the ring while it is being sent to the live watches, or NULL. That can take several
+     * iterations of the event loop, and `dispatched` counts its changes that have been sent. */
+    const struct feed_batch *dispatching;
+    size_t dispatched;
     struct map topics;
     struct list watches, followers;
 };

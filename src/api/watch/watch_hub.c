@@ -12,6 +12,7 @@
 #include "api/server/pod_policies.h"
 #include "api/write/equal_pods.h"
 #include "api/write/known_specs.h"
+#include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "proto/codec/json_forget.h"
 
@@ -79,9 +80,8 @@ static void hub_visit(struct watch *w, const struct feed_change *c, void *ctx)
 {
     struct encoded_events *events = ctx;
     if (c->revision <= w->at || !w->request->x || w->lags) return;
-    if (watch_send_change(w, c, events) <= WATCH_LAG_MAX) return;
-    w->lags = w->hub->some_lag = true;
     w->at = c->revision;
+    if (watch_send_change(w, c, events) > WATCH_LAG_MAX) w->lags = w->hub->some_lag = true;
 }
 
 /* A client that reads more slowly than changes arrive is not disconnected. Its watch pulls from the
@@ -101,13 +101,19 @@ static void hub_pull_lagging(struct watch_hub *h)
     }
 }
 
-static void hub_dispatch(struct watch_hub *h, const struct feed_batch *b)
+/* Returns false if the inbox task has yielded, in which case the same batch is delivered again. */
+static bool hub_dispatch(struct watch_hub *h, const struct feed_batch *b)
 {
-    for (size_t i = 0; i < b->count; i++) {
+    h->dispatching = b;
+    while (h->dispatched < b->count && h->topics.count) {
         struct encoded_events events = {.count = 0};
-        topic_each(h, &b->changes[i], hub_visit, &events);
+        topic_each(h, &b->changes[h->dispatched++], hub_visit, &events);
         encoded_events_free(&events);
+        if (h->dispatched < b->count && inbox_task_yields()) return false;
     }
+    h->dispatching = NULL;
+    h->dispatched = 0;
+    return true;
 }
 
 static void hub_reset(struct watch_hub *h, const struct feed_batch *b)
@@ -115,9 +121,9 @@ static void hub_reset(struct watch_hub *h, const struct feed_batch *b)
     while (h->batches) hub_drop_oldest(h);
     h->first_after = h->last = b->last;
     list_each_safe(it, &h->watches) watch_end(container_of(it, struct watch, link));
-    definitions_load(h->api);
     pod_policies_load(h->api);
     legacy_setting_load(h->api);
+    definitions_load(h->api);
     authorizer_load(h->api->authorizer);
 }
 
@@ -145,8 +151,8 @@ static void hub_batch(struct feed_listener *l, struct feed_batch *b)
         feed_batch_unref(b);
         return;
     }
+    if (!hub_dispatch(h, b)) return;
     h->last = b->last;
-    hub_dispatch(h, b);
     definitions_follow(h->api->definitions, b);
     api_services_follow(h->api->api_services, b);
     pod_policies_follow(h->api->pod_policies, b);
@@ -165,9 +171,9 @@ static void hub_started(struct feed_listener *l, uint64_t revision)
     struct watch_hub *h = container_of(l, struct watch_hub, listener);
     h->started = true;
     h->first_after = h->last = revision;
-    definitions_load(h->api);
     pod_policies_load(h->api);
     legacy_setting_load(h->api);
+    definitions_load(h->api);
     authorizer_load(h->api->authorizer);
     list_each_safe(it, &h->watches) watch_pump(container_of(it, struct watch, link));
 }
@@ -205,6 +211,7 @@ void watch_hub_end_all(struct watch_hub *h)
 void watch_hub_close(struct watch_hub *h)
 {
     h->closing = true;
+    h->dispatching = NULL;
     watch_hub_end_all(h);
     while (h->batches) hub_drop_oldest(h);
 }

@@ -2,6 +2,7 @@
 #include "api/watch/watch.h"
 
 #include "api/auth/authorize.h"
+#include "base/budget.h"
 #include "base/mem.h"
 
 #include <inttypes.h>
@@ -23,8 +24,6 @@ static void watch_drained(struct http_exchange *x)
     watch_pump_later(r->state);
 }
 
-enum { OBJECTS_PER_STEP = 1024 };
-
 /* Returns true if enough is buffered for the client, and arranges for the watch to resume when that data has
  * drained. */
 static bool watch_pauses(struct watch *w)
@@ -37,15 +36,20 @@ static bool watch_pauses(struct watch *w)
     return true;
 }
 
+/* Returns true if the budget is spent, and arranges for the watch to resume in a later step. */
+static bool watch_yields(struct watch *w, const struct budget *budget)
+{
+    if (!budget_is_spent(budget)) return false;
+    watch_pump_later(w);
+    return true;
+}
+
 static bool pump_objects(struct watch *w)
 {
-    for (size_t end = w->next + OBJECTS_PER_STEP; w->next < w->count;) {
-        if (w->next == end) {
-            watch_pump_later(w);
-            return false;
-        }
+    const struct budget budget = budget_of_ms(BUDGET_STEP_MS);
+    while (w->next < w->count) {
         watch_send_added(w, w->objects[w->next++]);
-        if (watch_pauses(w)) return false;
+        if (watch_pauses(w) || watch_yields(w, &budget)) return false;
     }
     objects_free(w->objects, w->count);
     w->objects = NULL;
@@ -153,6 +157,7 @@ static bool pump_ring(struct watch *w)
         w->phase = WATCH_HISTORY;
         return true;
     }
+    const struct budget budget = budget_of_ms(BUDGET_STEP_MS);
     const struct feed_batch *b;
     for (size_t i = watch_hub_find(h, w->at); (b = watch_hub_batch(h, i)); i++) {
         if (has_old_secrets(w, b) && !authorize_past_quietly(w->request)) {
@@ -161,7 +166,9 @@ static bool pump_ring(struct watch *w)
         }
         if (pump_batch(w, b) && watch_pauses(w)) return false;
         w->at = b->last;
+        if (watch_hub_batch(h, i + 1) && watch_yields(w, &budget)) return false;
     }
+    if (h->dispatching && pump_batch(w, h->dispatching) && watch_pauses(w)) return false;
     w->phase = WATCH_LIVE;
     topic_join(w);
     return false;

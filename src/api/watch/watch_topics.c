@@ -1,4 +1,4 @@
-/* Indexes live watches by topic (kind, namespace and name), to find the watches that a change affects. */
+/* Indexes live watches by topic (kind, namespace and name, or the node of pods), to find those that a change affects. */
 #include "api/watch/watch.h"
 
 #include "base/mem.h"
@@ -19,10 +19,18 @@ static void topic_key(struct buf *out, const struct kind *kind, const char *ns, 
     buf_append(out, name, strlen(name) + 1);
 }
 
+/* This takes the place of the namespace in the topic of one node's pods. No namespace can have this name. */
+static const char topic_of_node[] = "/node";
+
 void topic_join(struct watch *w)
 {
     buf_auto struct buf key = BUF_INIT;
-    topic_key(&key, w->encoder.version->kind, w->ns ? w->ns : "*", w->name ? w->name : "*");
+    struct str node = filter_node(&w->filter, w->encoder.version->kind);
+    mem_auto char *node_name = node.p ? mem_strndup(node.p, node.n) : NULL;
+    if (node_name)
+        topic_key(&key, kind_pod, topic_of_node, node_name);
+    else
+        topic_key(&key, w->encoder.version->kind, w->ns ? w->ns : "*", w->name ? w->name : "*");
     struct topic *t = map_get(&w->hub->topics, key.data, key.len);
     if (!t) {
         t = mem_alloc(sizeof *t + key.len);
@@ -50,14 +58,18 @@ void topic_each(struct watch_hub *h, const struct feed_change *c,
                 void (*visit)(struct watch *w, const struct feed_change *c, void *ctx), void *ctx)
 {
     const struct ident *id = (c->after ? c->after : c->before)->id;
-    const char *keys[2][2] = {{id->ns ? id->ns : "*", "*"}, {id->name, "*"}};
+    istr from = c->before ? c->before->node : NULL, to = c->after ? c->after->node : NULL;
+    /* No topic is visited twice, also for a cluster-scoped object and for one that is named "*". */
+    const char *name = strcmp(id->name, "*") == 0 ? NULL : id->name;
+    const char *keys[][2] = {{id->ns, name},      {id->ns, "*"},
+                             {"*", name},         {"*", "*"},
+                             {topic_of_node, to}, {topic_of_node, from == to ? NULL : from}};
     buf_auto struct buf key = BUF_INIT;
-    /* The wildcard topic is visited only once, also for a cluster-scoped object and for one that is named "*". */
-    for (unsigned p = id->ns ? 0 : 1; p < 2; p++)
-        for (unsigned n = strcmp(id->name, "*") == 0 ? 1 : 0; n < 2; n++) {
-            topic_key(&key, id->kind, keys[0][p], keys[1][n]);
-            struct topic *t = map_get(&h->topics, key.data, key.len);
-            if (!t) continue;
-            list_each(it, &t->watches) visit(container_of(it, struct watch, by_topic), c, ctx);
-        }
+    for (size_t i = 0; i < COUNT_OF(keys) && h->topics.count; i++) {
+        if (!keys[i][0] || !keys[i][1]) continue;
+        topic_key(&key, id->kind, keys[i][0], keys[i][1]);
+        struct topic *t = map_get(&h->topics, key.data, key.len);
+        if (!t) continue;
+        list_each(it, &t->watches) visit(container_of(it, struct watch, by_topic), c, ctx);
+    }
 }

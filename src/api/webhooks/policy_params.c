@@ -6,6 +6,9 @@
 static struct object *find_definition(struct world *w, struct str group, struct str kind)
 {
     for (struct actor *a = world_first(w, kind_crd, NULL); a; a = world_next(a, NULL)) {
+        /* A CRD is named "plural.group". The name is checked first, because a spec can be very large. */
+        const char *dot = strchr(a->object->id->name, '.');
+        if (!dot || !str_is(group, dot + 1)) continue;
         struct mp spec = doc_path(a->object->body, "spec");
         if (str_eq(mp_str(mp_get(spec, "group")), group) &&
             str_eq(mp_str(mp_path(spec, "names.kind")), kind))

@@ -6,6 +6,7 @@
 #include "api/server/reply.h"
 #include "api/write/delete_options.h"
 #include "api/write/handlers.h"
+#include "base/budget.h"
 #include "base/mem.h"
 
 enum { BULK_IN_FLIGHT = 256 };
@@ -16,6 +17,9 @@ struct bulk_delete {
     int64_t limit;           /* The number of objects to delete, in list order, or 0 for all. */
     struct object **objects; /* References to the objects to delete. */
     size_t count, next, in_flight;
+    /* References to the objects of the collection, of which the first `filtered` have been checked. */
+    struct object **candidates;
+    size_t candidate_count, filtered;
     uint64_t revision;
     struct result worst; /* The first failure other than NotFound. */
 };
@@ -26,6 +30,7 @@ static void bulk_free(void *state)
     filter_free(&s->filter);
     doc_unref(s->worst.notes);
     objects_free(s->objects, s->count);
+    objects_free(s->candidates, s->candidate_count);
     mem_free(s);
 }
 
@@ -76,19 +81,35 @@ static void bulk_continue(struct request *r)
     if (s->in_flight == 0 && r->x) bulk_reply(r);
 }
 
-static void bulk_choose(struct request *r, struct object *const *objects, size_t count)
+static void bulk_filter(struct task *t)
+{
+    struct request *r = container_of(t, struct request, task);
+    struct bulk_delete *s = r->state;
+    const struct budget budget = budget_of_ms(BUDGET_STEP_MS);
+    while (s->filtered < s->candidate_count && (s->limit <= 0 || s->count < (size_t)s->limit)) {
+        struct object *o = s->candidates[s->filtered++];
+        if (filter_matches(&s->filter, o)) s->objects[s->count++] = object_ref(o);
+        if (!budget_is_spent(&budget)) continue;
+        request_run_later(r, bulk_filter);
+        return;
+    }
+    bulk_continue(r);
+}
+
+/* Takes ownership of *objects, and sets it to NULL. */
+static void bulk_choose(struct request *r, struct object ***objects, size_t count)
 {
     struct bulk_delete *s = r->state;
     s->objects = mem_alloc((count + 1) * sizeof(struct object *));
-    size_t most = s->limit > 0 ? (size_t)s->limit : count;
-    for (size_t i = 0; i < count && s->count < most; i++)
-        if (filter_matches(&s->filter, objects[i])) s->objects[s->count++] = object_ref(objects[i]);
-    bulk_continue(r);
+    s->candidates = *objects;
+    s->candidate_count = count;
+    *objects = NULL;
+    bulk_filter(&r->task);
 }
 
 static void bulk_converted(struct request *r, struct conversion *c)
 {
-    bulk_choose(r, c->objects, c->count);
+    bulk_choose(r, &c->objects, c->count);
 }
 
 static void bulk_fetched(struct request *r, struct fetch *f)
@@ -97,7 +118,7 @@ static void bulk_fetched(struct request *r, struct fetch *f)
     if (request_converts(r))
         request_convert(r, f->objects, f->count, bulk_converted);
     else
-        bulk_choose(r, f->objects, f->count);
+        bulk_choose(r, &f->objects, f->count);
 }
 
 void serve_delete_collection(struct request *r)

@@ -368,9 +368,9 @@ static void old_snapshots_are_dropped_and_expire(void **state)
     struct snapshots *all = snapshots_new();
     for (unsigned i = 1; i <= SNAPSHOTS_MAX + 3; i++) keep(all, i, 0, false);
     assert_int_equal(all->count, SNAPSHOTS_MAX);
-    assert_null(snapshots_find(all, kind_pod, STR("default"), 3, 2000));
-    assert_non_null(snapshots_find(all, kind_pod, STR("default"), 4, 2000));
-    assert_null(snapshots_find(all, kind_pod, (struct str){0}, 4, 2000));
+    assert_null(snapshots_find(all, kind_pod, STR("default"), STR(""), 3, 2000));
+    assert_non_null(snapshots_find(all, kind_pod, STR("default"), STR(""), 4, 2000));
+    assert_null(snapshots_find(all, kind_pod, (struct str){0}, STR(""), 4, 2000));
     snapshots_expire(all, 1999 + SNAPSHOT_KEPT_S * 1000);
     assert_int_equal(all->count, 1); /* the one used last */
     snapshots_free(all);
