@@ -1,5 +1,6 @@
 #include "master/nodes/node_gateway_internal.h"
 
+#include "base/budget.h"
 #include "base/inbox_budget.h"
 #include "base/trace.h"
 
@@ -214,8 +215,10 @@ static void gateway_on_sweep(uv_timer_t *timer)
     uint64_t now = uv_now(g->options.loop);
     node_link_clear_secret_cache(g);
     size_t due = g->by_id.count / 8 > SWEEP_LINKS ? g->by_id.count / 8 : SWEEP_LINKS;
+    if (g->unswept) due = g->unswept;
     if (due > g->by_id.count) due = g->by_id.count;
-    for (struct list *it; due && (it = list_shift(&g->links)); due--) {
+    const struct budget budget = budget_of_ms(BUDGET_PHASE_MS);
+    for (struct list *it; due && !budget_is_spent(&budget) && (it = list_shift(&g->links)); due--) {
         struct node_link *nl = container_of(it, struct node_link, all);
         /* Move the link to the end, so that the next sweep starts with the others. */
         list_push(&g->links, it);
@@ -226,6 +229,11 @@ static void gateway_on_sweep(uv_timer_t *timer)
         link_close(nl->link, E_TIMEOUT,
                    nl->name ? "the node sent nothing for 60 s" : "no hello within 10 s");
     }
+    /* After a change of keys or masters, a token has to be signed for every node, which takes many iterations. */
+    g->unswept = due;
+    if (!due) return;
+    uv_update_time(timer->loop);
+    uv_timer_start(timer, gateway_on_sweep, 1, SWEEP_MS);
 }
 
 int node_gateway_start(struct node_gateway **out, const struct node_gateway_options *options,

@@ -61,6 +61,7 @@ struct node_gateway {
     /* The number of batches that were posted to the core and are not done yet. */
     unsigned batches;
     uv_check_t check;
+    size_t unswept; /* The number of links that an interrupted sweep has yet to check. */
     uv_timer_t sweep;
     /* The number of libuv handles, plus the listener, that are not closed yet. */
     unsigned handles;

@@ -51,6 +51,7 @@ static void a_secret_of_many_pods_is_decrypted_once_for_each_version(void **stat
     assert_int_equal(d->secret.len, 24); /* each pod got the Secret */
     assert_int_equal(d->opened, 1);
     fixture_edit(d->s, kind_secret, "key", "data", "{'k':'b3RoZXI='}");
+    fixture_turn(d->s);
     UNTIL(d, d->pods == 6);
     assert_int_equal(d->opened, 2);
     link_close(d->link, E_CLOSED, "over");
