@@ -42,11 +42,11 @@ struct request;
 struct openapi_cache *openapi_cache_new(void);
 void openapi_cache_free(struct openapi_cache *l); /* `l` may be NULL. */
 /* Returns a new reference to the document, or NULL if it has to be generated. OPENAPI_V3 has one document per group and
- * version, which must be served. The call uses r->state. The handler must call openapi_cache_waits before it returns. */
+ * version, which must be served. It uses r->state. The handler must call openapi_cache_waits before it returns. */
 struct openapi_text *openapi_cache_get(struct request *r, enum openapi_document which,
                                        struct str group, struct str version,
                                        const struct openapi_crd_kinds *customs);
-/* Returns whether the request has asked for a document that has to be generated. If so, `again` is called later and must
+/* Returns whether the request needs a document that has to be generated. If so, `again` is called later and must
  * ask for its documents again. They are then at least as new as the request, even if CRDs keep changing. */
 bool openapi_cache_waits(struct request *r, void (*again)(struct request *r));
 

@@ -1,4 +1,4 @@
-/* Indexes live watches by topic (kind, namespace and name, or the node of pods), to find those that a change affects. */
+/* Indexes live watches by topic (kind, namespace and name, or a pod's node), to find those that a change affects. */
 #include "api/watch/watch.h"
 
 #include "base/mem.h"
