@@ -17,14 +17,19 @@ static const char *binding_label_problem(struct mp labels)
 void binding_validate(struct mp binding, struct str pod, struct causes *errors)
 {
     struct str kind = mp_str(mp_path(binding, "target.kind"));
+    struct str node = mp_str(mp_path(binding, "target.name"));
+    /* Kubernetes accepts any name, but here it would stay in memory for good, even if the binding fails. */
+    const char *node_problem = name_check_dns_subdomain(node);
     const char *label_problem = binding_label_problem(mp_path(binding, "metadata.labels"));
     if (!pod.n)
         causes_add(errors, "FieldValueRequired", "metadata.name", "Required value");
     else if (kind.n && !str_is(kind, "Node") && !str_is(kind, "Minion"))
         causes_add(errors, "FieldValueNotSupported", "target.kind",
                    "Unsupported value: supported values: \"Node\", \"<empty>\"");
-    else if (!mp_str(mp_path(binding, "target.name")).n)
+    else if (!node.n)
         causes_add(errors, "FieldValueRequired", "target.name", "Required value");
+    else if (node_problem)
+        causes_add(errors, "FieldValueInvalid", "target.name", "Invalid value: %s", node_problem);
     else if (label_problem)
         causes_add(errors, "FieldValueInvalid", "metadata.labels", "%s", label_problem);
 }
