@@ -129,6 +129,17 @@ static void slice_touch(struct slice_set *set, struct slice *s)
     if (s->count < set->endpoints_max) list_push(s->group->with_room.next, &s->room_link);
 }
 
+/* A slice that shows an outdated endpoint is written first. Behind slices that are always refused, it would have to
+ * wait for their retries. */
+static void slice_touch_urgently(struct slice_set *set, struct slice *s)
+{
+    slice_touch(set, s);
+    if (!s->object) return;
+    s->is_deferred = false;
+    list_remove(&s->dirty_link);
+    list_push(set->dirty.next, &s->dirty_link);
+}
+
 static void slice_take(struct slice_set *set, struct slice *s, struct slice_endpoint *e)
 {
     list_remove(&e->link);
@@ -215,7 +226,7 @@ struct slice_endpoint *slice_set_put(struct slice_set *set, enum slice_type type
     mem_free(e->encoded);
     e->encoded = mem_copy(encoded.p, encoded.n);
     e->encoded_len = (uint32_t)encoded.n;
-    if (e->slice) slice_touch(set, e->slice);
+    if (e->slice) slice_touch_urgently(set, e->slice);
     return e;
 }
 
@@ -225,7 +236,7 @@ void slice_set_release(struct slice_set *set, struct slice_endpoint *e)
     list_remove(&e->link);
     if (e->slice) {
         e->slice->count--;
-        slice_touch(set, e->slice);
+        slice_touch_urgently(set, e->slice);
     }
     set->addresses[e->group->type] -= e->encoded != NULL;
     e->group->endpoints--;

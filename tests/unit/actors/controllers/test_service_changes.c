@@ -179,8 +179,9 @@ static void refused_slices_do_not_hold_back_the_others(void **state)
     fixture_create(s, kind_service, service);
     selected_settle(s);
     assert_int_equal(world_count(s->world, kind_endpointslice), 1);
+    fixture_advance(s, 20000); /* The delay between retries grows meanwhile. */
     selected_set_ready(s, 0, false);
-    fixture_advance(s, 20000);
+    fixture_advance(s, 500);
     const struct object *slice = world_first(s->world, kind_endpointslice, NULL)->object;
     struct mp first = mp_at(doc_path(slice->body, "endpoints"), 0);
     assert_false(mp_bool(mp_path(first, "conditions.ready"), true));
