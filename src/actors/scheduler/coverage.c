@@ -6,7 +6,7 @@
 
 static void coverage_add_budget(struct coverage *c, struct object *budget)
 {
-    if (!budget) return;
+    if (!budget || doc_path(budget->body, "spec.selector").type != MP_MAP) return;
     if (c->budget_count == c->budget_cap) {
         c->budget_cap = 2 * c->budget_cap + 4;
         c->budgets = mem_resize(c->budgets, c->budget_cap * sizeof(struct object *));
@@ -22,48 +22,56 @@ void coverage_budget_changed(struct scheduler *s, struct object *before, struct 
     coverage_add_budget(&s->coverage, after);
 }
 
-static void coverage_add_pod(void *ctx, struct object *pod)
+static void coverage_visit_pod(void *ctx, struct object *pod)
 {
-    struct coverage *c = ctx;
-    mem_grow(c->pods, c->pod_count, c->pod_cap, 16);
-    c->pods[c->pod_count++] = pod->id->uid;
-}
-
-static void coverage_next_budget(struct scheduler *s, struct coverage *c)
-{
-    struct object *budget = c->budgets[--c->budget_count];
-    struct selector *selector = NULL;
-    struct mp given = doc_path(budget->body, "spec.selector");
-    if (given.type != MP_MAP || selector_from_doc(given, &selector, NULL)) selector = NULL;
-    bool all = pod_finder_each(&s->finder, budget->id->ns, selector, coverage_add_pod, c);
-    /* A pass over the whole namespace also serves its other budgets. */
-    while (all && c->budget_count && c->budgets[c->budget_count - 1]->id->ns == budget->id->ns)
-        object_unref(c->budgets[--c->budget_count]);
-    selector_free(selector);
-    object_unref(budget);
-}
-
-static void coverage_next_pod(struct scheduler *s, struct coverage *c)
-{
-    const struct actor *a = world_by_uid(system_world(s->system), &c->pods[--c->pod_count]);
-    const struct object *pod = a ? a->object : NULL;
-    if (!pod || !pod_counts(pod)) return;
+    struct scheduler *s = ctx;
+    s->coverage.visited++;
+    if (!selector_matches(s->coverage.selector, object_labels(pod)) || !pod_counts(pod)) return;
     struct resident like = pod_resident(s, pod);
     preemption_guard(&s->preemption, pod->node, &like, pod->id->ns, object_labels(pod));
 }
 
+static bool coverage_next_is_in(const struct coverage *c, istr ns)
+{
+    return c->budget_count && c->budgets[c->budget_count - 1]->id->ns == ns;
+}
+
+static void coverage_end_search(struct coverage *c)
+{
+    pod_search_end(&c->search);
+    selector_free(c->selector);
+    c->selector = NULL;
+}
+
+/* Once separate searches have cost as much as visiting all pods, one pass over the namespace serves its other budgets
+ * too. Many budgets with the same pods would otherwise each visit them. */
+static void coverage_begin_search(struct scheduler *s, struct coverage *c)
+{
+    struct object *budget = c->budgets[--c->budget_count];
+    istr ns = budget->id->ns;
+    bool shares =
+        coverage_next_is_in(c, ns) && c->visited >= world_count(system_world(s->system), kind_pod);
+    if (shares) c->visited = 0;
+    while (shares && coverage_next_is_in(c, ns)) object_unref(c->budgets[--c->budget_count]);
+    int rc = shares
+                 ? selector_parse(STR(""), &c->selector, NULL)
+                 : selector_from_doc(doc_path(budget->body, "spec.selector"), &c->selector, NULL);
+    if (rc) c->selector = NULL; /* A budget with an invalid selector covers no pods. */
+    c->search = pod_search_begin(&s->finder, ns, c->selector);
+    object_unref(budget);
+}
+
 bool coverage_is_stale(const struct scheduler *s)
 {
-    return s->coverage.pod_count || s->coverage.budget_count;
+    return s->coverage.search || s->coverage.budget_count;
 }
 
 void coverage_turn(struct scheduler *s)
 {
+    struct coverage *c = &s->coverage;
     while (coverage_is_stale(s)) {
-        if (s->coverage.pod_count)
-            coverage_next_pod(s, &s->coverage);
-        else
-            coverage_next_budget(s, &s->coverage);
+        if (!c->search) coverage_begin_search(s, c);
+        if (!c->search || pod_search_step(c->search, coverage_visit_pod, s)) coverage_end_search(c);
         if (system_turn_is_over(s->system)) return;
     }
     coverage_forget(s);
@@ -74,6 +82,6 @@ void coverage_forget(struct scheduler *s)
     struct coverage *c = &s->coverage;
     while (c->budget_count) object_unref(c->budgets[--c->budget_count]);
     mem_free(c->budgets);
-    mem_free(c->pods);
+    coverage_end_search(c);
     *c = (struct coverage){0};
 }

@@ -47,11 +47,13 @@ struct at_once {
     struct bound_status status;
 };
 
-/* The versions of budgets, and the pods of one of them, for which the coverage has yet to be recomputed. */
+/* The versions of budgets for whose pods the coverage has yet to be recomputed. */
 struct coverage {
     struct object **budgets;
-    struct uid *pods;
-    size_t budget_count, budget_cap, pod_count, pod_cap;
+    size_t budget_count, budget_cap;
+    struct pod_search *search; /* The unfinished search for the pods of `selector`, or NULL. */
+    struct selector *selector;
+    size_t visited; /* The number of pods visited since budgets last shared a search. */
 };
 
 struct scheduler {

@@ -6,7 +6,7 @@
 
 enum {
     STEP_PODS = 32,
-    /* The most pods that are sorted or indexed in one call. A search for more scans the namespace. */
+    /* The most pods that are sorted in one call. A search for more scans the namespace. */
     BULK_PODS = 4096,
 };
 
@@ -163,19 +163,6 @@ static bool scan_namespace(struct pod_search *s, size_t most, pod_finder_fn *fn,
     return !is_delivered(f, a);
 }
 
-bool pod_finder_each(struct pod_finder *f, istr ns, const struct selector *selector,
-                     pod_finder_fn *fn, void *ctx)
-{
-    actor_list_auto struct actor_list pods = {0};
-    struct pod_search s = {.finder = f, .ns = ns, .selector = selector};
-    struct scanned_namespace *n = namespace_to_index(&s);
-    if (n && !n->is_complete) index_extend(f, n, BULK_PODS);
-    if (!n || !n->is_complete) return scan_namespace(&s, SIZE_MAX, fn, ctx);
-    index_find(n, selector, SIZE_MAX, &pods);
-    for (size_t i = 0; i < pods.count; i++) fn(ctx, pods.items[i]->object);
-    return false;
-}
-
 /* --- searches --- */
 
 struct pod_search *pod_search_begin(struct pod_finder *f, istr ns, const struct selector *selector)
@@ -206,9 +193,8 @@ static void search_take_candidates(struct pod_search *s, const struct scanned_na
             s->candidates[s->count++] = ident_ref(pods.items[i]->object->id);
 }
 
-/* Returns whether this was the last step. Searches that run at the same time build the index together, instead of each
- * scanning the namespace. */
-static bool search_step(struct pod_search *s, pod_finder_fn *fn, void *ctx)
+/* Searches that run at the same time build the index together, instead of each scanning the namespace. */
+bool pod_search_step(struct pod_search *s, pod_finder_fn *fn, void *ctx)
 {
     struct scanned_namespace *n = s->candidates ? NULL : namespace_to_index(s);
     if (n && !n->is_complete) {
@@ -228,7 +214,7 @@ static bool search_step(struct pod_search *s, pod_finder_fn *fn, void *ctx)
 bool pod_search_continue(struct pod_search **search, struct work_item *item, pod_finder_fn *fn,
                          void *ctx)
 {
-    while (*search && !search_step(*search, fn, ctx))
+    while (*search && !pod_search_step(*search, fn, ctx))
         if (work_item_yields(item)) return false;
     pod_search_end(search);
     return true;

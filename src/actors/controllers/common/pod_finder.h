@@ -29,19 +29,17 @@ void pod_finder_clear(struct pod_finder *f);
 void pod_finder_changed(struct pod_finder *f, const struct object *before,
                         const struct object *after);
 
-/* pod_finder_each calls `fn` in name order for all pods that the selector matches, and possibly for other pods too. It
- * returns true if it called `fn` for every pod in the namespace. Its cost has no limit, unlike that of a search. */
+/* A search calls a function in name order for all pods that a selector matches, and possibly for other pods too. It can
+ * take several turns, and may miss pods that are created or relabeled after it began, which its owner learns of through
+ * their changes. */
 typedef void pod_finder_fn(void *ctx, struct object *pod);
-bool pod_finder_each(struct pod_finder *f, istr ns, const struct selector *selector,
-                     pod_finder_fn *fn, void *ctx);
-
-/* A search does the same over several turns. It may miss pods that are created or relabeled after it began, which its
- * owner learns of through their changes. */
 struct pod_search;
 struct work_item;
 /* Returns NULL if there is nothing to find, because `selector` is NULL or no pod has been delivered yet. The selector
  * must outlive the search. */
 struct pod_search *pod_search_begin(struct pod_finder *f, istr ns, const struct selector *selector);
+/* Calls `fn` for a few more pods, and returns whether they were the last. */
+bool pod_search_step(struct pod_search *s, pod_finder_fn *fn, void *ctx);
 /* Calls `fn` for further pods. Returns false if the item has yielded, and otherwise ends the search. */
 bool pod_search_continue(struct pod_search **search, struct work_item *item, pod_finder_fn *fn,
                          void *ctx);

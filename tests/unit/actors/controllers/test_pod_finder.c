@@ -63,12 +63,13 @@ static unsigned check_search(struct owner *o, const char *selector)
     struct search found = {0};
     assert_int_equal(selector_parse(str_of(selector), &found.selector, NULL), 0);
     struct search scanned = found;
-    bool all = pod_finder_each(&o->finder, istr_of("default"), found.selector, visit, &found);
+    struct pod_search *search = pod_search_begin(&o->finder, istr_of("default"), found.selector);
+    while (!pod_search_step(search, visit, &found)) continue;
+    pod_search_end(&search);
     for (struct actor *a = world_first(o->fixture->world, kind_pod, NULL); a;
          a = world_next(a, NULL))
         visit(&scanned, a->object);
     assert_int_equal(found.matched, scanned.matched);
-    if (all) assert_int_equal(found.visited, scanned.visited);
     selector_free(found.selector);
     return found.visited - found.matched;
 }
