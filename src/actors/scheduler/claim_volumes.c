@@ -123,16 +123,18 @@ static enum claims_state claim_check(struct scheduler *s, const struct pending *
 
 void claiming_wake(struct scheduler *s, const struct object *claim)
 {
-    size_t count;
-    if (list_empty(&s->queue.claiming)) return;
-    mem_auto struct object **pods =
-        claim_users_pods(system_claim_users(s->system), claim->id->ns, object_name(claim), &count);
-    while (count) {
-        struct pending *p = queue_find(&s->queue, &pods[--count]->id->uid);
+    struct list *last = &s->queue.claiming;
+    if (list_empty(last)) return;
+    const struct claim_user *user =
+        claim_users_from(system_claim_users(s->system), claim->id->ns, object_name(claim), STR(""));
+    for (; user && !user->node; user = claim_users_next(user)) {
+        struct pending *p = queue_find(&s->queue, &user->pod->object->id->uid);
         if (!p || list_empty(&p->claiming)) continue;
         p->due_ms = 0;
+        /* The pods move to the front of the list, oldest first. */
         list_remove(&p->claiming);
-        list_push(s->queue.claiming.next, &p->claiming); /* Insert at the front of the list. */
+        list_push(last->next, &p->claiming);
+        last = &p->claiming;
     }
 }
 

@@ -71,6 +71,7 @@ void pending_assume(struct scheduler *s, struct pending *p, istr node)
     struct resident one = pending_resident(s, p, RESIDENT_UNEVICTABLE);
     preemption_add(&s->preemption, node, &one);
     p->assumed = node;
+    s->queue.assumed_with_claims += p->with_claims != NULL;
     if (p->with_claims) pod_count_volumes(s, node, p->ns, str_of(p->with_claims->name), p->body, 1);
 }
 
@@ -82,6 +83,7 @@ void pending_unassume(struct scheduler *s, struct pending *p)
     if (p->with_claims)
         pod_count_volumes(s, p->assumed, p->ns, str_of(p->with_claims->name), p->body, -1);
     p->assumed = NULL;
+    s->queue.assumed_with_claims -= p->with_claims != NULL;
     s->helped = true;
 }
 

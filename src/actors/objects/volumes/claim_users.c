@@ -4,8 +4,6 @@
 #include "base/mem.h"
 #include "proto/object/pod.h"
 
-#include <stdlib.h>
-
 struct claim_users {
     struct subscriber subscriber;
     struct world *world;
@@ -222,23 +220,4 @@ const struct claim_user *claim_users_next(const struct claim_user *user)
 bool claim_users_any_placed(const struct claim_users *u, istr ns, struct str claim)
 {
     return claim_users_placed(u, ns, claim) != NULL;
-}
-
-static int by_age(const void *a, const void *b)
-{
-    uint64_t x = (*(struct object *const *)a)->id->created_revision,
-             y = (*(struct object *const *)b)->id->created_revision;
-    return x < y ? -1 : x > y;
-}
-
-struct object **claim_users_pods(const struct claim_users *u, istr ns, struct str claim,
-                                 size_t *count)
-{
-    const struct claim_use *use = use_find(u, ns, claim);
-    struct object **pods = mem_alloc((use ? use->pods.count : 0) * sizeof(struct object *));
-    *count = 0;
-    for (const struct tree_node *at = use ? tree_first(&use->pods) : NULL; at; at = tree_next(at))
-        pods[(*count)++] = user_at(at)->pod->object;
-    qsort(pods, *count, sizeof(struct object *), by_age);
-    return pods;
 }

@@ -35,9 +35,4 @@ const struct claim_user *claim_users_from(const struct claim_users *u, istr ns, 
 const struct claim_user *claim_users_placed(const struct claim_users *u, istr ns, struct str claim);
 const struct claim_user *claim_users_next(const struct claim_user *user);
 
-/* Returns the pods that use the claim, oldest first. The caller frees the array with mem_free; the pods are
- * borrowed. */
-struct object **claim_users_pods(const struct claim_users *u, istr ns, struct str claim,
-                                 size_t *count);
-
 #endif

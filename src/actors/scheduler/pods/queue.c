@@ -215,4 +215,5 @@ void queue_clear(struct queue *q)
     for (size_t i = 0; (p = map_next(&q->by_uid, &i));) queue_remove(q, p);
     map_free(&q->by_uid);
     map_free(&q->groups);
+    q->assumed_with_claims = 0;
 }

@@ -81,6 +81,7 @@ struct queue {
     struct tree ready;
     struct tree later; /* The pods that wait for a retry, sorted by due_ms. */
     struct list blocked, reporting, claiming;
+    size_t assumed_with_claims; /* The number of assumed pods that use claims. */
 };
 
 void queue_init(struct queue *q);

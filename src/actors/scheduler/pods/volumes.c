@@ -78,21 +78,29 @@ static void add_delayed(const struct volume_source *from, struct pod_volumes *v,
 #define TAKEN                                                                                      \
     "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode"
 
+static void add_holder(struct pod_volumes *v, const struct claim_user *user)
+{
+    if (v->holder && v->holder != user->created_revision) volumes_problem(v, TAKEN);
+    v->holder = user->created_revision;
+}
+
 /* If the claim is ReadWriteOncePod, records in v->holder another unfinished pod that holds it, because that pod is
  * bound to a node or has had one chosen. A second holder sets v->problem, because evicting one pod would not help. */
 static void add_holders(const struct volume_source *from, struct pod_volumes *v,
                         const struct object *pod, const struct object *claim)
 {
     if (!(access_modes_of(doc_path(claim->body, "spec")) & ONE_POD)) return;
-    size_t count;
-    mem_auto struct object **pods =
-        claim_users_pods(from->users, claim->id->ns, object_name(claim), &count);
-    for (size_t i = 0; i < count; i++) {
-        const struct pending *p = queue_find(from->queue, &pods[i]->id->uid);
-        if (pods[i] == pod || pod_is_finished(pods[i]) || !(pods[i]->node || (p && p->assumed)))
-            continue;
-        if (v->holder && v->holder != pods[i]->id->created_revision) volumes_problem(v, TAKEN);
-        v->holder = pods[i]->id->created_revision;
+    const struct claim_user *user =
+        claim_users_placed(from->users, claim->id->ns, object_name(claim));
+    for (; user && !v->problem; user = claim_users_next(user))
+        if (user->pod->object != pod && !pod_is_finished(user->pod->object)) add_holder(v, user);
+    if (!from->queue->assumed_with_claims) return;
+    user = claim_users_from(from->users, claim->id->ns, object_name(claim), STR(""));
+    for (; user && !user->node; user = claim_users_next(user)) {
+        const struct pending *p = queue_find(from->queue, &user->pod->object->id->uid);
+        if (user->pod->object == pod || !p || !p->assumed) continue;
+        add_holder(v, user);
+        return; /* The scheduler chooses a node for only one user at a time. */
     }
 }
 
