@@ -108,6 +108,58 @@ static uint64_t cost_of_changing_a_claim(unsigned pods)
     return cost;
 }
 
+static uint64_t cost_of_sharing_an_exclusive_claim(unsigned pods)
+{
+    static const char spec[] =
+        "'spec':{" CONTAINERS
+        ",'volumes':[{'name':'v','persistentVolumeClaim':{'claimName':'o0'}}]}";
+    struct sched_fixture p = open_alone();
+    fixture_create(p.fixture, kind_storageclass,
+                   "{'metadata':{'name':'slow'},'provisioner':'example.com/slow',"
+                   "'volumeBindingMode':'WaitForFirstConsumer'}");
+    send_objects(&p, kind_pvc, 0, 1,
+                 "'spec':{'storageClassName':'slow','accessModes':['ReadWriteOncePod']}");
+    send_objects(&p, kind_pod, 0, pods, spec);
+    uint64_t before = work_done();
+    send_objects(&p, kind_pod, pods, 10, spec);
+    uint64_t cost = work_done() - before;
+    /* From here on, the oldest pod holds the claim while it waits for the volume. */
+    send_objects(&p, kind_node, 0, 1, NODE);
+    fixture_advance(p.fixture, 5000);
+    const struct list *claiming = &p.scheduler->queue.claiming;
+    assert_true(!list_empty(claiming) && claiming->next == claiming->prev);
+    before = work_done();
+    send_objects(&p, kind_pod, pods + 10, 10, spec);
+    cost += work_done() - before;
+    fixture_free(p.fixture);
+    return cost / 20;
+}
+
+/* The first budgets build the index of labels. A budget without a selector covers no pods. */
+static uint64_t cost_of_two_small_budgets(unsigned pods)
+{
+    enum { ROUNDS = 20 };
+    struct sched_fixture p = open_alone();
+    const struct kind *budgets = p.scheduler->kind_budget;
+    send_objects(&p, kind_node, 0, pods / 10, NODE);
+    send_objects(&p, kind_pod, 0, pods, "'spec':{" CONTAINERS "}");
+    assert_non_null(world_first(p.fixture->world, kind_pod, NULL)); /* This sorts the pods. */
+    p.fixture->has_short_turns = true;
+    p.fixture->longest_turn = 0;
+    uint64_t before = 0;
+    for (unsigned i = 1; i <= 2 * ROUNDS; i++) {
+        send_objects(&p, budgets, i, 1, "'spec':{'selector':{'matchLabels':{'app':'b'}}}");
+        send_objects(&p, budgets, 0, 1, "'spec':{}");
+        fixture_delete(p.fixture, budgets, "o0");
+        fixture_settle(p.fixture);
+        if (i == ROUNDS) before = work_done();
+    }
+    uint64_t cost = (work_done() - before) / ROUNDS;
+    assert_in_range(p.fixture->longest_turn, 0, WORK_PER_MS / 4);
+    sched_close(&p);
+    return cost;
+}
+
 static void assert_constant(const char *change, uint64_t (*cost)(unsigned), unsigned pods)
 {
     unsigned long long small = cost(pods), large = cost(10 * pods);
@@ -120,6 +172,18 @@ static void one_change_costs_the_same_among_ten_times_as_many_pods(void **state)
     (void)state;
     assert_constant("replacing a pod", cost_of_replacing_a_pod, 500);
     assert_constant("changing a claim", cost_of_changing_a_claim, 200);
+}
+
+static void a_budget_costs_only_its_own_pods(void **state)
+{
+    (void)state;
+    assert_constant("two budgets", cost_of_two_small_budgets, 500);
+}
+
+static void the_holder_of_a_claim_is_found_without_reading_all_users(void **state)
+{
+    (void)state;
+    assert_constant("another user", cost_of_sharing_an_exclusive_claim, 200);
 }
 
 static void the_indexes_stay_right_if_every_step_ends_the_turn(void **state)
@@ -163,6 +227,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_leader_reads_and_ranks_many_nodes_in_short_turns),
         cmocka_unit_test(one_change_costs_the_same_among_ten_times_as_many_pods),
+        cmocka_unit_test(a_budget_costs_only_its_own_pods),
+        cmocka_unit_test(the_holder_of_a_claim_is_found_without_reading_all_users),
         cmocka_unit_test(the_indexes_stay_right_if_every_step_ends_the_turn),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
