@@ -47,7 +47,7 @@ void dependents_init(struct dependents *d, struct reconciler *controller,
 void dependents_free(struct dependents *d);
 /* Updates the index. Call it from the reconciler's `changed` for every change; it ignores unrelated kinds. */
 void dependents_changed(struct dependents *d, const struct change *change);
-/* Empties the index. Call it from the reconciler's `restored`. The reconciler's `takes` must list the kind of the owners
+/* Empties the index. Call it from the reconciler's `restored`. The reconciler's `takes` must list the owners' kind
  * before that of the dependents. */
 void dependents_restored(struct dependents *d);
 
