@@ -190,10 +190,11 @@ static bool admitted(struct world *w, const struct actor *a, const struct comman
     return *out_body != NULL;
 }
 
-/* A follower may decide a dry run. It counts only while entries arrive, so a retry might never succeed there. */
+/* A dry run finishes the count. It cannot wait like a write, because a follower may decide it and takes no turns. */
 static const struct quotas *quotas_for(struct world *w, const struct command *c)
 {
-    if (c->dry_run) quotas_count(&w->admission->quotas, SIZE_MAX);
+    if (quotas_are_counting(&w->admission->quotas, c))
+        quotas_count(&w->admission->quotas, SIZE_MAX);
     return &w->admission->quotas;
 }
 
@@ -344,12 +345,6 @@ static void admission_count_quotas(struct subscriber *s)
     quotas_count(&container_of(s, struct admission, subscriber)->quotas, OBJECTS);
 }
 
-static void admission_turn(struct subscriber *s, uint64_t now_ms)
-{
-    (void)now_ms;
-    admission_count_quotas(s);
-}
-
 static void read_cluster_info(struct admission *a)
 {
     read_legacy_setting(a);
@@ -376,8 +371,7 @@ struct admission *admission_new(const struct admission_options *options)
     a->subscriber = (struct subscriber){.name = "admission",
                                         .changed = admission_changed,
                                         .restored = admission_restored,
-                                        .entry_done = admission_count_quotas,
-                                        .turn = admission_turn};
+                                        .entry_done = admission_count_quotas};
     a->world = w;
     a->issuer = options->issuer;
     read_cluster_info(a);

@@ -1,5 +1,6 @@
 /* Routes commands through the actors' mailboxes and decides them, on the leader. */
 #include "actors/admission/addresses/service_range.h"
+#include "actors/admission/quotas/quota.h"
 #include "actors/system/sites_secret.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
@@ -36,6 +37,7 @@ struct system *system_new(const struct system_options *options)
     list_init(&s->open_commands);
     list_init(&s->in_flight_commands);
     list_init(&s->backlog);
+    list_init(&s->uncounted);
     list_init(&s->reports);
     list_init(&s->reviewed);
     list_init(&s->refused);
@@ -169,10 +171,24 @@ static void system_place(struct system *s, struct command *c, struct event *e)
     c->placed = e->placed_by.p != NULL;
 }
 
+static void system_queue(struct system *s, struct list *list, uint32_t *count, struct command *c)
+{
+    if (*count >= s->options.backlog_max) {
+        command_refuse(c, 429, "TooManyRequests", "the masters are overloaded, try again later");
+        return;
+    }
+    list_push(list, &c->link);
+    ++*count;
+}
+
 static void system_decide(struct system *s, struct actor *a, struct command *c)
 {
     if (command_answer_repeated(s, c)) return;
     if (c->op == COMMAND_ERASE && system_refuses_erasure(s, c)) return;
+    if (!c->dry_run && quotas_are_counting(admission_quotas(s->admission), c)) {
+        system_queue(s, &s->uncounted, &s->uncounted_count, c);
+        return;
+    }
     struct decision d = {.result.http = c->op == COMMAND_CREATE ? 201 : 200, .result.reason = ""};
     c->actor = a;
     if (!command_admit(s, c)) return;
@@ -224,16 +240,6 @@ void system_route(struct system *s, struct command *c)
 static bool command_is_report(const struct command *c)
 {
     return c->op == COMMAND_STATUS && c->kind == kind_pod;
-}
-
-static void system_queue(struct system *s, struct list *list, uint32_t *count, struct command *c)
-{
-    if (*count >= s->options.backlog_max) {
-        command_refuse(c, 429, "TooManyRequests", "the masters are overloaded, try again later");
-        return;
-    }
-    list_push(list, &c->link);
-    ++*count;
 }
 
 /* Returns whether a client's write must succeed even when disk space is low. Controllers that run as pods, including
@@ -323,7 +329,9 @@ void system_lead(struct system *s, bool leads)
         batch_abandon(s);
         command_refuse_all(&s->backlog, 503, "ServiceUnavailable", "the leader changed, try again");
         command_refuse_all(&s->reports, 503, "ServiceUnavailable", "the leader changed, try again");
-        s->backlog_count = s->report_count = 0;
+        command_refuse_all(&s->uncounted, 503, "ServiceUnavailable",
+                           "the leader changed, try again");
+        s->backlog_count = s->uncounted_count = s->report_count = 0;
         command_admissions_abandon(s);
     }
     subscribers_tell_lead(s);
@@ -347,7 +355,7 @@ uint64_t system_held_until(const struct system *s)
 struct system_load system_load(const struct system *s)
 {
     return (struct system_load){
-        .backlog = s->backlog_count,
+        .backlog = s->backlog_count + s->uncounted_count,
         .reports = s->report_count,
         .in_flight_events = s->in_flight_events,
         .open_events = s->open.event_count,

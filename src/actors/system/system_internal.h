@@ -40,6 +40,7 @@ struct system {
     struct txn open_txn;            /* The last transaction in the next entry. */
     struct list in_flight_commands; /* The commands whose events are in the proposed entry. */
     struct list backlog;            /* Commands that arrived while the batch was full. */
+    struct list uncounted;          /* Commands that wait until a quota has been counted. */
     /* Queued pod status updates, which have lower priority than all other commands. */
     struct list reports;
     /* The number of client commands in the next entry, and the number expected once all recently answered clients have
@@ -50,7 +51,7 @@ struct system {
     /* The time at which a client was last answered, and how many entries with client commands preceded that without a
      * pause (see SYSTEM_STEADY_MS). */
     uint64_t client_answered_ms, steady_entries;
-    uint32_t backlog_count, report_count, in_flight_events;
+    uint32_t backlog_count, uncounted_count, report_count, in_flight_events;
     /* The reviews in progress (struct review_ticket), ordered by deadline. */
     struct list reviewed;
     struct map review_by_number;

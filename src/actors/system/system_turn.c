@@ -2,6 +2,7 @@
  *
  * Those that had work left after the last turn share SYSTEM_TURN_COST equally. Everybody makes at least one step in
  * each turn, so nobody starves, and a turn exceeds its limit by little more than those steps. */
+#include "actors/admission/quotas/quota.h"
 #include "actors/system/system_internal.h"
 
 enum {
@@ -50,6 +51,22 @@ static void queue_turn(struct system *s, struct list *list, uint32_t *count, siz
     while (s->leads && !batch_full(s) && entry_size(&s->open) < bytes && !list_empty(list)) {
         --*count;
         system_route(s, container_of(list_shift(list), struct command, link));
+        if (system_turn_is_over(s)) return;
+    }
+}
+
+/* Counts the quotas for which commands wait, and continues with those commands in their order. */
+static void uncounted_turn(struct system *s)
+{
+    struct quotas *quotas = admission_quotas(s->admission);
+    share_begin(&s->turn);
+    while (!list_empty(&s->uncounted)) {
+        if (quotas_are_counting(quotas, container_of(s->uncounted.next, struct command, link))) {
+            quotas_count(quotas, STEP_OBJECTS);
+        } else {
+            s->uncounted_count--;
+            system_continue(s, container_of(list_shift(&s->uncounted), struct command, link));
+        }
         if (system_turn_is_over(s)) return;
     }
 }
@@ -106,6 +123,7 @@ void system_turn(struct system *s, uint64_t now_ms)
     /* Pod status updates are guaranteed a quarter of the batch. */
     queue_turn(s, &s->reports, &s->report_count, whole / 4);
     subscribers_turn(s, now_ms);
+    uncounted_turn(s);
     queue_turn(s, &s->backlog, &s->backlog_count, whole);
     /* While an entry is in flight, half of the next one is kept free for other commands that may still arrive. */
     queue_turn(s, &s->reports, &s->report_count, s->in_flight ? whole / 2 : whole);
@@ -117,7 +135,7 @@ void system_turn(struct system *s, uint64_t now_ms)
 bool system_has_work(const struct system *s)
 {
     if (!s->leads) return false;
-    return s->turn.unfinished || s->turn.has_waiting ||
+    return s->turn.unfinished || s->turn.has_waiting || s->uncounted_count ||
            (!s->in_flight && !s->held_until_ms &&
             (s->open.event_count || s->backlog_count || s->report_count));
 }

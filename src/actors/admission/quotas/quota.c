@@ -8,9 +8,8 @@
 #include "proto/object/pod_resize.h"
 #include "proto/scalar/quantity.h"
 
-enum {
-    COUNTED_AT_ONCE = 2000
-}; /* A new quota in a namespace with fewer objects is complete immediately. */
+/* A new quota in a namespace with fewer objects is complete immediately. */
+enum { COUNTED_AT_ONCE = 2000 };
 
 struct quota_recount {
     struct list link;
@@ -109,7 +108,7 @@ quota_sum quota_entry_reported(const struct quota_entry *entry)
     return entry->used + (entry->exempt < room ? entry->exempt : room);
 }
 
-bool quota_counts(const struct quota *q, const struct kind *kind)
+static bool quota_counts(const struct quota *q, const struct kind *kind)
 {
     for (unsigned i = 0; i < q->count; i++)
         if (measure_applies_to(&q->entries[i].measure, kind)) return true;
@@ -160,6 +159,21 @@ void quotas_count(struct quotas *all, size_t objects)
         objects = recount_continue(container_of(it, struct quota_recount, link)->quota, objects);
         if (!objects) return;
     }
+}
+
+bool quotas_are_counting(const struct quotas *all, const struct command *c)
+{
+    if (list_empty(&all->recounts)) return false;
+    bool is_limited =
+        c->op == COMMAND_CREATE || (c->op == COMMAND_UPDATE && quotas_apply_to_updates(c->kind));
+    const struct quota_namespace *qn = is_limited ? quotas_namespace(all, c->ns) : NULL;
+    if (!qn) return false;
+    list_each(it, &qn->quotas)
+    {
+        const struct quota *q = container_of(it, struct quota, link);
+        if (q->recount && quota_counts(q, c->kind)) return true;
+    }
+    return false;
 }
 
 /* Returns false for an object that a recount has yet to reach, and whose changes therefore must not be applied. */

@@ -3,8 +3,8 @@
  * Usage is updated on every change in a namespace that has quotas, and a new quota counts the objects of its namespace
  * once. A command that is decided but not committed yet has a reservation (struct quota_hold), which counts as usage
  * until its events are folded or have failed. A quota is therefore never exceeded, however many creations are in
- * flight. A large namespace is counted over several turns, during which the writes that the quota limits must be
- * retried. Admission owns this state, and only the core thread may use it. */
+ * flight. A large namespace is counted over several turns, during which the writes that the quota limits wait.
+ * Admission owns this state, and only the core thread may use it. */
 #ifndef LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_H
 #define LOGSHIP_ACTORS_ADMISSION_QUOTAS_QUOTA_H
 
@@ -83,8 +83,8 @@ void quotas_changed(struct quotas *q, const struct change *c);
 void quotas_restored(struct quotas *q);
 /* Counts at most `objects` more objects for the quotas whose usage is incomplete. */
 void quotas_count(struct quotas *q, size_t objects);
-/* Returns whether the quota limits objects of this kind. */
-bool quota_counts(const struct quota *q, const struct kind *kind);
+/* Returns whether the usage of a quota that limits this command is incomplete, so that it cannot be decided yet. */
+bool quotas_are_counting(const struct quotas *q, const struct command *c);
 /* Drops the references to the most recently measured pod bodies. */
 void quotas_forget(struct quotas *q);
 

@@ -136,13 +136,7 @@ bool quotas_allow(const struct quotas *all, const struct actor *a, struct mp bef
     }
     list_each(it, &qn->quotas)
     {
-        struct quota *q = container_of(it, struct quota, link);
-        if (!has_room(q, a, before, after, out)) return false;
-        if (!q->recount || !quota_counts(q, a->kind)) continue;
-        result_refuse(&out->result, 429, "TooManyRequests",
-                      "the usage of quota %s is still being counted, try again",
-                      q->object->id->name);
-        return false;
+        if (!has_room(container_of(it, struct quota, link), a, before, after, out)) return false;
     }
     return true;
 }

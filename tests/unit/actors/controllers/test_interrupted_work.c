@@ -116,6 +116,15 @@ static void catching_up_does_not_count_against_nodes(void **state)
     fixture_close(s);
 }
 
+static void create_pod_later(struct fixture *s, unsigned number, struct outcome *out)
+{
+    struct command *c = command_for(COMMAND_CREATE, POD(""), number);
+    c->done = fixture_record;
+    c->data = out;
+    system_send(s->system, c);
+    assert_false(out->done);
+}
+
 static void a_large_namespace_is_counted_in_steps(void **state)
 {
     (void)state;
@@ -123,13 +132,18 @@ static void a_large_namespace_is_counted_in_steps(void **state)
     create_many(s, POD(""), 5000);
     s->has_short_turns = true;
     send_unchecked(s, COMMAND_CREATE, QUOTA("4999"), 0);
-    assert_int_equal(fixture_send(s, command_for(COMMAND_CREATE, POD(""), 5000)).http, 429);
+    struct outcome abandoned = {0}, fits = {0}, exceeds = {0};
+    create_pod_later(s, 5000, &abandoned);
+    fixture_fail_over(s);
+    assert_int_equal(abandoned.http, 503);
+    create_pod_later(s, 5000, &fits);
+    create_pod_later(s, 5001, &exceeds);
     send_unchecked(s, COMMAND_DELETE, POD(""), 0);   /* This pod has been counted. */
     send_unchecked(s, COMMAND_DELETE, POD(""), 999); /* This one has not. */
     settle(s);
-    assert_true(mp_is(status_path(fixture_get(s, kind_quota, "q")->status, "used.pods"), "4998"));
-    assert_int_equal(fixture_send(s, command_for(COMMAND_CREATE, POD(""), 5000)).http, 201);
-    assert_int_equal(fixture_send(s, command_for(COMMAND_CREATE, POD(""), 5001)).http, 403);
+    assert_true(mp_is(status_path(fixture_get(s, kind_quota, "q")->status, "used.pods"), "4999"));
+    assert_int_equal(fits.http, 201);
+    assert_int_equal(exceeds.http, 403);
     fixture_close(s);
 }
 
@@ -161,6 +175,22 @@ static void a_new_leader_deletes_all_pods_of_a_missing_node(void **state)
     fixture_close(s);
 }
 
+static void a_quota_is_counted_without_its_controller(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    create_many(s, POD(""), 3000);
+    controllers_stop(s->controllers);
+    for (int dry_run = 0; dry_run < 2; dry_run++) {
+        send_unchecked(s, COMMAND_CREATE, QUOTA("3000"), 0);
+        struct command *c = command_for(COMMAND_CREATE, POD(""), 3000);
+        c->dry_run = dry_run;
+        assert_int_equal(fixture_send(s, c).http, 403);
+        send_unchecked(s, COMMAND_DELETE, QUOTA("3000"), 0);
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +199,7 @@ int main(void)
         cmocka_unit_test(a_large_namespace_is_counted_in_steps),
         cmocka_unit_test(a_large_namespace_is_emptied_in_steps),
         cmocka_unit_test(a_new_leader_deletes_all_pods_of_a_missing_node),
+        cmocka_unit_test(a_quota_is_counted_without_its_controller),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
