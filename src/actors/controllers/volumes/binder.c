@@ -111,6 +111,7 @@ static bool add_volume(void *ctx, struct object *volume)
 static void stop_waiting(struct binder *b, const struct object *o)
 {
     binder_forget_event(b, o);
+    mem_free(map_del(&b->gone, &o->id->uid, sizeof o->id->uid));
     wait_lists_remove(&b->for_class, o);
     wait_lists_remove(&b->for_volume, o);
 }

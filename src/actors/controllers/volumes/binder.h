@@ -24,7 +24,7 @@ struct binder {
     struct recorder *recorder;
     /* Maps the UID of a waiting claim or volume to the last Event that was recorded about it. */
     struct map told;
-    /* Maps the name of a missing node to the time since which its volumes have been waiting for it. */
+    /* Maps the UID of a released volume to the time since which it has been waiting for its missing node. */
     struct map gone;
     uint32_t gone_node_ms;
     /* The claims that any free volume of a StorageClass may suit, by the name of the class. */

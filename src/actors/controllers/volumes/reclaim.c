@@ -21,19 +21,19 @@ static bool is_simulated(const struct object *node)
 }
 
 struct gone_node {
-    istr name;
+    struct uid volume;
     uint64_t since_ms;
 };
 
 /* Returns the time at which this leader first found the node missing. The volume is kept for a while after that,
  * because a node that returns removes the directory itself. */
-static uint64_t gone_since(struct binder *b, istr name, uint64_t now_ms)
+static uint64_t gone_since(struct binder *b, const struct uid *volume, uint64_t now_ms)
 {
-    struct gone_node *g = map_get(&b->gone, &name, sizeof name);
+    struct gone_node *g = map_get(&b->gone, volume, sizeof *volume);
     if (!g) {
         g = mem_new(struct gone_node);
-        *g = (struct gone_node){name, now_ms};
-        map_put(&b->gone, &g->name, sizeof g->name, g);
+        *g = (struct gone_node){*volume, now_ms};
+        map_put(&b->gone, &g->volume, sizeof g->volume, g);
     }
     return g->since_ms;
 }
@@ -42,10 +42,11 @@ static bool nobody_has_directory(const struct binder_work *w)
 {
     struct binder *b = w->binder;
     uint64_t now_ms = w->item->queue->now_ms;
-    istr name = istr_get(local_path_node(doc_root(w->object->body)));
-    const struct object *node = world_get(b->reconciler.world, kind_node, NULL, istr_str(name));
-    if (!node) return now_ms >= gone_since(b, name, now_ms) + b->gone_node_ms;
-    mem_free(map_del(&b->gone, &name, sizeof name));
+    const struct uid *volume = &w->object->id->uid;
+    struct str name = local_path_node(doc_root(w->object->body));
+    const struct object *node = world_get(b->reconciler.world, kind_node, NULL, name);
+    if (!node) return now_ms >= gone_since(b, volume, now_ms) + b->gone_node_ms;
+    mem_free(map_del(&b->gone, volume, sizeof *volume));
     return is_simulated(node);
 }
 

@@ -191,6 +191,26 @@ static void a_quota_is_counted_without_its_controller(void **state)
     fixture_close(s);
 }
 
+static void a_missing_node_is_forgotten_with_its_volume(void **state)
+{
+    (void)state;
+    static const char released[] =
+        "persistentvolumes {'metadata':{'name':'v#','annotations':{'logship.io/node':'n0',"
+        "'pv.kubernetes.io/provisioned-by':'logship.io/local-path'}},"
+        "'spec':{'local':{'path':'pvc-#'},'persistentVolumeReclaimPolicy':'Delete',"
+        "'claimRef':{'namespace':'default','name':'c','uid':'u'}}}";
+    struct fixture *s = fixture_open(&fixture_times);
+    for (unsigned absence = 0; absence < 2; absence++) {
+        create_many(s, NODE, 1);
+        send_unchecked(s, COMMAND_DELETE, NODE, 0);
+        create_many(s, released, 1);
+        assert_true(fixture_has(s, kind_pv, "v0"));
+        fixture_advance(s, fixture_times.gone_node_ms + 16000);
+        assert_false(fixture_has(s, kind_pv, "v0"));
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +220,7 @@ int main(void)
         cmocka_unit_test(a_large_namespace_is_emptied_in_steps),
         cmocka_unit_test(a_new_leader_deletes_all_pods_of_a_missing_node),
         cmocka_unit_test(a_quota_is_counted_without_its_controller),
+        cmocka_unit_test(a_missing_node_is_forgotten_with_its_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
