@@ -102,6 +102,7 @@ static void claim_bind(const struct binder_work *w, const struct object *volume)
     const struct object *claim = w->object;
     struct mp ref = doc_path(volume->body, "spec.claimRef");
     if (!mp_str(mp_get(ref, "uid")).n && volume->deleted_s) {
+        wait_lists_add(&w->binder->for_volume, object_name(volume), claim);
         binder_wait(w);
     } else if (!mp_str(mp_get(ref, "uid")).n) {
         volume_index_hold(&w->binder->volumes, volume, w->item->queue->now_ms + HOLD_MS);

@@ -211,6 +211,24 @@ static void a_missing_node_is_forgotten_with_its_volume(void **state)
     fixture_close(s);
 }
 
+static void a_claim_is_bound_when_its_volume_is_replaced(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&fixture_times);
+    create_many(s, VOLUME, 1);
+    fixture_edit(s, kind_pv, "v0", "metadata.finalizers", "['a.example/b']");
+    settle(s);
+    fixture_delete(s, kind_pv, "v0");
+    fixture_create(s, kind_pvc,
+                   "{'metadata':{'name':'c'},'spec':{'volumeName':'v0','storageClassName':'',"
+                   "'accessModes':['ReadWriteMany'],'resources':{'requests':{'storage':'1Gi'}}}}");
+    settle(s);
+    fixture_edit(s, kind_pv, "v0", "metadata.finalizers", "[]");
+    create_many(s, VOLUME, 1);
+    assert_true(mp_is(status_path(fixture_get(s, kind_pvc, "c")->status, "phase"), "Bound"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,6 +239,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_deletes_all_pods_of_a_missing_node),
         cmocka_unit_test(a_quota_is_counted_without_its_controller),
         cmocka_unit_test(a_missing_node_is_forgotten_with_its_volume),
+        cmocka_unit_test(a_claim_is_bound_when_its_volume_is_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
