@@ -31,6 +31,15 @@ void node_lifecycle_heartbeat(struct subscriber *s, istr node, uint64_t now_ms)
     if (object) node_lease_create(l, object);
 }
 
+/* Returns the number of nodes that have neither been delivered to the controller nor sent a heartbeat. */
+static size_t count_unknown_nodes(const struct node_lifecycle *l)
+{
+    size_t all = world_count(l->reconciler.world, kind_node);
+    size_t known = l->nodes.count + l->heard_early.count;
+    return all > known ? all - known : 0;
+}
+
+/* Unknown nodes count as awaited, because a new leader would otherwise report that all nodes have reconnected. */
 size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names)
 {
     enum { NAMED = 5 };
@@ -42,8 +51,14 @@ size_t node_lifecycle_awaited(struct subscriber *s, struct buf *names)
         buf_printf(names, "%s%s", count ? ", " : "", n->name);
         if (++count == NAMED) break;
     }
-    if (l->awaited_ready > NAMED) buf_puts(names, " and others");
-    return l->awaited_ready;
+    size_t unknown = count_unknown_nodes(l);
+    struct actor *a =
+        unknown ? world_resume(l->reconciler.world, kind_node, NULL, &s->catch_up.cursor) : NULL;
+    for (; a && count < NAMED; a = world_next(a, NULL))
+        if (!map_get(&l->heard_early, a->name, a->name_len))
+            buf_printf(names, "%s%s", count++ ? ", " : "", a->name);
+    if (l->awaited_ready + unknown > NAMED) buf_puts(names, " and others");
+    return l->awaited_ready + unknown;
 }
 
 /* Returns whether nodes are still connecting to this leader at a high rate. Thousands of nodes may need longer than one

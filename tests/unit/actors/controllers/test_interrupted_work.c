@@ -229,6 +229,23 @@ static void a_claim_is_bound_when_its_volume_is_replaced(void **state)
     fixture_close(s);
 }
 
+static void nodes_are_awaited_before_they_are_delivered(void **state)
+{
+    (void)state;
+    struct fixture *s =
+        fixture_open_as(&fixture_times, &(struct system_options){.catch_up_objects = 1});
+    create_many(s, NODE, 3);
+    fixture_fail_over(s);
+    controllers_node_heartbeat(s->controllers, istr_of("n1"), s->now_ms);
+    for (unsigned turn = 0; turn < 5; turn++) {
+        buf_auto struct buf names = BUF_INIT;
+        assert_int_equal(controllers_awaited_nodes(s->controllers, &names), 2);
+        assert_string_equal(names.data, "n0, n2");
+        fixture_turn(s);
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +257,7 @@ int main(void)
         cmocka_unit_test(a_quota_is_counted_without_its_controller),
         cmocka_unit_test(a_missing_node_is_forgotten_with_its_volume),
         cmocka_unit_test(a_claim_is_bound_when_its_volume_is_replaced),
+        cmocka_unit_test(nodes_are_awaited_before_they_are_delivered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
