@@ -49,11 +49,6 @@ static void sweep(struct delay_queue *q, uint64_t until_ms)
     }
 }
 
-void delay_queue_add_all(struct delay_queue *q)
-{
-    sweep(q, UINT64_MAX);
-}
-
 bool delay_queue_has_delayed(const struct delay_queue *q)
 {
     for (size_t i = 0; i < COUNT_OF(q->wheel); i++)

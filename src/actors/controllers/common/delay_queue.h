@@ -26,8 +26,6 @@ void delay_queue_item_init(struct delay_queue_item *item);
 void delay_queue_add(struct delay_queue *q, struct delay_queue_item *item);
 /* Schedules the item for `due_ms`. If the item is already queued, the earlier of the two times applies. */
 void delay_queue_add_at(struct delay_queue *q, struct delay_queue_item *item, uint64_t due_ms);
-/* Makes all queued items due immediately. */
-void delay_queue_add_all(struct delay_queue *q);
 bool delay_queue_has_delayed(const struct delay_queue *q);
 void delay_queue_remove(struct delay_queue_item *item);
 /* Removes and returns the next item that is due. Returns NULL if no item is due. */

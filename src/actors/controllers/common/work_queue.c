@@ -91,11 +91,6 @@ size_t work_queue_depth(const struct work_queue *q)
     return count;
 }
 
-void work_queue_wake(struct work_queue *q)
-{
-    delay_queue_add_all(&q->delays);
-}
-
 struct work_item *work_queue_take(struct work_queue *q, uint64_t now_ms)
 {
     q->now_ms = now_ms;

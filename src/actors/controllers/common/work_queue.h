@@ -90,9 +90,6 @@ void work_queue_drop_scans(struct work_queue *q);
 /* Returns the number of items that are due. It takes linear time. */
 size_t work_queue_depth(const struct work_queue *q);
 
-/* Makes all delayed items due immediately. Call it after a change that many of them may be waiting for. */
-void work_queue_wake(struct work_queue *q);
-
 /* Returns the next item that is due, or NULL if there is none. The caller must finish the item with work_item_done. */
 struct work_item *work_queue_take(struct work_queue *q, uint64_t now_ms);
 void work_item_done(struct work_item *item);
