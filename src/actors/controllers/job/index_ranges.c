@@ -1,6 +1,7 @@
 #include "actors/controllers/job/index_ranges.h"
 
 #include "base/mem.h"
+#include "base/work.h"
 
 #include <stdlib.h>
 
@@ -27,6 +28,7 @@ static bool parse_range(struct str text, struct index_range *out)
 static void append(struct index_ranges *r, struct index_range next)
 {
     struct index_range *last = r->count ? &r->at[r->count - 1] : NULL;
+    work_add(WORK_STEP);
     if (!last || next.first > last->last + 1)
         r->at[r->count++] = next;
     else if (next.last > last->last)
@@ -71,7 +73,7 @@ int64_t index_ranges_total(const struct index_ranges *r)
     return total;
 }
 
-bool index_ranges_contain(const struct index_ranges *r, int32_t index)
+int32_t index_ranges_gap(const struct index_ranges *r, int32_t index)
 {
     size_t low = 0, high = r->count;
     while (low < high) {
@@ -81,7 +83,12 @@ bool index_ranges_contain(const struct index_ranges *r, int32_t index)
         else
             high = middle;
     }
-    return low < r->count && r->at[low].first <= index;
+    return low < r->count && r->at[low].first <= index ? r->at[low].last + 1 : index;
+}
+
+bool index_ranges_contain(const struct index_ranges *r, int32_t index)
+{
+    return index_ranges_gap(r, index) != index;
 }
 
 int64_t index_ranges_common(const struct index_ranges *a, const struct index_ranges *b)

@@ -22,6 +22,8 @@ void index_ranges_put(const struct index_ranges *r, struct buf *out);
 
 int64_t index_ranges_total(const struct index_ranges *r);
 bool index_ranges_contain(const struct index_ranges *r, int32_t index);
+/* Returns the lowest index that is at least `index` and is not in the set. */
+int32_t index_ranges_gap(const struct index_ranges *r, int32_t index);
 /* Returns the number of indexes that are in both sets. */
 int64_t index_ranges_common(const struct index_ranges *a, const struct index_ranges *b);
 /* Adds the indexes, which may contain duplicates, to the set. The `indexes` array is sorted in place. */

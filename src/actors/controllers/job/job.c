@@ -20,9 +20,14 @@ static struct jobs *jobs_of(struct reconciler *r)
     return container_of(r, struct jobs, reconciler);
 }
 
+static struct job_state *state_find(const struct jobs *j, const struct object *job)
+{
+    return map_get(&j->states, &job->id->uid, sizeof job->id->uid);
+}
+
 static struct job_state *state_of(struct jobs *j, const struct object *job)
 {
-    struct job_state *s = map_get(&j->states, &job->id->uid, sizeof job->id->uid);
+    struct job_state *s = state_find(j, job);
     if (s) return s;
     s = mem_new(struct job_state);
     s->uid = job->id->uid;
@@ -31,10 +36,17 @@ static struct job_state *state_of(struct jobs *j, const struct object *job)
     return s;
 }
 
+static void state_remove(struct jobs *j, struct job_state *s)
+{
+    map_del(&j->states, &s->uid, sizeof s->uid);
+    job_pods_free(&s->pods);
+    mem_free(s);
+}
+
 static void forget_states(struct jobs *j)
 {
     struct job_state *s;
-    for (size_t i = 0; (s = map_next(&j->states, &i));) mem_free(s);
+    for (size_t i = 0; (s = map_next(&j->states, &i));) state_remove(j, s);
     map_free(&j->states);
 }
 
@@ -76,13 +88,17 @@ static void limit_creates(struct job_plan *plan, const struct job_state *state,
     if (waits) work_item_requeue_at(item, state->create_ms);
 }
 
-static void send_creates(struct jobs *j, struct work_item *item, const struct job_view *v,
+/* send_creates and send_pod_commands return false if the item yields. */
+
+static bool send_creates(struct jobs *j, struct work_item *item, const struct job_view *v,
                          const struct job_plan *plan)
 {
-    if (!plan->creates) return;
+    if (!plan->creates) return true;
+    struct work_batch batch = {.item = item};
+    bool yields = false;
     struct reconciler *r = &j->reconciler;
     struct job_pod_maker maker = job_pod_maker_of(v);
-    for (int64_t i = 0; i < plan->creates; i++) {
+    for (int64_t i = 0; i < plan->creates && !yields; i++) {
         char prefix[80], name[96];
         struct doc *body =
             job_pod_body(&maker, v->indexed ? plan->indexes[i] : -1, prefix, sizeof prefix);
@@ -92,8 +108,27 @@ static void send_creates(struct jobs *j, struct work_item *item, const struct jo
         c->node = maker.node;
         c->generates_name = true;
         work_item_send(item, c);
+        yields = work_batch_yields(&batch);
     }
     doc_unref(maker.body);
+    return !yields;
+}
+
+/* Results are handled before pods are created, so that a Job does not create pods faster than it counts them. */
+static bool send_pod_commands(struct jobs *j, struct work_item *item, const struct job_view *v,
+                              const struct job_outcome *outcome, const struct job_plan *plan)
+{
+    struct work_batch batch = {.item = item};
+    for (int64_t i = 0; i < plan->deleted; i++) {
+        send_delete(j, item, plan->deletes[i], job_outcome_fails(outcome));
+        if (work_batch_yields(&batch)) return false;
+    }
+    for (size_t i = 0; i < v->count; i++) {
+        if (!job_pod_can_untrack(v, outcome, v->pods[i])) continue;
+        job_untrack_pod(j, item, v->pods[i]->row.object);
+        if (work_batch_yields(&batch)) return false;
+    }
+    return send_creates(j, item, v, plan);
 }
 
 /* --- syncing a Job --- */
@@ -119,20 +154,17 @@ static void look(struct jobs *j, struct work_item *item, const struct object *jo
                  struct job_state *state)
 {
     struct reconciler *r = &j->reconciler;
-    object_list_auto list = dependents_list(&j->pods, job);
-    job_view_auto v = job_view_read(job, &list, controller_wall_s(r->system));
+    job_view_auto v = job_view_read(job, &state->pods, controller_wall_s(r->system));
+    state->has_more = !job_pods_update(&v, item);
+    if (state->has_more) return;
+    job_view_read_results(&v, r->world);
     job_outcome_auto outcome = job_outcome_of(&v);
     state->next_backoff = job_backoff_next(&v, state->backoff);
+    if (outcome.condition || job->deleted_s) job_view_add_remaining(&v);
     job_plan_auto plan = job_plan_make(&v, &outcome, state->next_backoff);
     limit_creates(&plan, state, item);
     send_status(item, &v, &plan, job_status_next(&v, &plan, &outcome), state->refusals);
-    for (size_t i = 0; i < v.count; i++) {
-        if (plan.deletes[i])
-            send_delete(j, item, v.pods[i].object, job_outcome_fails(&outcome));
-        else if (job_pod_can_untrack(&v, &outcome, &v.pods[i]))
-            job_untrack_pod(j, item, v.pods[i].object);
-    }
-    send_creates(j, item, &v, &plan);
+    state->has_more = !send_pod_commands(j, item, &v, &outcome, &plan) || v.is_partial;
     if (outcome.check_s)
         work_item_requeue_at(item, r->queue.now_ms + (uint64_t)outcome.check_s * 1000);
     if (plan.wait_s) work_item_requeue_at(item, r->queue.now_ms + (uint64_t)plan.wait_s * 1000);
@@ -142,9 +174,20 @@ static void look(struct jobs *j, struct work_item *item, const struct object *jo
  * Job as finished. */
 static void free_all(struct jobs *j, struct work_item *item, const struct object *job)
 {
-    object_list_auto list = dependents_list(&j->pods, job);
-    for (size_t i = 0; i < list.count; i++)
-        if (pod_is_tracked(list.at[i])) job_untrack_pod(j, item, list.at[i]);
+    struct job_state *state = state_find(j, job);
+    if (!state) return;
+    const struct pod_table *table = &state->pods.table;
+    if (!table->all.count) {
+        state_remove(j, state);
+        return;
+    }
+    job_view_auto v = job_view_read(job, &state->pods, controller_wall_s(j->reconciler.system));
+    if (!job_pods_update(&v, item)) return;
+    struct work_batch batch = {.item = item};
+    for (const struct pod_row *row = NULL; (row = pod_table_next(table, JOB_TRACKED, row));) {
+        job_untrack_pod(j, item, row->object);
+        if (work_batch_yields(&batch)) return;
+    }
 }
 
 static bool is_managed_elsewhere(const struct object *job)
@@ -165,7 +208,7 @@ static void reconcile_job(struct jobs *j, struct work_item *item)
         return;
     }
     struct job_state *state = state_of(j, job);
-    if (!rate_limit_take(&state->looks, q->now_ms)) {
+    if (!state->has_more && !rate_limit_take(&state->looks, q->now_ms)) {
         work_item_requeue_at(item, q->now_ms + 1000 / LOOKS_PER_S);
         return;
     }
@@ -207,11 +250,16 @@ static void job_reconcile(struct reconciler *r, struct work_item *item)
         job_strays_reconcile(jobs_of(r), item);
 }
 
-static void job_removed(struct jobs *j, const struct change *c, const struct object_list *pods)
+static void job_turn(struct reconciler *r, uint64_t now_ms)
 {
-    struct job_state *state = map_del(&j->states, &c->before->id->uid, sizeof c->before->id->uid);
-    mem_free(state);
-    job_strays_job_removed(j, pods, c->revision);
+    (void)now_ms;
+    job_strays_turn(jobs_of(r));
+}
+
+static void job_pod_moved(struct dependents *d, const struct object *job,
+                          const struct object *before, struct object *after)
+{
+    job_pods_moved(&state_of(container_of(d, struct jobs, pods), job)->pods, before, after);
 }
 
 static void job_changed(struct reconciler *r, const struct change *change)
@@ -219,25 +267,30 @@ static void job_changed(struct reconciler *r, const struct change *change)
     struct jobs *j = jobs_of(r);
     const struct kind *kind = change_object(change)->id->kind;
     if (kind != kind_job && kind != kind_pod) return;
-    bool removed = kind == kind_job && !change->after;
-    object_list_auto pods = {0};
-    if (removed) pods = dependents_list(&j->pods, change->before);
     dependents_changed(&j->pods, change);
-    if (removed) job_removed(j, change, &pods);
     if (kind == kind_pod) job_strays_pod_changed(j, change);
+    struct job_state *state =
+        kind == kind_job && change->before ? state_find(j, change->before) : NULL;
+    if (!state) return;
+    if (change->after) {
+        job_pods_job_changed(&state->pods, change->before, change->after);
+    } else {
+        job_strays_job_removed(j, &state->pods, change->revision);
+        state_remove(j, state);
+    }
 }
 
 static void job_restored(struct reconciler *r)
 {
     struct jobs *j = jobs_of(r);
+    forget_states(j);
     dependents_restored(&j->pods);
-    map_free(&j->strays);
+    buf_free(&j->strays);
 }
 
 static void job_add_all(struct reconciler *r)
 {
     struct jobs *j = jobs_of(r);
-    forget_states(j);
     work_queue_add_all(&r->queue, kind_job);
     job_strays_add_all(j);
 }
@@ -255,6 +308,7 @@ static void job_init(struct reconciler *r, const struct controller_times *times)
     dependents_init(&j->pods, r, kind_job, kind_pod);
     j->pods.finalizer = JOB_TRACKING_FINALIZER;
     j->pods.is_settled = pod_is_settled;
+    j->pods.moved = job_pod_moved;
     j->recorder = recorder_new(r->system, "job-controller", r->queue.user);
 }
 
@@ -263,7 +317,7 @@ static void job_free(struct reconciler *r)
     struct jobs *j = jobs_of(r);
     dependents_free(&j->pods);
     forget_states(j);
-    map_free(&j->strays);
+    buf_free(&j->strays);
     recorder_free(j->recorder);
 }
 
@@ -271,7 +325,7 @@ static const struct reconciler_type job_type = {
     .name = "job",
     .user = "system:serviceaccount:kube-system:job-controller",
     .size = sizeof(struct jobs),
-    .takes = "pods",
+    .takes = "jobs.batch pods",
     .respects_budget = true,
     .init = job_init,
     .free = job_free,
@@ -279,5 +333,6 @@ static const struct reconciler_type job_type = {
     .restored = job_restored,
     .add_all = job_add_all,
     .reconcile = job_reconcile,
+    .turn = job_turn,
     .answered = job_answered};
 const struct controller job_controller = {.name = "job", .reconciler = &job_type};

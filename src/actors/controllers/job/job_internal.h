@@ -3,8 +3,9 @@
  * A pod of a Job carries a tracking finalizer until its result has been recorded, so that no result is lost or counted
  * twice when the leader changes. A terminated pod goes through three steps. First, the status lists its UID in
  * uncountedTerminatedPods (or its index, for an indexed Job). Second, the finalizer is removed. Third, the status
- * counts the pod. Each sync of a Job (job.c) advances all of its pods by one step, using these files:
- *   job_view.c      summarizes the Job and its pods
+ * counts the pod. Each sync of a Job (job.c) advances its terminated pods by one step, using these files:
+ *   job_pods.c      reads the pods that have changed, and keeps totals of all pods
+ *   job_view.c      summarizes the Job and the pods that have a result
  *   job_policy.c    evaluates the pod failure policy and the success policy
  *   job_outcome.c   decides whether the Job has failed or succeeded
  *   job_plan.c      decides which pods to create and delete, and when
@@ -14,14 +15,17 @@
  *
  * job_strays.c removes the finalizer from pods whose Job no longer exists.
  *
- * Pods that have been counted are dropped from the index (dependents.h). The cost of a sync therefore depends on the
- * Job's current pods, and not on how many it has finished. */
+ * Pods that have been counted are dropped from the index (dependents.h), and a sync does not touch pods that just keep
+ * running. It handles at most JOB_RESULTS_MAX results. While more are waiting, it creates no pods and does not declare
+ * success, because both decisions depend on all results. */
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_JOB_JOB_INTERNAL_H
 #define LOGSHIP_ACTORS_CONTROLLERS_JOB_JOB_INTERNAL_H
 
 #include "actors/controllers/common/dependents.h"
+#include "actors/controllers/common/pod_table.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/common/recorder.h"
+#include "actors/controllers/common/work_batch.h"
 #include "actors/controllers/job/index_ranges.h"
 #include "base/rate_limit.h"
 #include "proto/object/condition.h"
@@ -33,20 +37,70 @@
 
 enum failure_action { FAILURE_COUNT, FAILURE_IGNORE, FAILURE_FAIL_INDEX, FAILURE_FAIL_JOB };
 
+enum { JOB_RESULTS_MAX = 1000 };
+
+/* The state of the backoff that delays the replacement of pods that fail repeatedly. */
+struct job_backoff {
+    int64_t failures; /* The number of failures since the last success. */
+    int64_t last_s;   /* The time of the last failure. */
+};
+
+/* The groups in a Job's table of pods. */
+enum job_group {
+    /* Each active pod is in one of the first five groups, which are in the order of deletion. An extra pod has no valid
+     * index, or shares its index with a more useful pod. */
+    JOB_EXTRA,
+    JOB_UNBOUND,
+    JOB_STARTING,
+    JOB_UNREADY,
+    JOB_WORKING,
+    JOB_ACTIVE,
+    JOB_READY,
+    JOB_STOPPING,
+    JOB_TRACKED,
+    JOB_ENDED, /* The pod is tracked, and its result can be recorded now. */
+    JOB_HELD,  /* The pod's failure counts, but is recorded later (replaced_first). */
+    JOB_FATAL, /* The pod's failure fails the whole Job. */
+    JOB_GROUPS
+};
+_Static_assert((int)JOB_GROUPS <= POD_TABLE_GROUPS, "the table has too few groups");
+
 struct job_pod {
-    struct object *object;
+    struct pod_row row;    /* The key is the revision that created the pod. */
+    struct job_slot *slot; /* The pods with the same index, or NULL if the pod has no index. */
+    struct list in_slot;
+    int64_t restarts;        /* The container restarts that count against the backoff limit. */
+    enum job_group progress; /* The pod's group while it is active and not extra. */
     /* The pod's completion index, or -1 if it has none that is valid for this Job. */
     int32_t index;
     bool active;   /* The pod has not finished and is not being deleted. */
     bool stopping; /* The pod is being deleted, and its containers may still be running. */
     bool succeeded, failed;
     bool tracked; /* The pod has the tracking finalizer. */
-    /* The Job's status already lists the pod's result, by UID or as a completed index. */
+    bool in_view; /* The pod is in job_view.pods. */
+    /* The Job's status already lists the pod's result, by UID or as a completed index. It is valid only in a view. */
     bool recorded;
     /* The pod has failed, but keeps its finalizer until its index has a new pod, which inherits the failure count. */
     bool replaced_first;
     /* The action that the pod failure policy prescribes. It is set only for a failed pod. */
     enum failure_action action;
+};
+
+/* The pods that have one completion index. */
+struct job_slot {
+    int32_t index;
+    struct list pods;
+    const struct job_pod *replaced; /* The pod that has replaced_first set, or NULL. */
+    struct job_backoff backoff;     /* The delay of that pod's replacement. */
+};
+
+/* The current pods of one Job. A zeroed struct is empty. */
+struct job_pods {
+    struct pod_table table; /* The rows are of type struct job_pod. */
+    struct map slots;       /* Maps an index to its struct job_slot. */
+    struct number_set changed_slots;
+    struct number_set occupied; /* The indexes whose pod is active or has to terminate first. */
+    int64_t restarts;
 };
 
 struct job_view {
@@ -60,9 +114,12 @@ struct job_view {
     bool indexed, suspended;
     /* A pod that is being deleted is not replaced until it has terminated. */
     bool replaces_ended;
+    bool counts_restarts; /* The pods have the restartPolicy OnFailure. */
 
-    struct job_pod *pods; /* The Job's current pods, oldest first. */
-    size_t count;
+    struct job_pods *all;
+    struct job_pod **pods; /* The pods whose results this sync handles. */
+    size_t count, cap;
+    bool is_partial; /* Further pods have results, which the fields below do not include. */
     int64_t active, ready, stopping;
     /* The numbers of succeeded and failed pods, including those that the status does not count yet. */
     int64_t succeeded, failed;
@@ -73,8 +130,11 @@ struct job_view {
     struct index_ranges failed_indexes;
 };
 #define job_view_auto __attribute__((cleanup(job_view_free))) struct job_view
-struct job_view job_view_read(const struct object *job, const struct object_list *pods,
-                              int64_t now_s);
+/* Reads the Job itself. After job_pods_update, job_view_read_results completes the view. */
+struct job_view job_view_read(const struct object *job, struct job_pods *all, int64_t now_s);
+void job_view_read_results(struct job_view *v, struct world *w);
+/* Adds tracked pods that have no result of their own, for a Job that is ending. */
+void job_view_add_remaining(struct job_view *v);
 void job_view_free(struct job_view *v);
 /* Returns whether the pod's result counts for the Job. It does unless the Job is indexed and the pod has no valid
  * index. */
@@ -82,12 +142,24 @@ static inline bool job_pod_counts(const struct job_view *v, const struct job_pod
 {
     return !v->indexed || p->index >= 0;
 }
+bool job_is_finished(const struct object *job);
+
+/* --- job_pods.c --- */
+void job_pods_moved(struct job_pods *all, const struct object *before, struct object *after);
+/* Marks all pods as unread if the change of the Job affects how they are read. */
+void job_pods_job_changed(struct job_pods *all, const struct object *before,
+                          const struct object *after);
+/* Reads the pods that have changed. Returns false if the item yields. */
+bool job_pods_update(const struct job_view *v, struct work_item *item);
+void job_pods_free(struct job_pods *all);
+/* Returns the slot of the index, or NULL if no pod has that index. */
+struct job_slot *job_pods_slot(const struct job_pods *all, int32_t index);
+bool job_pod_fails_its_index(const struct job_view *v, const struct job_pod *p);
 /* Returns the time at which the pod terminated, as well as that can be determined from the pod. */
 int64_t job_pod_ended_s(const struct object *pod);
 /* Returns how often the pod's index had failed before this pod was created. If `all` is set, failures that the pod
  * failure policy ignores are included. */
 int64_t job_pod_failures(const struct object *pod, bool all);
-bool job_is_finished(const struct object *job);
 
 /* Returns the action that the pod failure policy prescribes for a failed pod (job_policy.c). */
 enum failure_action job_failure_action(struct mp policy, const struct object *pod);
@@ -115,16 +187,11 @@ static inline bool job_outcome_fails(const struct job_outcome *o)
     return o->condition && o->condition[0] == 'F';
 }
 
-/* The state of the backoff that delays the replacement of pods that fail repeatedly. */
-struct job_backoff {
-    int64_t failures; /* The number of failures since the last success. */
-    int64_t last_s;   /* The time of the last failure. */
-};
 struct job_backoff job_backoff_next(const struct job_view *v, struct job_backoff before);
 
 /* The pods that one sync creates and deletes (job_plan.c). */
 struct job_plan {
-    bool *deletes; /* Whether to delete the pod, for each entry of job_view.pods. */
+    struct object **deletes; /* The pods to delete, of which there are `deleted`. */
     int64_t deleted, deleted_ready, deleted_running;
     int64_t creates;
     int32_t *indexes; /* The completion indexes of the new pods, if the Job is indexed. */
@@ -160,7 +227,9 @@ struct doc *job_pod_body(const struct job_pod_maker *m, int32_t index, char *pre
 /* The leader's in-memory state for one Job. A new leader starts from scratch. */
 struct job_state {
     struct uid uid;
+    struct job_pods pods;
     struct rate_limit looks;
+    bool has_more; /* The last sync left work undone, so the next one is not rate limited. */
     /* next_backoff replaces backoff once the status has been written. */
     struct job_backoff backoff, next_backoff;
     unsigned refusals;  /* The number of rejected pod creations since the last successful one. */
@@ -174,8 +243,9 @@ struct jobs {
     struct reconciler reconciler;
     struct dependents pods;
     struct map states; /* Maps the UID of a Job to its struct job_state. */
-    /* Maps a UID to its struct object, for each pod that has the tracking finalizer but no Job. */
-    struct map strays;
+    /* The pods of removed Jobs that have not been queued yet, as an array of struct job_stray. */
+    struct buf strays;
+    bool has_seen_strays;
     struct recorder *recorder;
 };
 
@@ -189,7 +259,8 @@ void job_report_status(struct jobs *j, const struct object *before, const struct
 
 /* --- job_strays.c --- */
 void job_strays_pod_changed(struct jobs *j, const struct change *change);
-void job_strays_job_removed(struct jobs *j, const struct object_list *pods, uint64_t revision);
+void job_strays_job_removed(struct jobs *j, const struct job_pods *pods, uint64_t revision);
+void job_strays_turn(struct jobs *j);
 void job_strays_add_all(struct jobs *j);
 void job_strays_reconcile(struct jobs *j, struct work_item *item);
 

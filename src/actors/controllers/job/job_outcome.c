@@ -36,35 +36,17 @@ static void use_earlier(const struct job_view *v, struct job_outcome *o)
 static void check_pods(const struct job_view *v, struct job_outcome *o)
 {
     struct mp policy = mp_get(v->spec, "podFailurePolicy");
-    for (size_t i = 0; i < v->count; i++) {
-        if (!v->pods[i].failed || v->pods[i].action != FAILURE_FAIL_JOB) continue;
-        mem_auto char *message = job_failure_message(policy, v->pods[i].object);
-        job_outcome_set(o, "FailureTarget", "PodFailurePolicy", message);
-        return;
-    }
-}
-
-static int64_t sum_restarts(const struct object *pod, const char *list)
-{
-    int64_t sum = 0;
-    for (struct mp_iter it = mp_items(status_path(pod->status, list)); mp_iter_next(&it);)
-        sum += mp_i64(mp_get(it.value, "restartCount"), 0);
-    return sum;
+    const struct job_pod *p = pod_table_next(&v->all->table, JOB_FATAL, NULL);
+    if (!p) return;
+    mem_auto char *message = job_failure_message(policy, p->row.object);
+    job_outcome_set(o, "FailureTarget", "PodFailurePolicy", message);
 }
 
 /* With restartPolicy OnFailure, containers restart in place, and each restart counts against the backoff limit like a
  * failed pod. */
 static bool restarts_too_often(const struct job_view *v, int64_t limit)
 {
-    int64_t restarts = 0;
-    if (!mp_is(mp_path(v->spec, "template.spec.restartPolicy"), "OnFailure")) return false;
-    for (size_t i = 0; i < v->count; i++) {
-        const struct job_pod *p = &v->pods[i];
-        if (p->succeeded || mp_is(status_path(p->object->status, "phase"), "Failed")) continue;
-        restarts += sum_restarts(p->object, "containerStatuses") +
-                    sum_restarts(p->object, "initContainerStatuses");
-    }
-    return limit ? restarts >= limit : restarts > 0;
+    return v->counts_restarts && v->all->restarts >= (limit ? limit : 1);
 }
 
 static void check_limits(const struct job_view *v, struct job_outcome *o)
@@ -114,6 +96,6 @@ struct job_outcome job_outcome_of(const struct job_view *v)
     if (!o.condition) check_pods(v, &o);
     if (!o.condition) check_limits(v, &o);
     if (!o.condition && v->indexed) check_indexes(v, &o);
-    if (!o.condition && v->indexed) check_success(v, &o);
+    if (!o.condition && v->indexed && !v->is_partial) check_success(v, &o);
     return o;
 }

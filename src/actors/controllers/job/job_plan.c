@@ -1,7 +1,7 @@
 #include "actors/controllers/job/job_internal.h"
 #include "base/mem.h"
 
-enum { BACKOFF_FIRST_S = 10, BACKOFF_MAX_S = 600, CREATES_MAX = 1000 };
+enum { BACKOFF_FIRST_S = 10, BACKOFF_MAX_S = 600, CREATES_MAX = 1000, DELETES_MAX = 500 };
 
 void job_plan_free(struct job_plan *p)
 {
@@ -15,16 +15,16 @@ struct job_backoff job_backoff_next(const struct job_view *v, struct job_backoff
 {
     int64_t success_s = INT64_MIN;
     for (size_t i = 0; i < v->count; i++) {
-        const struct job_pod *p = &v->pods[i];
+        const struct job_pod *p = v->pods[i];
         if (!p->succeeded || !p->tracked || p->recorded) continue;
-        int64_t at_s = job_pod_ended_s(p->object);
+        int64_t at_s = job_pod_ended_s(p->row.object);
         if (at_s > success_s) success_s = at_s;
     }
     if (success_s != INT64_MIN) before = (struct job_backoff){0};
     for (size_t i = 0; i < v->count; i++) {
-        const struct job_pod *p = &v->pods[i];
+        const struct job_pod *p = v->pods[i];
         if (!p->failed || !p->tracked || p->recorded || !job_pod_counts(v, p)) continue;
-        int64_t at_s = job_pod_ended_s(p->object);
+        int64_t at_s = job_pod_ended_s(p->row.object);
         if (at_s <= success_s) continue;
         before.failures++;
         if (at_s > before.last_s) before.last_s = at_s;
@@ -46,96 +46,68 @@ static int64_t backoff_left(struct job_backoff b, int64_t now_s)
 
 /* --- deleting --- */
 
-static void delete_pod(struct job_plan *plan, const struct job_view *v, size_t i)
+/* Appends the oldest or the newest pods of the group to plan->deletes, until that has `most` entries. */
+static void add_candidates(struct job_plan *plan, const struct pod_table *t, unsigned group,
+                           bool oldest, int64_t most)
 {
-    const struct object *pod = v->pods[i].object;
-    plan->deletes[i] = true;
-    plan->deleted++;
-    plan->deleted_ready += pod_is_ready(pod);
-    plan->deleted_running += pod->node != NULL;
+    for (const struct pod_row *row = NULL; plan->deleted < most;) {
+        row = oldest ? pod_table_next(t, group, row) : pod_table_previous(t, group, row);
+        if (!row) return;
+        plan->deletes[plan->deleted++] = row->object;
+    }
 }
 
-/* Plans the deletion of all active pods except the `wanted` most useful ones. At most one pod is kept for each
- * index. */
+/* Plans the deletion of the active pods except the `wanted` most useful ones. At most one pod is kept for each index.
+ * Of a large Job, only the newest of the pods that have made the least progress are ranked. */
 static void delete_extra(struct job_plan *plan, const struct job_view *v, int64_t wanted)
 {
-    mem_auto struct object **ranked = mem_alloc((v->count + 1) * sizeof(struct object *));
-    struct map by_uid = {0}, kept = {0};
-    size_t n = 0;
-    for (size_t i = 0; i < v->count; i++) {
-        if (!v->pods[i].active) continue;
-        ranked[n++] = v->pods[i].object;
-        map_put(&by_uid, &v->pods[i].object->id->uid, sizeof(struct uid), &v->pods[i]);
-    }
-    pods_rank(ranked, n);
-    while (n--) {
-        struct job_pod *p = map_get(&by_uid, &ranked[n]->id->uid, sizeof(struct uid));
-        bool fits = !v->indexed || (p->index >= 0 && !map_get(&kept, &p->index, sizeof p->index));
-        if (fits && wanted > 0) {
-            wanted--;
-            if (v->indexed) map_put(&kept, &p->index, sizeof p->index, p);
-        } else {
-            delete_pod(plan, v, (size_t)(p - v->pods));
+    const struct pod_table *t = &v->all->table;
+    int64_t most = v->active < DELETES_MAX ? v->active : DELETES_MAX, surplus = v->active - wanted;
+    plan->deletes = mem_alloc((size_t)most * sizeof(struct object *));
+    add_candidates(plan, t, wanted ? JOB_EXTRA : JOB_ACTIVE, true, most);
+    int64_t certain = plan->deleted;
+    if (certain < surplus) {
+        for (unsigned i = JOB_UNBOUND; i <= JOB_WORKING; i++)
+            add_candidates(plan, t, i, false, most);
+        if (plan->deleted > surplus) {
+            pods_rank(plan->deletes + certain, (size_t)(plan->deleted - certain));
+            plan->deleted = surplus;
         }
     }
-    map_free(&by_uid);
-    map_free(&kept);
+    for (int64_t i = 0; i < plan->deleted; i++) {
+        plan->deleted_ready += pod_is_ready(plan->deletes[i]);
+        plan->deleted_running += plan->deletes[i]->node != NULL;
+    }
 }
 
 /* --- creating --- */
 
-/* Returns the indexes that do not need a new pod now. Sets *repeats if two active pods have the same index, or if an
- * active pod has none. */
-static struct index_ranges taken_indexes(const struct job_view *v, bool *repeats)
+/* Returns the lowest index from `from` on that needs a new pod. It may lie beyond the Job's completions. */
+static int32_t next_open_index(const struct job_view *v, int32_t from)
 {
-    mem_auto int32_t *indexes = mem_alloc((v->count + 1) * sizeof *indexes);
-    struct index_ranges taken = {0};
-    size_t n = 0;
-    for (size_t i = 0; i < v->count; i++)
-        if (v->pods[i].active && v->pods[i].index >= 0) indexes[n++] = v->pods[i].index;
-    index_ranges_add(&taken, indexes, n);
-    *repeats = index_ranges_total(&taken) < v->active;
-    n = 0;
-    for (size_t i = 0; v->replaces_ended && i < v->count; i++)
-        if (v->pods[i].stopping && v->pods[i].index >= 0) indexes[n++] = v->pods[i].index;
-    index_ranges_add(&taken, indexes, n);
-    index_ranges_add_all(&taken, &v->completed);
-    index_ranges_add_all(&taken, &v->failed_indexes);
-    return taken;
+    for (int32_t before = -1; before != from;) {
+        before = from;
+        from = index_ranges_gap(&v->failed_indexes, index_ranges_gap(&v->completed, from));
+        from = (int32_t)number_set_gap(&v->all->occupied, from);
+    }
+    return from;
 }
 
-/* Returns how many more seconds the index has to wait after its last failure. */
-static int64_t index_wait(const struct map *replaced, int32_t index, int64_t now_s)
+static void choose_indexes(struct job_plan *plan, const struct job_view *v)
 {
-    const struct job_pod *p = map_get(replaced, &index, sizeof index);
-    if (!p) return 0;
-    struct job_backoff b = {job_pod_failures(p->object, true) + 1, job_pod_ended_s(p->object)};
-    return backoff_left(b, now_s);
-}
-
-static void choose_indexes(struct job_plan *plan, const struct job_view *v,
-                           const struct index_ranges *taken)
-{
-    struct map replaced = {0};
-    for (size_t i = 0; i < v->count; i++)
-        if (v->pods[i].replaced_first)
-            map_put(&replaced, &v->pods[i].index, sizeof v->pods[i].index, &v->pods[i]);
     int64_t wanted = plan->creates;
     plan->creates = 0;
     plan->indexes = mem_alloc((size_t)wanted * sizeof *plan->indexes);
-    int32_t next = 0;
-    for (size_t i = 0; i <= taken->count && wanted; i++) {
-        int32_t end = i < taken->count ? taken->at[i].first : (int32_t)v->completions;
-        for (; next < end && wanted; next++, wanted--) {
-            int64_t wait_s = index_wait(&replaced, next, v->now_s);
-            if (!wait_s)
-                plan->indexes[plan->creates++] = next;
-            else if (!plan->wait_s || wait_s < plan->wait_s)
-                plan->wait_s = wait_s;
-        }
-        if (i < taken->count && next <= taken->at[i].last) next = taken->at[i].last + 1;
+    for (int32_t next = 0; wanted; next++, wanted--) {
+        next = next_open_index(v, next);
+        if (next >= v->completions) return;
+        const struct job_slot *slot = job_pods_slot(v->all, next);
+        int64_t wait_s = slot && slot->replaced ? backoff_left(slot->backoff, v->now_s) : 0;
+        if (!wait_s)
+            plan->indexes[plan->creates++] = next;
+        else if (!plan->wait_s || wait_s < plan->wait_s)
+            plan->wait_s = wait_s;
     }
-    map_free(&replaced);
 }
 
 static int64_t wanted_pods(const struct job_view *v)
@@ -149,19 +121,16 @@ static int64_t wanted_pods(const struct job_view *v)
 struct job_plan job_plan_make(const struct job_view *v, const struct job_outcome *outcome,
                               struct job_backoff backoff)
 {
-    struct job_plan plan = {.deletes = mem_zalloc(v->count + 1)};
+    struct job_plan plan = {0};
     int64_t wanted = outcome->condition ? 0 : wanted_pods(v);
-    bool repeats = false;
     if (v->job->deleted_s && !outcome->condition) return plan;
-    index_ranges_auto taken = {0};
-    if (v->indexed) taken = taken_indexes(v, &repeats);
-    if (v->active > wanted || repeats) {
+    if (v->active > wanted || pod_table_count(&v->all->table, JOB_EXTRA)) {
         delete_extra(&plan, v, wanted);
         return plan;
     }
     plan.creates = wanted - v->active - (v->replaces_ended ? v->stopping : 0);
     if (plan.creates > CREATES_MAX) plan.creates = CREATES_MAX;
-    if (plan.creates <= 0) {
+    if (plan.creates <= 0 || v->is_partial) {
         plan.creates = 0;
         return plan;
     }
@@ -169,6 +138,6 @@ struct job_plan job_plan_make(const struct job_view *v, const struct job_outcome
     if (plan.wait_s)
         plan.creates = 0;
     else if (v->indexed)
-        choose_indexes(&plan, v, &taken);
+        choose_indexes(&plan, v);
     return plan;
 }

@@ -63,11 +63,11 @@ struct job_pod_maker job_pod_maker_of(const struct job_view *v)
 static struct doc *with_failures(const struct job_view *v, struct doc *body, int32_t index)
 {
     int64_t counted = 0, ignored = 0;
-    for (size_t i = 0; i < v->count; i++) {
-        const struct job_pod *p = &v->pods[i];
-        if (!p->replaced_first || p->index != index) continue;
-        counted = job_pod_failures(p->object, false);
-        ignored = job_pod_failures(p->object, true) - counted;
+    const struct job_slot *slot = job_pods_slot(v->all, index);
+    if (slot && slot->replaced) {
+        const struct job_pod *p = slot->replaced;
+        counted = job_pod_failures(p->row.object, false);
+        ignored = job_pod_failures(p->row.object, true) - counted;
         ++*(p->action == FAILURE_IGNORE ? &ignored : &counted);
     }
     return replace_field(

@@ -2,7 +2,7 @@
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
-/* The maximum number of pod results that one status lists as uncounted. It is enough for the pods that terminate
+/* The maximum number of pod UIDs that one status lists as uncounted. It is enough for the pods that terminate
  * between two syncs, and keeps the status small. */
 enum { UNCOUNTED_MAX = 500 };
 
@@ -13,7 +13,7 @@ enum pod_end { END_OPEN, END_SUCCESS, END_FAILURE, END_UNCOUNTED };
 static enum pod_end failure_of(const struct job_view *v, const struct job_pod *p)
 {
     bool ignored =
-        job_failure_action(mp_get(v->spec, "podFailurePolicy"), p->object) == FAILURE_IGNORE;
+        job_failure_action(mp_get(v->spec, "podFailurePolicy"), p->row.object) == FAILURE_IGNORE;
     return ignored || !job_pod_counts(v, p) ? END_UNCOUNTED : END_FAILURE;
 }
 
@@ -24,9 +24,9 @@ static enum pod_end end_of(const struct job_view *v, const struct job_outcome *o
 {
     bool over = o->condition || v->job->deleted_s;
     bool failed = p->failed && (!o->condition || job_outcome_fails(o) ||
-                                mp_is(status_path(p->object->status, "phase"), "Failed"));
+                                mp_is(status_path(p->row.object->status, "phase"), "Failed"));
     if (p->succeeded) return job_pod_counts(v, p) ? END_SUCCESS : END_UNCOUNTED;
-    if (failed) return p->replaced_first && !over ? END_OPEN : failure_of(v, p);
+    if (failed) return p->replaced_first && !p->recorded && !over ? END_OPEN : failure_of(v, p);
     if (o->condition && job_outcome_fails(o)) return failure_of(v, p);
     return over ? END_UNCOUNTED : END_OPEN;
 }
@@ -34,6 +34,7 @@ static enum pod_end end_of(const struct job_view *v, const struct job_outcome *o
 bool job_pod_can_untrack(const struct job_view *v, const struct job_outcome *o,
                          const struct job_pod *p)
 {
+    if (p->active && o->condition) return false; /* The pod is deleted first. */
     enum pod_end end = p->tracked ? end_of(v, o, p) : END_OPEN;
     return end == END_UNCOUNTED || (end != END_OPEN && p->recorded);
 }
@@ -43,7 +44,6 @@ struct ends {
     struct record_list succeeded, failed;
     int32_t *indexes;
     size_t index_count;
-    bool left_out; /* Some results did not fit within UNCOUNTED_MAX. */
 };
 
 static void list_end(struct ends *e, const struct job_view *v, const struct job_pod *p,
@@ -53,7 +53,7 @@ static void list_end(struct ends *e, const struct job_view *v, const struct job_
         e->indexes[e->index_count++] = p->index;
     else
         record_list_add(end == END_SUCCESS ? &e->succeeded : &e->failed,
-                        FIELD_UID(NULL, &p->object->id->uid));
+                        FIELD_UID(NULL, &p->row.object->id->uid));
 }
 
 static struct ends list_ends(const struct job_view *v, const struct job_outcome *o)
@@ -62,14 +62,11 @@ static struct ends list_ends(const struct job_view *v, const struct job_outcome 
     /* Pods that are already listed go first, because they must stay listed. */
     for (int recorded = 1; recorded >= 0; recorded--)
         for (size_t i = 0; i < v->count; i++) {
-            const struct job_pod *p = &v->pods[i];
+            const struct job_pod *p = v->pods[i];
             enum pod_end end = p->tracked ? end_of(v, o, p) : END_OPEN;
             if (p->recorded != recorded || (end != END_SUCCESS && end != END_FAILURE)) continue;
-            size_t listed = e.succeeded.count + e.failed.count + e.index_count;
-            if (listed < UNCOUNTED_MAX || recorded)
-                list_end(&e, v, p, end);
-            else
-                e.left_out = true;
+            bool fits = e.succeeded.count + e.failed.count < UNCOUNTED_MAX;
+            if (fits || recorded || (end == END_SUCCESS && v->indexed)) list_end(&e, v, p, end);
         }
     return e;
 }
@@ -89,12 +86,10 @@ static struct doc *with_condition(const struct job_view *v, struct doc *status, 
     return next;
 }
 
-static bool is_over(const struct job_view *v, const struct job_plan *plan, const struct ends *e)
+static bool is_over(const struct job_view *v, const struct job_plan *plan)
 {
-    bool waits = v->active || v->stopping || plan->creates || e->left_out || e->succeeded.count ||
-                 e->failed.count;
-    for (size_t i = 0; !waits && i < v->count; i++) waits = v->pods[i].tracked;
-    return !waits;
+    return !v->active && !v->stopping && !plan->creates &&
+           !pod_table_count(&v->all->table, JOB_TRACKED);
 }
 
 static struct doc *with_end(const struct job_view *v, const struct job_outcome *o,
@@ -158,7 +153,7 @@ struct doc *job_status_next(const struct job_view *v, const struct job_plan *pla
     bool enough = v->completions < 0 ? v->succeeded > 0 : v->succeeded >= v->completions;
     if (earlier->condition)
         job_outcome_set(&o, earlier->condition, earlier->reason, earlier->message);
-    else if (enough && !active)
+    else if (enough && !active && !v->is_partial)
         job_outcome_set(&o, "SuccessCriteriaMet", "CompletionsReached",
                         "Reached expected number of succeeded pods");
     bool manages = !o.condition && !v->job->deleted_s;
@@ -167,7 +162,7 @@ struct doc *job_status_next(const struct job_view *v, const struct job_plan *pla
         counts(v, plan, &e, manages && was && !v->suspended, manages && v->suspended && !was);
     if (manages) status = with_suspension(v, status, was);
     if (o.condition) status = with_condition(v, status, o.condition, "True", o.reason, o.message);
-    if (o.condition && is_over(v, plan, &e)) status = with_end(v, &o, status);
+    if (o.condition && is_over(v, plan)) status = with_end(v, &o, status);
     record_list_free(&e.succeeded);
     record_list_free(&e.failed);
     mem_free(e.indexes);

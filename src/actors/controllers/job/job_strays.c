@@ -4,7 +4,10 @@
 #include "actors/controllers/job/job_internal.h"
 #include "base/mem.h"
 
-#include <assert.h>
+struct job_stray {
+    struct uid uid;
+    uint64_t cause;
+};
 
 static bool is_stray(const struct jobs *j, const struct object *pod)
 {
@@ -25,35 +28,47 @@ void job_strays_reconcile(struct jobs *j, struct work_item *item)
     if (pod && is_stray(j, pod)) job_untrack_pod(j, item, pod);
 }
 
-static void stray_put(struct jobs *j, struct object *pod, uint64_t revision)
+static void queue_if_stray(struct work_queue *q, const struct object *pod, uint64_t cause)
 {
+    struct jobs *j = container_of(q, struct jobs, reconciler.queue);
     if (!is_stray(j, pod)) return;
-    map_put(&j->strays, &pod->id->uid, sizeof pod->id->uid, pod);
-    work_queue_add(&j->reconciler.queue, kind_pod, pod->id->ns, object_name(pod), revision);
+    j->has_seen_strays = true;
+    work_queue_add(q, kind_pod, pod->id->ns, object_name(pod), cause);
 }
 
 void job_strays_pod_changed(struct jobs *j, const struct change *c)
 {
-    const struct object *pod = change_object(c);
-    assert(pod);
-    bool same = c->before && c->after && c->before->body == c->after->body;
-    bool was = j->strays.count && map_del(&j->strays, &pod->id->uid, sizeof pod->id->uid);
-    if (c->after && (was || !same)) stray_put(j, c->after, c->revision);
+    if (c->after && (!c->before || c->before->body != c->after->body))
+        queue_if_stray(&j->reconciler.queue, c->after, c->revision);
 }
 
-void job_strays_job_removed(struct jobs *j, const struct object_list *pods, uint64_t revision)
+/* The newest pod is added first, because job_strays_turn takes them from the end. */
+void job_strays_job_removed(struct jobs *j, const struct job_pods *pods, uint64_t revision)
 {
-    for (size_t i = 0; i < pods->count; i++) stray_put(j, pods->at[i], revision);
+    for (int64_t key = INT64_MAX; (key = number_set_floor(&pods->table.all, key - 1)) >= 0;) {
+        const struct pod_row *row = pod_table_get(&pods->table, key);
+        struct job_stray stray = {row->object->id->uid, revision};
+        buf_append(&j->strays, &stray, sizeof stray);
+    }
 }
 
+void job_strays_turn(struct jobs *j)
+{
+    struct reconciler *r = &j->reconciler;
+    while (j->strays.len) {
+        struct job_stray stray;
+        j->strays.len -= sizeof stray;
+        memcpy(&stray, j->strays.data + j->strays.len, sizeof stray);
+        if (!j->strays.len) buf_free(&j->strays);
+        const struct actor *a = world_by_uid(r->world, &stray.uid);
+        if (a && a->object) queue_if_stray(&r->queue, a->object, stray.cause);
+        if (system_turn_is_over(r->system)) return;
+    }
+}
+
+/* The queue was closed while the existing pods were delivered, so the strays among them have to be found again. */
 void job_strays_add_all(struct jobs *j)
 {
-    mem_auto struct object **pods = mem_alloc((j->strays.count + 1) * sizeof(struct object *));
-    size_t n = 0;
-    struct object *pod;
-    for (size_t i = 0; (pod = map_next(&j->strays, &i));) pods[n++] = pod;
-    pods_sort_by_age(pods, n);
-    for (size_t i = 0; i < n; i++)
-        work_queue_add(&j->reconciler.queue, kind_pod, pods[i]->id->ns, object_name(pods[i]),
-                       pods[i]->revision);
+    if (j->has_seen_strays)
+        work_queue_scan(&j->reconciler.queue, kind_pod, NULL, queue_if_stray, 0);
 }
