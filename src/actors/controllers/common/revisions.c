@@ -3,17 +3,26 @@
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pod_template.h"
+#include "actors/controllers/common/work_batch.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-void revisions_free(struct revisions *r)
+void revisions_forget(struct revisions *r)
 {
     object_list_free(&r->all);
     buf_free(&r->template);
     mem_free(r->same);
+    map_free(&r->by_label);
+    *r = (struct revisions){.uses = r->uses};
+}
+
+void revisions_free(struct revisions *r)
+{
+    revisions_forget(r);
+    tally_clear(&r->uses);
 }
 
 static int64_t revision_number(const struct object *revision)
@@ -38,9 +47,8 @@ struct str revision_label(const struct object *revision)
 /* Returns the index in r->all of the revision with this label value, or -1 if there is none. */
 static int64_t place_of(const struct revisions *r, struct str label)
 {
-    int64_t i = (int64_t)r->all.count;
-    while (i-- > 0 && !str_eq(revision_label(r->all.at[i]), label)) continue;
-    return i;
+    struct object **entry = label.n ? map_get(&r->by_label, label.p, label.n) : NULL;
+    return entry ? entry - r->all.at : -1;
 }
 
 const struct object *revisions_find(const struct revisions *r, struct str label)
@@ -59,17 +67,40 @@ static bool has_template(const struct revisions *r, size_t i)
 
 bool revisions_is_latest(const struct revisions *r, struct str label)
 {
-    /* place_of searches from the highest revision number down. */
     int64_t i = place_of(r, label);
     return i >= 0 && has_template(r, (size_t)i);
 }
 
+struct numbered_revision {
+    int64_t number;
+    struct object *object;
+};
+
 static int by_number(const void *left, const void *right)
 {
-    const struct object *a = *(struct object *const *)left, *b = *(struct object *const *)right;
-    int64_t x = revision_number(a), y = revision_number(b);
-    if (x != y) return x < y ? -1 : 1;
-    return a->id->created_revision < b->id->created_revision ? -1 : a != b;
+    const struct numbered_revision *a = left, *b = right;
+    if (a->number != b->number) return a->number < b->number ? -1 : 1;
+    uint64_t x = a->object->id->created_revision, y = b->object->id->created_revision;
+    return x < y ? -1 : x > y;
+}
+
+static void revisions_list(struct revisions *r, const struct dependents *d,
+                           const struct object *owner)
+{
+    r->all = dependents_list(d, owner);
+    size_t count = r->all.count;
+    pod_template_plain(doc_path(owner->body, "spec.template"), &r->template);
+    r->same = mem_zalloc(count + 1);
+    mem_auto struct numbered_revision *sorted = mem_alloc((count + 1) * sizeof *sorted);
+    for (size_t i = 0; i < count; i++)
+        sorted[i] = (struct numbered_revision){revision_number(r->all.at[i]), r->all.at[i]};
+    qsort(sorted, count, sizeof *sorted, by_number);
+    /* If two revisions have the same label value, the one with the higher number wins. */
+    for (size_t i = 0; i < count; i++) {
+        struct str label = revision_label(sorted[i].object);
+        r->all.at[i] = sorted[i].object;
+        map_put(&r->by_label, label.p, label.n, &r->all.at[i]);
+    }
 }
 
 /* --- new revisions --- */
@@ -127,13 +158,15 @@ static void revision_renumber(struct work_item *item, const struct object *revis
 bool revisions_read(struct revisions *r, const struct dependents *d, struct work_item *item,
                     const struct object *owner)
 {
-    *r = (struct revisions){.all = dependents_list(d, owner)};
+    if (!r->same) revisions_list(r, d, owner);
     size_t count = r->all.count;
-    pod_template_plain(doc_path(owner->body, "spec.template"), &r->template);
-    r->same = mem_zalloc(count + 1);
-    if (count) qsort(r->all.at, count, sizeof(struct object *), by_number);
-    for (size_t i = count; i-- > 0 && !r->latest;)
-        if (has_template(r, i)) r->latest = r->all.at[i];
+    for (size_t i = count; i-- > 0 && !r->latest;) {
+        if (r->same[i] < 0) continue;
+        if (has_template(r, i))
+            r->latest = r->all.at[i];
+        else if (work_item_yields(item))
+            return false;
+    }
     if (r->latest && r->latest == r->all.at[count - 1]) return true;
     int64_t next = count ? revision_number(r->all.at[count - 1]) + 1 : 1;
     if (r->latest)
@@ -143,19 +176,39 @@ bool revisions_read(struct revisions *r, const struct dependents *d, struct work
     return false;
 }
 
+/* --- old revisions --- */
+
+struct str pod_revision_label(const struct object *pod)
+{
+    return mp_str(mp_get(object_labels(pod), REVISION_LABEL));
+}
+
+void revisions_count_use(struct revisions *r, struct str label, int sign)
+{
+    if (label.n) tally_add(&r->uses, label, sign);
+}
+
+bool revisions_is_used(const struct revisions *r, const struct object *revision)
+{
+    return tally_get(&r->uses, revision_label(revision)) > 0;
+}
+
 void revisions_trim(const struct revisions *r, struct work_item *item, const struct object *owner,
-                    revision_used_fn *is_used, void *ctx)
+                    const struct object *kept)
 {
     int64_t limit = mp_i64(doc_path(owner->body, "spec.revisionHistoryLimit"), 10);
     int64_t extra = (int64_t)r->all.count - 1 - limit;
     if (limit < 0 || extra <= 0) return;
     for (size_t i = 0; i < r->all.count; i++)
-        extra -= r->all.at[i] != r->latest && is_used(ctx, revision_label(r->all.at[i]));
+        extra -= r->all.at[i] != r->latest &&
+                 (r->all.at[i] == kept || revisions_is_used(r, r->all.at[i]));
+    struct work_batch batch = {.item = item};
     for (size_t i = 0; extra > 0 && i < r->all.count; i++) {
         const struct object *o = r->all.at[i];
-        if (o == r->latest || is_used(ctx, revision_label(o))) continue;
+        if (o == r->latest || o == kept || revisions_is_used(r, o)) continue;
         extra--;
-        if (!o->deleted_s)
-            work_item_send(item, command_on(COMMAND_DELETE, o, item->queue->user, item->cause));
+        if (o->deleted_s) continue;
+        work_item_send(item, command_on(COMMAND_DELETE, o, item->queue->user, item->cause));
+        if (work_batch_yields(&batch)) return;
     }
 }

@@ -10,11 +10,17 @@
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_REVISIONS_H
 
 #include "actors/controllers/common/dependents.h"
+#include "actors/controllers/common/tally.h"
 
 /* The pod label that names the pod's revision. */
 #define REVISION_LABEL "controller-revision-hash"
 
+/* The revisions of one owner. The controller keeps this struct for as long as the owner exists, so that a change of a
+ * pod compares no templates. It starts out zeroed. */
 struct revisions {
+    struct tally uses; /* Counts the owner's pods by their value of REVISION_LABEL. */
+    /* The remaining fields are a cache, which revisions_read fills. */
+    struct map by_label;    /* Maps a value of REVISION_LABEL to an entry of `all`. */
     struct object_list all; /* The owner's revisions, in ascending order of their numbers. */
     /* The revision that holds the owner's current template. New pods use it. */
     const struct object *latest;
@@ -24,10 +30,11 @@ struct revisions {
     signed char *same;
 };
 void revisions_free(struct revisions *r);
-#define revisions_auto __attribute__((cleanup(revisions_free))) struct revisions
+/* Empties the cache. It must be called whenever the owner's template or one of its revisions changes. */
+void revisions_forget(struct revisions *r);
 
-/* Reads the owner's revisions into `r`. Returns false if it had to send a command first, either because the owner's
- * template has no revision yet, or because an old revision needs the highest number after a rollback. */
+/* Reads the owner's revisions into `r`. Returns false if the item yields, or if a command had to be sent first because
+ * the owner's template has no revision yet or an old revision needs the highest number after a rollback. */
 bool revisions_read(struct revisions *r, const struct dependents *d, struct work_item *item,
                     const struct object *owner);
 
@@ -39,10 +46,15 @@ const struct object *revisions_find(const struct revisions *r, struct str label)
 /* Returns whether a pod with this label value has the owner's current template. */
 bool revisions_is_latest(const struct revisions *r, struct str label);
 
-/* revisions_trim deletes the oldest unused revisions that exceed spec.revisionHistoryLimit. This callback returns
- * whether any pod uses the revision with the given label value. */
-typedef bool revision_used_fn(void *ctx, struct str label);
+/* Returns the pod's value of REVISION_LABEL, which may be empty. */
+struct str pod_revision_label(const struct object *pod);
+/* Counts a pod with this label value that joins the owner (`sign` is 1) or leaves it (-1). */
+void revisions_count_use(struct revisions *r, struct str label, int sign);
+bool revisions_is_used(const struct revisions *r, const struct object *revision);
+
+/* Deletes the oldest unused revisions that exceed spec.revisionHistoryLimit. The revision `kept`, which may be NULL,
+ * counts as used. */
 void revisions_trim(const struct revisions *r, struct work_item *item, const struct object *owner,
-                    revision_used_fn *is_used, void *ctx);
+                    const struct object *kept);
 
 #endif

@@ -19,7 +19,8 @@ static bool is_updated(const struct daemon_turn *t, const struct object *pod)
     struct mp labels = object_labels(pod);
     struct str generation =
         mp_str(mp_get(doc_path(t->object->body, "metadata.annotations"), TEMPLATE_GENERATION));
-    if (revisions_is_latest(&t->revisions, mp_str(mp_get(labels, REVISION_LABEL)))) return true;
+    if (revisions_is_latest(&t->set->revisions, mp_str(mp_get(labels, REVISION_LABEL))))
+        return true;
     return generation.n && str_eq(generation, mp_str(mp_get(labels, GENERATION_LABEL)));
 }
 
@@ -116,11 +117,10 @@ static void look_at_gone(struct daemon_turn *t, struct daemon_node *n)
                                                t->item->cause));
 }
 
-static void look_at(struct daemon_turn *t, struct daemon_node *n, const struct object *node)
+static void look_at(struct daemon_turn *t, struct daemon_node *n)
 {
     mem_auto struct daemon_pod *pods = mem_alloc((n->count + 1) * sizeof *pods);
     struct daemon_view v = {.rolls = t->rolls, .surge = t->surge, .pods = pods, .count = n->count};
-    daemon_rules_apply(&n->set->rules, node, &n->wanted, &n->allowed);
     v.wanted = n->wanted;
     v.allowed = n->allowed;
     for (uint32_t i = 0; i < n->count; i++) read_pod(t, n, n->pods[i], &pods[i]);
@@ -128,26 +128,75 @@ static void look_at(struct daemon_turn *t, struct daemon_node *n, const struct o
     enum daemon_need need = daemon_plan(&v);
     n->counted = count_node(&v, need);
     if (need == DAEMON_POD) list_push(&n->set->missing, &n->link);
-    if (need == DAEMON_UPDATE) list_push(&n->set->outdated, &n->link);
+    if (need == DAEMON_UPDATE)
+        list_push(t->surge && !n->wanted ? &n->set->unwanted : &n->set->outdated, &n->link);
     for (uint32_t i = 0; i < n->count; i++)
         if (pods[i].doomed) delete_pod(t, n, &pods[i]);
 }
 
-void daemon_look(struct daemon_turn *t)
+/* Evaluates one node. `n` is NULL if the index has no entry for it, and `node` is NULL if the Node does not exist. */
+static void evaluate(struct daemon_turn *t, struct daemon_node *n, const struct object *node)
 {
     struct daemon_set *s = t->set;
-    struct delay_queue_item *it;
-    while ((it = delay_queue_take(&s->looks, t->now_ms))) {
-        struct daemon_node *n = container_of(it, struct daemon_node, look);
-        const struct object *node = world_get(s->world, kind_node, NULL, istr_str(n->name));
-        counts_add(&s->counts, &n->counted, -1);
-        n->counted = (struct daemon_counts){0};
-        list_remove(&n->link);
-        if (node)
-            look_at(t, n, node);
-        else
-            look_at_gone(t, n);
-        counts_add(&s->counts, &n->counted, 1);
-        daemon_node_release(n);
+    bool wanted, allowed;
+    daemon_rules_apply(&s->rules, node, &wanted, &allowed);
+    if (!n && (!node || !wanted)) return;
+    if (!n) n = daemon_node_find_or_make(s, object_name(node));
+    n->exists = node != NULL;
+    n->wanted = wanted;
+    n->allowed = allowed;
+    counts_add(&s->counts, &n->counted, -1);
+    n->counted = (struct daemon_counts){0};
+    delay_queue_remove(&n->look);
+    list_remove(&n->link);
+    if (node)
+        look_at(t, n);
+    else
+        look_at_gone(t, n);
+    counts_add(&s->counts, &n->counted, 1);
+    daemon_node_release(n);
+}
+
+static struct str entry_name(const struct tree_node *entry)
+{
+    return istr_str(container_of(entry, struct daemon_node, by_name)->name);
+}
+
+/* Walks the Nodes and the index side by side, because either may have names that the other lacks. Returns false if the
+ * item yields. */
+static bool continue_scan(struct daemon_turn *t)
+{
+    struct daemon_set *s = t->set;
+    struct str name = s->scanned.len ? buf_str(&s->scanned) : STR("");
+    struct actor *a = world_after(s->world, kind_node, NULL, name);
+    struct tree_node *entry = tree_ceiling(&s->nodes, &name);
+    if (entry && str_eq(entry_name(entry), name)) entry = tree_next(entry);
+    while (a || entry) {
+        int order = !a ? 1 : !entry ? -1 : str_cmp(actor_name(a), entry_name(entry));
+        const struct object *node = order <= 0 ? a->object : NULL;
+        struct daemon_node *n =
+            order >= 0 ? container_of(entry, struct daemon_node, by_name) : NULL;
+        name = order <= 0 ? actor_name(a) : entry_name(entry);
+        if (order <= 0) a = world_next(a, NULL);
+        if (order >= 0) entry = tree_next(entry);
+        evaluate(t, n, node);
+        if (!work_batch_yields(&t->batch)) continue;
+        buf_clear(&s->scanned);
+        buf_append(&s->scanned, name.p, name.n);
+        return false;
     }
+    s->is_scanning = false;
+    return true;
+}
+
+bool daemon_look(struct daemon_turn *t)
+{
+    struct daemon_set *s = t->set;
+    if (s->is_scanning && !continue_scan(t)) return false;
+    for (struct delay_queue_item *it; (it = delay_queue_take(&s->looks, t->now_ms));) {
+        struct daemon_node *n = container_of(it, struct daemon_node, look);
+        evaluate(t, n, world_get(s->world, kind_node, NULL, istr_str(n->name)));
+        if (work_batch_yields(&t->batch)) return false;
+    }
+    return true;
 }

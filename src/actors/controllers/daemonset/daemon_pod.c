@@ -12,10 +12,10 @@ struct doc *daemon_pod_body(const struct daemon_turn *t, istr *node)
         pod_template_body(t->object, doc_path(t->object->body, "spec.template"), node);
     struct str generation =
         mp_str(mp_get(doc_path(t->object->body, "metadata.annotations"), TEMPLATE_GENERATION));
-    body = replace_field(body,
-                         FIELD_EDIT("metadata.labels", doc_path(body, "metadata.labels"),
-                                    FIELD_TEXT(REVISION_LABEL, revision_label(t->revisions.latest)),
-                                    OMIT_EMPTY(FIELD_TEXT("pod-template-generation", generation))));
+    body = replace_field(
+        body, FIELD_EDIT("metadata.labels", doc_path(body, "metadata.labels"),
+                         FIELD_TEXT(REVISION_LABEL, revision_label(t->set->revisions.latest)),
+                         OMIT_EMPTY(FIELD_TEXT("pod-template-generation", generation))));
     return replace_field(body, FIELD_VALUE("spec.tolerations", &t->set->rules.tolerations));
 }
 

@@ -3,6 +3,7 @@
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/daemonset/daemonset_internal.h"
 #include "base/mem.h"
+#include "kube/defaults/adjust.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/int_or_percent.h"
 
@@ -16,24 +17,31 @@ static struct daemon_sets *sets_of(struct reconciler *r)
 
 /* --- reconciling a set --- */
 
-/* Marks all nodes for evaluation if the set's body or its latest revision has changed. Returns whether it did. */
-static bool mark_nodes(struct daemon_turn *t)
+static bool field_differs(const struct doc *a, const struct doc *b, const char *path)
+{
+    return a != b && !str_eq(doc_path(a, path).raw, doc_path(b, path).raw);
+}
+
+static struct str template_generation(const struct doc *set)
+{
+    return mp_str(mp_get(doc_path(set, "metadata.annotations"), TEMPLATE_GENERATION));
+}
+
+/* Takes note of a new body or latest revision, and starts a scan if the change can affect the nodes. */
+static void read_set(struct daemon_turn *t)
 {
     struct daemon_set *s = t->set;
-    struct str label = revision_label(t->revisions.latest);
-    if (s->body == t->object->body && str_is(label, s->label)) return false;
+    struct str label = revision_label(s->revisions.latest);
+    if (s->body == t->object->body && str_is(label, s->label)) return;
+    if (!s->body || !str_is(label, s->label) || field_differs(s->body, t->object->body, "spec") ||
+        !str_eq(template_generation(s->body), template_generation(t->object->body)))
+        daemon_set_start_scan(s);
     doc_unref(s->body);
     mem_free(s->label);
     s->body = doc_ref(t->object->body);
     s->label = mem_strndup(label.p, label.n);
     s->next_create_ms = 0; /* Creating pods may succeed with the new body. */
     daemon_rules_read(&s->rules, s->body);
-    for (struct actor *a = world_first(s->world, kind_node, NULL); a; a = world_next(a, NULL)) {
-        istr name = istr_get(actor_name(a));
-        struct daemon_node *n = map_get(&s->nodes, &name, sizeof name);
-        if (n) daemon_node_mark(n);
-    }
-    return true;
 }
 
 /* Creates pods on the nodes that lack one. While creations are being rejected, it tries only one at a time. */
@@ -53,6 +61,7 @@ static void create_missing(struct daemon_turn *t)
         t->commands_left = s->failures ? 0 : t->commands_left - 1;
         t->item->cause = n->cause > cause ? n->cause : cause;
         work_item_send(t->item, c);
+        if (work_batch_yields(&t->batch)) break;
     }
     t->item->cause = cause;
     doc_unref(body);
@@ -75,28 +84,35 @@ static const struct object *old_pod(const struct daemon_node *n)
     return NULL;
 }
 
+/* Starts to update at most `left` of the nodes, by creating the new pod or by deleting the old one. Returns how many
+ * more nodes may be updated now. */
+static int64_t roll_nodes(struct daemon_turn *t, struct list *nodes, bool creates, int64_t left)
+{
+    if (left <= 0 || list_empty(nodes)) return left;
+    istr node;
+    struct doc *body = creates ? daemon_pod_body(t, &node) : NULL;
+    list_each(it, nodes)
+    {
+        if (!left || !t->commands_left) break;
+        struct daemon_node *n = container_of(it, struct daemon_node, link);
+        work_item_send(t->item, creates ? daemon_pod_create(t, body, n)
+                                        : command_on(COMMAND_DELETE, old_pod(n),
+                                                     t->item->queue->user, t->item->cause));
+        t->commands_left--;
+        left = work_batch_yields(&t->batch) ? 0 : left - 1;
+    }
+    doc_unref(body);
+    return left;
+}
+
 /* Advances the rolling update. With maxSurge, the new pod is created first. Nodes that may not get a new pod are the
  * exception: their old pods are deleted once all desired pods are available. */
 static void roll(struct daemon_turn *t)
 {
     struct daemon_set *s = t->set;
-    if (list_empty(&s->outdated)) return;
-    int64_t left = allowance(t);
-    istr node;
-    struct doc *body = t->surge ? daemon_pod_body(t, &node) : NULL;
-    list_each(it, &s->outdated)
-    {
-        if (left <= 0 || !t->commands_left) break;
-        struct daemon_node *n = container_of(it, struct daemon_node, link);
-        bool creates = t->surge && n->wanted;
-        if (t->surge && !n->wanted && s->counts.available < s->counts.desired) continue;
-        work_item_send(t->item, creates ? daemon_pod_create(t, body, n)
-                                        : command_on(COMMAND_DELETE, old_pod(n),
-                                                     t->item->queue->user, t->item->cause));
-        left--;
-        t->commands_left--;
-    }
-    doc_unref(body);
+    if (list_empty(&s->outdated) && list_empty(&s->unwanted)) return;
+    int64_t left = roll_nodes(t, &s->outdated, t->surge, allowance(t));
+    if (s->counts.available >= s->counts.desired) roll_nodes(t, &s->unwanted, false, left);
 }
 
 /* --- status and history --- */
@@ -132,18 +148,7 @@ static void write_status(struct daemon_turn *t)
     work_item_send(t->item, c);
 }
 
-static bool is_used(void *ctx, struct str label)
-{
-    const struct daemon_turn *t = ctx;
-    struct daemon_node *n;
-    for (size_t i = 0; (n = map_next(&t->set->nodes, &i));)
-        for (uint32_t k = 0; k < n->count; k++)
-            if (str_eq(mp_str(mp_get(object_labels(n->pods[k]), REVISION_LABEL)), label))
-                return true;
-    return false;
-}
-
-static void daemonset_reconcile(struct reconciler *r, struct work_item *item)
+static void reconcile_set(struct reconciler *r, struct work_item *item)
 {
     struct daemon_sets *c = sets_of(r);
     const struct object *o = world_get(r->world, kind_daemonset, item->ns, work_item_name(item));
@@ -156,27 +161,32 @@ static void daemonset_reconcile(struct reconciler *r, struct work_item *item)
     struct daemon_turn t = {.controller = c,
                             .item = item,
                             .object = o,
+                            .set = daemon_set_find_or_make(c, o),
+                            .batch.item = item,
                             .now_ms = r->queue.now_ms,
                             .now_s = controller_wall_s(r->system),
                             .min_ready_s = mp_i64(doc_path(o->body, "spec.minReadySeconds"), 0),
                             .rolls = !mp_is(mp_get(strategy, "type"), "OnDelete"),
                             .commands_left = COMMANDS_PER_TURN};
     t.surge = t.rolls && int_or_percent(surge, 100, true) > 0;
-    if (revisions_read(&t.revisions, &c->revisions, item, o)) {
-        t.set = daemon_set_find_or_make(c, o);
-        t.set->events_left = EVENTS_PER_TURN;
-        bool is_new = mark_nodes(&t);
-        daemon_look(&t);
-        create_missing(&t);
-        roll(&t);
-        write_status(&t);
-        /* Trimming has to scan all pods for uses of old revisions, so it is skipped during most of a rollout. */
-        if (is_new || t.set->counts.updated == t.set->counts.desired)
-            revisions_trim(&t.revisions, item, o, is_used, &t);
-        bool later = delay_queue_has_delayed(&t.set->looks) || !list_empty(&t.set->missing);
-        if (later) work_item_requeue_at(item, t.now_ms + 1000);
-    }
-    revisions_free(&t.revisions);
+    if (!revisions_read(&t.set->revisions, &c->revisions, item, o)) return;
+    t.set->events_left = EVENTS_PER_TURN;
+    read_set(&t);
+    if (!daemon_look(&t)) return;
+    create_missing(&t);
+    roll(&t);
+    write_status(&t);
+    revisions_trim(&t.set->revisions, item, o, NULL);
+    bool later = !list_empty(&t.set->missing) || delay_queue_has_delayed(&t.set->looks);
+    if (later) work_item_requeue_at(item, t.now_ms + 1000);
+}
+
+static void daemonset_reconcile(struct reconciler *r, struct work_item *item)
+{
+    if (item->kind == kind_node)
+        daemon_node_changed(sets_of(r), work_item_name(item), item->cause);
+    else
+        reconcile_set(r, item);
 }
 
 /* --- command results --- */
@@ -213,16 +223,33 @@ static void daemonset_answered(struct reconciler *r, struct work_item *item,
 
 /* --- the reconciler --- */
 
+static bool affects_placement(const struct change *node)
+{
+    return !node->before || !node->after ||
+           field_differs(node->before->body, node->after->body, "metadata.labels") ||
+           field_differs(node->before->body, node->after->body, "spec.taints");
+}
+
 static void daemonset_changed(struct reconciler *r, const struct change *change)
 {
     struct daemon_sets *c = sets_of(r);
     const struct object *any = change_object(change);
-    if (!system_leads(r->system)) daemon_sets_clear(c);
-    if (any->id->kind == kind_node)
-        daemon_node_changed(c, change->before, change->after, change->revision);
+    /* The node is compared with the sets in a later turn, because one log entry can change thousands of nodes. */
+    if (any->id->kind == kind_node && c->sets.count && affects_placement(change))
+        work_queue_add(&r->queue, kind_node, NULL, object_name(any), change->revision);
     dependents_changed(&c->pods, change);
     dependents_changed(&c->revisions, change);
-    if (any->id->kind == kind_daemonset && !change->after) daemon_set_remove(c, &any->id->uid);
+    if (any->id->kind != kind_daemonset || !change->before) return;
+    if (!change->after)
+        daemon_set_remove(c, &any->id->uid);
+    else if (field_differs(change->before->body, change->after->body, "spec.template"))
+        revisions_forget(&daemon_set_find_or_make(c, any)->revisions);
+}
+
+static void daemonset_turn(struct reconciler *r, uint64_t now_ms)
+{
+    (void)now_ms;
+    daemon_sets_collect(sets_of(r));
 }
 
 static void daemonset_restored(struct reconciler *r)
@@ -233,10 +260,11 @@ static void daemonset_restored(struct reconciler *r)
     dependents_restored(&c->revisions);
 }
 
-/* The index of nodes and pods is dropped here, and is rebuilt for each set when that set is first reconciled. */
+/* Every set needs a scan, because changes of nodes are not queued while the controller does not lead. */
 static void daemonset_add_all(struct reconciler *r)
 {
-    daemon_sets_clear(sets_of(r));
+    list_each(it, &sets_of(r)->in_order)
+        daemon_set_start_scan(container_of(it, struct daemon_set, link));
     work_queue_add_all(&r->queue, kind_daemonset);
 }
 
@@ -246,9 +274,11 @@ static void daemonset_init(struct reconciler *r, const struct controller_times *
     dependents_init(&c->pods, r, kind_daemonset, kind_pod);
     dependents_init(&c->revisions, r, kind_daemonset, kind_controllerrevision);
     c->pods.moved = daemon_pod_moved;
+    c->revisions.moved = daemon_revision_moved;
     c->recorder = recorder_new(r->system, "daemonset-controller", r->queue.user);
     c->status_every_ms = times->status_every_ms;
     list_init(&c->in_order);
+    list_init(&c->removed);
 }
 
 static void daemonset_free(struct reconciler *r)
@@ -264,7 +294,7 @@ static const struct reconciler_type daemonset_type = {
     .name = "daemonset",
     .user = "system:serviceaccount:kube-system:daemon-set-controller",
     .size = sizeof(struct daemon_sets),
-    .takes = "pods",
+    .takes = "daemonsets.apps controllerrevisions.apps pods",
     .respects_budget = true,
     .init = daemonset_init,
     .free = daemonset_free,
@@ -272,5 +302,6 @@ static const struct reconciler_type daemonset_type = {
     .restored = daemonset_restored,
     .add_all = daemonset_add_all,
     .reconcile = daemonset_reconcile,
+    .turn = daemonset_turn,
     .answered = daemonset_answered};
 const struct controller daemonset_controller = {.name = "daemonset", .reconciler = &daemonset_type};

@@ -62,7 +62,7 @@ static void create_claim(struct stateful_set *s, struct mp template, int64_t ord
     put_claim(&whole, s->object, template, name);
     struct command *c = checked_create(s->item, kind_pvc, mp_read_buf(&whole), &why);
     if (c)
-        work_item_send(s->item, c);
+        stateful_send(s, c);
     else
         stateful_pod_failed(s, pod, why.data);
 }
@@ -120,17 +120,17 @@ static void own_claim(struct stateful_set *s, const struct object *claim, const 
     struct command *c =
         command_on_version(COMMAND_UPDATE, claim, s->item->queue->user, s->item->cause);
     c->body = body;
-    work_item_send(s->item, c);
+    stateful_send(s, c);
 }
 
 void stateful_claims_own(struct stateful_set *s, const struct stateful_pod *pod)
 {
     struct mp templates = doc_path(s->object->body, "spec.volumeClaimTemplates");
-    bool surplus = pod->ordinal < s->view.first || pod->ordinal >= s->view.end;
+    bool surplus = pod->row.key < s->view.first || pod->row.key >= s->view.end;
     bool by_scale = deletes(s->object, "whenScaled"), by_set = deletes(s->object, "whenDeleted");
-    const struct object *owner = surplus && by_scale ? pod->object : by_set ? s->object : NULL;
+    const struct object *owner = surplus && by_scale ? pod->row.object : by_set ? s->object : NULL;
     for (struct mp_iter it = mp_items(templates); mp_iter_next(&it);) {
-        const struct object *claim = find_claim(s, it.value, pod->ordinal);
-        if (claim && !claim->deleted_s) own_claim(s, claim, pod->object, owner);
+        const struct object *claim = find_claim(s, it.value, pod->row.key);
+        if (claim && !claim->deleted_s) own_claim(s, claim, pod->row.object, owner);
     }
 }

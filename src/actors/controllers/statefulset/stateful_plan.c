@@ -1,5 +1,7 @@
 #include "actors/controllers/statefulset/stateful_plan.h"
 
+#include "base/mem.h"
+
 static bool is_full(const struct stateful_plan *p)
 {
     return p->count == STATEFUL_STEPS_MAX;
@@ -12,84 +14,86 @@ static void plan_create(struct stateful_plan *p, int64_t ordinal)
 
 static void plan_delete(struct stateful_plan *p, const struct stateful_pod *pod)
 {
-    p->steps[p->count++] = (struct stateful_step){pod->ordinal, pod->object};
+    p->steps[p->count++] = (struct stateful_step){pod->row.key, pod->row.object};
 }
 
 static bool is_replica(const struct stateful_view *v, const struct stateful_pod *pod)
 {
-    return pod->ordinal >= v->first && pod->ordinal < v->end;
+    return pod->row.key >= v->first && pod->row.key < v->end;
 }
 
 /* With OrderedReady, an outdated pod that is not running is deleted immediately. Otherwise it would block its own
  * replacement after a user has corrected a template whose pods cannot start. */
 static bool must_go(const struct stateful_view *v, const struct stateful_pod *pod)
 {
+    if (pod->deleting || pod->resting) return false;
     return pod->finished || (v->ordered && pod->outdated && pod->idle && !pod->available);
+}
+
+void stateful_plan_classify(const struct stateful_view *v, struct stateful_pod *pod)
+{
+    bool replica = is_replica(v, pod), serves = pod->available && !pod->deleting;
+    bool updates = replica && pod->outdated && !pod->deleting && !pod->finished;
+    const bool groups[] = {
+        [STATEFUL_SETTLED] = replica && !must_go(v, pod) && (serves || !v->ordered),
+        [STATEFUL_SERVING] = replica && serves,
+        [STATEFUL_SURPLUS] = !replica && (v->ordered || !pod->deleting),
+        [STATEFUL_SURPLUS_DOWN] = !replica && !serves,
+        [STATEFUL_OUTDATED_UP] = updates && pod->available,
+        [STATEFUL_OUTDATED_DOWN] = updates && !pod->available,
+    };
+    for (unsigned i = 0; i < COUNT_OF(groups); i++)
+        pod_table_set_group(v->pods, &pod->row, i, groups[i]);
+}
+
+/* Deletes at most `most` pods of the group, starting at the highest ordinal. */
+static void plan_group(const struct stateful_view *v, enum stateful_group group, int64_t most,
+                       struct stateful_plan *out)
+{
+    const struct stateful_pod *pod = NULL;
+    for (; most > 0 && !is_full(out) && (pod = pod_table_previous(v->pods, group, pod)); most--)
+        plan_delete(out, pod);
 }
 
 /* plan_replicas and plan_surplus return false if the later stages have to wait. */
 
 static bool plan_replicas(const struct stateful_view *v, struct stateful_plan *out)
 {
-    size_t i = 0;
-    for (int64_t ordinal = v->first; ordinal < v->end && !is_full(out); ordinal++) {
-        while (i < v->count && v->pods[i].ordinal < ordinal) i++;
-        const struct stateful_pod *pod = &v->pods[i];
-        bool exists = i < v->count && pod->ordinal == ordinal;
-        if (!exists)
+    for (int64_t ordinal = v->first; !is_full(out); ordinal++) {
+        ordinal = number_set_gap(&v->pods->groups[STATEFUL_SETTLED], ordinal);
+        if (ordinal >= v->end) return true;
+        const struct stateful_pod *pod = pod_table_get(v->pods, ordinal);
+        if (!pod)
             plan_create(out, ordinal);
-        else if (must_go(v, pod) && !pod->deleting && !pod->resting)
+        else if (must_go(v, pod))
             plan_delete(out, pod);
-        else if (pod->available && !pod->deleting)
-            continue;
-        if (v->ordered) return false;
+        if (v->ordered) break;
     }
-    return !is_full(out);
-}
-
-/* Returns the surplus pod with the lowest ordinal that is unavailable or being deleted, or NULL if there is none. */
-static const struct stateful_pod *first_unavailable(const struct stateful_view *v)
-{
-    for (size_t i = 0; i < v->count; i++)
-        if (!is_replica(v, &v->pods[i]) && (!v->pods[i].available || v->pods[i].deleting))
-            return &v->pods[i];
-    return NULL;
+    return false;
 }
 
 static bool plan_surplus(const struct stateful_view *v, struct stateful_plan *out)
 {
-    const struct stateful_pod *first = first_unavailable(v);
-    for (size_t i = v->count; i-- > 0 && !is_full(out);) {
-        const struct stateful_pod *pod = &v->pods[i];
-        if (is_replica(v, pod)) continue;
-        bool waits = pod->deleting || (!pod->available && pod != first);
-        if (v->ordered && waits) return false;
-        if (pod->deleting) continue;
-        plan_delete(out, pod);
-        if (v->ordered) return false;
+    if (!v->ordered) {
+        plan_group(v, STATEFUL_SURPLUS, STATEFUL_STEPS_MAX, out);
+        return !is_full(out);
     }
-    return !is_full(out);
-}
-
-static bool can_update(const struct stateful_view *v, const struct stateful_pod *pod)
-{
-    return is_replica(v, pod) && pod->outdated && !pod->deleting && !pod->finished;
+    const struct stateful_pod *last = pod_table_previous(v->pods, STATEFUL_SURPLUS, NULL);
+    if (!last) return true;
+    /* An unavailable pod is deleted only if all surplus pods before it are available. */
+    if (!last->deleting &&
+        (last->available || pod_table_count(v->pods, STATEFUL_SURPLUS_DOWN) == 1))
+        plan_delete(out, last);
+    return false;
 }
 
 static void plan_update(const struct stateful_view *v, struct stateful_plan *out)
 {
-    int64_t left = v->max_unavailable - (v->end - v->first);
-    for (size_t i = 0; i < v->count; i++)
-        left += is_replica(v, &v->pods[i]) && v->pods[i].available && !v->pods[i].deleting;
+    int64_t unavailable = v->end - v->first - pod_table_count(v->pods, STATEFUL_SERVING);
     /* Unavailable pods are replaced first, because that does not reduce availability. With OrderedReady, there are none
      * at this stage. */
-    for (size_t i = v->count; i-- > 0 && !is_full(out);)
-        if (can_update(v, &v->pods[i]) && !v->pods[i].available) plan_delete(out, &v->pods[i]);
-    for (size_t i = v->count; i-- > 0 && left > 0 && !is_full(out);) {
-        if (!can_update(v, &v->pods[i]) || !v->pods[i].available) continue;
-        plan_delete(out, &v->pods[i]);
-        left--;
-    }
+    plan_group(v, STATEFUL_OUTDATED_DOWN, STATEFUL_STEPS_MAX, out);
+    plan_group(v, STATEFUL_OUTDATED_UP, v->max_unavailable - unavailable, out);
 }
 
 void stateful_plan_make(const struct stateful_view *v, struct stateful_plan *out)

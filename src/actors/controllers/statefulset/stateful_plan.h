@@ -9,16 +9,32 @@
 #ifndef LOGSHIP_ACTORS_CONTROLLERS_STATEFULSET_STATEFUL_PLAN_H
 #define LOGSHIP_ACTORS_CONTROLLERS_STATEFULSET_STATEFUL_PLAN_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "actors/controllers/common/pod_table.h"
 
-struct object;
+/* The groups in a set's table of pods. */
+enum stateful_group {
+    STATEFUL_SETTLED, /* The first stage neither deletes this replica nor waits for it. */
+    STATEFUL_SERVING, /* The replica is available and is not being deleted. */
+    /* The second stage deletes this surplus pod, or waits until it is gone. */
+    STATEFUL_SURPLUS,
+    STATEFUL_SURPLUS_DOWN,  /* The surplus pod is unavailable or is being deleted. */
+    STATEFUL_OUTDATED_UP,   /* The third stage replaces this available replica. */
+    STATEFUL_OUTDATED_DOWN, /* The third stage replaces this unavailable replica. */
+    /* The planner does not use the remaining groups. The next three are counted in the status. */
+    STATEFUL_READY,
+    STATEFUL_AVAILABLE,
+    STATEFUL_UPDATED,
+    STATEFUL_UNCHECKED, /* The pod's labels or claims may need a repair. */
+    STATEFUL_GROUPS
+};
+_Static_assert((int)STATEFUL_GROUPS <= POD_TABLE_GROUPS, "the table has too few groups");
 
 struct stateful_pod {
-    int64_t ordinal;
-    struct object *object;
-    bool finished; /* The pod has failed or succeeded, so it must be replaced. */
+    struct pod_row row; /* The key is the pod's ordinal. */
+    /* The wall clock time at which `resting` or `available` changes, or 0 if neither will. */
+    int64_t due_s;
+    struct tree_node timer; /* Links the pod into its set's timers while due_s is set. */
+    bool finished;          /* The pod has failed or succeeded, so it must be replaced. */
     /* The pod finished right after its creation, so its replacement is delayed. */
     bool resting;
     bool deleting;  /* The pod is being deleted, and cannot be replaced until it is gone. */
@@ -33,8 +49,7 @@ struct stateful_view {
     bool ordered;
     /* The number of replicas that may be unavailable during a rolling update. */
     int64_t max_unavailable;
-    struct stateful_pod *pods;
-    size_t count; /* The number of entries in `pods`, which is sorted by ordinal. */
+    struct pod_table *pods;
 };
 
 struct stateful_step {
@@ -49,6 +64,8 @@ struct stateful_plan {
     unsigned count;
 };
 
+/* Assigns the planner's groups. Call it when the pod has changed, or a field of the view that applies to it. */
+void stateful_plan_classify(const struct stateful_view *v, struct stateful_pod *pod);
 /* Computes the next steps, which can all be taken at once. The set must be planned again when they have completed. */
 void stateful_plan_make(const struct stateful_view *v, struct stateful_plan *out);
 

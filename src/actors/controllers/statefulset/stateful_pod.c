@@ -75,7 +75,7 @@ static void put_pod(struct buf *out, const struct object *set, const struct doc 
 
 static const struct object *revision_for(const struct stateful_set *s, int64_t ordinal)
 {
-    return ordinal < s->current_end ? s->current : s->revisions.latest;
+    return ordinal < s->current_end ? s->current : s->index->revisions.latest;
 }
 
 void stateful_pod_create(struct stateful_set *s, int64_t ordinal)
@@ -99,16 +99,16 @@ void stateful_pod_create(struct stateful_set *s, int64_t ordinal)
         return; /* Only a change of the template can fix this. */
     }
     c->node = node;
-    work_item_send(s->item, c);
+    stateful_send(s, c);
 }
 
 void stateful_pod_restore(struct stateful_set *s, const struct stateful_pod *pod)
 {
-    const struct object *o = pod->object;
+    const struct object *o = pod->row.object;
     struct mp labels = object_labels(o);
     if (pod->deleting || str_eq(mp_str(mp_get(labels, POD_NAME_LABEL)), object_name(o))) return;
     struct command *c = command_on_version(COMMAND_UPDATE, o, s->item->queue->user, s->item->cause);
     c->body = edit_field(o->body, FIELD_POD_LABELS("metadata.labels", labels, o->id->name,
-                                                   pod->ordinal, FIELD_NONE));
-    work_item_send(s->item, c);
+                                                   pod->row.key, FIELD_NONE));
+    stateful_send(s, c);
 }

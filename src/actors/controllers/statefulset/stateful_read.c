@@ -1,9 +1,8 @@
 #include "actors/controllers/common/pods.h"
+#include "actors/controllers/common/work_batch.h"
 #include "actors/controllers/statefulset/statefulset_internal.h"
 #include "base/mem.h"
 #include "proto/scalar/int_or_percent.h"
-
-#include <stdlib.h>
 
 int64_t stateful_ordinal(const struct object *set, const struct object *pod)
 {
@@ -15,11 +14,6 @@ int64_t stateful_ordinal(const struct object *set, const struct object *pod)
     bool plain = digits.p[0] != '0' || digits.n == 1;
     if (!plain || !str_to_u64(digits, &ordinal) || ordinal > INT32_MAX) return -1;
     return (int64_t)ordinal;
-}
-
-static struct str label_of(const struct object *pod)
-{
-    return mp_str(mp_get(object_labels(pod), REVISION_LABEL));
 }
 
 /* Returns whether the pod is Pending or has a waiting container or sidecar, for example during an image pull or after a
@@ -49,6 +43,35 @@ static void read_strategy(struct stateful_set *s)
     v->max_unavailable = int_or_percent(mp_get(rolling, "maxUnavailable"), replicas, false);
     if (v->max_unavailable < 1) v->max_unavailable = 1;
     s->current_end = v->first + mp_i64(partition, 0);
+    s->min_ready_s = mp_i64(mp_get(spec, "minReadySeconds"), 0);
+    bool rolls = !mp_is(mp_path(spec, "updateStrategy.type"), "OnDelete");
+    s->update_from = rolls ? s->current_end : INT64_MAX;
+    /* Without a partition, losing pods does not speed up a running rollout: pods below the ordinal that the rollout has
+     * reached are recreated with their old revision. */
+    if (rolls && partition.type == MP_END)
+        s->current_end += tally_get(&s->index->staying, object_name(s->current));
+}
+
+/* Marks the pods that have not changed themselves, but are affected by a change since the last reconciliation. */
+static void mark_affected(const struct stateful_set *s)
+{
+    struct stateful_index *x = s->index;
+    pod_table_reread(&x->pods, x->first, s->view.first);
+    pod_table_reread(&x->pods, x->end, s->view.end);
+    pod_table_reread(&x->pods, x->update_from, s->update_from);
+    /* The timers only cover a clock that moves forward. */
+    if (s->now_s < x->now_s) pod_table_reread(&x->pods, 0, INT64_MAX);
+    /* A pod that was invalid may now get another template. */
+    bool is_rolling = s->current != x->revisions.latest;
+    if (x->current_revision != s->current->revision ||
+        (is_rolling && x->current_end != s->current_end))
+        number_set_clear(&x->blocked);
+    x->first = s->view.first;
+    x->end = s->view.end;
+    x->update_from = s->update_from;
+    x->current_end = s->current_end;
+    x->current_revision = s->current->revision;
+    x->now_s = s->now_s;
 }
 
 /* Returns how many seconds the replacement of a finished pod has to wait. The delay makes a pod that its node rejects
@@ -60,71 +83,52 @@ static int64_t rest_s(const struct object *pod, int64_t now_s)
     return pod_is_finished(pod) && age_s >= 0 && age_s < REST_S ? REST_S - age_s : 0;
 }
 
-static void wait_for(struct stateful_set *s, int64_t seconds)
+static void read_pod(struct stateful_set *s, struct stateful_pod *pod)
 {
-    if (seconds && (!s->wait_s || seconds < s->wait_s)) s->wait_s = seconds;
+    struct stateful_index *x = s->index;
+    const struct object *o = pod->row.object;
+    int64_t left_s, resting_s = rest_s(o, s->now_s);
+    bool updated = revisions_is_latest(&x->revisions, pod_revision_label(o));
+    pod->finished = pod_is_finished(o);
+    pod->resting = resting_s > 0;
+    pod->deleting = o->deleted_s != 0;
+    pod->available = pod_is_available(o, s->min_ready_s, s->now_s, &left_s);
+    pod->outdated = !updated && pod->row.key >= s->update_from;
+    pod->idle = is_idle(o);
+    stateful_plan_classify(&s->view, pod);
+    pod_table_set_group(&x->pods, &pod->row, STATEFUL_READY, pod->available || pod_is_ready(o));
+    pod_table_set_group(&x->pods, &pod->row, STATEFUL_AVAILABLE, pod->available);
+    pod_table_set_group(&x->pods, &pod->row, STATEFUL_UPDATED, updated && !pod->deleting);
+    pod_table_set_group(&x->pods, &pod->row, STATEFUL_UNCHECKED, true);
+    if (resting_s && (!left_s || resting_s < left_s)) left_s = resting_s;
+    stateful_index_set_timer(x, pod, left_s ? s->now_s + left_s : 0);
 }
 
-static void read_pod(struct stateful_set *s, struct object *pod, struct stateful_pod *out)
+/* Returns a pod that has changed or whose timer has expired. If there is none, sets s->wait_s and returns NULL. */
+static struct stateful_pod *next_to_read(struct stateful_set *s)
 {
-    int64_t min_s = mp_i64(doc_path(s->object->body, "spec.minReadySeconds"), 0);
-    int64_t left_s, now_s = controller_wall_s(s->controller->reconciler.system);
-    *out = (struct stateful_pod){
-        .ordinal = stateful_ordinal(s->object, pod),
-        .object = pod,
-        .finished = pod_is_finished(pod),
-        .resting = rest_s(pod, now_s) > 0,
-        .deleting = pod->deleted_s != 0,
-        .available = pod_is_available(pod, min_s, now_s, &left_s),
-        .idle = is_idle(pod),
-    };
-    wait_for(s, left_s);
-    wait_for(s, rest_s(pod, now_s));
+    struct stateful_pod *pod = pod_table_take_unread(&s->index->pods);
+    if (pod || !s->index->timers.count) return pod;
+    pod = container_of(tree_first(&s->index->timers), struct stateful_pod, timer);
+    if (pod->due_s <= s->now_s) return pod;
+    s->wait_s = pod->due_s - s->now_s;
+    return NULL;
 }
 
-static int by_ordinal(const void *left, const void *right)
+bool stateful_read(struct stateful_set *s)
 {
-    const struct stateful_pod *a = left, *b = right;
-    return a->ordinal < b->ordinal ? -1 : a->ordinal > b->ordinal;
-}
-
-/* Determines current_end and which pods are outdated. Without a partition, losing pods does not speed up a running
- * rollout: pods below the ordinal that the rollout has reached are recreated with their old revision. */
-static void read_progress(struct stateful_set *s)
-{
-    struct mp strategy = doc_path(s->object->body, "spec.updateStrategy");
-    bool rolling = !mp_is(mp_get(strategy, "type"), "OnDelete");
-    bool partitioned = mp_path(strategy, "rollingUpdate.partition").type != MP_END;
-    if (rolling && !partitioned)
-        for (size_t i = 0; i < s->view.count; i++)
-            s->current_end += !s->view.pods[i].deleting &&
-                              str_eq(label_of(s->view.pods[i].object), object_name(s->current));
-    for (size_t i = 0; i < s->view.count; i++) {
-        struct stateful_pod *pod = &s->view.pods[i];
-        pod->outdated = rolling && (!partitioned || pod->ordinal >= s->current_end) &&
-                        !revisions_is_latest(&s->revisions, label_of(pod->object));
-    }
-}
-
-void stateful_read(struct stateful_set *s)
-{
-    struct stateful_view *v = &s->view;
+    const struct revisions *revisions = &s->index->revisions;
     s->current =
-        revisions_find(&s->revisions, mp_str(status_path(s->object->status, "currentRevision")));
-    if (!s->current) s->current = s->revisions.latest;
+        revisions_find(revisions, mp_str(status_path(s->object->status, "currentRevision")));
+    if (!s->current) s->current = revisions->latest;
+    s->now_s = controller_wall_s(s->controller->reconciler.system);
+    s->view.pods = &s->index->pods;
     read_strategy(s);
-    object_list_auto pods = dependents_list(&s->controller->pods, s->object);
-    v->pods = mem_alloc((pods.count + 1) * sizeof *v->pods);
-    for (size_t i = 0; i < pods.count; i++) {
-        read_pod(s, pods.at[i], &v->pods[v->count]);
-        v->count += v->pods[v->count].ordinal >= 0;
+    mark_affected(s);
+    struct work_batch batch = {.item = s->item};
+    for (struct stateful_pod *pod; (pod = next_to_read(s));) {
+        read_pod(s, pod);
+        if (work_batch_yields(&batch)) return false;
     }
-    qsort(v->pods, v->count, sizeof *v->pods, by_ordinal);
-    read_progress(s);
-}
-
-void stateful_free(struct stateful_set *s)
-{
-    revisions_free(&s->revisions);
-    mem_free(s->view.pods);
+    return true;
 }

@@ -1,4 +1,3 @@
-#include "actors/controllers/common/pods.h"
 #include "actors/controllers/statefulset/statefulset_internal.h"
 #include "proto/object/object_fields.h"
 
@@ -8,23 +7,18 @@ struct stateful_counts {
 
 static struct stateful_counts count_pods(const struct stateful_set *s)
 {
-    struct stateful_counts n = {.replicas = (int64_t)s->view.count};
-    for (size_t i = 0; i < s->view.count; i++) {
-        const struct stateful_pod *pod = &s->view.pods[i];
-        struct str label = mp_str(mp_get(object_labels(pod->object), REVISION_LABEL));
-        n.ready += pod_is_ready(pod->object);
-        n.available += pod->available;
-        if (pod->deleting) continue;
-        n.current += str_eq(label, object_name(s->current));
-        n.updated += revisions_is_latest(&s->revisions, label);
-    }
-    return n;
+    const struct stateful_index *x = s->index;
+    return (struct stateful_counts){.replicas = x->pods.all.count,
+                                    .ready = pod_table_count(&x->pods, STATEFUL_READY),
+                                    .available = pod_table_count(&x->pods, STATEFUL_AVAILABLE),
+                                    .current = tally_get(&x->staying, object_name(s->current)),
+                                    .updated = pod_table_count(&x->pods, STATEFUL_UPDATED)};
 }
 
 struct doc *stateful_status(const struct stateful_set *s)
 {
     struct stateful_counts n = count_pods(s);
-    const struct object *current = s->current, *latest = s->revisions.latest;
+    const struct object *current = s->current, *latest = s->index->revisions.latest;
     int64_t wanted = s->view.end - s->view.first;
     if (n.updated == wanted && n.ready == wanted && n.replicas == wanted) {
         /* The rollout is complete. */

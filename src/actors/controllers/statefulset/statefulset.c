@@ -1,5 +1,6 @@
 /* The StatefulSet controller runs pods that have stable names, hostnames and volumes. */
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/work_batch.h"
 #include "actors/controllers/statefulset/statefulset_internal.h"
 
 static struct stateful_sets *sets_of(struct reconciler *r)
@@ -9,24 +10,20 @@ static struct stateful_sets *sets_of(struct reconciler *r)
 
 /* --- reconciling --- */
 
-static bool is_used(void *ctx, struct str label)
-{
-    const struct stateful_set *s = ctx;
-    if (str_eq(label, object_name(s->current))) return true;
-    for (size_t i = 0; i < s->view.count; i++)
-        if (str_eq(mp_str(mp_get(object_labels(s->view.pods[i].object), REVISION_LABEL)), label))
-            return true;
-    return false;
-}
-
-/* Repairs the labels and PersistentVolumeClaims of the existing pods. Returns false if it had to send a command. */
+/* Repairs the labels and PersistentVolumeClaims of the existing pods. Returns false if it had to send a command or to
+ * yield. */
 static bool keep_identities(struct stateful_set *s)
 {
-    for (size_t i = 0; i < s->view.count; i++) {
-        const struct stateful_pod *pod = &s->view.pods[i];
+    struct pod_table *pods = &s->index->pods;
+    struct work_batch batch = {.item = s->item};
+    for (struct stateful_pod *pod = NULL; (pod = pod_table_next(pods, STATEFUL_UNCHECKED, pod));) {
+        unsigned sent = s->sent;
         stateful_pod_restore(s, pod);
         stateful_claims_own(s, pod);
-        if (pod->idle && !pod->deleting) stateful_claims_prepare(s, pod->ordinal);
+        if (pod->idle && !pod->deleting) stateful_claims_prepare(s, pod->row.key);
+        /* A repair can fail, so the pod is checked until it needs none. */
+        pod_table_set_group(pods, &pod->row, STATEFUL_UNCHECKED, s->sent != sent);
+        if (work_batch_yields(&batch)) return false;
     }
     return !work_item_has_sent(s->item);
 }
@@ -34,13 +31,22 @@ static bool keep_identities(struct stateful_set *s)
 static void carry_out(struct stateful_set *s)
 {
     struct stateful_plan plan;
+    struct work_batch deletions = {.item = s->item};
     stateful_plan_make(&s->view, &plan);
-    for (unsigned i = 0; i < plan.count; i++)
-        if (plan.steps[i].doomed)
-            work_item_send(s->item, command_on(COMMAND_DELETE, plan.steps[i].doomed,
-                                               s->item->queue->user, s->item->cause));
-        else
-            stateful_pod_create(s, plan.steps[i].ordinal);
+    for (unsigned i = 0; i < plan.count; i++) {
+        const struct stateful_step *step = &plan.steps[i];
+        if (step->doomed) {
+            stateful_send(
+                s, command_on(COMMAND_DELETE, step->doomed, s->item->queue->user, s->item->cause));
+            if (work_batch_yields(&deletions)) return;
+        } else if (!number_set_has(&s->index->blocked, step->ordinal)) {
+            unsigned sent = s->sent;
+            stateful_pod_create(s, step->ordinal);
+            number_set_put(&s->index->blocked, step->ordinal, s->sent == sent);
+            /* Each new pod is defaulted and validated, which is too expensive for a whole batch. */
+            if (work_item_yields(s->item)) return;
+        }
+    }
 }
 
 static void write_status(struct stateful_set *s)
@@ -64,14 +70,14 @@ static void statefulset_reconcile(struct reconciler *r, struct work_item *item)
     if (!o || o->deleted_s) return;
     item->cause = dependents_cause(&c->pods, o);
     if (dependents_claim(&c->pods, item, o) + dependents_claim(&c->revisions, item, o)) return;
-    stateful_auto s = {.controller = c, .item = item, .object = o};
-    if (!revisions_read(&s.revisions, &c->revisions, item, o)) return;
-    stateful_read(&s);
+    struct stateful_set s = {
+        .controller = c, .item = item, .object = o, .index = stateful_index_of(c, o)};
+    if (!revisions_read(&s.index->revisions, &c->revisions, item, o) || !stateful_read(&s)) return;
     /* The plan waits for the repairs, because a claim that is to be deleted with its pod must be owned by that pod
      * before the pod is deleted. */
     if (keep_identities(&s)) carry_out(&s);
     write_status(&s);
-    revisions_trim(&s.revisions, item, o, is_used, &s);
+    revisions_trim(&s.index->revisions, item, o, s.current);
     if (s.wait_s) work_item_requeue_at(item, r->queue.now_ms + (uint64_t)s.wait_s * 1000);
 }
 
@@ -122,35 +128,19 @@ static void statefulset_answered(struct reconciler *r, struct work_item *item,
 
 /* --- the reconciler --- */
 
-/* Queues the sets that may be waiting for the name of a removed pod or claim. A pod is named SET-ORDINAL. A claim is
- * named TEMPLATE-SET-ORDINAL, so the set's name may start after any of its dashes. */
-static void name_is_free(struct reconciler *r, const struct object *gone, uint64_t revision)
-{
-    struct str name = object_name(gone);
-    size_t end = name.n;
-    while (end && name.p[end - 1] >= '0' && name.p[end - 1] <= '9') end--;
-    if (end == name.n || end < 2 || name.p[end - 1] != '-' || !system_leads(r->system)) return;
-    for (size_t at = 0; at < end - 1; at++) {
-        struct str set = {name.p + at, end - 1 - at};
-        bool begins = !at || name.p[at - 1] == '-';
-        if (begins && world_get(r->world, kind_statefulset, gone->id->ns, set))
-            work_queue_add(&r->queue, kind_statefulset, gone->id->ns, set, revision);
-        if (gone->id->kind == kind_pod) return;
-    }
-}
-
 static void statefulset_changed(struct reconciler *r, const struct change *change)
 {
     struct stateful_sets *c = sets_of(r);
     const struct kind *kind = change_object(change)->id->kind;
     dependents_changed(&c->pods, change);
     dependents_changed(&c->revisions, change);
-    if (!change->after && (kind == kind_pod || kind == kind_pvc))
-        name_is_free(r, change->before, change->revision);
+    if (kind == kind_statefulset) stateful_set_changed(c, change);
+    if (kind == kind_pvc || (kind == kind_pod && !change->after)) stateful_name_changed(c, change);
 }
 
 static void statefulset_restored(struct reconciler *r)
 {
+    stateful_indexes_clear(sets_of(r));
     dependents_restored(&sets_of(r)->pods);
     dependents_restored(&sets_of(r)->revisions);
 }
@@ -172,6 +162,8 @@ static void statefulset_init(struct reconciler *r, const struct controller_times
     dependents_init(&c->pods, r, kind_statefulset, kind_pod);
     dependents_init(&c->revisions, r, kind_statefulset, kind_controllerrevision);
     c->pods.accepts = has_ordinal;
+    c->pods.moved = stateful_pod_moved;
+    c->revisions.moved = stateful_revision_moved;
     c->recorder = recorder_new(r->system, "statefulset-controller", r->queue.user);
 }
 
@@ -180,6 +172,7 @@ static void statefulset_free(struct reconciler *r)
     struct stateful_sets *c = sets_of(r);
     dependents_free(&c->pods);
     dependents_free(&c->revisions);
+    stateful_indexes_clear(c);
     recorder_free(c->recorder);
 }
 
@@ -187,7 +180,7 @@ static const struct reconciler_type statefulset_type = {
     .name = "statefulset",
     .user = "system:serviceaccount:kube-system:statefulset-controller",
     .size = sizeof(struct stateful_sets),
-    .takes = "pods",
+    .takes = "statefulsets.apps controllerrevisions.apps pods",
     .respects_budget = true,
     .init = statefulset_init,
     .free = statefulset_free,
