@@ -61,11 +61,14 @@ static void mark_affected(const struct stateful_set *s)
     pod_table_reread(&x->pods, x->update_from, s->update_from);
     /* The timers only cover a clock that moves forward. */
     if (s->now_s < x->now_s) pod_table_reread(&x->pods, 0, INT64_MAX);
-    /* A pod that was invalid may now get another template. */
-    bool is_rolling = s->current != x->revisions.latest;
-    if (x->current_revision != s->current->revision ||
-        (is_rolling && x->current_end != s->current_end))
+    /* An ordinal may now get another revision, which affects returns_unchanged and whether its pod is valid. */
+    if (x->current_revision != s->current->revision) {
+        pod_table_reread(&x->pods, 0, INT64_MAX);
         number_set_clear(&x->blocked);
+    } else if (s->current != x->revisions.latest && x->current_end != s->current_end) {
+        pod_table_reread(&x->pods, x->current_end - 1, s->current_end - 1);
+        number_set_clear(&x->blocked);
+    }
     x->first = s->view.first;
     x->end = s->view.end;
     x->update_from = s->update_from;
@@ -83,6 +86,14 @@ static int64_t rest_s(const struct object *pod, int64_t now_s)
     return pod_is_finished(pod) && age_s >= 0 && age_s < REST_S ? REST_S - age_s : 0;
 }
 
+/* Returns whether the pod would be recreated with the old revision that it has. Deleting it because it is unavailable
+ * would then repeat forever. Its own deletion lowers current_end by one. */
+static bool returns_unchanged(const struct stateful_set *s, const struct stateful_pod *pod)
+{
+    return pod->row.key < s->current_end - 1 &&
+           str_eq(pod_revision_label(pod->row.object), object_name(s->current));
+}
+
 static void read_pod(struct stateful_set *s, struct stateful_pod *pod)
 {
     struct stateful_index *x = s->index;
@@ -93,7 +104,8 @@ static void read_pod(struct stateful_set *s, struct stateful_pod *pod)
     pod->resting = resting_s > 0;
     pod->deleting = o->deleted_s != 0;
     pod->available = pod_is_available(o, s->min_ready_s, s->now_s, &left_s);
-    pod->outdated = !updated && pod->row.key >= s->update_from;
+    pod->outdated = !updated && pod->row.key >= s->update_from &&
+                    (pod->available || !returns_unchanged(s, pod));
     pod->idle = is_idle(o);
     stateful_plan_classify(&s->view, pod);
     pod_table_set_group(&x->pods, &pod->row, STATEFUL_READY, pod->available || pod_is_ready(o));

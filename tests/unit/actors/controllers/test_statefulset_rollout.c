@@ -136,6 +136,21 @@ static void several_pods_may_be_unavailable_in_an_update(void **state)
     fixture_close(s);
 }
 
+/* A strategy without `rollingUpdate` gets no default partition. */
+static void a_pod_that_is_lost_during_a_rollout_may_start_again(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with(4, "'updateStrategy':{'type':'RollingUpdate'},");
+    fixture_run(s, 1000);
+    set_image(s, "two");
+    assert_int_equal(fixture_delete(s, kind_pod, "web-0").http, 200);
+    fixture_advance(s, 100);
+    fixture_run(s, 3000);
+    assert_pods(s, "web-0:two web-1:two web-2:two web-3:two");
+    assert_int_equal(count_events(s, "SuccessfulDelete"), 4);
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +160,7 @@ int main(void)
         cmocka_unit_test(a_partition_keeps_the_pods_below_it),
         cmocka_unit_test(on_delete_only_deleted_pods_are_updated),
         cmocka_unit_test(several_pods_may_be_unavailable_in_an_update),
+        cmocka_unit_test(a_pod_that_is_lost_during_a_rollout_may_start_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
