@@ -173,13 +173,6 @@ void dependents_restored(struct dependents *d)
 {
     dependents_free(d);
     d->adoption.accepts = d->accepts;
-    struct world *w = d->controller->world;
-    if (!world_delivers_later(&d->controller->subscriber, d->owner_kind))
-        for (struct actor *a = world_first(w, d->owner_kind, NULL); a; a = world_next(a, NULL))
-            owner_changed(d, NULL, a->object, 0);
-    if (!world_delivers_later(&d->controller->subscriber, d->kind))
-        for (struct actor *a = world_first(w, d->kind, NULL); a; a = world_next(a, NULL))
-            dependent_changed(d, NULL, a->object, 0);
 }
 
 static struct dependents_owner *find_owner(const struct dependents *d, const struct object *owner)
