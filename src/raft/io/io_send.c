@@ -80,11 +80,12 @@ uint64_t io_first_sent_index(const struct peer *peer)
     return first;
 }
 
-/* Returns how many of the entries to send now, because libraft always passes the whole tail of its log. */
+/* Returns how many of the entries to send now, because libraft always passes the whole tail of its log. A frame
+ * for a disconnected peer is discarded, so reading and encoding entries for it would be wasted on every heartbeat. */
 static unsigned io_send_fit(struct quorum *q, const struct peer *to,
                             const struct raft_append_entries *args)
 {
-    if (args->n_entries == 0) return 0;
+    if (args->n_entries == 0 || !to->up) return 0;
     if (q->options.net->queued(q->options.net, to->id) > q->options.window_bytes) {
         mark(q, MARK_window_full);
         return 0;

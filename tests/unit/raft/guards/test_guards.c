@@ -253,6 +253,7 @@ static void late_rejections_do_not_stop_replication(void **state)
     single_win_election(&l); /* Its barrier is entry 6. */
     l.m->disk->stuck = false;
     cluster_run(&l.c, 20);
+    quorum_peer_up(l.m->q, 3, true);
     single_respond(&l, 3, 0, 5);
     single_respond(&l, 3, 6, 4);
     single_respond(&l, 3, 5, 4); /* The leader now probes below what it knows the follower has. */

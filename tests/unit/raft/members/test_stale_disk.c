@@ -149,6 +149,7 @@ static void a_copy_that_another_master_accepted_is_detected_later(void **state)
     assert_int_equal(master_try_start(m, &err), 0);
     assert_int_equal(hello_exchange(m, other, &err), 0);
     assert_int_equal(hello_exchange(other, m, &err), 0);
+    cluster_connect(&c, m->position, true);
     cluster_elect(&c, 10000);
     master_start(leader);
     assert_true(hello_ends_receiver(leader, m));

@@ -100,6 +100,24 @@ static void a_new_leader_reads_released_entries_from_disk(void **state)
     cluster_close(&s.c);
 }
 
+static void no_entries_are_read_for_a_follower_that_is_down(void **state)
+{
+    (void)state;
+    struct scene s;
+    scene_open(&s, 5);
+    master_crash(s.leader);
+    struct master *leader = cluster_elect(&s.c, 5000);
+    master_crash(s.behind);
+    libraft_set_next_index(leader->q->raft, s.behind->position + 1, BEFORE);
+    cluster_run(&s.c, 2000);
+    assert_int_equal(cluster_mark(&s.c, MARK_entries_reloaded), 0);
+    cluster_isolate(&s.c, s.behind->position, false);
+    master_start(s.behind);
+    cluster_converge(&s.c, 10000);
+    assert_true(cluster_mark(&s.c, MARK_entries_reloaded) > 0);
+    cluster_close(&s.c);
+}
+
 static void a_keyframe_replaces_a_released_entry_that_is_damaged(void **state)
 {
     (void)state;
@@ -137,6 +155,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_leader_keeps_only_what_a_follower_lacks),
         cmocka_unit_test(a_new_leader_reads_released_entries_from_disk),
+        cmocka_unit_test(no_entries_are_read_for_a_follower_that_is_down),
         cmocka_unit_test(a_keyframe_replaces_a_released_entry_that_is_damaged),
         cmocka_unit_test(a_leader_that_cannot_supply_a_quorum_gives_way),
     };
