@@ -165,6 +165,10 @@ struct late_work {
     struct list entries;
     size_t bytes;
     uint64_t due_ms; /* When the deferred work is due, or 0 if nothing is deferred. */
+    uint64_t cost;   /* What folding has cost in this turn. */
+    bool is_backlog; /* The entries are too many for one turn. */
+    /* The keyframe that starts when the backlog has been folded up to its index, or NULL. */
+    struct keyframe_meta *keyframe;
 };
 
 struct core {

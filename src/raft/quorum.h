@@ -163,6 +163,10 @@ int quorum_propose(struct quorum *q, struct str payload, uint64_t first_revision
 typedef void quorum_read_fn(void *arg, int status);
 void quorum_read(struct quorum *q, quorum_read_fn *done, void *arg);
 
+/* Reports that the application has received the entries from `first_index` on, but has not folded them yet. 0 means
+ * that it has no such backlog. Those entries do not count as applied, so reads and fsm.lead wait for them. */
+void quorum_set_backlog(struct quorum *q, uint64_t first_index);
+
 /* Sends a message to the application on the master in slot `to`. Messages may be lost, and their order is preserved
  * only within one connection. Returns E_CLOSED if the peer is not connected, and E_TOOBIG for more than 8 MiB. */
 int quorum_send(struct quorum *q, uint64_t to, struct str bytes);

@@ -34,7 +34,7 @@ static bool core_adopt_folded(struct core *core, const struct keyframe_meta *met
 static int core_restore(void *ctx, struct keyframe *k, struct error *err)
 {
     struct core *core = ctx;
-    late_fold_now(core);
+    late_fold_all(core);
     int rc =
         core_adopt_folded(core, keyframe_meta(k)) ? 0 : replay_load_keyframe(core->world, k, err);
     state_check_folded(&core->state_check, core->world->revision, &core->world->digest);
@@ -47,13 +47,7 @@ static int core_restore(void *ctx, struct keyframe *k, struct error *err)
 
 static void core_keyframe(void *ctx, const struct keyframe_meta *meta)
 {
-    struct core *core = ctx;
-    late_fold_now(core);
-    /* A state that is known to be wrong must not be saved, or it would survive a restart with another build. */
-    if (core->health_problems.of[HEALTH_STATE].effects & HEALTH_NOT_SERVING)
-        quorum_keyframe_done(core->quorum, meta, 0, E_CORRUPT);
-    else
-        keyframe_job_start(core, meta);
+    late_fold_keyframe(ctx, meta);
 }
 
 /* An elected master acts as the leader only while its site is the leading one. */
@@ -159,7 +153,7 @@ bool core_turn(struct core *core)
     core->answered_peer = false;
     quorum_turn_ends(core->quorum,
                      !peer_waits && (load.open_events || load.backlog || load.reports));
-    bool more = keyframe_job_turn(core);
+    bool more = keyframe_job_turn(core) || core->late.is_backlog;
     return more || system_has_work(core->system) || remotes_have_work(core->remotes);
 }
 
@@ -305,7 +299,7 @@ int core_start(struct core *core, struct error *err)
     int rc = core->follows ? sites_start(core->sites, err) : quorum_start(core->quorum, err);
     world_free(core->options.folded);
     core->options.folded = NULL;
-    late_fold_now(core);
+    late_fold_all(core);
     member_exchange_refresh_members(core);
     /* Decide whether to serve before the first client connects. */
     if (!rc) agreement_tick(core);

@@ -29,8 +29,12 @@ enum { LATE_MS = 10 };
 void late_fold_add(struct core *core, uint64_t index, struct str entry);
 /* Folds a committed entry immediately. No entry may be deferred. */
 void late_fold_entry(struct core *core, uint64_t index, struct str entry);
-/* Folds all deferred entries. Call it before reading the state for a client. */
+/* Folds the deferred entries that the quorum counts as applied. Call it before reading the state for a client. */
 void late_fold_now(struct core *core);
+/* Folds all deferred entries, even a backlog. */
+void late_fold_all(struct core *core);
+/* Starts the keyframe that the quorum has requested, as soon as its entries are folded. */
+void late_fold_keyframe(struct core *core, const struct keyframe_meta *meta);
 /* Records that work was deferred, so that late_work_turn does it after at most LATE_MS. */
 void late_work_add(struct core *core);
 void late_work_turn(struct core *core);

@@ -2,6 +2,7 @@
 
 #include "raft/io/io.h"
 #include "raft/members/roster.h"
+#include "raft/quorum/reads.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
 #include "raft/state/quorum_state.h"
@@ -23,6 +24,10 @@ static void leadership_report(struct quorum *q, struct deferred *d)
     if (leads && (!is_leader(q) || libraft_current_term(q->raft) != term)) return;
     if (leads == q->leads && term == q->leads_term) return;
     if (!leads && !q->leads) return;
+    if (leads && q->backlog_index) {
+        q->unreported_term = term;
+        return;
+    }
     q->leads = leads;
     q->leads_term = term;
     if (q->options.fsm.lead) q->options.fsm.lead(q->options.fsm.ctx, leads, term);
@@ -34,6 +39,19 @@ static void leadership_defer_report(struct quorum *q, bool leads, uint64_t term)
     report->leads = leads;
     report->term = term;
     dispatch_defer(q, &report->deferred, leadership_report);
+}
+
+void quorum_set_backlog(struct quorum *q, uint64_t first_index)
+{
+    q->backlog_index = first_index;
+    if (q->closing) return;
+    dispatch_begin(q);
+    if (!first_index && q->unreported_term) {
+        leadership_defer_report(q, true, q->unreported_term);
+        q->unreported_term = 0;
+    }
+    if (!list_empty(&q->reads.confirmed)) reads_serve_soon(q);
+    dispatch_end_call(q);
 }
 
 static void leadership_barrier_applied(struct raft_barrier *req, int status)

@@ -15,7 +15,7 @@ struct quorum_status quorum_status(const struct quorum *q)
                                   .leader_id = libraft_leader(q->raft),
                                   .term = libraft_current_term(q->raft),
                                   .commit_index = libraft_commit_index(q->raft),
-                                  .applied_index = libraft_applied_index(q->raft),
+                                  .applied_index = applied_index(q),
                                   .last_index = libraft_last_index(q->raft),
                                   .stored_index = libraft_stored_index(q->raft),
                                   .keyframe_index = q->keyframe_index};

@@ -104,7 +104,7 @@ bool reads_serve(struct quorum *q)
     list_each_safe(it, &r->confirmed)
     {
         struct read *read = container_of(it, struct read, link);
-        if (!read->done || read->index <= libraft_applied_index(q->raft)) reads_move(it, &ready);
+        if (!read->done || read->index <= applied_index(q)) reads_move(it, &ready);
     }
     bool any = !list_empty(&ready);
     reads_finish_all(q, &ready, 0);

@@ -102,6 +102,11 @@ static void reads_do_nothing(struct quorum *q, struct deferred *d)
     mem_free(d);
 }
 
+void reads_serve_soon(struct quorum *q)
+{
+    dispatch_defer(q, mem_new(struct deferred), reads_do_nothing);
+}
+
 void quorum_read(struct quorum *q, quorum_read_fn *done, void *arg)
 {
     dispatch_begin(q);
@@ -111,9 +116,8 @@ void quorum_read(struct quorum *q, quorum_read_fn *done, void *arg)
     if (q->depth == 1) {
         if (!q->in_raft) reads_begin_round(q);
         /* With a single voter, the round finishes immediately, and no frame will arrive to cause an event that serves
-         * the read. Deferring an empty callback causes that event. */
-        if (libraft_voters(q->raft) == 1)
-            dispatch_defer(q, mem_new(struct deferred), reads_do_nothing);
+         * the read. */
+        if (libraft_voters(q->raft) == 1) reads_serve_soon(q);
     }
     dispatch_end_call(q);
 }

@@ -43,5 +43,7 @@ void reads_move(struct list *link, struct list *to);
 void reads_finish_all(struct quorum *q, struct list *reads, int status);
 void reads_expire(struct quorum *q);
 void reads_begin_round(struct quorum *q);
+/* Causes an event, at whose end the reads are served. */
+void reads_serve_soon(struct quorum *q);
 
 #endif

@@ -155,6 +155,9 @@ struct quorum {
     uint64_t barrier_index, barrier_term;
     bool leads; /* The value that was last passed to fsm.lead. */
     uint64_t leads_term;
+    uint64_t backlog_index; /* See quorum_set_backlog. */
+    /* The term whose leadership is reported when the backlog ends, or 0. */
+    uint64_t unreported_term;
     enum stand_back stands_back; /* Whether this master avoids the leadership (stand_back.h). */
     uint64_t no_other_leads_since_ms;
 
@@ -244,6 +247,11 @@ static inline unsigned election_ms(const struct quorum *q)
 static inline bool is_leader(const struct quorum *q)
 {
     return libraft_state(q->raft) == RAFT_LEADER;
+}
+/* Returns the last index that the application has applied. */
+static inline uint64_t applied_index(const struct quorum *q)
+{
+    return q->backlog_index ? q->backlog_index - 1 : libraft_applied_index(q->raft);
 }
 /* Returns whether this master leads and has applied the barrier that starts its term, so that its commit index covers
  * every acknowledged entry. */
