@@ -23,6 +23,7 @@
 #include "api/server/legacy_setting.h"
 #include "api/server/queue.h"
 #include "api/server/reply.h"
+#include "api/server/request_metrics.h"
 #include "api/watch/handlers.h"
 #include "api/write/handlers.h"
 #include "base/mem.h"
@@ -239,6 +240,7 @@ static void dispatch_aggregated(struct request *r)
 
 void dispatch_serve(struct request *r)
 {
+    ACTIVITY_OF(request_activity(r));
     const struct plain_path *plain = r->plain;
     bool acceptable = dispatch_choose_form(r);
     /* Some responses are not subject to content negotiation. Logs are plain text, connections may carry anything, and
@@ -420,6 +422,7 @@ void dispatch_request(void *ctx, struct http_exchange *x)
     int64_t now_s = gate_wall_s(a->options.gate);
     const char *mistake = a->options.tls ? dispatch_choose_credential(x, now_s) : NULL;
     struct request *r = request_new(a, x);
+    ACTIVITY_OF(request_activity(r));
     if (mistake) {
         reply_error(r, 401, NULL, "%s", mistake);
         return;

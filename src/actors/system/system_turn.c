@@ -5,6 +5,8 @@
 #include "actors/admission/quotas/quota.h"
 #include "actors/system/system_internal.h"
 
+#include "base/activity.h"
+
 enum {
     /* The share of a subscriber whose predecessors have already used up the whole turn. */
     SHARE_MIN = SYSTEM_TURN_COST / 50,
@@ -47,6 +49,7 @@ bool system_turn_is_over(struct system *s)
 /* Decides queued commands for as long as the next entry is smaller than `bytes`. */
 static void queue_turn(struct system *s, struct list *list, uint32_t *count, size_t bytes)
 {
+    ACTIVITY("job", "commands");
     share_begin(&s->turn);
     while (s->leads && !batch_full(s) && entry_size(&s->open) < bytes && !list_empty(list)) {
         --*count;
@@ -76,6 +79,7 @@ static void subscriber_tell_lead(struct system *s, struct subscriber *sub)
     if (sub->leads == s->leads) return;
     if (s->leads && (sub->behind || (sub->starts_last && world_is_catching_up(s->world)))) return;
     sub->leads = s->leads;
+    ACTIVITY("catch-up", sub->name);
     if (sub->lead) sub->lead(sub, sub->leads);
 }
 
@@ -87,6 +91,7 @@ void subscribers_tell_lead(struct system *s)
 
 static void subscriber_catch_up(struct system *s, struct subscriber *sub)
 {
+    ACTIVITY("catch-up", sub->name);
     if (s->options.catch_up_objects) {
         world_deliver(s->world, sub, s->options.catch_up_objects);
         return;
@@ -96,10 +101,12 @@ static void subscriber_catch_up(struct system *s, struct subscriber *sub)
 
 static void subscribers_turn(struct system *s, uint64_t now_ms)
 {
+    ACTIVITY("turn", NULL);
     s->turn.has_waiting = false;
     list_each(it, &s->world->subscribers)
     {
         struct subscriber *sub = container_of(it, struct subscriber, link);
+        activity_rename(sub->name);
         share_begin(&s->turn);
         if (sub->behind) subscriber_catch_up(s, sub);
         subscriber_tell_lead(s, sub);

@@ -88,6 +88,15 @@ static const char *verb_of(struct request *r)
     return "OTHER";
 }
 
+struct activity request_activity(struct request *r)
+{
+    const char *name = r->route.type == ROUTE_RESOURCE ? kind_identity(r->route.kind)->resource
+                       : r->plain                      ? r->plain->path
+                       : r->route.aggregated           ? "aggregated"
+                                                       : "discovery";
+    return (struct activity){verb_of(r), name};
+}
+
 static void put_text(char *out, size_t size, const char *text)
 {
     size_t n = strlen(text);

@@ -4,6 +4,7 @@
 #ifndef LOGSHIP_API_SERVER_REQUEST_METRICS_H
 #define LOGSHIP_API_SERVER_REQUEST_METRICS_H
 
+#include "base/activity.h"
 #include "base/buf.h"
 
 #include <stdbool.h>
@@ -13,6 +14,9 @@ struct request_metrics;
 
 struct request_metrics *request_metrics_new(void);
 void request_metrics_free(struct request_metrics *m); /* Frees the metrics. `m` may be NULL. */
+
+/* Returns the request's verb, and its resource or its row in the table of paths. r->x must be set. */
+struct activity request_activity(struct request *r);
 
 void request_begins(struct request *r);
 /* Counts the request as in flight, which means waiting for a seat or holding one, until request_unmark_in_flight is

@@ -13,6 +13,7 @@ static void task_queue_run(uv_idle_t *idle)
             return;
         }
         struct task *t = container_of(next, struct task, link);
+        ACTIVITY_OF(t->activity);
         t->run(t);
     } while (uv_hrtime() - start < TASK_QUEUE_TURN_NS);
 }
@@ -26,6 +27,7 @@ void task_queue_init(struct task_queue *q, uv_loop_t *loop)
 void task_queue_add(struct task_queue *q, struct task *t)
 {
     if (!list_empty(&t->link)) return;
+    t->activity = activity_current;
     list_push(&q->tasks, &t->link);
     if (!uv_is_closing((uv_handle_t *)&q->idle)) uv_idle_start(&q->idle, task_queue_run);
 }

@@ -3,6 +3,7 @@
 #ifndef LOGSHIP_API_SERVER_TASK_QUEUE_H
 #define LOGSHIP_API_SERVER_TASK_QUEUE_H
 
+#include "base/activity.h"
 #include "base/list.h"
 
 #include <uv.h>
@@ -11,6 +12,7 @@ struct task {
     struct list link;
     /* Runs one step, which should take well under a millisecond. To get another step, it calls task_queue_add again. */
     void (*run)(struct task *t);
+    struct activity activity; /* The activity that queued the step. */
 };
 struct task_queue {
     uv_idle_t idle; /* This handle is active while tasks are queued. */

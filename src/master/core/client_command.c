@@ -9,6 +9,7 @@
  *   504 without Retry-After   A leader may have written the command, or may still write it. */
 #include "master/core/core_internal.h"
 
+#include "base/activity.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "proto/record/record.h"
@@ -23,6 +24,7 @@ struct client_command {
     /* The client's command. It is freed after its done() callback has run. */
     struct command *c;
     struct inbox *home;
+    struct activity activity; /* The request that sent the command. */
     struct result result;
     struct object *object; /* An owned reference to the object for the response. */
     struct doc *notes;     /* An owned reference to the result's notes, for the response. */
@@ -35,6 +37,7 @@ struct client_command {
 static void client_command_reply(struct inbox_task *n)
 {
     struct client_command *x = container_of(n, struct client_command, task);
+    ACTIVITY_OF(x->activity);
     x->result.object = x->object;
     x->result.notes = x->notes;
     if (x->c->done) x->c->done(x->c, &x->result);
@@ -225,6 +228,7 @@ static void client_command_begin(struct inbox_task *n)
 {
     struct client_command *x = container_of(n, struct client_command, task);
     struct core *core = x->core;
+    ACTIVITY_OF(x->activity);
     late_fold_now(core);
     if (!request_id_is_given(&x->c->request))
         core->host->random(core->host, &x->c->request, sizeof x->c->request);
@@ -239,8 +243,11 @@ void client_command_start(struct gate *gate, struct command *c, struct inbox *ho
 {
     struct core_gate *g = container_of(gate, struct core_gate, gate);
     struct client_command *x = mem_new(struct client_command);
-    *x = (struct client_command){
-        .task.run = client_command_begin, .core = g->core, .c = c, .home = home};
+    *x = (struct client_command){.task.run = client_command_begin,
+                                 .core = g->core,
+                                 .c = c,
+                                 .home = home,
+                                 .activity = activity_current};
     list_init(&x->link);
     inbox_post(g->core->inbox, &x->task);
 }

@@ -4,6 +4,7 @@
 
 #include "actors/remote_nodes/node_problems.h"
 #include "actors/remote_nodes/remotes.h"
+#include "base/activity.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "history/replay/replay.h"
@@ -33,6 +34,7 @@ static bool core_adopt_folded(struct core *core, const struct keyframe_meta *met
 
 static int core_restore(void *ctx, struct keyframe *k, struct error *err)
 {
+    ACTIVITY("job", "load-keyframe");
     struct core *core = ctx;
     late_fold_all(core);
     int rc =
@@ -73,6 +75,7 @@ static void core_lead(void *ctx, bool leads, uint64_t term)
 
 static void core_receive(void *ctx, uint64_t from, struct str bytes)
 {
+    ACTIVITY("job", "peer-messages");
     struct core *core = ctx;
     late_fold_now(core);
     client_commands_receive(&core->gate, from, bytes);
@@ -144,6 +147,7 @@ static void core_beat(void *beats, istr node, uint64_t now_ms)
 
 bool core_turn(struct core *core)
 {
+    ACTIVITY("job", "commands");
     late_work_turn(core);
     sites_turn(core->sites);
     leader_actors_turn(core);
@@ -171,8 +175,10 @@ uint64_t core_wake_in_ms(struct core *core)
 
 void core_tick(struct core *core)
 {
+    ACTIVITY("job", "raft");
     quorum_tick(core->quorum);
     late_fold_now(core);
+    activity_rename("health");
     core_metrics_tick(core);
     member_exchange_tick(core);
     member_requests_tick(core);
@@ -181,13 +187,19 @@ void core_tick(struct core *core)
     disk_space_tick(core);
     sites_tick(core->sites);
     agreement_tick(core); /* This acts on the health problems that the calls above have set. */
+    activity_rename("commands");
     client_commands_tick(&core->gate, core_now_ms(core));
     usage_requests_tick(&core->gate, core_now_ms(core));
     certificate_expiry_tick(core);
+    activity_rename("scrub");
     scrub_job_tick(core->scrub);
+    activity_rename("retention");
     retention_job_tick(core->retention);
+    activity_rename("erasure");
     erasure_job_tick(core->erasure);
+    activity_rename("compression");
     compression_job_tick(core->compression);
+    activity_rename("history");
     history_tick(core, core_now_ms(core));
     replayed_states_tick(core, core_now_ms(core));
 }

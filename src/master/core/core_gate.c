@@ -4,44 +4,44 @@
 #include "master/core/core_internal.h"
 
 #include "actors/remote_nodes/node_problems.h"
+#include "base/activity.h"
+#include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "master/queries/history.h"
 
 #include <stdio.h>
 
-static void query_done(struct inbox_task *n)
-{
-    struct gate_query *a = container_of(n, struct gate_query, task);
-    a->done(a, a->status);
-}
-
-static void query_answer(struct gate_query *a, int status)
-{
-    a->status = status;
-    a->task.run = query_done;
-    inbox_post(a->home, &a->task);
-}
-
-/* A query that waits until the quorum confirms that this master is up to date. */
-struct waiting_query {
-    struct gate_query *query;
-    struct core *core;
-};
-
-static void query_at_read_point(void *arg, int status)
-{
-    struct waiting_query *r = arg;
-    if (!(r->core->options.guards_off & GUARD_LATE_FOLD)) late_fold_now(r->core);
-    if (!status && r->query->on_core) r->query->on_core(r->query, r->core->system);
-    query_answer(r->query, status);
-    mem_free(r);
-}
-
 struct posted_query {
     struct inbox_task task;
     struct gate_query *query;
     struct core *core;
+    struct activity activity; /* The request that made the query. */
 };
+
+static void query_done(struct inbox_task *n)
+{
+    struct posted_query *p = container_of(n, struct posted_query, task);
+    ACTIVITY_OF(p->activity);
+    p->query->done(p->query, p->query->status);
+    if (!inbox_task_has_yielded()) mem_free(p);
+}
+
+static void query_answer(struct posted_query *p, int status)
+{
+    struct gate_query *a = p->query;
+    ACTIVITY_OF(p->activity);
+    if (!status && a->on_core) a->on_core(a, p->core->system);
+    a->status = status;
+    p->task.run = query_done;
+    inbox_post(a->home, &p->task);
+}
+
+static void query_at_read_point(void *arg, int status)
+{
+    struct posted_query *p = arg;
+    if (!(p->core->options.guards_off & GUARD_LATE_FOLD)) late_fold_now(p->core);
+    query_answer(p, status);
+}
 
 static void query_on_core(struct inbox_task *n)
 {
@@ -49,24 +49,19 @@ static void query_on_core(struct inbox_task *n)
     struct gate_query *a = p->query;
     if (a->freshness == FRESH_ANY && !a->awaited_revision) {
         late_fold_now(p->core);
-        if (a->on_core) a->on_core(a, p->core->system);
-        query_answer(a, 0);
+        query_answer(p, 0);
+    } else if (p->core->follows) {
+        sites_await_revision(p->core->sites, a->awaited_revision, query_at_read_point, p);
     } else {
-        struct waiting_query *r = mem_new(struct waiting_query);
-        *r = (struct waiting_query){a, p->core};
-        if (p->core->follows)
-            sites_await_revision(p->core->sites, a->awaited_revision, query_at_read_point, r);
-        else
-            quorum_read(p->core->quorum, query_at_read_point, r);
+        quorum_read(p->core->quorum, query_at_read_point, p);
     }
-    mem_free(p);
 }
 
 static void core_gate_query(struct gate *gate, struct gate_query *a)
 {
     struct core_gate *g = container_of(gate, struct core_gate, gate);
     struct posted_query *p = mem_new(struct posted_query);
-    *p = (struct posted_query){.task.run = query_on_core, a, g->core};
+    *p = (struct posted_query){.task.run = query_on_core, a, g->core, activity_current};
     inbox_post(g->core->inbox, &p->task);
 }
 

@@ -2,6 +2,7 @@
  * that the response to a command can return the object version that the command produced. */
 #include "master/core/core_internal.h"
 
+#include "base/activity.h"
 #include "base/inbox_budget.h"
 #include "base/mem.h"
 
@@ -32,6 +33,7 @@ struct feed_task {
 
 static void feed_task_run(struct inbox_task *n)
 {
+    ACTIVITY("job", "watches");
     struct feed_task *t = container_of(n, struct feed_task, task);
     if (t->batch)
         t->listener->batch(t->listener, t->batch);

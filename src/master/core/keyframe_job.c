@@ -2,6 +2,7 @@
  * cluster, the core spreads its part over many turns. */
 #include "master/core/core_internal.h"
 
+#include "base/activity.h"
 #include "base/mem.h"
 #include "base/trace.h"
 
@@ -69,6 +70,7 @@ static void keyframe_job_done(struct bulk_job *bulk, int ran)
 
 bool keyframe_job_turn(struct core *core)
 {
+    ACTIVITY("job", "keyframe");
     struct keyframe_job *job = core->keyframe;
     size_t most = core->options.image_objects ? core->options.image_objects : OBJECTS_A_TURN;
     if (!job || job->step == KEYFRAME_WRITTEN) return false;

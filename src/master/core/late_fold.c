@@ -7,6 +7,7 @@
  * backlog for its next turns. Meanwhile, it behaves like a follower that has not learned of their commit yet. */
 #include "master/core/core_internal.h"
 
+#include "base/activity.h"
 #include "base/mem.h"
 
 /* The limit on deferred entries, which keeps them from slowing down a takeover as leader. */
@@ -23,6 +24,7 @@ struct late_entry {
 
 void late_fold_entry(struct core *core, uint64_t index, struct str entry)
 {
+    ACTIVITY("job", "fold");
     system_committed(core->system, index, entry);
     state_check_folded(&core->state_check, core->world->revision, &core->world->digest);
     sites_folded(core->sites);

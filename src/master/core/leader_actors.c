@@ -3,9 +3,11 @@
 #include "master/core/core_internal.h"
 
 #include "actors/scheduler/scheduler.h"
+#include "base/activity.h"
 
 void leader_actors_turn(struct core *core)
 {
+    ACTIVITY("job", "leadership");
     bool leads = system_leads(core->system), runs = core->has_leader_actors;
     if (leads && !runs) {
         controllers_start(core->controllers);

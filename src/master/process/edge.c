@@ -3,6 +3,7 @@
 
 #include "api/api.h"
 #include "api/encoding/seal.h"
+#include "base/activity.h"
 #include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "base/rate_limit.h"
@@ -49,6 +50,7 @@ static void edge_wake(void *arg)
 
 static void edge_drain(uv_async_t *async)
 {
+    ACTIVITY("job", "inbox");
     struct edge *e = container_of(async, struct edge, wake);
     inbox_drain_some(&e->inbox);
 }

@@ -2,6 +2,7 @@
  *
  * In each loop iteration, the core first handles its input (the inbox, peers and timers). It then proposes the new
  * events and runs its subscribers. The loop sleeps only when an iteration has left no work. */
+#include "base/activity.h"
 #include "history/replay/catch_up.h"
 #include "master/process/master_internal.h"
 
@@ -51,6 +52,7 @@ static void loop_wake(void *arg)
 
 static void loop_drain(uv_async_t *async)
 {
+    ACTIVITY("job", "inbox");
     struct master *m = container_of(async, struct master, wake);
     inbox_drain_some(&m->inbox);
 }
@@ -76,6 +78,7 @@ static void loop_check(uv_check_t *check)
 
 static void loop_heartbeat(uv_timer_t *timer)
 {
+    ACTIVITY("job", "maintenance");
     struct master *m = container_of(timer, struct master, heartbeat);
     wipe_stack();
     core_tick(&m->core);
@@ -169,6 +172,7 @@ static void pooled_work(uv_work_t *work)
 
 static void pooled_done(uv_work_t *work, int canceled)
 {
+    ACTIVITY("job", "bulk-results");
     struct pooled *p = container_of(work, struct pooled, work);
     struct bulk_job *job = p->job;
     mem_free(p);

@@ -1,4 +1,5 @@
 /* Handles the events of a running quorum: ticks, incoming frames, and connections going up or down. */
+#include "base/activity.h"
 #include "raft/guards/guards.h"
 #include "raft/io/io.h"
 #include "raft/members/founding.h"
@@ -71,6 +72,7 @@ void quorum_tick(struct quorum *q)
 
 void quorum_deliver(struct quorum *q, uint64_t from, const void *bytes, size_t n)
 {
+    ACTIVITY("job", "raft");
     if (!q->started || q->halted || q->closing) return;
     struct peer *peer = peer_find(q, from);
     if (!peer || !membership_is_admitted(q, peer)) {

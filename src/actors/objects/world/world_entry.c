@@ -1,6 +1,7 @@
 /* Folds whole log entries into a world. */
 #include "actors/objects/world/selected_events.h"
 #include "actors/objects/world/world_internal.h"
+#include "base/activity.h"
 
 static void world_entry_done(struct world *w, uint64_t index, const struct entry_head *head)
 {
@@ -11,6 +12,7 @@ static void world_entry_done(struct world *w, uint64_t index, const struct entry
     list_each(it, &w->subscribers)
     {
         struct subscriber *s = container_of(it, struct subscriber, link);
+        ACTIVITY("changed", s->name);
         if (s->entry_done) s->entry_done(s);
     }
 }

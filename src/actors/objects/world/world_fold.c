@@ -2,6 +2,7 @@
 #include "actors/objects/fold/fold.h"
 #include "actors/objects/world/world_internal.h"
 
+#include "base/activity.h"
 #include "base/mem.h"
 #include "proto/object/doc_split.h"
 
@@ -139,9 +140,11 @@ static void remember_bound(struct world *w, struct doc *before, struct doc *afte
 
 static void world_notify(struct world *w, const struct actor *a, const struct change *c)
 {
+    ACTIVITY("changed", NULL);
     list_each(it, &w->subscribers)
     {
         struct subscriber *s = container_of(it, struct subscriber, link);
+        activity_rename(s->name);
         if (!s->behind || world_has_delivered(s, a)) s->changed(s, c);
     }
 }

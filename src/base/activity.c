@@ -1,0 +1,3 @@
+#include "base/activity.h"
+
+__thread struct activity activity_current;
