@@ -31,6 +31,7 @@
 #include "store/keyframe/keyframe.h"
 
 struct quorum;
+struct stall_notice; /* Defined in wire/stall_notice.h. */
 
 /* A member slot is a position in the cluster that one master holds at a time. Masters 1 to n hold the slots with the
  * same numbers, and a master that replaces a lost one has a higher ID (members/membership.h). */
@@ -146,6 +147,20 @@ void quorum_deliver(struct quorum *q, uint64_t from, const void *bytes, size_t n
 /* Reports that the connection to the master in slot `id` went up or down. Safety does not depend on these reports. They
  * speed up elections and determine which peers count as connected, for example in quorum_send. */
 void quorum_peer_up(struct quorum *q, uint64_t id, bool up);
+
+/* What a watchdog remembers between two looks at the core thread. It starts out zeroed. */
+struct stall_watch {
+    uint64_t work, notice_ms; /* The work and the time at the last notice or before the stall. */
+};
+/* Decides whether a stall notice is due, and if so fills in all of it but the culprit. `turn_ms` is how long the core's
+ * current turn has lasted, and `work` is that thread's counter (base/work.h). Call it at least once per heartbeat.
+ * Unlike the other functions, it may be called on any thread. */
+bool quorum_watch_stall(const struct quorum *q, struct stall_watch *w, uint64_t at_ms,
+                        uint64_t turn_ms, uint64_t work, struct stall_notice *out);
+/* Handles a notice from an authenticated master, which may be this one. */
+void quorum_note_stall(struct quorum *q, const struct stall_notice *n);
+/* Returns the last notice of the master in this slot if that stall can have caused an election now, or else NULL. */
+const struct stall_notice *quorum_recent_stall(const struct quorum *q, uint64_t slot);
 
 /* quorum_propose proposes one entry with a copy of `payload`. `done` runs after a later event. Its status is 0 if
  * fsm.apply has been called for the entry, E_NOTLEADER if the entry is certainly not in the log, and E_UNKNOWN if it
@@ -264,6 +279,7 @@ struct quorum_status {
     uint64_t leader_id, term, commit_index, applied_index, last_index, stored_index, keyframe_index;
     /* When this master last heard from another master that was the leader, or 0 if it has not since it started. */
     uint64_t heard_ms;
+    uint64_t resigned_term; /* The last term whose leadership this master gave up on purpose. */
 };
 struct quorum_status quorum_status(const struct quorum *q);
 /* Returns whether the master in slot `id` is connected. This master's own slot always is. */

@@ -35,6 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct error err;
     struct wire w;
     struct hello hello;
+    struct stall_notice notice;
     /* Copied to the exact size, so that a sanitizer notices reads beyond it. */
     char *exact = mem_copy(data, size);
     if (wire_read((struct str){exact, size}, &w, &err) == 0) {
@@ -44,6 +45,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             fuzz_other(&w);
     }
     (void)hello_read(&hello, exact, size, &err);
+    if (stall_notice_read((struct str){exact, size}, &notice))
+        assert(!strchr(notice.culprit, '\n'));
     mem_free(exact);
     return 0;
 }

@@ -140,6 +140,18 @@ void libraft_force_snapshot(struct libraft *r, raft_io_recv_cb recv, struct raft
     if (r->raft.log.snapshot.last_index == index) r->raft.log.snapshot.last_term = term;
 }
 
+void libraft_discount_time(struct libraft *r, uint64_t ms, uint64_t now_ms)
+{
+    r->raft.election_timer_start = libraft_postpone(r->raft.election_timer_start, ms, now_ms);
+}
+
+void libraft_note_contact(struct libraft *r, uint64_t id, uint64_t now_ms)
+{
+    (void)now_ms;
+    struct raft_progress *p = libraft_find_progress(r, id);
+    if (p) p->recent_recv = true;
+}
+
 struct raft_progress libraft_new_progress(const struct libraft *r)
 {
     return (struct raft_progress){.next_index = libraft_last_index(r) + 1};

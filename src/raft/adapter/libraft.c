@@ -116,6 +116,11 @@ void libraft_set_election_time(struct libraft *r, uint64_t at_ms)
     r->raft.election_timer_start = at_ms - libraft_election_timeout(r);
 }
 
+void libraft_restart_election_timer(struct libraft *r, uint64_t now_ms)
+{
+    r->raft.election_timer_start = now_ms;
+}
+
 bool libraft_election_is_due(const struct libraft *r, uint64_t now_ms)
 {
     return libraft_state(r) == RAFT_FOLLOWER &&

@@ -73,6 +73,10 @@ void libraft_forget_leader(struct libraft *r);
 bool libraft_requests_votes(const struct libraft *r);
 /* Makes the election timer of a follower or candidate expire at this time. */
 void libraft_set_election_time(struct libraft *r, uint64_t at_ms);
+/* Restarts the election timer of a follower or candidate. */
+void libraft_restart_election_timer(struct libraft *r, uint64_t now_ms);
+/* Takes `ms` off the time for which this server has been waiting for its leader, or as a leader for its followers. */
+void libraft_discount_time(struct libraft *r, uint64_t ms, uint64_t now_ms);
 /* Returns whether this server is a follower whose election timer has expired. */
 bool libraft_election_is_due(const struct libraft *r, uint64_t now_ms);
 struct raft_request_vote_result libraft_vote_result(uint64_t term, bool granted, bool is_pre_vote);
@@ -129,6 +133,8 @@ struct libraft_progress {
 
 struct libraft_progress libraft_progress(const struct libraft *r, uint64_t id);
 void libraft_set_next_index(struct libraft *r, uint64_t id, uint64_t index);
+/* Counts the server as reachable when the leader next checks whether it must step down. */
+void libraft_note_contact(struct libraft *r, uint64_t id, uint64_t now_ms);
 /* Makes the next heartbeat for the server due immediately. */
 void libraft_send_soon(struct libraft *r, uint64_t id);
 /* Stops sending entries or a snapshot, and probes the server's log from the end of the leader's. */

@@ -21,6 +21,13 @@ struct libraft {
 /* The values of raft_progress.state. */
 enum { PROGRESS_PROBE, PROGRESS_PIPELINE, PROGRESS_SNAPSHOT };
 
+/* Moves a time forward by `ms`, but not into the future. A time that is not in the past stays as it is. */
+static inline uint64_t libraft_postpone(uint64_t time_ms, uint64_t ms, uint64_t now_ms)
+{
+    if (time_ms >= now_ms) return time_ms;
+    return now_ms - time_ms > ms ? time_ms + ms : now_ms;
+}
+
 /* Initializes r->raft, without its timeouts. */
 int libraft_init(struct libraft *r, const struct libraft_options *o, struct error *err);
 /* Returns the progress of server `id`, or NULL if this server is not the leader or has no such peer. */

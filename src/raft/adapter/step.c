@@ -132,6 +132,22 @@ static void step_tick(struct raft_io *io)
     step_event(r, &(struct raft_event){.type = RAFT_TIMEOUT});
 }
 
+void libraft_discount_time(struct libraft *r, uint64_t ms, uint64_t now_ms)
+{
+    r->raft.election_timer_start = libraft_postpone(r->raft.election_timer_start, ms, now_ms);
+    r->leads_since_ms = libraft_postpone(r->leads_since_ms, ms, now_ms);
+    for (unsigned i = 0; i < r->raft.configuration.n; i++) {
+        struct raft_progress *p = libraft_find_progress(r, r->raft.configuration.servers[i].id);
+        if (p) p->last_receive = libraft_postpone(p->last_receive, ms, now_ms);
+    }
+}
+
+void libraft_note_contact(struct libraft *r, uint64_t id, uint64_t now_ms)
+{
+    struct raft_progress *p = libraft_find_progress(r, id);
+    if (p) p->last_receive = now_ms;
+}
+
 int libraft_init(struct libraft *r, const struct libraft_options *o, struct error *err)
 {
     int rc = step_check_layout(err);

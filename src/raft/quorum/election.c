@@ -1,5 +1,6 @@
 #include "raft/quorum/election.h"
 
+#include "raft/quorum/stalls.h"
 #include "raft/state/peer.h"
 #include "raft/state/quorum_state.h"
 
@@ -33,6 +34,7 @@ static void election_forget_leader(struct quorum *q)
 void election_peer_lost(struct quorum *q, uint64_t id)
 {
     if (libraft_state(q->raft) != RAFT_FOLLOWER || libraft_leader(q->raft) != id) return;
+    if (stalls_leader_is_busy(q)) return;
     election_forget_leader(q);
     election_hasten(q, id);
 }
@@ -45,7 +47,7 @@ void election_tick(struct quorum *q)
 {
     const struct peer *leader = peer_find(q, libraft_leader(q->raft));
     if (!leader) return;
-    uint64_t silent = now_ms(q) - leader->heard_ms;
+    uint64_t silent = now_ms(q) - leader->silent_since_ms;
     if (leader->lost && silent > q->options.heartbeat_ms * 3 / 2)
         election_peer_lost(q, leader->id);
     else if (silent > election_ms(q))

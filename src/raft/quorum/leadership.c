@@ -3,6 +3,7 @@
 #include "raft/io/io.h"
 #include "raft/members/roster.h"
 #include "raft/quorum/reads.h"
+#include "raft/quorum/stalls.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
 #include "raft/state/quorum_state.h"
@@ -113,6 +114,7 @@ void leadership_observe(struct quorum *q)
     if (state == RAFT_UNAVAILABLE)
         trace_fatal("quorum", "libraft gave up: %s", libraft_error(q->raft));
     leadership_check_invariants(q);
+    stalls_publish_role(q);
     bool led = q->seen_state == RAFT_LEADER, leads = state == RAFT_LEADER;
     bool other_term = q->seen_term != libraft_current_term(q->raft);
     if (led && (!leads || other_term)) leadership_end(q);

@@ -10,6 +10,7 @@
 #include "raft/quorum/election.h"
 #include "raft/quorum/reads.h"
 #include "raft/quorum/receive.h"
+#include "raft/quorum/stalls.h"
 #include "raft/quorum/stand_back.h"
 #include "raft/snapshot/install.h"
 #include "raft/snapshot/keyframes.h"
@@ -17,14 +18,13 @@
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
 
-/* After the process has been paused, its timers have expired, although frames from the leader may be waiting. The first
- * tick is skipped so that those frames are handled first. */
-static bool quorum_stalled(struct quorum *q, uint64_t now)
+/* After a stall, frames from the leader may be waiting. The first tick is skipped so that they are handled first. A
+ * leader needs that tick for its heartbeats, because the next one may be late too. */
+static bool quorum_skips_tick(struct quorum *q)
 {
-    bool stalled = now - q->last_tick_ms > 3ull * q->options.heartbeat_ms;
-    q->last_tick_ms = now;
-    if (stalled) mark(q, MARK_stalled_tick_skipped);
-    return stalled;
+    if (!stalls_tick(q) || is_leader(q)) return false;
+    mark(q, MARK_stalled_tick_skipped);
+    return true;
 }
 
 /* A leader whose disk is stuck gets no ticks, so it sends no heartbeats and another master is elected. Nothing else
@@ -51,10 +51,12 @@ void quorum_tick(struct quorum *q)
     if (!q->started || q->halted || q->closing) return;
     dispatch_begin(q);
     io_release_payloads(q);
-    bool stalled = quorum_stalled(q, now_ms(q));
+    bool stalled = quorum_skips_tick(q);
     receive_retry_held(q);
     if (!stalled) election_tick(q);
-    if (!stalled && !quorum_leads_without_disk(q) && !guard_s4_withholds_tick(q) &&
+    q->leads_without_disk = quorum_leads_without_disk(q);
+    stalls_publish_role(q);
+    if (!stalled && !q->leads_without_disk && !guard_s4_withholds_tick(q) &&
         !membership_is_catching_up(q) && roster_may_campaign(q) && !founding_waits(q) &&
         !stand_back_withholds_tick(q))
         quorum_tick_libraft(q);

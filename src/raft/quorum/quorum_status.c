@@ -10,6 +10,7 @@ struct quorum_status quorum_status(const struct quorum *q)
     for (unsigned i = 0; i < q->options.server_count; i++)
         if (q->peers[i].heard_ms > heard_ms) heard_ms = q->peers[i].heard_ms;
     return (struct quorum_status){.heard_ms = heard_ms,
+                                  .resigned_term = q->resigned_term,
                                   .role = roles[libraft_state(q->raft)],
                                   .leads = q->leads,
                                   .leader_id = libraft_leader(q->raft),

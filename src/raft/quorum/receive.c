@@ -6,9 +6,11 @@
 #include "raft/members/stale_disk.h"
 #include "raft/quorum/election.h"
 #include "raft/quorum/reads.h"
+#include "raft/quorum/stalls.h"
 #include "raft/snapshot/backfill.h"
 #include "raft/snapshot/install.h"
 #include "raft/state/calls.h"
+#include "raft/state/peer.h"
 
 /* No healthy server is this many terms ahead. Terms only increase, so one bogus term near the maximum would leave none
  * for the next election. */
@@ -148,7 +150,7 @@ void receive_drop_held(struct quorum *q)
 
 static void receive_append(struct quorum *q, struct peer *from, const struct wire *w)
 {
-    if (w->term >= libraft_current_term(q->raft)) from->heard_ms = now_ms(q);
+    if (w->term >= libraft_current_term(q->raft)) peer_note_leading(q, from);
     stale_disk_observe(q, from, w->term, w->append.commit);
     struct raft_message m = {
         .type = RAFT_APPEND_ENTRIES, .server_id = from->id, .server_address = from->address};
@@ -187,6 +189,9 @@ static void receive_vote_or_result(struct quorum *q, struct peer *from, const st
         mark(q, MARK_founding_abstained);
         return;
     }
+    /* libraft rejects pre-votes only while it knows the leader, which may have stalled before its first heartbeat. */
+    if (w->type == WIRE_VOTE && w->vote.pre && !libraft_leader(q->raft) && stalls_leader_is_busy(q))
+        return;
     receive_observe_disk(q, from, w);
     struct raft_message m = {.server_id = from->id, .server_address = from->address};
     if (w->type == WIRE_APPENDED) {

@@ -32,6 +32,7 @@ static void stand_back_resign(struct quorum *q)
     struct raft_message m = {
         .type = RAFT_APPEND_ENTRIES_RESULT, .server_id = from->id, .server_address = from->address};
     m.append_entries_result.term = libraft_current_term(q->raft) + 1;
+    q->resigned_term = libraft_current_term(q->raft);
     mark(q, MARK_resigned);
     RAFT_CALL(q, q->recv(&q->io, &m));
 }

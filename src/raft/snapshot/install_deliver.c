@@ -7,6 +7,7 @@
 #include "raft/guards/guards.h"
 #include "raft/members/membership.h"
 #include "raft/snapshot/install_internal.h"
+#include "raft/state/peer.h"
 #include "raft/state/quorum_state.h"
 
 /* Builds the InstallSnapshot message and passes it to libraft, which frees its contents. */
@@ -85,7 +86,7 @@ static struct keyframe_target *install_target_new(struct quorum *q, struct peer 
 
 void install_receive_offer(struct quorum *q, struct peer *from, const struct wire *w)
 {
-    from->heard_ms = now_ms(q);
+    peer_note_leading(q, from);
     if (w->term < libraft_current_term(q->raft) ||
         guard_s8_foreign_configuration(q, w->offer.conf) ||
         membership_receive_offer(q, w->offer.members, NULL)) {

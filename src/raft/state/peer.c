@@ -14,3 +14,9 @@ void peer_send(struct quorum *q, const struct peer *to, const struct wire *messa
     wire_write(&frame, message);
     q->options.net->send(q->options.net, to->id, frame.data, frame.len, NULL, NULL);
 }
+
+void peer_note_leading(struct quorum *q, struct peer *p)
+{
+    p->heard_ms = p->silent_since_ms = now_ms(q);
+    p->busy_term = 0;
+}

@@ -8,5 +8,7 @@
 struct peer *peer_find(struct quorum *q, uint64_t id);
 /* Sends a frame without tracking the outcome, because any message may be lost anyway. */
 void peer_send(struct quorum *q, const struct peer *to, const struct wire *message);
+/* Records that the peer has sent a frame that only a leader sends. */
+void peer_note_leading(struct quorum *q, struct peer *p);
 
 #endif

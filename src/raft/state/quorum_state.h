@@ -10,6 +10,7 @@
 #include "raft/quorum.h"
 #include "raft/state/marks.h"
 #include "raft/state/member_history.h"
+#include "raft/wire/stall_notice.h"
 #include "raft/wire/wire.h"
 
 enum {
@@ -60,7 +61,13 @@ struct peer {
     struct store_peer hello;
     /* `up` means that the peer is connected, and `lost` that it was connected and no longer is. */
     bool up, lost;
-    uint64_t heard_ms;    /* When the peer last sent AppendEntries or a keyframe offer. */
+    uint64_t heard_ms; /* When the peer last sent AppendEntries or a keyframe offer. */
+    /* The start of the peer's silence as a leader, which its stall notices and this master's own stalls postpone. */
+    uint64_t silent_since_ms;
+    struct stall_notice stall; /* The peer's last stall notice, which arrived at stall_ms. */
+    uint64_t stall_ms;
+    /* The last term in which a notice said that the peer leads and is busy. Its next heartbeat resets this to 0. */
+    uint64_t busy_term;
     uint64_t sent_commit; /* The highest commit index that this leader has sent to the peer. */
     /* The read index that this leader last gave to the peer, which serves its reads once it knows that commit. */
     uint64_t read_index;
@@ -160,6 +167,10 @@ struct quorum {
     uint64_t unreported_term;
     enum stand_back stands_back; /* Whether this master avoids the leadership (stand_back.h). */
     uint64_t no_other_leads_since_ms;
+    uint64_t resigned_term;
+    bool leads_without_disk; /* The last tick found that this leader's disk is stuck. */
+    /* Twice the current term, plus 1 if this master is a working leader. The watchdog thread reads it. */
+    _Atomic uint64_t published_role;
 
     /* --- Disk --- */
     uint64_t log_last;     /* The last index that libraft has submitted to the disk. */

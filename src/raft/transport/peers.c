@@ -37,10 +37,9 @@ static int peers_explain_list(const struct peers *p, const struct hello *theirs,
     return rc;
 }
 
-/* Returns the ID that the peer's certificate is valid for, given the ID that the peer claims. The certificate of an
- * earlier master is also valid for its successors in the same member slot, so that a restored cluster can keep using
- * the existing certificates. */
-static uint64_t peers_certified(const struct peers *p, const struct link *l, uint64_t id)
+/* The certificate of an earlier master is also valid for its successors in the same member slot, so that a restored
+ * cluster can keep using the existing certificates. */
+uint64_t peers_certified(const struct peers *p, const struct link *l, uint64_t id)
 {
     uint64_t certified = hello_certified_id(link_peer(l));
     bool successor =
@@ -174,15 +173,19 @@ static void peers_watch(uv_timer_t *timer)
     struct peers *p = timer->data;
     uint64_t now = uv_now(p->loop);
     bool waiting = false;
+    /* A peer is not to blame for data that waited while this master's own loop was stalled. */
+    bool was_stalled = now - p->watched_at > 2ull * PEERS_WATCH_MS;
+    p->watched_at = now;
     for (unsigned i = 0; i < MEMBER_SLOTS; i++) {
         struct outgoing *o = &p->outgoing[i];
         if (o->id == p->slot) continue;
         if (o->changed) peers_change(o);
         if (!o->address) continue;
+        if (was_stalled && o->waiting_since) o->waiting_since = now;
         outgoing_watch(o, now);
         waiting |= !o->link;
     }
-    incoming_watch(p, now);
+    if (!was_stalled) incoming_watch(p, now);
     uv_timer_set_repeat(timer, waiting ? PEERS_BACKOFF_MIN_MS : PEERS_WATCH_MS);
 }
 

@@ -10,7 +10,9 @@
  *
  * At most 64 MiB may be queued for one peer. Sending a frame fails with E_BUSY beyond that limit, and with E_CLOSED
  * while the peer is not connected; libraft then sends the frame again. A peer that accepts no data for 5 s is
- * disconnected. */
+ * disconnected.
+ *
+ * The listener also accepts connections that carry stall notices instead of a hello (stall_sender.h). */
 #ifndef LOGSHIP_RAFT_TRANSPORT_PEERS_H
 #define LOGSHIP_RAFT_TRANSPORT_PEERS_H
 

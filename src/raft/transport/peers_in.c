@@ -1,5 +1,5 @@
 /* Handles the connections that peers open to this master. The first frame is a hello, and all later frames are
- * delivered to the quorum. */
+ * delivered to the quorum. A connection from a peer's watchdog carries only stall notices. */
 #include "base/mem.h"
 #include "base/trace.h"
 #include "raft/transport/peers_internal.h"
@@ -66,10 +66,25 @@ static void incoming_hello(struct incoming *in, const void *bytes, size_t n)
     peers_hello(in->peers, in->link, in->id);
 }
 
+static void incoming_notice(struct incoming *in, const struct stall_notice *notice)
+{
+    struct peers *p = in->peers;
+    if (peers_certified(p, in->link, notice->member) != notice->member) {
+        link_close(in->link, E_DENIED, "a stall notice in the name of another master");
+        return;
+    }
+    in->carries_notices = true;
+    in->opened_at = uv_now(p->loop);
+    if (p->quorum) quorum_note_stall(p->quorum, notice);
+}
+
 static void incoming_frame(struct link *l, const void *bytes, size_t n)
 {
     struct incoming *in = link_data(l);
-    if (in->id == 0)
+    struct stall_notice notice;
+    if (in->id == 0 && stall_notice_read((struct str){bytes, n}, &notice))
+        incoming_notice(in, &notice);
+    else if (in->id == 0)
         incoming_hello(in, bytes, n);
     else if (in->peers->quorum)
         quorum_deliver(in->peers->quorum, in->id, bytes, n);
@@ -79,7 +94,7 @@ static void incoming_closed(struct link *l, const struct error *why)
 {
     struct incoming *in = link_data(l);
     struct peers *p = in->peers;
-    if (in->id == 0 && !p->closing) incoming_warn(in, why);
+    if (in->id == 0 && !in->carries_notices && !p->closing) incoming_warn(in, why);
     list_remove(&in->list);
     p->incoming_count--;
     p->links--;

@@ -10,6 +10,7 @@
 #include "net/link/link.h"
 #include "raft/transport/peers.h"
 #include "raft/wire/member_list.h"
+#include "raft/wire/stall_notice.h"
 
 #include <uv.h>
 
@@ -77,8 +78,9 @@ struct incoming {
     struct list list;
     struct peers *peers;
     struct link *link;
-    uint64_t id; /* The peer's member slot, or 0 until its hello has been accepted. */
-    uint64_t opened_at;
+    uint64_t id;        /* The peer's member slot, or 0 until its hello has been accepted. */
+    uint64_t opened_at; /* Each stall notice renews this time. */
+    bool carries_notices;
 };
 
 /* A frame that could not be queued. Its `done` callback runs in a later iteration of the loop. */
@@ -108,6 +110,7 @@ struct peers {
     unsigned incoming_count, links;
     struct list refusals;
     uv_timer_t watch, later;
+    uint64_t watched_at; /* When the watch timer last ran. */
     unsigned handles;
     bool closing;
     struct rate_limit warnings; /* Limits the log lines about refused connections. */
@@ -123,6 +126,8 @@ void peers_hello(struct peers *p, struct link *l, uint64_t to);
  * E_GONE if the peer was removed from the cluster; the caller must still send our hello so that the peer finds out. */
 int peers_check_hello(struct peers *p, struct link *l, const void *bytes, size_t n, bool answer,
                       struct hello *theirs, struct error *err);
+/* Returns the ID that the peer's certificate is valid for, given the ID that the peer claims. */
+uint64_t peers_certified(const struct peers *p, const struct link *l, uint64_t id);
 /* Frees `p` and calls the callback of peers_close, if peers_close was called and all links and handles have closed. */
 void peers_try_finish(struct peers *p);
 
