@@ -109,6 +109,8 @@ struct core_options {
     void *opens_ctx;
     /* Also receives each message from another master, for components outside the core. It may be NULL. */
     void (*receive)(struct core *core, uint64_t from, struct str bytes);
+    /* Appends the metrics of components outside the core. It may be NULL. */
+    void (*put_metrics)(const struct core *core, struct buf *out);
     /* States before this revision may have Secrets whose key has been retired. */
     uint64_t sealed_since;
     struct inbox *inbox; /* The inbox of the core thread, which drains it. */

@@ -109,6 +109,7 @@ void core_metrics_put(struct gate *gate, struct buf *out)
     put_history(core, out);
     put_backups(core, out);
     put_writes(core, out);
+    if (core->options.put_metrics) core->options.put_metrics(core, out);
     sites_put_metrics(core->sites, out);
     struct reviewer *reviewer = core->options.reviewer;
     if (reviewer && reviewer->put_metrics) reviewer->put_metrics(reviewer, out);

@@ -142,6 +142,7 @@ static void edge_main(void *arg)
     pthread_setname_np(pthread_self(), "logship-api");
     e->status = edge_open(e);
     bool failed = e->status != 0;
+    if (!failed) watchdog_watch(e->m->watchdog, &e->loop, false);
     uv_sem_post(&e->started);
     if (!failed) uv_run(&e->loop, UV_RUN_DEFAULT);
 }

@@ -81,6 +81,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     ACTIVITY("job", "maintenance");
     struct master *m = container_of(timer, struct master, heartbeat);
     wipe_stack();
+    watchdog_tick(m->watchdog);
     core_tick(&m->core);
     keyring_tick(&m->keys);
     cluster_address_tick(&m->address);
@@ -318,6 +319,11 @@ static void loop_receive(struct core *core, uint64_t from, struct str bytes)
     floating_holder_receive(&container_of(core, struct master, core)->address.holder, from, bytes);
 }
 
+static void loop_put_metrics(const struct core *core, struct buf *out)
+{
+    watchdog_put_metrics(container_of(core, struct master, core)->watchdog, out);
+}
+
 static int loop_open_core(struct master *m, struct error *err)
 {
     const struct master_options *o = &m->options;
@@ -348,6 +354,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.peer_status.audit = o->api.audit;
     core.peer_status.backups.state = BACKUPS_NONE;
     core.receive = loop_receive;
+    core.put_metrics = loop_put_metrics;
     core.reviewer = m->reviewer;
     core.api_caller = review_thread_caller(m->reviewer);
     core.opens_secret = seal_can_decrypt;
@@ -400,6 +407,7 @@ static int loop_open(struct master *m, struct error *err)
     if (!rc) rc = loop_open_store(m, err);
     if (rc) return rc;
     rc = loop_open_core(m, err);
+    if (!rc) m->watchdog = watchdog_start(m->core.quorum, m->peer_tls);
     if (!rc) rc = loop_open_edges(m, err);
     if (rc) return rc;
     m->data_size = (struct data_size){.core = &m->core, .dir = m->options.dir};
@@ -439,7 +447,9 @@ int master_run(const struct master_options *options, struct error *err)
                    "then start the masters with --authorization rbac");
     trace_info("core", "%s serves the API at https://%s", m->options.core.name,
                options->api.address);
+    watchdog_watch(m->watchdog, m->loop, true);
     uv_run(m->loop, UV_RUN_DEFAULT);
+    watchdog_stop(m->watchdog);
     m->core.stopping = true;
     /* One more iteration sends the release of the floating address, so that the next holder need not wait. */
     floating_holder_stop(&m->address.holder, 0);

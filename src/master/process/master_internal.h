@@ -20,6 +20,7 @@
 #include "master/process/site_client.h"
 #include "master/process/spare_memory.h"
 #include "master/process/token_issuer.h"
+#include "master/process/watchdog.h"
 #include "net/tls/derived_ca.h"
 
 #include <uv.h>
@@ -52,6 +53,7 @@ struct master {
     struct store *store;
     struct disk *disk;
     struct peers *peers;
+    struct watchdog *watchdog;
     struct past_thread *past;
     struct request_metrics *request_metrics; /* The request metrics, shared by all edges. */
     struct master_audit *audit; /* The audit log, or NULL if no audit policy is configured. */
