@@ -15,6 +15,7 @@
 #include "actors/system/gate.h"
 #include "master/members/corrected_clock.h"
 #include "master/members/disk_check.h"
+#include "master/members/election_history.h"
 #include "master/members/health.h"
 #include "master/members/key_check.h"
 #include "master/members/lag_check.h"
@@ -162,6 +163,12 @@ struct core_counts {
     uint64_t leader_changes, failed_proposals;
 };
 
+/* The leader at the last tick, and its predecessors (core/election_watch.c). */
+struct election_watch {
+    uint64_t slot, member, term; /* The slot is 0 if no leader was known. */
+    struct election_history history;
+};
+
 /* The committed entries that have not been folded yet (core/late_fold.c). */
 struct late_work {
     struct list entries;
@@ -192,6 +199,7 @@ struct core {
     struct corrected_clock clock; /* The clock that supplies the times in the cluster state. */
     struct health_problems health_problems;
     struct core_counts counts;
+    struct election_watch elections;
     struct disk_check disk_check;
     struct lag_check lag_check;
     uint64_t behind_ms;     /* The last result of that check. */
@@ -238,6 +246,8 @@ int core_start(struct core *core, struct error *err); /* Loads the log and joins
 /* Runs one bounded round of work. Returns true if it should be called again soon. */
 bool core_turn(struct core *core);
 void core_tick(struct core *core); /* Must be called every heartbeat_ms. */
+/* If this master leads, tells the others that the coming election is planned. */
+void core_announce_stop(struct core *core);
 
 /* Returns the number of milliseconds until the next turn is due even if nothing happens, or 0 if no turn is
  * scheduled. */

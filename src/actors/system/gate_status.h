@@ -118,6 +118,8 @@ struct gate_status {
     const char *sites_json, *site_problems;
     /* The addresses at which the masters of all sites accept nodes, one per line, or NULL. */
     const char *site_node_addresses;
+    /* The number and the causes of recent elections, or NULL if there has been at most one. */
+    const char *elections;
     const char *data_dir;
     bool manages_keys; /* The cluster was set up by `logship init`. */
     char **texts;      /* The strings that gate_status_keep has allocated. */

@@ -42,6 +42,9 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_mistakes.Keys.test_a_single_master */
     [ADVICE_AWAIT_ELECTION] = "The masters elect one within seconds, unless another problem in "
                               "this list prevents that: solve it first",
+    /* test_stalls.Stalls.test_leaders_that_hang_are_replaced_and_reported */
+    [ADVICE_READ_LEADER_LOGS] = "Look for stalls and exits in the process logs of those masters, "
+                                "and check their CPU, memory, disk and network",
     /* test_status_network.Network.test_a_master_that_is_cut_off */
     [ADVICE_RECONNECT_MASTER] =
         "Repair the network or the firewall between {} and the other masters, and restore nothing",

@@ -101,6 +101,7 @@ static void master_status_answer(struct request *r, struct fetch *f)
                         FIELD_MAP("api", FIELD_TEXT("address", s->cluster_address),
                                   FIELD_BOOL("floating", s->address_floats),
                                   OMIT_EMPTY(FIELD_TEXT("holder", s->address_holder)))),
+               FIELD_IF(s->elections, FIELD_TEXT("elections", s->elections)),
                FIELD_IF(s->sites_json, FIELD_JSON("sites", s->sites_json)),
                FIELD_MAP("nodes", FIELD_UINT("count", s->nodes.count),
                          FIELD_UINT("ready", s->nodes.ready)),

@@ -262,6 +262,13 @@ static void put_api_address(struct mp api, struct buf *out)
     buf_putc(out, '\n');
 }
 
+static void put_elections(struct str elections, struct buf *out)
+{
+    if (!elections.n) return;
+    printable_put(elections, out);
+    buf_puts(out, ".\n");
+}
+
 void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
                        struct buf *out)
 {
@@ -280,6 +287,7 @@ void status_put_screen(struct mp status, const struct time_zone *zone, bool colo
         buf_printf(out, "%s%lld of %lld nodes are ready.\n", sites.type == MP_MAP ? "" : "\n",
                    (long long)ready, (long long)nodes);
     put_api_address(mp_get(status, "api"), out);
+    put_elections(mp_str(mp_get(status, "elections")), out);
     put_history(status, out);
     if (!follows) put_backups(status, out);
     put_health_problems(status, zone, colours, out);

@@ -82,6 +82,7 @@ static void core_receive(void *ctx, uint64_t from, struct str bytes)
     usage_request_receive(core, from, bytes);
     member_exchange_receive(core, from, bytes);
     member_request_receive(core, from, bytes);
+    election_watch_receive(core, bytes);
     if (core->options.receive) core->options.receive(core, from, bytes);
 }
 
@@ -180,6 +181,7 @@ void core_tick(struct core *core)
     late_fold_now(core);
     activity_rename("health");
     core_metrics_tick(core);
+    election_watch_tick(core);
     member_exchange_tick(core);
     member_requests_tick(core);
     founding_wait_tick(core);

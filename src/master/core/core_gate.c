@@ -216,6 +216,14 @@ static void core_gate_sites(struct core *core, struct gate_status *out)
     if (core->follows) out->role = "site-follower";
 }
 
+static void core_gate_elections(const struct core *core, struct gate_status *out)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (core->elections.history.count < 2) return;
+    election_history_put(&core->elections.history, &text);
+    out->elections = gate_status_keep(out, buf_str(&text));
+}
+
 static void core_gate_status(struct gate *gate, struct gate_status *out)
 {
     struct core *core = container_of(gate, struct core_gate, gate)->core;
@@ -242,6 +250,7 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     core_gate_members(core, out);
     core_gate_address(core, out);
     core_gate_sites(core, out);
+    core_gate_elections(core, out);
     core_gate_nodes(core, q.leader_id, out);
     const char *reason = health_not_serving_reason(&core->health_problems);
     if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));

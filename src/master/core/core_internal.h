@@ -81,6 +81,10 @@ void leader_actors_turn(struct core *core);
  * (leader_record.c). */
 void leader_record(struct core *core, uint64_t term);
 
+/* Records the causes of elections (election_watch.c). */
+void election_watch_tick(struct core *core);
+void election_watch_receive(struct core *core, struct str message);
+
 /* Compares this master's keys and state with those of the others, updates the set of features that all masters support,
  * and decides whether this master may serve clients and lead (agreement.c). */
 void agreement_tick(struct core *core);

@@ -52,6 +52,7 @@ enum health_problem {
     HEALTH_BACKUPS,   /* Scheduled backups fail, are damaged, too old or paused. */
     HEALTH_COPY,      /* This follower of another site cannot copy the log. */
     HEALTH_SITE_KEYS, /* This follower has other keys than the leading site. */
+    HEALTH_ELECTIONS, /* The leader keeps changing. */
     HEALTH_COUNT
 };
 

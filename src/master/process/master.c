@@ -122,6 +122,7 @@ static void loop_signal(uv_signal_t *signal, int number)
     struct master *m = signal->data;
     trace_info("core", "stops on signal %d", number);
     m->changes_role = false;
+    core_announce_stop(&m->core);
     if (number == SIGINT)
         uv_stop(m->loop);
     else
