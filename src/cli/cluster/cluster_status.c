@@ -2,6 +2,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "master/members/key_check.h"
 #include "net/http_client/http_client.h"
 #include "proto/codec/json.h"
@@ -72,6 +73,13 @@ static int status_parse(const struct buf *json, struct cluster_status *out)
     struct str leader = mp_str(mp_get(v, "leader"));
     snprintf(out->leader, sizeof out->leader, "%.*s", STR_ARGS(leader));
     status_compare_builds(mp_get(v, "masters"), out);
+    out->has_backlog = mp_i64(mp_get(v, "appliedIndex"), 0) < mp_i64(mp_get(v, "commitIndex"), 0);
+    buf_auto struct buf problems = BUF_INIT;
+    for (struct mp_iter it = mp_items(mp_get(v, "concerns")); mp_iter_next(&it);) {
+        buf_puts(&problems, "\n  ");
+        printable_put(mp_str(it.value), &problems);
+    }
+    snprintf(out->problems, sizeof out->problems, "%s", str_not_null(problems.data));
     out->term = (unsigned long long)mp_i64(mp_get(v, "term"), 0);
     out->revision = (unsigned long long)mp_i64(mp_get(v, "revision"), 0);
     return 0;

@@ -23,6 +23,8 @@ struct cluster_status {
     bool ready; /* Whether a quorum responds and the cluster's initial objects exist. */
     /* The masters' versions if they differ, as in "m1: 0.1.0 (commit ...), m2: ...", and otherwise "". */
     char builds[512];
+    bool has_backlog;    /* The master has committed entries that it has not applied yet. */
+    char problems[2048]; /* The health problems, each after a line break. */
 };
 int cluster_status_get(struct cluster_client *c, struct cluster_status *out);
 /* Returns whether the master in slot K responds at all, with any HTTP status. */

@@ -15,7 +15,12 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
-enum { DISK_FULL_BYTES = 1 << 20 };
+enum {
+    DISK_FULL_BYTES = 1 << 20,
+    MASTERS_PATIENCE_S = 30, /* This time starts again whenever a master is seen to be loading. */
+    MASTERS_LIMIT_MINUTES = 30,
+    LOADING_NOTE_MS = 10 * 1000,
+};
 
 /* Returns a hint for error messages if the disk is full, because a master cannot write that to its own log. */
 static const char *disk_note(const struct cluster_dir *d)
@@ -58,11 +63,63 @@ static void look_for_ended_masters(struct cluster_client *c, const struct proces
     }
 }
 
+struct masters_wait {
+    uint64_t began_ms, loading_ms, noted_ms;
+    uint64_t cpu_ms[CLUSTER_MASTERS_MAX];
+    bool has_responded[CLUSTER_MASTERS_MAX];
+    unsigned long long revision;
+};
+
+/* A master opens its API only after it has loaded its keyframe, so until then its CPU time shows its progress. Later,
+ * CPU time proves nothing, because masters that keep electing each other use it too. */
+static bool masters_are_loading(struct masters_wait *w, struct cluster_client *c,
+                                const struct processes *p, const struct cluster_status *status)
+{
+    bool is_loading = status->has_backlog && status->revision > w->revision;
+    w->revision = status->revision;
+    for (unsigned k = 1; k <= c->dir->settings.masters; k++) {
+        if (!cluster_has_master(c->dir, k) || w->has_responded[k - 1]) continue;
+        mem_auto char *name = mem_printf("m%llu", cluster_master(c->dir, k));
+        uint64_t cpu_ms = process_cpu_ms(processes_find(p, name));
+        w->has_responded[k - 1] = cluster_master_responds(c, k);
+        is_loading |= !w->has_responded[k - 1] && cpu_ms > w->cpu_ms[k - 1];
+        w->cpu_ms[k - 1] = cpu_ms;
+    }
+    return is_loading;
+}
+
+/* Returns 0 if it is worth waiting longer. `status` is the last one that any master has given. */
+static int masters_check_patience(struct masters_wait *w, struct cluster_client *c,
+                                  const struct processes *p, const struct cluster_status *status,
+                                  struct error *err)
+{
+    uint64_t now = clock_now_ms();
+    if (masters_are_loading(w, c, p, status)) w->loading_ms = now;
+    if (w->loading_ms >= w->noted_ms + LOADING_NOTE_MS) {
+        printf("  the masters are still loading their data (%llu s)\n",
+               (unsigned long long)(now - w->began_ms) / 1000);
+        fflush(stdout);
+        w->noted_ms = now;
+    }
+    bool is_stuck = now - w->loading_ms > MASTERS_PATIENCE_S * 1000ull;
+    if (!is_stuck && now - w->began_ms < MASTERS_LIMIT_MINUTES * 60000ull) return 0;
+    if (status->problems[0]) printf("  the masters report:%s\n", status->problems);
+    const char *why = !is_stuck           ? "did not finish loading their data"
+                      : !status->term     ? "did not report their status"
+                      : status->leader[0] ? "elected a leader, but did not become ready"
+                                          : "elected no leader";
+    return error_set(
+        err, E_TIMEOUT, "the masters %s within %llu s; see %s/logs/m1.log and the logs beside it%s",
+        why, (unsigned long long)(now - w->began_ms) / 1000, c->dir->path, disk_note(c->dir));
+}
+
 int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p, struct error *err)
 {
     cluster_client_auto struct cluster_client client = {.dir = d};
-    for (int tries = 0; tries < 600; tries++) {
-        struct cluster_status status;
+    struct cluster_status status = {0};
+    struct masters_wait w = {0};
+    w.began_ms = w.loading_ms = w.noted_ms = clock_now_ms();
+    for (;;) {
         if (cluster_status_get(&client, &status) == 0 && status.ready && status.leader[0]) {
             printf("  the API answers, %s leads (term %llu, revision %llu)\n", status.leader,
                    status.term, status.revision);
@@ -85,12 +142,10 @@ int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p,
                              "and the logs beside it%s",
                              d->path, disk_note(d));
         }
+        int rc = masters_check_patience(&w, &client, p, &status, err);
+        if (rc) return rc;
         nanosleep(&(struct timespec){0, 50000000}, NULL);
     }
-    return error_set(
-        err, E_TIMEOUT,
-        "the masters elected no leader within 30 s; see %s/logs/m1.log and the logs beside it",
-        d->path);
 }
 
 /* --- nodes --- */

@@ -4,7 +4,8 @@
 
 #include "cli/cluster/processes.h"
 
-/* Waits until the masters have elected a leader. Returns an error if too few masters are running, or after 30 s. */
+/* Waits until the masters have elected a leader. Returns an error if too few masters are running, after 30 s in
+ * which no master was loading its data, or after 30 minutes. */
 int cluster_wait_masters(const struct cluster_dir *d, const struct processes *p, struct error *err);
 /* Describes which node processes have just been started, and when. They are the entries of `processes` from index
  * `first` on. */

@@ -1,5 +1,6 @@
 #include "cli/cluster/processes.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/str.h"
@@ -31,6 +32,12 @@ bool process_alive(pid_t pid)
 {
     waitpid(pid, NULL, WNOHANG); /* This reaps the process if it is our child. */
     return pid > 0 && kill(pid, 0) == 0 && !process_is_zombie(pid);
+}
+
+uint64_t process_cpu_ms(pid_t pid)
+{
+    clockid_t clock;
+    return pid > 0 && !clock_getcpuclockid(pid, &clock) ? (uint64_t)clock_read_us(clock) / 1000 : 0;
 }
 
 /* Reads the command line of a process. It retries because the command line is empty for a few milliseconds during

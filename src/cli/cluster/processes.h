@@ -30,6 +30,8 @@ void processes_free(struct processes *p);
 int process_start(const struct cluster_dir *d, struct processes *p, const char *name,
                   const char *const *argv, struct error *err);
 bool process_alive(pid_t pid);
+/* Returns the CPU time that the process has used, or 0 if that is unknown. */
+uint64_t process_cpu_ms(pid_t pid);
 /* Returns whether the process is known to be in another network namespace, where the same address refers to a different
  * socket. */
 bool process_is_in_other_network(pid_t pid);
