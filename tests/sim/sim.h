@@ -84,6 +84,7 @@ struct sim {
     const char *keep_past;            /* of all masters, or NULL */
     int64_t kept_ms;                  /* the age that it names */
     unsigned heartbeat_ms, election_ms;
+    uint64_t step_us; /* The virtual time that each step of a core takes, which is usually 0. */
     uint32_t guards_off;
     enum lie lie;
     unsigned lie_asked;

@@ -1,5 +1,6 @@
 /* One run of a seed from the beginning to the end. */
 #include "disk/medium.h"
+#include "faults/scenario.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -69,6 +70,7 @@ void sim_behavior(struct sim *s)
     scenario_start(s);
     operator_start(s);
     member_operator_start(s);
+    if (s->scenario && s->scenario->play) s->scenario->play(s);
     sim_run(s, s->profile.duration_us);
     convergence_check(s);
     for (unsigned i = 0; i < s->master_count; i++)

@@ -18,6 +18,15 @@ bool fault_begins(struct sim *s, enum fault kind)
     return true;
 }
 
+/* Stall notices must be safe beside all other faults, so in half of the seeds a paused master is a busy one. */
+static void fault_pause(struct master_process *proc, uint64_t us)
+{
+    if (sim_seed_hash(proc->m->sim, "busy") % 2)
+        process_stall(proc, us, us);
+    else
+        process_pause(proc, us);
+}
+
 void fault_crash(struct sim_master *m, const char *why, uint64_t away_us)
 {
     master_crash(m, why);
@@ -126,7 +135,7 @@ static void fault_inject(struct sim *s, enum fault fault)
         break;
     case FAULT_PAUSE:
     case FAULT_PAUSE_LEADER:
-        if (any->process) process_pause(any->process, fault_length(s));
+        if (any->process) fault_pause(any->process, fault_length(s));
         break;
     case FAULT_ISOLATE:
     case FAULT_ISOLATE_LEADER:

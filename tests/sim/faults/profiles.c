@@ -24,8 +24,10 @@ static void profile_scenario(struct sim *s)
     s->piece_bytes = g->piece_bytes;
     s->window_bytes = g->window_bytes;
     if (g->segment_bytes) s->segment_bytes = g->segment_bytes;
-    s->election_ms = (unsigned)random_between(s, 150, 300);
-    s->heartbeat_ms = s->election_ms / 5;
+    if (!g->play) {
+        s->election_ms = (unsigned)random_between(s, 150, 300);
+        s->heartbeat_ms = s->election_ms / 5;
+    }
     s->master_count = g->masters;
     s->client_count = g->clients;
     s->key_count = 2;
@@ -38,7 +40,7 @@ static const char *profile_mixed(uint64_t seed)
     static const char *const others[] = {"swarm", "swarm", "swarm", "harass",    "harass",
                                          "disk",  "disk",  "disk",  "keyframes", "keyframes"};
     /* The scenarios that came later are left out, so that each seed keeps its profile. */
-    enum { OTHERS = sizeof others / sizeof *others, LATER = 4 };
+    enum { OTHERS = sizeof others / sizeof *others, LATER = 6 };
     uint64_t at = seed % (OTHERS + scenario_count - LATER);
     return at < OTHERS ? others[at] : scenarios[at - OTHERS].name;
 }

@@ -313,7 +313,7 @@ void scenario_observe(struct sim *s)
 
 void scenario_start(struct sim *s)
 {
-    if (!s->scenario) return;
+    if (!s->scenario || s->scenario->play) return;
     struct scenario_run *p = mem_new(struct scenario_run);
     p->sim = s;
     p->steps = s->scenario->steps;

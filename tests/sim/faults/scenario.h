@@ -88,7 +88,13 @@ struct scenario {
     size_t piece_bytes, window_bytes;
     enum odd_start odd_start;
     struct scenario_step steps[14]; /* ends with an empty one */
+    /* Replaces the steps in a scenario that checks its own outcome. It runs with the default timeouts. */
+    void (*play)(struct sim *s);
 };
+
+/* --- slow_scenarios.c --- */
+void slow_steps_play(struct sim *s);
+void stalls_play(struct sim *s);
 
 extern const struct scenario scenarios[];
 extern const unsigned scenario_count;

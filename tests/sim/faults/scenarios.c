@@ -339,6 +339,8 @@ const struct scenario scenarios[] = {
      .masters = 3,
      .clients = 2,
      .steps = {{WHEN_READY, 'A', 0, 100, {{DO_ASSIGN, 'B', 0}, {DO_STALL_LINK, 'A', 'B'}}}}},
+    {.name = "slow-steps", .masters = 3, .clients = 2, .seconds = 1, .play = slow_steps_play},
+    {.name = "stalls", .masters = 3, .clients = 2, .seconds = 1, .play = stalls_play},
 };
 const unsigned scenario_count = sizeof scenarios / sizeof *scenarios;
 

@@ -35,6 +35,15 @@ static void process_alarm(void *arg)
     process_wake(proc);
 }
 
+/* The steps of a turn run at one instant, and the process pays for them afterwards. No watchdog covers that time. */
+static void process_spend_turn(struct master_process *proc)
+{
+    if (!proc->turn_us) return;
+    if (proc->turn_us > proc->longest_turn_us) proc->longest_turn_us = proc->turn_us;
+    proc->paused_until = proc->m->sim->now_us + proc->turn_us;
+    proc->turn_us = 0;
+}
+
 /* One turn of the core thread: posted tasks first, then the core. */
 static void process_turn(void *arg)
 {
@@ -42,6 +51,7 @@ static void process_turn(void *arg)
     proc->turn_scheduled = false;
     inbox_drain(&proc->inbox);
     if (core_turn(&proc->core)) process_wake(proc);
+    process_spend_turn(proc);
     uint64_t ms = core_wake_in_ms(&proc->core);
     if (!ms || proc->alarm_set) return;
     proc->alarm_set = true;
@@ -121,12 +131,13 @@ static void process_bulk(struct bulk *bulk, struct bulk_job *job)
 struct master_process *process_new(struct sim_master *m)
 {
     struct master_process *proc = mem_new(struct master_process);
-    *proc = (struct master_process){.m = m,
-                                    .incarnation = ++m->incarnations,
-                                    .born_us = m->sim->now_us,
-                                    .clock_base_us = random_between(m->sim, 1000, 1000000) * MS,
-                                    .host = {process_monotonic, process_wall, process_random, NULL},
-                                    .bulk = {process_bulk}};
+    *proc = (struct master_process){
+        .m = m,
+        .incarnation = ++m->incarnations,
+        .born_us = m->sim->now_us,
+        .clock_base_us = random_between(m->sim, 1000, 1000000) * MS,
+        .host = {process_monotonic, process_wall, process_random, process_cost},
+        .bulk = {process_bulk}};
     inbox_init(&proc->inbox, process_posted, proc);
     inbox_init(&proc->home, process_edge_posted, proc);
     return proc;

@@ -42,6 +42,9 @@ struct master_process {
     uint64_t incarnation;
     bool dead, turn_scheduled, edge_turn_scheduled, alarm_set;
     uint64_t paused_until;
+    uint64_t cost, steps; /* The total that host.cost returns, and the number of its calls. */
+    uint64_t turn_us;     /* The virtual time that the steps of the current turn have taken. */
+    uint64_t longest_turn_us;
     struct host host;
     uint64_t clock_base_us, clock_jump_us, born_us;
     struct inbox inbox, home; /* of the core thread, and of the edge thread */
@@ -112,6 +115,13 @@ uint64_t process_now_us(struct master_process *proc);
 struct sim_master *sim_leader(struct sim *s); /* the one with the highest term; NULL: none */
 void sim_committer_init(struct sim_committer *d, struct master_process *proc);
 bool sim_committer_drain(struct sim_committer *d, bool answers); /* false: the disk was full */
+
+/* --- slow_work.c: the cost of steps, and stalls of the core thread --- */
+/* Disables both defenses against slow work: steps seem to cost nothing, and watchdogs send no notices. */
+#define GUARD_SLOW_WORK (1u << 31)
+uint64_t process_cost(struct host *h);
+/* Pauses the process for `us`, except for its watchdog. It makes progress during the first `busy_us`. */
+void process_stall(struct master_process *proc, uint64_t us, uint64_t busy_us);
 
 /* --- odd_master.c: masters with another key, or of another build --- */
 void odd_master_options(struct master_process *proc, struct core_options *o);

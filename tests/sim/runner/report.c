@@ -127,6 +127,7 @@ const struct guard_name guard_names[GUARD_NAMES] = {
     {"states", GUARD_STATES, "states"},
     {"formats", GUARD_FORMATS, "upgrade"},
     {"late-fold", GUARD_LATE_FOLD, "harass"},
+    {"slow-work", GUARD_SLOW_WORK, "stalls"},
     {"S9", GUARD_S9, "members"},
     {"members-pending", GUARD_MEMBERS_PENDING, "members"},
     {"members-own-term", GUARD_MEMBERS_OWN_TERM, "members"},

@@ -24,7 +24,7 @@ struct guard_name {
     uint32_t bit;
     const char *profile;
 };
-enum { GUARD_NAMES = 31 };
+enum { GUARD_NAMES = 32 };
 extern const struct guard_name guard_names[GUARD_NAMES]; /* report.c */
 
 struct run {

@@ -1,0 +1,161 @@
+/* Checks the two defenses against slow work: turns are limited by their cost, and the masters wait for a leader that is
+ * busy, but not for one that hangs. The outcomes must hold for every seed. */
+#include "faults/scenario.h"
+
+enum {
+    /* A follower campaigns after at most two election timeouts, and a split vote takes a little longer. */
+    SILENT_FAILOVER_US = 3 * US,
+    CRASH_FAILOVER_US = 900 * MS,
+    NAMESPACES = 400,
+};
+
+struct reign {
+    struct sim_master *m;
+    uint64_t term;
+};
+
+static uint64_t term_of(const struct sim_master *m)
+{
+    return quorum_status(m->process->core.quorum).term;
+}
+
+/* Repairs all faults, and returns the leader once the masters have had time to reconnect. */
+static struct reign reign_settle(struct sim *s)
+{
+    for (unsigned i = 0; i < s->master_count; i++) {
+        master_start(&s->masters[i]);
+        for (unsigned k = 0; k < s->master_count; k++) net_cut(s, i, k, false);
+    }
+    sim_run(s, random_between(s, 1500 * MS, 2 * US));
+    struct sim_master *m = sim_leader(s);
+    if (!m) sim_fail(s, "there is no leader although nothing is wrong");
+    return (struct reign){m, term_of(m)};
+}
+
+static void reign_must_last(struct sim *s, struct reign r, uint64_t us, const char *although)
+{
+    sim_run(s, us);
+    if (sim_leader(s) != r.m || term_of(r.m) != r.term)
+        sim_fail(s, "%s lost the leadership because %s", r.m->name, although);
+}
+
+static void reign_must_end(struct sim *s, struct reign r, uint64_t us, enum election_cause cause)
+{
+    sim_run(s, us);
+    const struct sim_master *next = sim_leader(s);
+    if (!next || next == r.m) sim_fail(s, "%s was not replaced in time", r.m->name);
+    const struct lost_leader *lost = next->process->core.elections.history.lost;
+    if (lost->member != r.m->id || lost->cause != cause)
+        sim_fail(s, "%s gives cause %d for its election instead of %d", next->name, lost->cause,
+                 cause);
+}
+
+static void keep_busy(struct sim_master *m, uint64_t us)
+{
+    process_stall(m->process, us, us);
+}
+
+static void break_links_to(struct sim *s, const struct sim_master *m)
+{
+    for (unsigned i = 0; i < s->master_count; i++)
+        if (i != m->position) net_break(s, i, m->position);
+}
+
+static void busy_masters_keep_their_leader(struct sim *s)
+{
+    struct reign r = reign_settle(s);
+    keep_busy(r.m, random_between(s, 3 * US, 6 * US));
+    reign_must_last(s, r, 8 * US, "it was busy");
+    for (unsigned i = 0; i < s->master_count; i++)
+        if (&s->masters[i] != r.m) keep_busy(&s->masters[i], random_between(s, 3 * US, 5 * US));
+    reign_must_last(s, r, 7 * US, "its followers were busy");
+    for (unsigned i = 0; i < s->master_count; i++)
+        keep_busy(&s->masters[i], random_between(s, 1 * US, 6 * US));
+    reign_must_last(s, r, 8 * US, "all masters were busy");
+    for (unsigned n = 0; n < 12; n++) {
+        uint64_t us = random_between(s, 150 * MS, 450 * MS);
+        keep_busy(r.m, us);
+        reign_must_last(s, r, us + 10 * MS, "all its turns were long");
+    }
+    keep_busy(r.m, 4 * US);
+    sim_run(s, 1500 * MS);
+    break_links_to(s, r.m);
+    reign_must_last(s, r, 5 * US, "it was too busy to read its connections");
+}
+
+static void hung_leaders_are_replaced(struct sim *s)
+{
+    const uint64_t limit_us = (uint64_t)STALL_LIMIT_ELECTIONS * s->election_ms * MS;
+    const uint64_t busy_us[] = {0, random_between(s, 1, 3 * US), 2 * limit_us};
+    for (size_t i = 0; i < COUNT_OF(busy_us); i++) {
+        struct reign r = reign_settle(s);
+        uint64_t us = (busy_us[i] < limit_us ? busy_us[i] : limit_us) + SILENT_FAILOVER_US;
+        process_stall(r.m->process, us + MS, busy_us[i]);
+        reign_must_end(s, r, us, ELECTION_STALL);
+    }
+}
+
+static void lost_busy_leaders_are_replaced(struct sim *s)
+{
+    struct reign r = reign_settle(s);
+    keep_busy(r.m, US + SILENT_FAILOVER_US);
+    sim_run(s, US);
+    for (unsigned i = 0; i < s->master_count; i++)
+        if (i != r.m->position) net_cut(s, r.m->position, i, true);
+    reign_must_end(s, r, SILENT_FAILOVER_US, ELECTION_SILENT);
+
+    r = reign_settle(s);
+    keep_busy(r.m, 5 * US);
+    sim_run(s, 2 * US);
+    master_crash(r.m, "killed while busy");
+    break_links_to(s, r.m);
+    reign_must_end(s, r, CRASH_FAILOVER_US, ELECTION_DISCONNECTED);
+}
+
+void stalls_play(struct sim *s)
+{
+    busy_masters_keep_their_leader(s);
+    hung_leaders_are_replaced(s);
+    lost_busy_leaders_are_replaced(s);
+    struct reign r = reign_settle(s);
+    quorum_resign(r.m->process->core.quorum);
+    reign_must_end(s, r, SILENT_FAILOVER_US, ELECTION_HANDOVER);
+}
+
+static void create_namespaces(void *arg)
+{
+    struct master_process *proc = arg;
+    for (unsigned i = 0; i < NAMESPACES; i++) {
+        mem_auto char *name = mem_printf("slow-%u", i);
+        struct command *c = command_new(COMMAND_CREATE, kind_namespace, NULL, str_of(name),
+                                        istr_of("system:admin"));
+        c->body = sim_doc("{'metadata':{}}");
+        system_send(proc->core.system, c);
+    }
+    process_wake(proc);
+}
+
+static void check_short_turns(struct sim *s, struct reign r)
+{
+    reign_must_last(s, r, 15 * US, "its controllers were slow");
+    for (const struct sim_master *m = s->masters; m < s->masters + s->master_count; m++)
+        if (m->process->longest_turn_us > (uint64_t)s->election_ms * MS / 2)
+            sim_fail(s, "a turn of %s took %.3f s", m->name,
+                     (double)m->process->longest_turn_us / US);
+}
+
+/* The namespaces give the controllers seconds of work, and then give a new leader the same again. The restarted master
+ * has seconds of entries to fold. */
+void slow_steps_play(struct sim *s)
+{
+    struct reign r = reign_settle(s);
+    s->step_us = random_between(s, 3 * MS, 5 * MS);
+    sim_after(s, r.m->process, 0, create_namespaces, r.m->process);
+    check_short_turns(s, r);
+    if (world_count(r.m->process->core.world, kind_serviceaccount) < NAMESPACES)
+        sim_fail(s, "the slow controllers did not finish their work");
+    master_crash(r.m, "killed");
+    sim_run(s, SILENT_FAILOVER_US);
+    check_short_turns(s, reign_settle(s));
+    s->step_us = 0;
+}
