@@ -1,6 +1,7 @@
 /* Exports the core's metrics under the names that existing Kubernetes and etcd dashboards and alerting rules expect. In
  * these metrics, Logship's log takes the place of etcd. */
 #include "actors/objects/command/review.h"
+#include "actors/remote_nodes/remotes.h"
 #include "actors/scheduler/scheduler.h"
 #include "base/metric_text.h"
 #include "master/core/core_internal.h"
@@ -109,6 +110,9 @@ void core_metrics_put(struct gate *gate, struct buf *out)
     put_history(core, out);
     put_backups(core, out);
     put_writes(core, out);
+    metric_put(out, "logship_nodes_connected", "gauge",
+               "The node agents that are connected to this master, which is 0 unless it leads.",
+               (double)remotes_connected(core->remotes));
     if (core->options.put_metrics) core->options.put_metrics(core, out);
     sites_put_metrics(core->sites, out);
     struct reviewer *reviewer = core->options.reviewer;
