@@ -15,7 +15,10 @@ static int entry_compare(const void *key, const struct tree_node *node)
     work_add(WORK_STEP);
     if (a->key != b->key) return a->key < b->key ? -1 : 1;
     if (a->id == b->id) return 0;
-    return !a->id || ident_key(a->id) < ident_key(b->id) ? -1 : 1;
+    if (!a->id) return -1;
+    if (ident_key(a->id) != ident_key(b->id)) return ident_key(a->id) < ident_key(b->id) ? -1 : 1;
+    /* The objects that a capsule adds to its initial state all have the same creation revision. */
+    return memcmp(&a->id->uid, &b->id->uid, sizeof a->id->uid);
 }
 
 bool ident_set_update_at(struct ident_set *s, int64_t key, const struct ident *id, int sign)
