@@ -90,11 +90,12 @@ static void rbac_read(struct gate_query *a, int status)
         }
         while (q->at < q->count) {
             put(z, q->objects[q->at++]);
+            z->api->is_loading = true;
             if (inbox_task_yields()) return;
         }
         z->loaded = true;
     }
-    z->loading = false;
+    z->loading = z->api->is_loading = false;
     objects_free(q->objects, q->count);
     mem_free(q);
     if (z->again) authorizer_load(z);

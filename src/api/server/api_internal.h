@@ -75,7 +75,7 @@ struct api {
     struct list past_link;
     unsigned readers;
     uint64_t read_ms;
-    bool is_loading; /* A table is only partly loaded (kind_load.h), so requests must wait. */
+    bool is_loading; /* An inbox task has yet to finish updating a table, so new requests wait. */
     bool draining, stopping;
     unsigned parts_running; /* The number of parts that api_stop is still waiting for. */
     void (*stopped)(void *arg);

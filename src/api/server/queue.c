@@ -2,6 +2,7 @@
 
 #include "api/server/reply.h"
 #include "api/server/request_metrics.h"
+#include "base/mem.h"
 
 enum { QUEUE_LARGE_BODY = 64 * 1024 };
 
@@ -33,10 +34,7 @@ static void queue_refuse(struct request *r)
 static void queue_serve_later(struct task *t)
 {
     struct request *r = container_of(t, struct request, task);
-    if (r->api->is_loading)
-        request_run_later(r, queue_serve_later);
-    else
-        r->api->serve(r);
+    r->api->serve(r);
 }
 
 /* The loop's time is that of its last poll. */
@@ -51,8 +49,7 @@ static bool queue_loop_is_late(const uv_loop_t *loop)
 static void queue_seated(struct flow_ticket *t)
 {
     struct request *r = container_of(t, struct request, seat);
-    if (http_body(r->x).n > QUEUE_LARGE_BODY || r->api->is_loading ||
-        queue_loop_is_late(r->api->options.loop))
+    if (http_body(r->x).n > QUEUE_LARGE_BODY || queue_loop_is_late(r->api->options.loop))
         request_run_later(r, queue_serve_later);
     else
         r->api->serve(r);
@@ -68,7 +65,7 @@ struct flows *queue_flows_new(const struct flow_limits *limits)
     return flows_new(limits, queue_seated, queue_timed_out);
 }
 
-void queue_request(struct request *r)
+static void queue_enter(struct request *r)
 {
     struct flows *flows = r->api->flows;
     struct flow_client client = flow_client_of(istr_str(r->user), r->masters);
@@ -85,4 +82,33 @@ void queue_request(struct request *r)
         queue_seated(&r->seat);
     else if (verdict == FLOW_REFUSED)
         queue_refuse(r);
+}
+
+struct held_request {
+    struct inbox_task task;
+    struct request *request;
+};
+
+static void queue_resume(struct inbox_task *t)
+{
+    mem_auto struct held_request *held = container_of(t, struct held_request, task);
+    struct request *r = held->request;
+    if (r->x) {
+        request_route(r);
+        queue_enter(r);
+    }
+    request_unref(r);
+}
+
+/* The task that updates the tables is first in the inbox. A request waits behind it, where later updates cannot starve
+ * it, and is then routed again because the CRDs may have changed. */
+void queue_request(struct request *r)
+{
+    if (!r->api->is_loading) {
+        queue_enter(r);
+        return;
+    }
+    struct held_request *held = mem_new(struct held_request);
+    *held = (struct held_request){.task.run = queue_resume, .request = request_ref(r)};
+    inbox_post(r->api->options.home, &held->task);
 }

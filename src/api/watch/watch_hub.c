@@ -101,18 +101,30 @@ static void hub_pull_lagging(struct watch_hub *h)
     }
 }
 
+/* A client that has seen such a change expects it to apply to its next request, but the tables follow only at the end
+ * of the batch. */
+static bool change_affects_requests(const struct feed_change *c)
+{
+    const struct kind *kind = (c->after ? c->after : c->before)->id->kind;
+    return kind == kind_crd || kind == kind_apiservice || kind == kind_namespace ||
+           rbac_holds(kind);
+}
+
 /* Returns false if the inbox task has yielded, in which case the same batch is delivered again. */
 static bool hub_dispatch(struct watch_hub *h, const struct feed_batch *b)
 {
     h->dispatching = b;
     while (h->dispatched < b->count && h->topics.count) {
         struct encoded_events events = {.count = 0};
-        topic_each(h, &b->changes[h->dispatched++], hub_visit, &events);
+        const struct feed_change *c = &b->changes[h->dispatched++];
+        h->api->is_loading |= change_affects_requests(c);
+        topic_each(h, c, hub_visit, &events);
         encoded_events_free(&events);
         if (h->dispatched < b->count && inbox_task_yields()) return false;
     }
     h->dispatching = NULL;
     h->dispatched = 0;
+    h->api->is_loading = false;
     return true;
 }
 

@@ -2,6 +2,7 @@
 #include "api/local_http.h"
 
 #include "actors/remote_nodes/remotes.h"
+#include "api/auth/authorizer.h"
 #include "api/watch/watch.h"
 #include "base/work.h"
 #include "proto/object/object_fields.h"
@@ -155,6 +156,70 @@ static void a_watch_that_starts_within_a_batch_gets_each_change_once(void **stat
     }
 }
 
+static void (*run_first_task)(struct inbox_task *t);
+
+static void run_without_budget(struct inbox_task *t)
+{
+    work_add(100 * (uint64_t)WORK_PER_MS);
+    t->run = run_first_task;
+    t->run(t);
+}
+
+static void drain_one_step(uv_async_t *async)
+{
+    struct inbox_task *first = container_of(async, struct local_cluster, wake)->inbox.head;
+    if (first) {
+        run_first_task = first->run;
+        first->run = run_without_budget;
+    }
+    drain_some(async);
+}
+
+static void create_roles(struct local_cluster *c)
+{
+    for (unsigned i = 0; i < 200; i++) {
+        mem_auto char *name = mem_printf("r%u", i);
+        struct command *command = command_new(COMMAND_CREATE, kind_role, istr_of("default"),
+                                              str_of(name), istr_of("test"));
+        command->body =
+            RECORD_DOC(FIELD_MAP("metadata", FIELD_MAP("labels", FIELD_TEXT("a", "b"))));
+        command->done = local_done;
+        system_send(c->system, command);
+    }
+    local_turn(&c->check);
+    local_turn(&c->check);
+}
+
+static void a_request_waits_for_a_role_that_a_watch_has_shown(void **state)
+{
+    struct local_cluster *c = *state;
+    uint64_t before = c->world->revision;
+    mem_auto char *target =
+        mem_printf("/apis/rbac.authorization.k8s.io/v1/roles?watch=1&resourceVersion=%lu", before);
+    struct response *w = watch_open(c, target);
+    watch_wait(c, w, 0);
+    c->wake.async_cb = drain_one_step;
+    create_roles(c);
+    while (!c->api->watches->dispatched) uv_run(&c->loop, UV_RUN_ONCE);
+    request(c, "GET", "/apis", NULL);
+    response_free(c, w);
+    assert_true(c->api->watches->last > before);
+}
+
+static void a_request_waits_while_the_roles_are_loaded(void **state)
+{
+    struct local_cluster *c = *state;
+    create_roles(c);
+    request(c, "GET", PODS, NULL);
+    c->api->authorizer = authorizer_new(c->api);
+    c->wake.async_cb = drain_one_step;
+    authorizer_load(c->api->authorizer);
+    for (unsigned i = 0; i < 10; i++) uv_run(&c->loop, UV_RUN_NOWAIT);
+    assert_null(authorizer_table(c->api->authorizer));
+    request(c, "GET", "/apis", NULL);
+    assert_non_null(authorizer_table(c->api->authorizer));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +233,10 @@ int main(void)
                                         local_teardown),
         cmocka_unit_test_setup_teardown(a_watch_that_starts_within_a_batch_gets_each_change_once,
                                         local_setup, local_teardown),
+        cmocka_unit_test_setup_teardown(a_request_waits_for_a_role_that_a_watch_has_shown,
+                                        local_setup, local_teardown),
+        cmocka_unit_test_setup_teardown(a_request_waits_while_the_roles_are_loaded, local_setup,
+                                        local_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
