@@ -14,7 +14,7 @@ struct system *system_new(const struct system_options *options)
     struct system *s = mem_new(struct system);
     s->options = *options;
     if (!s->options.batch_bytes) s->options.batch_bytes = 1 << 20;
-    if (!s->options.batch_events) s->options.batch_events = 16384;
+    if (!s->options.batch_events) s->options.batch_events = 2048;
     if (!s->options.review_ms) s->options.review_ms = 60000;
     if (!s->options.reviews_max) s->options.reviews_max = 4096;
     if (!s->options.mailbox_max) s->options.mailbox_max = 1024;

@@ -71,7 +71,7 @@ struct system_options {
     unsigned review_ms;    /* The time limit for one admission review. 0 means 60,000. */
     uint32_t reviews_max;  /* The maximum number of concurrent reviews. 0 means 4,096. */
     size_t batch_bytes;    /* The size at which a batch is full. 0 means 1 MiB. */
-    uint32_t batch_events; /* The number of events at which a batch is full. 0 means 16,384. */
+    uint32_t batch_events; /* The number of events at which a batch is full. 0 means 2,048. */
     /* The next batch waits for further requests if at least this many clients are active. 0 means that it never
      * waits. */
     unsigned hold_clients;

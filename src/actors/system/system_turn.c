@@ -46,12 +46,13 @@ bool system_turn_is_over(struct system *s)
     return true;
 }
 
-/* Decides queued commands for as long as the next entry is smaller than `bytes`. */
-static void queue_turn(struct system *s, struct list *list, uint32_t *count, size_t bytes)
+/* Decides queued commands for as long as the next entry has less than 1 / `part` of its bytes and events. */
+static void queue_turn(struct system *s, struct list *list, uint32_t *count, unsigned part)
 {
     ACTIVITY("job", "commands");
     share_begin(&s->turn);
-    while (s->leads && !batch_full(s) && entry_size(&s->open) < bytes && !list_empty(list)) {
+    while (s->leads && entry_size(&s->open) * part < s->options.batch_bytes &&
+           s->open.event_count * part < s->options.batch_events && !list_empty(list)) {
         --*count;
         system_route(s, container_of(list_shift(list), struct command, link));
         if (system_turn_is_over(s)) return;
@@ -61,6 +62,7 @@ static void queue_turn(struct system *s, struct list *list, uint32_t *count, siz
 /* Counts the quotas for which commands wait, and continues with those commands in their order. */
 static void uncounted_turn(struct system *s)
 {
+    ACTIVITY("job", "commands");
     struct quotas *quotas = admission_quotas(s->admission);
     share_begin(&s->turn);
     while (!list_empty(&s->uncounted)) {
@@ -119,7 +121,6 @@ static void subscribers_turn(struct system *s, uint64_t now_ms)
 
 void system_turn(struct system *s, uint64_t now_ms)
 {
-    size_t whole = s->options.batch_bytes;
     reviews_expire(s, now_ms);
     command_admissions_retry(s, now_ms);
     if (!s->leads) {
@@ -128,12 +129,12 @@ void system_turn(struct system *s, uint64_t now_ms)
     }
     turn_begin(s);
     /* Pod status updates are guaranteed a quarter of the batch. */
-    queue_turn(s, &s->reports, &s->report_count, whole / 4);
+    queue_turn(s, &s->reports, &s->report_count, 4);
     subscribers_turn(s, now_ms);
     uncounted_turn(s);
-    queue_turn(s, &s->backlog, &s->backlog_count, whole);
+    queue_turn(s, &s->backlog, &s->backlog_count, 1);
     /* While an entry is in flight, half of the next one is kept free for other commands that may still arrive. */
-    queue_turn(s, &s->reports, &s->report_count, s->in_flight ? whole / 2 : whole);
+    queue_turn(s, &s->reports, &s->report_count, s->in_flight ? 2 : 1);
     s->turn.share_end = 0;
     bool waits = batch_waits(s, now_ms);
     if (s->leads && !s->in_flight && s->open.event_count && !waits) batch_propose(s);

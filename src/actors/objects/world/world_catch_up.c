@@ -19,6 +19,9 @@ void catch_up_enlist(struct subscriber *s)
 
 void world_notify_restored(struct world *w)
 {
+    /* A loaded kind is sorted in one step when it is first listed. A master does that now, before it leads. */
+    for (unsigned i = 0; i < w->kind_count && !list_empty(&w->subscribers); i++)
+        order_first(&w->kinds[i], NULL);
     list_each(it, &w->subscribers)
     {
         struct subscriber *s = container_of(it, struct subscriber, link);

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 
 /* New actors are sorted into the tree when the kind is listed, or when this many have accumulated. The number is large
- * enough for them to share most of their path through the tree, and small enough that the first list request after a
- * burst does not wait long. */
-enum { UNSORTED_MAX = 16384 };
+ * enough for them to share most of their path through the tree, and small enough that sorting them takes only a few
+ * milliseconds of a turn. */
+enum { UNSORTED_MAX = 2048 };
 
 static int key_order(const struct actor_key *k, const struct actor *a)
 {
