@@ -9,8 +9,8 @@ static void remotes_reported(struct command *c, const struct result *result)
 {
     struct remotes *r = c->data;
     if (result->http < 400) return;
-    struct remote *remote = remote_of(r, c->node);
-    if (!remote->edge) return;
+    struct remote *remote = map_get(&r->by_name, &c->node, sizeof c->node);
+    if (!remote || !remote->edge) return;
     bool later = result->http == 429 || result->http >= 500;
     bool foreign = c->kind == kind_pod && (result->http == 404 || result->http == 409);
     if (!later && !foreign) {
