@@ -91,10 +91,10 @@ static void loop_heartbeat(uv_timer_t *timer)
     extension_watch_tick(&m->extensions, &m->core);
     if (!m->core.stopping) reach_watch_tick(&m->reach, &m->core);
     directory_format_tick(&m->directory_format, &m->core);
-    data_size_tick(&m->data_size, &m->bulk);
-    room_job_tick(&m->room, &m->bulk);
+    data_size_tick(&m->data_size, &m->pool.bulk);
+    room_job_tick(&m->room, &m->pool.bulk);
     backup_job_tick(&m->backups, &m->core);
-    spare_memory_tick(&m->spare_memory, &m->bulk, m->host.monotonic_ms(&m->host));
+    spare_memory_tick(&m->spare_memory, &m->pool.bulk, m->host.monotonic_ms(&m->host));
 }
 
 static void loop_give_up_requests(uv_timer_t *timer)
@@ -156,37 +156,6 @@ static void loop_open_handles(struct master *m)
     uv_signal_start(&m->interrupt, loop_signal, SIGINT);
     uv_signal_init(m->loop, &m->hangup);
     uv_signal_start(&m->hangup, loop_hangup, SIGHUP);
-}
-
-/* --- Bulk jobs, on libuv's thread pool --- */
-
-struct pooled {
-    uv_work_t work;
-    struct bulk_job *job;
-};
-
-static void pooled_work(uv_work_t *work)
-{
-    struct pooled *p = container_of(work, struct pooled, work);
-    p->job->work(p->job);
-    wipe_stack();
-}
-
-static void pooled_done(uv_work_t *work, int canceled)
-{
-    ACTIVITY("job", "bulk-results");
-    struct pooled *p = container_of(work, struct pooled, work);
-    struct bulk_job *job = p->job;
-    mem_free(p);
-    job->done(job, canceled ? E_CLOSED : 0);
-}
-
-static void loop_bulk(struct bulk *b, struct bulk_job *job)
-{
-    struct master *m = container_of(b, struct master, bulk);
-    struct pooled *p = mem_new(struct pooled);
-    p->job = job;
-    uv_queue_work(m->loop, &p->work, pooled_work, pooled_done);
 }
 
 /* --- Startup --- */
@@ -369,7 +338,7 @@ static int loop_open_core(struct master *m, struct error *err)
     core.disk = m->disk;
     core.net = follows ? NULL : peers_net(m->peers);
     core.sites = &m->site;
-    core.bulk = &m->bulk;
+    core.bulk = &m->pool.bulk;
     core.scrub_bytes_s = SCRUB_BYTES_S;
     core.compression_limits = &compression_default_limits;
     rc = core_open(&m->core, &core, err);
@@ -434,7 +403,7 @@ int master_run(const struct master_options *options, struct error *err)
     struct master *m = mem_new(struct master);
     m->options = *options;
     m->host = real_host();
-    m->bulk.submit = loop_bulk;
+    bulk_pool_init(&m->pool, uv_default_loop());
     schema_init();
     open_files_raise(); /* Each node and client connection needs a file descriptor. */
     int rc = loop_open(m, err);

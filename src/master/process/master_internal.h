@@ -10,6 +10,7 @@
 #include "master/keys/keyring.h"
 #include "master/master.h"
 #include "master/process/authentication_watch.h"
+#include "master/process/bulk_pool.h"
 #include "master/process/certificate_files.h"
 #include "master/process/certificate_issuer.h"
 #include "master/process/data_size.h"
@@ -41,7 +42,7 @@ struct master {
     uv_signal_t terminate, interrupt, hangup;
     struct inbox inbox;
     struct host host;
-    struct bulk bulk;
+    struct bulk_pool pool;
     struct spare_memory spare_memory;
     struct data_size data_size;
     struct room_job room;

@@ -1,0 +1,20 @@
+/* Runs the core's bulk jobs on libuv's thread pool. The edge threads use the same pool for OpenAPI documents and large
+ * lists, so the core's jobs, some of which take minutes, never get all of its threads. */
+#ifndef LOGSHIP_MASTER_PROCESS_BULK_POOL_H
+#define LOGSHIP_MASTER_PROCESS_BULK_POOL_H
+
+#include "master/core.h"
+
+#include <uv.h>
+
+struct bulk_pool {
+    struct bulk bulk;
+    uv_loop_t *loop;
+    struct list waiting;
+    unsigned running;
+};
+
+/* Call this before the process starts threads, because it sets the size of the pool in the environment. */
+void bulk_pool_init(struct bulk_pool *pool, uv_loop_t *loop);
+
+#endif
