@@ -1,6 +1,7 @@
 #include "base/digest.h"
 
 #include "base/blake2b.h"
+#include "base/work.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -128,6 +129,7 @@ __attribute__((target("+crc"))) static uint32_t crc32c_arm(uint32_t c, const uns
 
 uint32_t crc32c(uint32_t seed, const void *bytes, size_t n)
 {
+    work_add(n / 8);
 #ifdef __x86_64__
     if (__builtin_cpu_supports("sse4.2")) return ~crc32c_sse(~seed, bytes, n);
 #elif defined(HAS_ARM_CRC)
