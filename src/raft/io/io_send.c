@@ -15,10 +15,39 @@ struct send_op {
     struct quorum *q;
     struct raft_io_send *req;
     raft_io_send_cb cb;
-    uint64_t since_ms;
+    uint64_t peer, since_ms;
     uint64_t
         first_index; /* The first entry that the request holds, or UINT64_MAX if it holds none. */
 };
+
+struct failed_send {
+    struct deferred deferred;
+    uint64_t peer;
+};
+
+/* After a failed send, libraft continues behind the last entry that the peer has acknowledged to this leader. For the
+ * leader's dead predecessor that is the start of the log, so it would be offered a keyframe when it returns. */
+static void io_send_probe_again(struct quorum *q, struct deferred *d)
+{
+    struct failed_send *f = container_of(d, struct failed_send, deferred);
+    struct libraft_progress p = libraft_progress(q->raft, f->peer);
+    if (p.next_index == 1 && !p.is_sending_snapshot && libraft_compacted_index(q->raft))
+        libraft_probe_from_end(q->raft, f->peer);
+    mem_free(f);
+}
+
+/* Completes libraft's request now. The network's completion is ignored if it arrives later. */
+static void io_send_release(struct send_op *op, int status)
+{
+    list_remove(&op->link);
+    calls_complete_send(op->q, op->req, op->cb, status);
+    if (status == RAFT_NOCONNECTION) {
+        struct failed_send *f = mem_new(struct failed_send);
+        f->peer = op->peer;
+        dispatch_defer(op->q, &f->deferred, io_send_probe_again);
+    }
+    op->q = NULL;
+}
 
 static void io_send_written(void *arg, int status)
 {
@@ -28,20 +57,11 @@ static void io_send_written(void *arg, int status)
         mem_free(op);
         return;
     }
-    list_remove(&op->link);
     dispatch_begin(q);
     if (status != 0) mark(q, MARK_send_failed);
-    calls_complete_send(q, op->req, op->cb, status ? RAFT_NOCONNECTION : 0);
+    io_send_release(op, status ? RAFT_NOCONNECTION : 0);
     mem_free(op);
     dispatch_end(q);
-}
-
-/* Completes libraft's request now. The network's completion is ignored if it arrives later. */
-static void io_send_release(struct send_op *op, int status)
-{
-    list_remove(&op->link);
-    calls_complete_send(op->q, op->req, op->cb, status);
-    op->q = NULL;
 }
 
 /* Called when this master stops leading and when it closes. libraft counts references by index and term, so an old
@@ -157,6 +177,7 @@ static void io_send_append(struct quorum *q, struct peer *to, struct raft_io_sen
     *op = (struct send_op){.q = q,
                            .req = req,
                            .cb = cb,
+                           .peer = to->id,
                            .since_ms = now_ms(q),
                            .first_index = args->n_entries ? first : UINT64_MAX};
     list_push(&to->sends, &op->link);

@@ -65,6 +65,21 @@ static void receive_trim_committed(struct quorum *q, struct raft_append_entries 
     mark(q, MARK_append_trimmed);
 }
 
+/* libraft applies all entries up to the leader's commit index at once. After a restart, those are all entries since the
+ * last keyframe, which can be as large as the whole state. A lower commit index is always safe, and the next message
+ * raises it. */
+static void receive_limit_commit(struct quorum *q, struct raft_append_entries *a)
+{
+    enum { UNAPPLIED_BYTES_MAX = 16 * 1024 * 1024 };
+    uint64_t index = q->backlog_index ? q->backlog_index : libraft_applied_index(q->raft) + 1;
+    uint64_t last = libraft_last_index(q->raft);
+    for (size_t bytes = 0; index < a->leader_commit && index <= last; index++) {
+        const struct raft_entry *e = libraft_entry(q->raft, index);
+        bytes += e ? e->buf.len : 0;
+        if (bytes >= UNAPPLIED_BYTES_MAX) a->leader_commit = index;
+    }
+}
+
 static void receive_raft(struct quorum *q, struct raft_message *m)
 {
     if (m->type == RAFT_APPEND_ENTRIES) {
@@ -74,6 +89,7 @@ static void receive_raft(struct quorum *q, struct raft_message *m)
                         (unsigned long long)m->server_id, (unsigned long long)a->term);
         receive_trim_committed(q, a);
         guard_s6_clamp(q, a);
+        receive_limit_commit(q, a);
         receive_note_accepted(q, a);
     }
     /* Without this, libraft would wait for the next tick before it probes further back. */

@@ -118,6 +118,49 @@ static void no_entries_are_read_for_a_follower_that_is_down(void **state)
     cluster_close(&s.c);
 }
 
+static void a_former_leader_returns_without_the_offer_of_a_keyframe(void **state)
+{
+    (void)state;
+    struct cluster c;
+    cluster_open(&c, 3, 7);
+    c.options.keyframe_entries = 50;
+    c.options.trailing_entries = 5;
+    cluster_start(&c);
+    struct master *former = cluster_elect(&c, 5000);
+    cluster_commit(&c, 70, 20000);
+    cluster_converge(&c, 1000);
+    master_crash(former);
+    struct master *leader = cluster_elect(&c, 5000);
+    cluster_commit(&c, 5, 5000);
+    cluster_run(&c, 3000);
+    assert_true(libraft_compacted_index(leader->q->raft) > 0);
+    master_start(former);
+    cluster_converge(&c, 10000);
+    assert_int_equal(cluster_mark(&c, MARK_install_offered), 0);
+    cluster_close(&c);
+}
+
+static void a_restarted_follower_applies_a_long_log_in_parts(void **state)
+{
+    (void)state;
+    enum { ENTRIES = 24 };
+    struct cluster c;
+    cluster_open(&c, 3, 7);
+    c.value_bytes = 1 << 20;
+    cluster_start(&c);
+    struct master *follower = &c.masters[(cluster_elect(&c, 5000)->position + 1) % 3];
+    cluster_commit(&c, ENTRIES, 20000);
+    cluster_converge(&c, 1000);
+    master_crash(follower);
+    master_start(follower);
+    for (uint64_t until = c.world.now + 5000; !follower->state.count;)
+        assert_true(cluster_step(&c, until));
+    assert_in_range(follower->state.count, 1, 16);
+    cluster_converge(&c, 10000);
+    assert_int_equal(follower->state.count, ENTRIES);
+    cluster_close(&c);
+}
+
 static void a_keyframe_replaces_a_released_entry_that_is_damaged(void **state)
 {
     (void)state;
@@ -156,6 +199,8 @@ int main(void)
         cmocka_unit_test(a_leader_keeps_only_what_a_follower_lacks),
         cmocka_unit_test(a_new_leader_reads_released_entries_from_disk),
         cmocka_unit_test(no_entries_are_read_for_a_follower_that_is_down),
+        cmocka_unit_test(a_former_leader_returns_without_the_offer_of_a_keyframe),
+        cmocka_unit_test(a_restarted_follower_applies_a_long_log_in_parts),
         cmocka_unit_test(a_keyframe_replaces_a_released_entry_that_is_damaged),
         cmocka_unit_test(a_leader_that_cannot_supply_a_quorum_gives_way),
     };
