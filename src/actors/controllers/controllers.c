@@ -4,6 +4,7 @@
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/refusal_events.h"
 #include "actors/controllers/common/selection.h"
+#include "actors/controllers/gradual_stop.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle.h"
 #include "base/mem.h"
 #include "base/metric_text.h"
@@ -118,6 +119,7 @@ void controllers_start(struct controllers *c)
 {
     for (unsigned i = 0; i < CONTROLLER_COUNT; i++) {
         const struct controller *type = all_controllers[i];
+        if (c->started[i]) continue;
         unsigned left = controller_duties_disabled(type, c->selection);
         if (!controller_is_selected(type, c->selection) || (left && !type->leave)) continue;
         c->started[i] = controller_start(type, c->system, &c->times);
@@ -126,7 +128,7 @@ void controllers_start(struct controllers *c)
         if (type == &bootstrap_controller) c->bootstrap = c->started[i];
     }
     bootstrap_set_masters_gone(c->bootstrap, c->masters_gone);
-    c->refusal_events = refusal_events_start(c->system);
+    if (!c->refusal_events) c->refusal_events = refusal_events_start(c->system);
 }
 
 void controllers_stop(struct controllers *c)
@@ -138,6 +140,21 @@ void controllers_stop(struct controllers *c)
     c->node_lifecycle = c->bootstrap = NULL;
     refusal_events_stop(c->refusal_events);
     c->refusal_events = NULL;
+}
+
+bool controllers_stop_last(struct controllers *c)
+{
+    refusal_events_stop(c->refusal_events);
+    c->refusal_events = NULL;
+    for (unsigned i = CONTROLLER_COUNT; i-- > 0;) {
+        if (!c->started[i]) continue;
+        if (c->started[i] == c->node_lifecycle) c->node_lifecycle = NULL;
+        if (c->started[i] == c->bootstrap) c->bootstrap = NULL;
+        controller_stop(all_controllers[i], c->started[i]);
+        c->started[i] = NULL;
+        return true;
+    }
+    return false;
 }
 
 bool controllers_scheduler_is_disabled(const struct controllers *c)

@@ -151,14 +151,14 @@ bool core_turn(struct core *core)
     ACTIVITY("job", "commands");
     late_work_turn(core);
     sites_turn(core->sites);
-    leader_actors_turn(core);
+    bool stops_actors = leader_actors_turn(core);
     system_turn(core->system, core_now_ms(core));
     struct system_load load = system_load(core->system);
     bool peer_waits = core->answered_peer && system_held_until(core->system);
     core->answered_peer = false;
     quorum_turn_ends(core->quorum,
                      !peer_waits && (load.open_events || load.backlog || load.reports));
-    bool more = keyframe_job_turn(core) || core->late.is_backlog;
+    bool more = keyframe_job_turn(core) || core->late.is_backlog || stops_actors;
     return more || system_has_work(core->system) || remotes_have_work(core->remotes);
 }
 

@@ -74,8 +74,8 @@ void member_exchange_refresh_members(struct core *core);
 void member_exchange_receive(struct core *core, uint64_t from, struct str message);
 
 /* Starts the controllers and the scheduler when this master becomes the leader, and stops them when it loses leadership
- * (leader_actors.c). */
-void leader_actors_turn(struct core *core);
+ * (leader_actors.c). Returns whether it needs another turn. */
+bool leader_actors_turn(struct core *core);
 
 /* Records a Kubernetes Event about this master's election, so that leader changes appear in the log
  * (leader_record.c). */

@@ -2,10 +2,21 @@
  * leader, and followers spend neither CPU time nor memory on them. */
 #include "master/core/core_internal.h"
 
+#include "actors/controllers/gradual_stop.h"
 #include "actors/scheduler/scheduler.h"
 #include "base/activity.h"
 
-void leader_actors_turn(struct core *core)
+/* From this number of objects, a former leader frees only the scheduler or one controller in each turn. */
+enum { GRADUAL_STOP_OBJECTS = 20000 };
+
+static bool leader_actors_are_large(const struct world *w)
+{
+    size_t objects = 0;
+    for (unsigned i = 0; i < w->kind_count; i++) objects += w->kinds[i].objects;
+    return objects >= GRADUAL_STOP_OBJECTS;
+}
+
+bool leader_actors_turn(struct core *core)
 {
     ACTIVITY("job", "leadership");
     bool leads = system_leads(core->system), runs = core->has_leader_actors;
@@ -14,11 +25,14 @@ void leader_actors_turn(struct core *core)
         if (!controllers_scheduler_is_disabled(core->controllers))
             core->scheduler = scheduler_start(core->system, core->options.scoring_strategy);
         core->has_leader_actors = true;
-    } else if (runs && system_is_idle(core->system)) {
-        /* Stop them only when idle, because results of their last commands may still arrive. */
-        controllers_stop(core->controllers);
-        scheduler_free(core->scheduler);
-        core->scheduler = NULL;
-        core->has_leader_actors = false;
     }
+    /* Stop them only when idle, because results of their last commands may still arrive. */
+    if (!system_is_idle(core->system)) return false;
+    if (!runs) return controllers_stop_last(core->controllers);
+    bool is_gradual = leader_actors_are_large(core->world);
+    if (!is_gradual) controllers_stop(core->controllers);
+    scheduler_free(core->scheduler);
+    core->scheduler = NULL;
+    core->has_leader_actors = false;
+    return is_gradual;
 }
