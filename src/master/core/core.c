@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "history/replay/replay.h"
+#include "master/core/keyframe_files.h"
 #include "master/core/member_request.h"
 #include "master/queries/history.h"
 
@@ -290,6 +291,7 @@ int core_open(struct core *core, const struct core_options *options, struct erro
     };
     int rc = quorum_open(&core->quorum, &quorum, err);
     if (rc) return rc;
+    quorum_set_verifier(core->quorum, keyframe_files_verify, options->bulk);
     core->options.id = quorum_own_slot(core->quorum);
     state_check_init(&core->state_check);
     members_init(&core->members, core->options.id, options->server_count);

@@ -5,6 +5,7 @@
 #include "base/activity.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "master/core/keyframe_files.h"
 
 struct keyframe_job {
     struct bulk_job bulk;
@@ -39,7 +40,7 @@ static void keyframe_job_work(struct bulk_job *bulk)
         job->status = keyframe_finish(job->writer, &job->err);
 }
 
-enum { KEYFRAMES_KEPT = 3, KEYFRAME_SPACING = 1000000, OBJECTS_A_TURN = 16384 };
+enum { OBJECTS_A_TURN = 16384 };
 
 static void keyframe_job_end(struct keyframe_job *job, int status)
 {
@@ -57,8 +58,7 @@ static void keyframe_job_end(struct keyframe_job *job, int status)
         quorum_keyframe_done(core->quorum, &job->meta, job->bytes, status);
     /* Do not prune while files are being rewritten: a new base keyframe is indistinguishable from any old keyframe
      * until the log has been truncated to start after it. */
-    if (!status && !core->rewrites_files)
-        keyframe_prune(core->store, KEYFRAMES_KEPT, KEYFRAME_SPACING, NULL);
+    if (!status && !core->rewrites_files) keyframe_files_prune(core->store, core->options.bulk);
     job->step = KEYFRAME_FREED;
 }
 

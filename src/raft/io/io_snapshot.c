@@ -6,8 +6,10 @@
 #include "raft/snapshot/backfill.h"
 #include "raft/snapshot/install.h"
 #include "raft/snapshot/keyframes.h"
+#include "raft/snapshot/verifier.h"
 #include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
+#include "store/keyframe/large_keyframe.h"
 
 struct install {
     struct disk_job job;
@@ -53,6 +55,15 @@ static void io_reset_done(struct disk_job *job, int status)
     dispatch_end(q);
 }
 
+/* The keyframe was verified when it was received, and is verified again when it is restored. */
+static int io_open_received(struct store *s, uint64_t revision, struct keyframe **out,
+                            struct error *err)
+{
+    struct large_keyframe file;
+    if (large_keyframe_find(s, revision, &file) && !large_keyframe_open(&file, out, NULL)) return 0;
+    return keyframe_open(s, revision, out, err);
+}
+
 /* The snapshot refers to a keyframe that is already complete in the store (install_target.c). */
 static void io_install(struct quorum *q, struct raft_io_snapshot_put *req,
                        const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
@@ -61,7 +72,7 @@ static void io_install(struct quorum *q, struct raft_io_snapshot_put *req,
     memcpy(&revision, snapshot->bufs[0].base, sizeof revision);
     struct keyframe *k;
     struct error err;
-    if (keyframe_open(q->options.disk->store, revision, &k, &err))
+    if (io_open_received(q->options.disk->store, revision, &k, &err))
         trace_fatal("quorum", "a received keyframe is gone: %s", err.text);
     struct install *in = mem_new(struct install);
     in->q = q;
@@ -200,15 +211,19 @@ struct raft_snapshot *io_snapshot_of(const struct keyframe_meta *meta, struct er
 }
 
 /* libraft's entries start after its latest keyframe. If that keyframe is damaged, an older one is of no use, because a
- * follower that installed it would lack the entries between the two and never receive them. */
+ * follower that installed it would lack the entries between the two and never receive them. While the keyframe is
+ * being verified, the request just fails, and install_unstick makes libraft repeat it. */
 static struct raft_snapshot *io_newest_snapshot(struct quorum *q)
 {
     struct keyframe *k;
-    if (keyframe_open(q->options.disk->store, UINT64_MAX, &k, NULL)) return NULL;
+    int rc = verifier_open_keyframe(q, UINT64_MAX, &k, NULL);
+    if (rc && rc != E_BUSY) keyframes_renew(q);
+    if (rc) return NULL;
     const struct keyframe_meta *meta = keyframe_meta(k);
     bool usable = meta->index >= libraft_snapshot_index(q->raft);
     struct raft_snapshot *snapshot = usable ? io_snapshot_of(meta, NULL) : NULL;
     keyframe_close(k);
+    if (!snapshot) keyframes_renew(q);
     return snapshot;
 }
 
@@ -217,7 +232,6 @@ static void io_get_done(struct quorum *q, struct deferred *d)
     struct get *g = container_of(d, struct get, deferred);
     q->gets--;
     struct raft_snapshot *snapshot = q->closing ? NULL : io_newest_snapshot(q);
-    if (!snapshot && !q->closing) keyframes_renew(q);
     RAFT_CALL(q, g->cb(g->req, snapshot,
                        snapshot     ? 0
                        : q->closing ? RAFT_CANCELED

@@ -9,6 +9,7 @@
 #include "raft/quorum/receive.h"
 #include "raft/snapshot/install.h"
 #include "raft/snapshot/keyframes.h"
+#include "raft/snapshot/verifier.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/quorum_state.h"
 
@@ -99,6 +100,7 @@ static void quorum_free(struct quorum *q)
     for (unsigned i = 0; i < q->founders; i++) mem_free((char *)q->options.servers[i].address);
     member_history_free(&q->history);
     mem_free((struct quorum_server *)q->options.servers);
+    verifier_close(q);
     libraft_free(q->raft);
     mem_free(q->peers);
     mem_free((char *)q->options.cluster);
@@ -143,6 +145,7 @@ int quorum_open(struct quorum **out, const struct quorum_options *options, struc
     quorum_peers(q);
     list_init(&q->deferred);
     list_init(&q->held);
+    list_init(&q->verifier.verifications);
     q->loaded_revision = UINT64_MAX;
     reads_init(q);
     io_fill(q);

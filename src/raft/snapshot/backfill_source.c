@@ -92,9 +92,9 @@ static void fetch_read_done(struct disk_job *job, int status)
         (status == 0 || gives_up) && !q->closing && install_source_touch(q, f->peer, f->stream);
     if (answers && f->verdict == RECORDS_GONE && fetch_is_dropped(f, q->options.disk->store)) {
         status = install_source_offer_base(q, f->peer);
-        answers = status == E_IO ? gives_up : status != 0;
+        answers = status == E_IO ? gives_up : status != 0 && status != E_BUSY;
     }
-    f->peer->read_failures = status == E_IO ? f->peer->read_failures + 1 : 0;
+    if (status != E_BUSY) f->peer->read_failures = status == E_IO ? f->peer->read_failures + 1 : 0;
     if (answers) {
         struct wire w = {.type = WIRE_RECORDS};
         w.log.stream = f->stream;

@@ -30,7 +30,8 @@ void install_source_check_done(struct quorum *q, struct peer *p);
 bool install_source_touch(struct quorum *q, struct peer *from, uint64_t stream);
 /* Offers the base keyframe instead of the newest one to a peer that lacks entries which this log has dropped, so that
  * the peer gets all retained history. The newest keyframe follows later. Returns E_IO if the base cannot be read now
- * but a later call may succeed. Any other error means that there is no base to offer. */
+ * but a later call may succeed, and E_BUSY while it is being verified. Any other error means that there is no base to
+ * offer. */
 int install_source_offer_base(struct quorum *q, struct peer *to);
 
 /* --- The follower's side --- */

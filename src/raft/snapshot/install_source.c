@@ -6,6 +6,7 @@
  * its own timeout of several minutes. */
 #include "raft/members/membership.h"
 #include "raft/snapshot/install.h"
+#include "raft/snapshot/verifier.h"
 #include "raft/state/calls.h"
 #include "raft/state/dispatch.h"
 #include "raft/state/peer.h"
@@ -89,7 +90,7 @@ static int install_source_open(struct quorum *q, struct peer *to, uint64_t revis
     struct keyframe_place base;
     s->is_base =
         !keyframe_find_base(q->options.disk->store, &base, NULL) && base.revision == revision;
-    int rc = keyframe_open(q->options.disk->store, revision, &s->k, &err);
+    int rc = verifier_open_keyframe(q, revision, &s->k, &err);
     if (rc == 0 && keyframe_meta(s->k)->revision != revision)
         rc = error_set(&err, E_GONE, "keyframe %llu is gone", (unsigned long long)revision);
     if (rc == 0) rc = keyframe_file_size(s->k, &s->size, &err);
@@ -97,7 +98,7 @@ static int install_source_open(struct quorum *q, struct peer *to, uint64_t revis
         *out = s;
         return 0;
     }
-    trace_warn("quorum", "cannot offer a keyframe: %s", err.text);
+    if (rc != E_BUSY) trace_warn("quorum", "cannot offer a keyframe: %s", err.text);
     install_source_free(s);
     return rc;
 }

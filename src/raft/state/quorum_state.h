@@ -10,6 +10,7 @@
 #include "raft/quorum.h"
 #include "raft/state/marks.h"
 #include "raft/state/member_history.h"
+#include "raft/verification.h"
 #include "raft/wire/stall_notice.h"
 #include "raft/wire/wire.h"
 
@@ -130,6 +131,12 @@ struct stale_disk { /* The state of stale-disk detection (stale_disk.h). */
     struct store_incarnations incarnations;
 };
 
+struct verifier { /* The state of the verification of large keyframes (verifier.h). */
+    verification_submit_fn *submit;
+    void *ctx;
+    struct list verifications; /* Those that are running, and the results of recent ones. */
+};
+
 struct quorum {
     /* The options, in which `id` has been replaced by this master's slot number. */
     struct quorum_options options;
@@ -226,6 +233,7 @@ struct quorum {
     uint64_t loaded_revision;
     struct keyframe_target *target; /* The keyframe that this server is receiving, or NULL. */
     uint64_t last_stream;
+    struct verifier verifier;
 
     /* --- Member lists (roster.h) --- */
     /* `members` defines the slots, instead of the bootstrap configuration. */

@@ -1,5 +1,6 @@
 /* Opens and reads keyframes. */
 #include "store/keyframe/keyframe_internal.h"
+#include "store/keyframe/large_keyframe.h"
 #include "store/log/map_guard.h"
 #include "store/marks.h"
 
@@ -55,14 +56,18 @@ static int keyframe_get(struct keyframe *k, size_t number, struct str *out, stru
     return 0;
 }
 
-static int keyframe_load(struct keyframe *k, struct error *err)
+static int keyframe_load(struct keyframe *k, const struct large_keyframe *verified,
+                         struct error *err)
 {
     struct stat st;
     struct str head = {0};
     k->fd = open(k->path, O_RDONLY | O_CLOEXEC);
     if (k->fd < 0 || fstat(k->fd, &st)) return files_errno(err, "open", k->path);
     k->disk_bytes = (uint64_t)st.st_size;
-    int rc = keyframe_fd_check(k->fd, k->path, &k->blocks, err);
+    if (verified && !large_keyframe_matches(verified, &st))
+        return error_set(err, E_BUSY, "%s has changed since it was verified", k->path);
+    int rc = verified ? block_file_attach(k->fd, k->path, &k->blocks, err)
+                      : keyframe_fd_check(k->fd, k->path, &k->blocks, err);
     if (rc) return rc;
     k->size = k->blocks ? block_file_summary(k->blocks)->end_key : k->disk_bytes;
     rc = k->blocks ? keyframe_image_open(k->blocks, k->path, &k->image, err) : keyframe_map(k, err);
@@ -75,13 +80,14 @@ static int keyframe_load(struct keyframe *k, struct error *err)
 }
 
 /* LMDB opens the file by its name once more, so the attempt is repeated if the file was replaced in between. */
-int keyframe_open_file(const char *path, struct keyframe **out, struct error *err)
+static int keyframe_open_path(const char *path, const struct large_keyframe *verified,
+                              struct keyframe **out, struct error *err)
 {
     for (;;) {
         struct keyframe *k = mem_new(struct keyframe);
         k->path = mem_strdup(path);
         k->next = 1;
-        int rc = keyframe_load(k, err);
+        int rc = keyframe_load(k, verified, err);
         if (!rc) {
             *out = k;
             return 0;
@@ -90,6 +96,16 @@ int keyframe_open_file(const char *path, struct keyframe **out, struct error *er
         keyframe_close(k);
         if (!replaced) return rc;
     }
+}
+
+int keyframe_open_file(const char *path, struct keyframe **out, struct error *err)
+{
+    return keyframe_open_path(path, NULL, out, err);
+}
+
+int large_keyframe_open(const struct large_keyframe *file, struct keyframe **out, struct error *err)
+{
+    return keyframe_open_path(file->path, file, out, err);
 }
 
 int keyframe_open(struct store *s, uint64_t at_most, struct keyframe **out, struct error *err)

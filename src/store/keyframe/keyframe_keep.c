@@ -1,9 +1,12 @@
 /* Lists keyframes, deletes old ones, and verifies all of them. */
 #include "store/keyframe/keyframe_internal.h"
+#include "store/keyframe/large_keyframe.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 int keyframe_list(struct store *s, uint64_t **out, size_t *count, struct error *err)
 {
@@ -59,7 +62,31 @@ uint64_t keyframe_bytes_up_to(struct store *s, uint64_t revision)
     return bytes;
 }
 
+/* The filesystem frees the blocks of a deleted file when its last descriptor is closed. */
+static int keyframe_remove(const char *path, struct buf *held, struct error *err)
+{
+    struct stat st;
+    if (held && stat(path, &st) == 0 && st.st_size >= LARGE_KEYFRAME_BYTES) {
+        int fd = open(path, O_RDONLY | O_CLOEXEC);
+        if (fd >= 0) buf_append(held, &fd, sizeof fd);
+    }
+    return files_remove(path, err);
+}
+
+void large_keyframes_release(struct buf *held)
+{
+    const int *fds = (const int *)held->data;
+    for (size_t i = 0; i < held->len / sizeof *fds; i++) close(fds[i]);
+    buf_free(held);
+}
+
 int keyframe_prune(struct store *s, unsigned keep, uint64_t spacing, struct error *err)
+{
+    return large_keyframes_prune(s, keep, spacing, NULL, err);
+}
+
+int large_keyframes_prune(struct store *s, unsigned keep, uint64_t spacing, struct buf *held,
+                          struct error *err)
 {
     uint64_t *revisions = NULL;
     size_t n = 0;
@@ -78,7 +105,7 @@ int keyframe_prune(struct store *s, unsigned keep, uint64_t spacing, struct erro
         if (spacing && t.index > kept && t.index - kept >= spacing)
             kept = t.index;
         else
-            rc = files_remove(path, err);
+            rc = keyframe_remove(path, held, err);
     }
     mem_free(revisions);
     return rc;
