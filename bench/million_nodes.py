@@ -4,9 +4,9 @@
     bench/million_nodes.py [--nodes N] [--pods N] [--deployments] [--dir DIR]     needs build/logship (or LOGSHIP=PATH)
 
 The nodes are Node objects without an agent, like those of KWOK. They send no heartbeats, so the grace period is set to
-a day, and their pods are bound but never started. The election timeout is a minute, because a leader needs seconds to
-index or rank a million nodes. Each pod is created by its own request, unless --deployments is given. With --dir, the
-cluster's data is kept, and a later run adds the missing nodes and its own pods.
+a day, and their pods are bound but never started. Each pod is created by its own request, unless --deployments is
+given. Finally, the leader is killed. With --dir, the cluster's data is kept, and a later run adds the missing nodes and
+its own pods.
 """
 import argparse
 import contextlib
@@ -39,22 +39,24 @@ class RequestError(Exception):
 
 class Cluster:
     def __init__(self, directory: str, port: int) -> None:
-        self.directory, self.port = pathlib.Path(directory), port
+        self.directory, self.first_port, self.port = pathlib.Path(directory), port, port
         pki = self.directory / "pki"
         self.tls = ssl.create_default_context(cafile=pki / "ca.crt")
         self.tls.load_cert_chain(pki / "admin.crt", pki / "admin.key")
         self.leader = self.wait_for_leader()
-        self.port += MASTERS.index(self.leader)
         self.connections = [self.connect() for _ in range(CONNECTIONS)]
 
     def wait_for_leader(self) -> str:
-        """Returns the leader's name. Masters with a large state take a while to start."""
-        for _ in range(START_S):
-            with contextlib.suppress(OSError, RequestError), self.connect() as connection:
-                connection.sendall(self.request("GET", "/logship/status"))
-                if leader := json.loads(read_response(connection)).get("leader"):
-                    return str(leader)
-            time.sleep(1)
+        """Returns the leader's name, and directs new connections to it."""
+        deadline = time.monotonic() + START_S
+        while time.monotonic() < deadline:
+            for k, name in enumerate(MASTERS):
+                self.port = self.first_port + k
+                with contextlib.suppress(OSError, RequestError), self.connect() as connection:
+                    connection.sendall(self.request("GET", "/logship/status"))
+                    if json.loads(read_response(connection))["leads"]:
+                        return name
+            time.sleep(0.1)
         raise RequestError(f"the masters have no leader after {START_S} s; see {self.directory / 'logs'}")
 
     def connect(self) -> ssl.SSLSocket:
@@ -73,9 +75,12 @@ class Cluster:
     def metric(self, name: str) -> int:
         return int(re.findall(rf"^{name} (\d+)", self.get("/metrics"), re.MULTILINE)[0])
 
+    def pids(self) -> dict[str, str]:
+        return dict(line.split()[:2] for line in (self.directory / "pids").read_text().splitlines())
+
     def usage(self) -> list[tuple[float, float]]:
         """Returns the CPU time in seconds and the resident memory in GB of each master."""
-        pids = dict(line.split()[:2] for line in (self.directory / "pids").read_text().splitlines())
+        pids = self.pids()
         stats = [pathlib.Path(f"/proc/{pids[name]}/stat").read_text().rpartition(")")[2].split() for name in MASTERS]
         return [((int(stat[11]) + int(stat[12])) / os.sysconf("SC_CLK_TCK"),
                  int(stat[21]) * os.sysconf("SC_PAGE_SIZE") / 1e9) for stat in stats]
@@ -149,6 +154,25 @@ def measure(c: Cluster, count: int, what: str, work: Callable[[], None]) -> None
           f"{memory}; {c.leader} leads", flush=True)
 
 
+def describe_leader(c: Cluster) -> str:
+    turn = re.findall(r'_longest_turn_cpu_seconds{thread="core"} (\S+)', c.get("/metrics"))[0]
+    return (f"{c.leader} has seen {c.metric('etcd_server_leader_changes_seen_total')} leaders, "
+            f"and its longest turn took {float(turn):.2f} s of CPU time")
+
+
+def fail_over(c: Cluster) -> None:
+    print(describe_leader(c), flush=True)
+    os.kill(int(c.pids()[c.leader]), signal.SIGKILL)
+    killed = time.monotonic()
+    c.leader = c.wait_for_leader()
+    c.connections = [c.connect()]
+    create_all(c, "/api/v1/namespaces/default/configmaps", numbered({"metadata": {"generateName": "after-"}}, range(1)))
+    written = time.monotonic()
+    create_pods(c, REPLICAS, deployments=True)
+    print(f"after the leader was killed, a write succeeded in {written - killed:.1f} s, and a new Deployment's pods "
+          f"were bound in {time.monotonic() - killed:.1f} s; {describe_leader(c)}")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--nodes", type=int, default=1000000, help="number of nodes (default: 1000000)")
@@ -166,15 +190,14 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as temporary:
         directory = args.dir or temporary
         try:
-            # With a large state, "up" stops waiting before the masters have started, so its status is not checked.
             subprocess.run([LOGSHIP, "up", "--dir", directory, "--api-port", str(args.api_port), "--nodes", "0",
-                            "--node-grace-ms", str(DAY_MS), "--election-ms", "60000", "--detach"],
-                           check=False, stdout=subprocess.DEVNULL)
+                            "--node-grace-ms", str(DAY_MS), "--detach"], check=True, stdout=subprocess.DEVNULL)
             c = Cluster(directory, args.api_port)
             missing = range(json.loads(c.get("/logship/status"))["nodes"]["count"], args.nodes)
             measure(c, len(missing), "nodes created", lambda: create_nodes(c, missing))
             measure(c, pods, "pods bound", lambda: create_pods(c, pods, args.deployments))
-        except RequestError as error:
+            fail_over(c)
+        except (RequestError, subprocess.CalledProcessError) as error:
             sys.exit(str(error))
         finally:
             subprocess.run([LOGSHIP, "down", "--dir", directory], stdout=subprocess.DEVNULL, check=False)
