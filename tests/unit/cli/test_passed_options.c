@@ -47,9 +47,6 @@ static void values_are_checked_as_by_a_master(void **state)
     assert_true(parse(PASSED_BY_UP, "--history-query-ms", "1000") < 0);
     assert_int_equal(parse(PASSED_BY_UP, "--history-query-ms", "5000"), 0);
     assert_int_equal(master_args()->history_query_ms, 5000);
-    assert_true(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "few") < 0);
-    assert_int_equal(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "0"), 0);
-    assert_int_equal(master_args()->core.times.terminated_pods_max, UINT32_MAX);
     assert_true(parse(PASSED_BY_FORK, "--scoring-strategy", "Best") < 0);
     assert_int_equal(parse(PASSED_BY_FORK, "--scoring-strategy", "MostAllocated"), 0);
     assert_int_equal(master_args()->core.scoring_strategy, MOST_ALLOCATED);
@@ -93,6 +90,15 @@ static void only_another_value_changes_what_is_kept(void **state)
     assert_saved_as(&kept, "scoring-strategy=LeastAllocated\n");
 }
 
+/* This case runs last, because parsed options stay set. */
+static void a_threshold_of_zero_keeps_all_finished_pods(void **state)
+{
+    (void)state;
+    assert_true(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "few") < 0);
+    assert_int_equal(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "0"), 0);
+    assert_int_equal(master_args()->core.times.terminated_pods_max, UINT32_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -100,6 +106,7 @@ int main(void)
         cmocka_unit_test(values_are_checked_as_by_a_master),
         cmocka_unit_test(settings_keep_the_names_of_earlier_releases),
         cmocka_unit_test(only_another_value_changes_what_is_kept),
+        cmocka_unit_test(a_threshold_of_zero_keeps_all_finished_pods),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
