@@ -11,7 +11,7 @@ from generator import Generator  # noqa: E402
 
 SIZE, NODES = 400, 100
 # A unit of src/base/work.h is about a nanosecond, but does not depend on the machine or its load.
-TURN_WORK_MAX = 100e6
+TURN_WORK_MAX = 50e6
 
 
 class Aged(unittest.TestCase):
