@@ -119,7 +119,6 @@ class Failover:
     leaders: int  # The number of times that a master became the leader.
     pause: float  # The longest time without an acknowledged write.
     nodes: float  # The time until all nodes were connected to the new leader.
-    rollout: float  # The time until a rollout that began after the kill was complete, and all nodes were connected.
 
 
 def fail_over(load: Load, nodes: int, restart: Callable[[], object]) -> Failover:
@@ -134,10 +133,9 @@ def fail_over(load: Load, nodes: int, restart: Callable[[], object]) -> Failover
     wait_for("the nodes", lambda: client.metric("logship_nodes_connected", client.get(STATUS)["leader"])[""] == nodes)
     connected = time.monotonic() - killed
     wait_for("a rollout", lambda: is_rolled_out(client.get(path)))
-    rolled_out = time.monotonic() - killed
     restart()
     wait_for(f"{old} to rejoin", lambda: client.get(path, old))
-    return Failover(count_leaders(client) - leaders, load.longest_pause(killed), connected, rolled_out)
+    return Failover(count_leaders(client) - leaders, load.longest_pause(killed), connected)
 
 
 def describe_turns(client: Client) -> str:
@@ -158,8 +156,7 @@ def measure(cluster: Generator, kills: int, restart: Callable[[], object]) -> No
             time.sleep(2)
             result = fail_over(load, cluster.size, restart)
             print(f"kill {kill}: {result.leaders} new leader, writes paused for {result.pause:.2f} s, nodes back after "
-                  f"{result.nodes:.1f} s, rollout done after {result.rollout:.1f} s; {describe_turns(client)}",
-                  flush=True)
+                  f"{result.nodes:.1f} s; {describe_turns(client)}", flush=True)
     wait_for_pods(cluster, cluster.size)
     lost = load.lost()
     print(f"{len(lost)} of {len(load.acknowledged)} acknowledged writes were lost")
