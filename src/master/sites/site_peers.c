@@ -209,6 +209,35 @@ struct site_peer *site_peers_hear(struct sites *s, const char *api, const struct
     return site_peer_find(s, api); /* A new view rebuilds the table. */
 }
 
+/* --- Views that are stored with backups --- */
+
+void sites_put_evidence(const struct sites *s, struct buf *packed)
+{
+    const struct site_view *v = sites_view(s);
+    if (v->origin) record_write(packed, FIELD_STRUCT(NULL, &site_view_layout, v));
+}
+
+static bool lists_a_leading_master(struct sites *s, const struct site_view *other)
+{
+    for (unsigned i = 0; i < other->master_count; i++)
+        if (strcmp(other->masters[i].site, site_view_branch(other)->site) == 0 &&
+            site_peer_find(s, other->masters[i].api))
+            return true;
+    return false;
+}
+
+istr sites_hear_evidence(struct sites *s, struct str packed)
+{
+    if (!s || !packed.n || !mp_valid(packed.p, packed.n)) return NULL;
+    mem_auto struct site_view *view = mem_new(struct site_view);
+    struct mp encoded = mp_read(packed.p, packed.n);
+    if (site_view_read(encoded, view, NULL)) return NULL;
+    enum branch_relation relation = site_view_compare(&s->file.view, view);
+    if (relation == BRANCH_UNRELATED || (relation == BRANCH_SAME && !s->is_leaving)) return NULL;
+    if (relation == BRANCH_DESCENDANT && lists_a_leading_master(s, view)) hear_view(s, encoded);
+    return istr_of(site_view_branch(view)->site);
+}
+
 /* --- Calls --- */
 
 struct site_call {

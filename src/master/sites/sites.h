@@ -100,6 +100,15 @@ void sites_put_json(struct sites *s, bool with_view, struct buf *json);
 void sites_put_problems(struct sites *s, struct buf *lines);
 void sites_put_metrics(struct sites *s, struct buf *out);
 
+/* --- For backups, whose location two sites may share while the line between them is cut --- */
+
+/* Appends this master's view as msgpack, to be stored with a backup. It appends nothing without sites. */
+void sites_put_evidence(const struct sites *s, struct buf *packed);
+/* Acts on the evidence of another master, which the caller has authenticated. If it shows that a listed site has taken
+ * over, this master stops writing and follows that site. Returns the name of the site that leads according to the
+ * evidence, or NULL unless that is another branch of this cluster's log. */
+istr sites_hear_evidence(struct sites *s, struct str packed);
+
 /* --- For the masters of other sites --- */
 
 /* A call from another master (site_message.h). The caller authenticates it, and owns this struct and its buffers. */
