@@ -56,7 +56,7 @@ class Key:
 class Provider:
     """Publishes `keys`, or responds with 503 while `down` is set. Its key set is behind a redirect and has a query."""
 
-    def __init__(self, folder, *keys, host="127.0.0.1"):
+    def __init__(self, folder, *keys, host="127.0.0.1", listen="127.0.0.1"):
         self.keys, self.down, self.logins = list(keys), False, {}
         self.ca_file, key_file = folder / "provider.crt", folder / "provider.key"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
@@ -89,7 +89,7 @@ class Provider:
 
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.ca_file, key_file)
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server = http.server.ThreadingHTTPServer((listen, 0), Handler)
         self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
         self.origin = f"https://{host}:{self.server.server_port}"
         self.url = f"{self.origin}/realm/"

@@ -63,6 +63,8 @@ def exchange(connection, method, path, body=None, token=None):
 
 
 class Machine:
+    program = LOGSHIP
+
     def __init__(self, machines, name, address):
         self.name, self.address, self.scratch = name, address, machines.dir
         self.config, self.data = machines.dir / name / "etc", machines.dir / name / "lib"
@@ -70,7 +72,7 @@ class Machine:
         self.dirs = ["--config-dir", self.config, "--data-dir", self.data]
 
     def run(self, *args, check=True, stdin=None, prefix=()):
-        done = subprocess.run([*prefix, LOGSHIP, *map(str, args)], capture_output=True, text=True, timeout=300,
+        done = subprocess.run([*prefix, self.program, *map(str, args)], capture_output=True, text=True, timeout=300,
                               input=stdin)
         if check and done.returncode:
             raise AssertionError(f"{self.name}: logship {args}: {done.returncode}\n{done.stdout}{done.stderr}")
@@ -117,7 +119,7 @@ class Machine:
         """As systemd would, from the file of options."""
         words = re.search(r'_OPTIONS="(.*)"', (self.config / verb).read_text(), re.S)[1].replace("\\\n", " ").split()
         with open(self.data / f"{verb}.log", "ab") as log:
-            started = subprocess.run(["sh", "-c", '"$@" >&2 & echo $!', "sh", *prefix, LOGSHIP, verb, *words],
+            started = subprocess.run(["sh", "-c", '"$@" >&2 & echo $!', "sh", *prefix, self.program, verb, *words],
                                      stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log, check=True)
         (self.data / f"{verb}.pid").write_bytes(started.stdout)
 

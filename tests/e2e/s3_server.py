@@ -87,10 +87,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class S3Server(http.server.ThreadingHTTPServer):
-    def __init__(self, test, folder):
-        super().__init__(("127.0.0.1", 0), Handler)
+    def __init__(self, test, folder, host="127.0.0.1"):
+        super().__init__((host, 0), Handler)
         self.objects, self.stops_at, self.is_stopped = {}, None, False
-        self.options = ["--s3-endpoint", f"http://127.0.0.1:{self.server_port}"]
+        self.options = ["--s3-endpoint", f"http://{host}:{self.server_port}"]
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
         test.addCleanup(self.server_close)
         test.addCleanup(self.shutdown)

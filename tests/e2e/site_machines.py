@@ -90,7 +90,7 @@ class SiteWriters:
                 pass
             connection.close()
             turn += 1
-            time.sleep(0.02)
+            time.sleep(self.pause)
 
     def await_writes(self, count: int = 10) -> None:
         wanted = len(self.acknowledged) + count
