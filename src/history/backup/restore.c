@@ -96,15 +96,17 @@ static int restore_replace(struct restore *r, unsigned slot, struct error *err)
     return rc;
 }
 
-/* Appends and folds an entry whose events start after the skipped revisions. */
+/* Appends and folds an entry whose events start after the skipped revisions and those of the previous entries. */
 static int restore_add_entry(struct restore *r, struct entry_writer *writer, struct error *err)
 {
     struct backup_writer *w = r->first;
     buf_auto struct buf entry = BUF_INIT;
-    entry_finish(writer, r->options.now_ms, r->result.revision + 1, &entry);
+    uint64_t folded = replay_world(w->replay)->revision;
+    uint64_t first = (folded > r->result.revision ? folded : r->result.revision) + 1;
+    entry_finish(writer, r->options.now_ms, first, &entry);
     entry_free(writer);
     struct record record = {.type = RAFT_COMMAND,
-                            .first_revision = r->result.revision + 1,
+                            .first_revision = first,
                             .time_ms = r->options.now_ms,
                             .payload = {entry.data, entry.len}};
     int rc = restore_append(r, &record, err);

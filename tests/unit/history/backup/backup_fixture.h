@@ -23,33 +23,57 @@ __attribute__((unused)) static void fixture_append(struct scratch *t, struct rec
     store_committed_set(t->store, r.index);
 }
 
+/* Appends an entry that creates the event's object with this body. */
+__attribute__((unused)) static void fixture_create(struct scratch *t, uint64_t revision,
+                                                   struct event e, struct buf *body)
+{
+    struct entry_writer w = {0};
+    buf_auto struct buf entry = BUF_INIT;
+    e.type = EVENT_CREATED;
+    e.body = doc_from_buf(body);
+    entry_begin(&w);
+    entry_txn(&w, &(struct txn){.user = STR("tester")});
+    entry_event(&w, &e);
+    entry_finish(&w, NOW_MS + (int64_t)revision, revision, &entry);
+    entry_free(&w);
+    doc_unref(e.body);
+    fixture_append(t, (struct record){.type = RAFT_COMMAND,
+                                      .first_revision = revision,
+                                      .time_ms = NOW_MS + (int64_t)revision,
+                                      .payload = {entry.data, entry.len}});
+}
+
 /* Revision n creates the ConfigMap default/m<n>. */
 __attribute__((unused)) static void fixture_write(struct scratch *t, uint64_t from, uint64_t to)
 {
     for (uint64_t i = from; i <= to; i++) {
-        struct entry_writer w = {0};
-        buf_auto struct buf entry = BUF_INIT, body = BUF_INIT;
+        buf_auto struct buf body = BUF_INIT;
         mem_auto char *name = mem_printf("m%" PRIu64, i);
         mp_put_map(&body, 1);
         mp_put_z(&body, "metadata");
         mp_put_map(&body, 0);
-        struct doc *doc = doc_from_buf(&body);
-        struct event e = {.type = EVENT_CREATED,
-                          .kind = kind_configmap,
-                          .ns = STR("default"),
-                          .name = str_of(name),
-                          .body = doc};
-        entry_begin(&w);
-        entry_txn(&w, &(struct txn){.user = STR("tester")});
-        entry_event(&w, &e);
-        entry_finish(&w, NOW_MS + (int64_t)i, i, &entry);
-        entry_free(&w);
-        doc_unref(doc);
-        fixture_append(t, (struct record){.type = RAFT_COMMAND,
-                                          .first_revision = i,
-                                          .time_ms = NOW_MS + (int64_t)i,
-                                          .payload = {entry.data, entry.len}});
+        fixture_create(
+            t, i,
+            (struct event){.kind = kind_configmap, .ns = STR("default"), .name = str_of(name)},
+            &body);
     }
+}
+
+/* Creates a Secret in kube-system that no key decrypts. */
+__attribute__((unused)) static void fixture_secret(struct scratch *t, uint64_t revision,
+                                                   const char *name, const char *type)
+{
+    buf_auto struct buf body = BUF_INIT;
+    mp_put_map(&body, 3);
+    mp_put_z(&body, "metadata");
+    mp_put_map(&body, 0);
+    mp_put_z(&body, "sealed");
+    mp_put_z(&body, "unreadable");
+    mp_put_z(&body, "type");
+    mp_put_z(&body, type);
+    fixture_create(
+        t, revision,
+        (struct event){.kind = kind_secret, .ns = STR("kube-system"), .name = str_of(name)}, &body);
 }
 
 /* The directory of one of three masters, in term 7, with revisions up to `last`. */

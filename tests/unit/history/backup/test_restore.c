@@ -3,6 +3,8 @@
 
 #include "base/files.h"
 #include "history/backup/restore.h"
+#include "history/backup/schedule_secret.h"
+#include "history/site_view/site_view.h"
 #include "node/link/masters_seen.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };
@@ -134,6 +136,29 @@ static void earlier_builds_see_that_they_need_a_newer_one(void **state)
     assert_ok(t, replay_open(&replay, t->store, UINT64_MAX, &t->err));
     assert_int_equal(replay_to(replay, UINT64_MAX, &t->err), E_NOTFOUND);
     assert_int_equal(replay_world(replay)->format, feature_level(FEATURE_REVISION_GAPS));
+    replay_close(replay);
+}
+
+/* Each of the two Secrets makes the restore write an entry that takes a revision. */
+static void a_cluster_with_a_schedule_and_sites_is_restored(void **state)
+{
+    struct scratch *t = *state;
+    struct restore_result r;
+    struct replay *replay;
+    fixture_master(t, 1, 3);
+    fixture_secret(t, 4, SCHEDULE_SECRET, "Opaque");
+    fixture_secret(t, 5, SITES_SECRET, SITES_SECRET_TYPE);
+    scratch_close(t);
+    assert_ok(t, restore(t, ".", "new", &r));
+    mem_auto char *dir = mem_printf("%s/new/m4", t->dir);
+    t->options = (struct store_options){.dir = dir, .read_only = true};
+    scratch_open(t);
+    assert_ok(t, replay_open(&replay, t->store, 0, &t->err));
+    assert_int_equal(replay_to(replay, UINT64_MAX, &t->err), E_NOTFOUND);
+    struct world *world = replay_world(replay);
+    assert_int_equal(world->revision, r.revision + 2);
+    assert_true(schedule_secret_is_paused(schedule_secret_find(world)));
+    assert_null(sites_secret_find(world));
     replay_close(replay);
 }
 
@@ -319,6 +344,7 @@ int main(void)
         story(the_revision_that_a_node_has_seen_outweighs_the_clock),
         story(masters_can_join_after_the_restore_of_a_very_old_backup),
         story(earlier_builds_see_that_they_need_a_newer_one),
+        story(a_cluster_with_a_schedule_and_sites_is_restored),
         story(a_client_that_saw_lost_changes_is_told_so),
         story(each_slot_has_a_new_master_that_votes),
         story(the_newest_term_wins_over_the_longest_log),
