@@ -77,8 +77,8 @@ int text_file_read_bytes(const char *path, size_t max, struct buf *out, struct e
         out->len = begin;
         rc = error_set(
             err, E_TOOBIG,
-            "%s is larger than %zu MiB, the limit for such a file: check that it is the right one",
-            path, max >> 20);
+            "%s is larger than %zu %s, the limit for such a file: check that it is the right one",
+            path, max >> 20 ? max >> 20 : max >> 10, max >> 20 ? "MiB" : "KiB");
     }
     buf_puts(out, "");
     return rc;
