@@ -6,6 +6,7 @@
 #include "history/archive/archive_names.h"
 #include "history/archive/schedule.h"
 #include "net/http_client/http_proxy.h"
+#include "net/s3/s3_retry.h"
 #include "net/s3/s3_xml.h"
 
 #include <assert.h>
@@ -20,6 +21,8 @@ static void read_response(struct str input)
         s3_xml_text(item, "Key", &text);
     }
     assert(text.len <= input.n);
+    assert(s3_outcome_of(200, input, "ListBucketResult") != S3_REFUSED);
+    assert(s3_outcome_of(400, input, NULL) != S3_SUCCEEDED);
 }
 
 static void read_name(struct str input)

@@ -4,8 +4,9 @@
 #include "history/archive/archive_names.h"
 
 #include <sodium.h>
+#include <unistd.h>
 
-static int archive_check_canceled(const struct archive *a, struct error *err)
+int archive_check_canceled(const struct archive *a, struct error *err)
 {
     if (!a->canceled || !atomic_load(a->canceled)) return 0;
     return error_set(err, E_CLOSED, "the backup job was stopped");
@@ -33,18 +34,34 @@ static int archive_find_key(struct archive *a, struct str sealed, struct error *
     return rc;
 }
 
+int archive_decrypt(struct archive *a, const char *backup, const char *file, struct str sealed,
+                    const struct error *fetched, struct buf *out, struct error *err)
+{
+    mem_auto char *name = mem_printf("%s/%s", backup, file);
+    if (fetched->code == E_NOTFOUND)
+        return error_set(err, E_NOTFOUND, "the file %s is missing", file);
+    int rc = fetched->code ? error_set(err, fetched->code, "%s", fetched->text) : 0;
+    if (!rc && a->passphrase.n) rc = archive_find_key(a, sealed, err);
+    if (!rc) rc = envelope_open(&a->key, name, sealed, out, err);
+    return rc ? error_wrap(err, rc, "%s", file) : 0;
+}
+
+/* A response can be damaged on its way, so an object counts as damaged only if that repeats. */
 int archive_get(struct archive *a, const char *backup, const char *file, struct buf *out,
                 struct error *err)
 {
+    enum { ATTEMPTS = 3, PAUSE_US = 250 * 1000 };
     mem_auto char *name = mem_printf("%s/%s", backup, file);
     buf_auto struct buf sealed = BUF_INIT;
-    int rc = archive_check_canceled(a, err);
-    if (!rc) rc = location_get(a->location, name, &sealed, err);
-    if (rc == E_NOTFOUND) return error_set(err, E_NOTFOUND, "the file %s is missing", file);
-    if (rc) return rc;
-    if (a->passphrase.n) rc = archive_find_key(a, buf_str(&sealed), err);
-    if (!rc) rc = envelope_open(&a->key, name, buf_str(&sealed), out, err);
-    return rc ? error_wrap(err, rc, "%s", file) : 0;
+    for (unsigned attempt = 1;; attempt++) {
+        struct error fetched = {0};
+        int rc = archive_check_canceled(a, err);
+        if (rc) return rc;
+        fetched.code = location_get(a->location, name, &sealed, &fetched);
+        rc = archive_decrypt(a, backup, file, buf_str(&sealed), &fetched, out, err);
+        if (rc != E_CORRUPT || attempt == ATTEMPTS || !location_is_s3(a->location)) return rc;
+        usleep(attempt * PAUSE_US);
+    }
 }
 
 int archive_list(struct archive *a, const char *backup, const char *folder, struct name_list *out,
@@ -108,5 +125,9 @@ int archive_probe(struct archive *a, const char *cluster, struct error *err)
     if (!rc && !str_is(buf_str(&read), name))
         rc = error_set(err, E_IO, "a file that was stored there comes back changed");
     int removed = location_remove(a->location, name, rc ? NULL : err);
+    if (!rc && removed == E_DENIED)
+        return error_wrap(err, removed,
+                          "it forbids deleting, so backups could not expire; to protect them, use "
+                          "a versioned bucket with object lock");
     return rc ? rc : removed;
 }

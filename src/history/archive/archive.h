@@ -25,14 +25,21 @@ struct archive {
     bool has_derived; /* `key` was derived from `passphrase`. */
     /* Once any thread sets this flag, archive_put and archive_get return E_CLOSED. The pointer may be NULL. */
     const atomic_bool *canceled;
+    /* The directory in which downloads are kept (download_cache.h), and their observer. Both may be NULL. */
+    const char *cache;
+    struct download_observer *observer;
 };
 
+int archive_check_canceled(const struct archive *a, struct error *err);
 /* Encrypts and stores a file of a backup. */
 int archive_put(struct archive *a, const char *backup, const char *file, struct str content,
                 struct error *err);
 /* Replaces the contents of `out` with the decrypted file. It fails like location_get and envelope_open. */
 int archive_get(struct archive *a, const char *backup, const char *file, struct buf *out,
                 struct error *err);
+/* Finishes archive_get for a caller that has called location_get itself, with the results `sealed` and `fetched`. */
+int archive_decrypt(struct archive *a, const char *backup, const char *file, struct str sealed,
+                    const struct error *fetched, struct buf *out, struct error *err);
 /* Lists one of a backup's folders, such as "log". */
 int archive_list(struct archive *a, const char *backup, const char *folder, struct name_list *out,
                  struct error *err);

@@ -1,6 +1,7 @@
 #include "history/archive/archive_read.h"
 
 #include "base/mem.h"
+#include "history/archive/download.h"
 #include "proto/log/event.h"
 #include "raft/wire/wire.h"
 #include "store/log/record.h"
@@ -14,6 +15,7 @@ struct archive_reading {
     struct archived_backup *backup;
     struct archive_limit limit;
     struct archive_sink *sink;
+    struct download *download; /* The files that are read next, in order. */
     struct archive_progress progress;
     bool has_description;
     bool only_scans; /* The entries are not passed on, and only `in_time` is updated. */
@@ -24,22 +26,16 @@ struct archive_reading {
         chain; /* The hash chain value at progress.end, once the log files are being read. */
 };
 
-/* The manifest has been read with the same key, so a file that is missing or has another key is damage. */
-static int read_file_of_backup(struct archive *a, const char *backup, const char *file,
-                               struct buf *out, struct error *err)
-{
-    int rc = archive_get(a, backup, file, out, err);
-    return rc == E_NOTFOUND || rc == E_DENIED ? E_CORRUPT : rc;
-}
-
-int log_file_get(struct archive *a, const char *backup, const struct log_span *span,
-                 struct log_file *out, struct error *err)
+static char *log_file_name(const struct log_span *span)
 {
     char name[ARCHIVE_NAME_TEXT];
     log_span_format(span, name);
-    mem_auto char *file = mem_printf("log/%s", name);
-    int rc = read_file_of_backup(a, backup, file, &out->content, err);
-    if (rc) return rc;
+    return mem_printf("log/%s", name);
+}
+
+static int log_file_parse(const struct log_span *span, struct log_file *out, struct error *err)
+{
+    mem_auto char *file = log_file_name(span);
     struct mp root = mp_read_buf(&out->content), chain = mp_at(root, 0);
     out->records = mp_at(root, 1);
     if (chain.type != MP_BIN || chain.s.n != sizeof out->chain || out->records.type != MP_ARRAY ||
@@ -47,6 +43,16 @@ int log_file_get(struct archive *a, const char *backup, const struct log_span *s
         return error_set(err, E_CORRUPT, "%s does not hold the entries that its name says", file);
     memcpy(&out->chain, chain.s.p, sizeof out->chain);
     return 0;
+}
+
+int log_file_get(struct archive *a, const char *backup, const struct log_span *span,
+                 struct log_file *out, struct error *err)
+{
+    mem_auto char *file = log_file_name(span);
+    int rc = archive_get(a, backup, file, &out->content, err);
+    /* The manifest has been read with the same key, so a file that is missing or has another key is damage. */
+    if (rc == E_NOTFOUND || rc == E_DENIED) return E_CORRUPT;
+    return rc ? rc : log_file_parse(span, out, err);
 }
 
 int log_point_advance(struct log_point *p, const struct record *r, struct error *err)
@@ -114,7 +120,7 @@ static int read_part(struct archive_reading *r, uint64_t number, struct error *e
 {
     mem_auto char *file = mem_printf(ARCHIVE_PART, number);
     buf_auto struct buf part = BUF_INIT;
-    int rc = read_file_of_backup(r->archive, r->backup->name.text, file, &part, err);
+    int rc = download_next(r->download, &part, err);
     for (size_t at = 0; !rc && at < part.len && !r->progress.reached_limit;) {
         uint32_t length = 0;
         if (part.len - at >= sizeof length) memcpy(&length, part.data + at, sizeof length);
@@ -129,7 +135,8 @@ static int read_part(struct archive_reading *r, uint64_t number, struct error *e
 static int read_log_file(struct archive_reading *r, const struct log_span *span, struct error *err)
 {
     struct log_file file = {0};
-    int rc = log_file_get(r->archive, r->backup->name.text, span, &file, err);
+    int rc = download_next(r->download, &file.content, err);
+    if (!rc) rc = log_file_parse(span, &file, err);
     if (!rc) rc = read_records(r, file.records, span->first, err);
     if (!rc && !r->progress.reached_limit && !digest_equal(&r->chain, &file.chain))
         rc = error_set(err, E_CORRUPT, "the entries from %" PRIu64 " on are of another history",
@@ -143,6 +150,21 @@ static bool read_is_finished(struct archive_reading *r)
 {
     if (r->progress.end.revision == r->limit.revision) r->progress.reached_limit = true;
     return r->progress.reached_limit;
+}
+
+/* Prepares the download of the full backup and of these log files. */
+static void read_start(struct archive_reading *r, const struct log_files *files)
+{
+    download_end(&r->download);
+    r->download = download_new(r->archive, DOWNLOAD_DATA);
+    for (uint64_t i = 0; i < r->backup->manifest.parts; i++) {
+        mem_auto char *file = mem_printf(ARCHIVE_PART, i);
+        download_add(r->download, r->backup->name.text, file);
+    }
+    for (size_t i = 0; i < files->count; i++) {
+        mem_auto char *file = log_file_name(&files->spans[i]);
+        download_add(r->download, r->backup->name.text, file);
+    }
 }
 
 static int read_full_backup(struct archive_reading *r, bool only_scans, struct error *err)
@@ -173,8 +195,10 @@ static int read_find_time(struct archive_reading *r, const struct log_files *fil
             read_scan_times(r, file.records, span->first);
         buf_free(&file.content);
     }
+    if (rc || r->in_time) return rc;
     /* If the time is within the full backup's history, only an extra pass can find its last entry. */
-    return rc || r->in_time ? rc : read_full_backup(r, true, err);
+    read_start(r, &(struct log_files){0});
+    return read_full_backup(r, true, err);
 }
 
 static int read_log(struct archive_reading *r, const struct log_files *files, struct error *err)
@@ -203,8 +227,10 @@ int archive_read(struct archive *a, struct archived_backup *b, struct archive_li
     struct log_files files = {0};
     int rc = inventory_load_log(a, b, &files, err);
     if (!rc) rc = read_find_time(&r, &files, err);
+    if (!rc) read_start(&r, &files);
     if (!rc) rc = read_full_backup(&r, false, err);
     if (!rc && !r.progress.reached_limit) rc = read_log(&r, &files, err);
+    download_end(&r.download);
     mem_free(files.spans);
     *out = r.progress;
     return rc;

@@ -1,6 +1,7 @@
 #include "history/archive/inventory.h"
 
 #include "base/mem.h"
+#include "history/archive/download.h"
 #include "proto/record/layout.h"
 
 #include <stdio.h>
@@ -24,7 +25,8 @@ static const struct record_layout manifest_layout =
                MEMBER(stored_manifest, m.first_revision, "firstRevision"),
                MEMBER(stored_manifest, m.first_ms, "firstTime"));
 static const struct record_layout verification_layout = LAYOUT_MAP(
-    verification, MEMBER(verification, time_ms, "time"), MEMBER(verification, problem, "problem"));
+    verification, MEMBER(verification, time_ms, "time"), MEMBER(verification, problem, "problem"),
+    MEMBER(verification, is_unreadable, "unreadable", .empty = RECORD_EMPTY_OMITTED));
 
 int inventory_put_manifest(struct archive *a, const struct archived_backup *b, struct error *err)
 {
@@ -39,6 +41,14 @@ static void inventory_set_verification(struct archived_backup *b, const struct v
 {
     b->verification = *v;
     b->state = !v->time_ms ? BACKUP_UNVERIFIED : v->problem[0] ? BACKUP_DAMAGED : BACKUP_VERIFIED;
+    if (v->is_unreadable) b->state = BACKUP_UNREADABLE;
+}
+
+void inventory_set_unreadable(struct archived_backup *b, const struct error *cause)
+{
+    memcpy(b->verification.problem, cause->text, sizeof b->verification.problem);
+    b->verification.is_unreadable = true;
+    b->state = BACKUP_UNREADABLE;
 }
 
 int inventory_put_verification(struct archive *a, struct archived_backup *b,
@@ -59,11 +69,11 @@ static int inventory_read_record(const struct buf *content, const struct record_
     return error_set(err, E_CORRUPT, "the description of the backup is damaged");
 }
 
-static int inventory_load_manifest(struct archive *a, struct archived_backup *b, struct error *err)
+static int inventory_load_manifest(struct download *d, struct archived_backup *b, struct error *err)
 {
     buf_auto struct buf content = BUF_INIT;
     struct stored_manifest stored = {0};
-    int rc = archive_get(a, b->name.text, "manifest", &content, err);
+    int rc = download_next(d, &content, err);
     if (!rc) rc = inventory_read_record(&content, &manifest_layout, &stored, err);
     if (!rc) rc = backup_info_read(stored.info, &stored.m.info, err);
     b->has_manifest = !rc;
@@ -75,30 +85,59 @@ static int inventory_load_manifest(struct archive *a, struct archived_backup *b,
 /* Returns whether the error concerns one file, rather than the access to the location. */
 static bool inventory_error_is_of_file(int rc)
 {
-    return rc == E_NOTFOUND || rc == E_DENIED || rc == E_UNSUPPORTED || rc == E_CORRUPT ||
+    return rc == E_NOTFOUND || rc == E_DENIED || rc == E_UNREADABLE || rc == E_CORRUPT ||
            rc == E_INVALID;
 }
 
-static int inventory_load_backup(struct archive *a, struct archived_backup *b, struct error *err)
+/* Sets the state of a backup whose manifest could not be loaded because of `rc` and *err. */
+static int inventory_explain_manifest(struct archive *a, struct archived_backup *b, int rc,
+                                      struct error *err)
+{
+    name_list_auto struct name_list log = {0};
+    snprintf(b->verification.problem, sizeof b->verification.problem, "%s", err->text);
+    b->state = rc == E_NOTFOUND ? BACKUP_INCOMPLETE
+               : rc == E_DENIED ? BACKUP_UNREADABLE
+                                : BACKUP_DAMAGED;
+    if (rc == E_NOTFOUND) rc = archive_list(a, b->name.text, "log", &log, err);
+    if (rc == E_UNREADABLE || rc == E_IO) inventory_set_unreadable(b, err);
+    b->has_orphaned_log = log.count > 0;
+    return rc;
+}
+
+/* Takes the backup's two files from the download. */
+static int inventory_load_backup(struct archive *a, struct download *d, struct archived_backup *b,
+                                 struct error *err)
 {
     buf_auto struct buf content = BUF_INIT;
     struct verification verification = {0};
-    int rc = inventory_load_manifest(a, b, err);
+    int rc = inventory_load_manifest(d, b, err);
     if (rc) {
-        snprintf(b->verification.problem, sizeof b->verification.problem, "%s", err->text);
-        b->state = rc == E_NOTFOUND                        ? BACKUP_INCOMPLETE
-                   : rc == E_DENIED || rc == E_UNSUPPORTED ? BACKUP_UNREADABLE
-                                                           : BACKUP_DAMAGED;
+        (void)download_next(d, &content,
+                            NULL); /* Without a manifest, a verification means nothing. */
+        rc = inventory_explain_manifest(a, b, rc, err);
     } else {
-        rc = archive_get(a, b->name.text, "verified", &content, err);
+        rc = download_next(d, &content, err);
         if (!rc) rc = inventory_read_record(&content, &verification_layout, &verification, err);
         inventory_set_verification(b, rc ? &(struct verification){0} : &verification);
     }
-    if (!inventory_error_is_of_file(rc)) return rc;
-    name_list_auto struct name_list log = {0};
-    rc = b->state == BACKUP_INCOMPLETE ? archive_list(a, b->name.text, "log", &log, err) : 0;
-    b->has_orphaned_log = log.count > 0;
-    return rc;
+    return inventory_error_is_of_file(rc) ? 0 : rc;
+}
+
+static int inventory_load_backups(struct inventory *c, struct archive *a, struct error *err)
+{
+    download_auto struct download *d = download_new(a, DOWNLOAD_DESCRIPTIONS);
+    size_t failures = 0;
+    for (size_t i = 0; i < c->count; i++) {
+        download_add(d, c->backups[i].name.text, "manifest");
+        download_add(d, c->backups[i].name.text, "verified");
+    }
+    for (size_t i = 0; i < c->count; i++) {
+        int rc = inventory_load_backup(a, d, &c->backups[i], err);
+        /* A server that fails for one backup and serves all others has lost an object, and is not down. */
+        if (rc == E_IO && c->count > 1 && ++failures == 1) continue;
+        if (rc) return error_wrap(err, rc, "backup %s", c->backups[i].name.text);
+    }
+    return 0;
 }
 
 static int inventory_order(const void *a, const void *b)
@@ -117,9 +156,9 @@ int inventory_load(struct inventory *c, struct archive *a, const char *cluster, 
         struct archived_backup *b = &loaded.backups[loaded.count];
         if (!backup_name_parse(names.items[i], &b->name)) continue;
         if (cluster && !backup_name_is_of(&b->name, cluster)) continue;
-        rc = inventory_load_backup(a, b, err);
         loaded.count++;
     }
+    if (!rc) rc = inventory_load_backups(&loaded, a, err);
     qsort(loaded.backups, loaded.count, sizeof *loaded.backups, inventory_order);
     inventory_free(rc ? &loaded : c);
     if (!rc) *c = loaded;

@@ -21,11 +21,12 @@ struct manifest {
 struct verification {
     int64_t time_ms; /* When the verification began, or 0 if there was none. */
     char problem[sizeof((struct error *)0)->text]; /* The damage that was found, or "". */
+    bool is_unreadable; /* The problem is not damage, but a file that could not be read. */
 };
 
 enum backup_state {
     BACKUP_INCOMPLETE, /* The backup is being written or deleted, or that was interrupted. */
-    BACKUP_UNREADABLE, /* The backup was made with another passphrase or by a newer version. */
+    BACKUP_UNREADABLE, /* A file is refused, has another passphrase, or is of a newer version. */
     BACKUP_DAMAGED,
     BACKUP_UNVERIFIED,
     BACKUP_VERIFIED,
@@ -50,7 +51,8 @@ struct inventory {
     struct archived_backup *backups;
     size_t count;
 };
-/* Replaces the inventory with the backups of this cluster, or with all backups if `cluster` is NULL. */
+/* Replaces the inventory with the backups of this cluster, or with all backups if `cluster` is NULL. A backup that
+ * cannot be read gets a state that says so, and is not an error. */
 int inventory_load(struct inventory *c, struct archive *a, const char *cluster, struct error *err);
 void inventory_free(struct inventory *c);
 #define inventory_auto __attribute__((cleanup(inventory_free)))
@@ -66,6 +68,9 @@ struct log_files {
  * be NULL. */
 int inventory_load_log(struct archive *a, struct archived_backup *b, struct log_files *out,
                        struct error *err);
+
+/* Notes in memory that a file of the backup cannot be read. */
+void inventory_set_unreadable(struct archived_backup *b, const struct error *cause);
 
 int inventory_put_manifest(struct archive *a, const struct archived_backup *b, struct error *err);
 /* Stores the result of a verification, and updates the backup's state. */

@@ -5,7 +5,8 @@ int listing_collect(struct archive *a, struct inventory *c, struct record_list *
 {
     for (struct archived_backup *b = c->backups; b < c->backups + c->count; b++) {
         int rc = b->has_manifest ? inventory_load_log(a, b, NULL, err) : 0;
-        if (rc) return rc;
+        if (rc && rc != E_UNREADABLE) return error_wrap(err, rc, "backup %s", b->name.text);
+        if (rc) inventory_set_unreadable(b, err);
         record_list_add(
             out, RECORD(FIELD_TEXT("name", b->name.text), FIELD_TIME_MS("time", b->name.time_ms),
                         FIELD_UINT("revision", b->name.revision),

@@ -68,6 +68,25 @@ const char *location_url(const struct location *l)
     return l->url;
 }
 
+bool location_is_s3(const struct location *l)
+{
+    return l->s3 != NULL;
+}
+
+void location_set_patience(struct location *l, struct s3_patience patience)
+{
+    if (l->s3) s3_set_patience(l->s3, patience);
+}
+
+struct location *location_clone(const struct location *l, const atomic_bool *stopped)
+{
+    struct location *clone = mem_new(struct location);
+    *clone = (struct location){.url = mem_strdup(l->url),
+                               .s3 = l->s3 ? s3_clone(l->s3, stopped) : NULL,
+                               .prefix = mem_strdup(str_not_null(l->prefix))};
+    return clone;
+}
+
 int location_put(struct location *l, const char *name, struct str bytes, struct error *err)
 {
     if (!l->s3) return directory_put(l->url, name, bytes, err);
@@ -79,14 +98,16 @@ int location_get(struct location *l, const char *name, struct buf *out, struct e
 {
     if (!l->s3) return directory_get(l->url, name, out, err);
     mem_auto char *key = mem_printf("%s%s", l->prefix, name);
-    return s3_get(l->s3, key, out, err);
+    int rc = s3_get(l->s3, key, out, err);
+    return rc == E_DENIED ? error_wrap(err, E_UNREADABLE, "the object is unreadable") : rc;
 }
 
 int location_remove(struct location *l, const char *name, struct error *err)
 {
     if (!l->s3) return directory_remove(l->url, name, err);
     mem_auto char *key = mem_printf("%s%s", l->prefix, name);
-    return s3_delete(l->s3, key, err);
+    int rc = s3_delete(l->s3, key, err);
+    return rc ? error_wrap(err, rc, "%s", name) : 0;
 }
 
 static void name_list_add(void *ctx, struct str name)
@@ -101,11 +122,24 @@ static int name_list_order(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
+static void name_list_add_stamped(void *ctx, struct str name, uint64_t stamp)
+{
+    (void)stamp;
+    name_list_add(ctx, name);
+}
+
+int location_list_stamps(struct location *l, const char *folder,
+                         void (*each)(void *ctx, struct str name, uint64_t stamp), void *ctx,
+                         struct error *err)
+{
+    if (!l->s3) return directory_list_stamps(l->url, folder, each, ctx, err);
+    mem_auto char *prefix = mem_printf("%s%s%s", l->prefix, folder, *folder ? "/" : "");
+    return s3_list(l->s3, prefix, each, ctx, err);
+}
+
 int location_list(struct location *l, const char *folder, struct name_list *out, struct error *err)
 {
-    mem_auto char *prefix =
-        mem_printf("%s%s%s", str_not_null(l->prefix), folder, *folder ? "/" : "");
-    int rc = l->s3 ? s3_list(l->s3, prefix, name_list_add, out, err)
+    int rc = l->s3 ? location_list_stamps(l, folder, name_list_add_stamped, out, err)
                    : directory_list(l->url, folder, name_list_add, out, err);
     if (out->count) qsort((void *)out->items, out->count, sizeof *out->items, name_list_order);
     return rc;

@@ -8,6 +8,9 @@
 
 #define LOCATION_S3 "s3://"
 enum { LOCATION_FILE_MAX = 64 << 20 };
+/* The location works, but one file or folder cannot be read, for example because of its storage class or permissions.
+ * As with a file of a newer version, that is no evidence of damage, so both have the same code. */
+#define E_UNREADABLE E_UNSUPPORTED
 
 struct location_settings {
     struct str url;        /* An absolute path, or s3://BUCKET/PREFIX. */
@@ -28,15 +31,24 @@ int location_open(struct location **out, const struct location_settings *setting
                   struct error *err);
 void location_close(struct location *l); /* `l` may be NULL. */
 const char *location_url(const struct location *l);
+bool location_is_s3(const struct location *l);
+/* These two functions work like s3_set_patience and s3_clone. Access to a directory is never retried. */
+void location_set_patience(struct location *l, struct s3_patience patience);
+struct location *location_clone(const struct location *l, const atomic_bool *stopped);
 
 /* Stores the file atomically and durably. */
 int location_put(struct location *l, const char *name, struct str bytes, struct error *err);
-/* Replaces the contents of `out` with the file. Returns E_NOTFOUND only if the location itself is reachable. */
+/* Replaces the contents of `out` with the file. Returns E_NOTFOUND or E_UNREADABLE only if the location itself is
+ * reachable. */
 int location_get(struct location *l, const char *name, struct buf *out, struct error *err);
-/* Removing a file that does not exist is not an error. */
+/* Removing a file that does not exist is not an error. Returns E_DENIED if the location forbids it. */
 int location_remove(struct location *l, const char *name, struct error *err);
 /* Fills an empty list with the files and folders directly in `folder`, which is "" for the top. A folder that does not
  * exist is empty. */
 int location_list(struct location *l, const char *folder, struct name_list *out, struct error *err);
+/* Lists a folder in any order. A file's stamp changes when it is written, and is the same in every process. */
+int location_list_stamps(struct location *l, const char *folder,
+                         void (*each)(void *ctx, struct str name, uint64_t stamp), void *ctx,
+                         struct error *err);
 
 #endif

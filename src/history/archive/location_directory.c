@@ -1,5 +1,6 @@
 #include "history/archive/location_directory.h"
 
+#include "base/digest.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
@@ -8,6 +9,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -61,7 +63,10 @@ int directory_get(const char *root, const char *name, struct buf *out, struct er
     int rc = text_file_read_bytes(path, LOCATION_FILE_MAX, out, err);
     if (rc == E_TOOBIG) return error_wrap(err, E_CORRUPT, "this is no file of a backup");
     if (rc == E_NOTFOUND) return directory_check_root(root, err) ? E_IO : rc;
-    return rc ? error_wrap(err, E_IO, "the backup directory is unusable") : 0;
+    if (!rc) return 0;
+    return directory_check_root(root, err)
+               ? E_IO
+               : error_wrap(err, E_UNREADABLE, "the file is unreadable");
 }
 
 /* Folders disappear with their last file, as they do in S3. */
@@ -76,17 +81,51 @@ int directory_remove(const char *root, const char *name, struct error *err)
     return rc;
 }
 
+static int directory_explain_list(const char *root, const char *folder, const char *path,
+                                  struct error *err)
+{
+    int rc = files_errno(err, "list", path);
+    if (!*folder) return rc;
+    return directory_check_root(root, err)
+               ? E_IO
+               : error_wrap(err, E_UNREADABLE, "the folder is unreadable");
+}
+
 int directory_list(const char *root, const char *folder, void (*each)(void *ctx, struct str name),
                    void *ctx, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/%s", root, folder);
     DIR *d = opendir(path);
     if (!d && errno == ENOENT) return directory_check_root(root, err);
-    if (!d) return files_errno(err, "list", path);
+    if (!d) return directory_explain_list(root, folder, path, err);
     const struct dirent *entry;
     while (errno = 0, entry = readdir(d))
         if (entry->d_name[0] != '.') each(ctx, str_of(entry->d_name));
-    int rc = errno ? files_errno(err, "list", path) : 0;
+    int rc = errno ? directory_explain_list(root, folder, path, err) : 0;
     closedir(d);
     return rc;
+}
+
+struct directory_stamping {
+    const char *root, *folder;
+    void (*each)(void *ctx, struct str name, uint64_t stamp);
+    void *ctx;
+};
+
+static void directory_stamp(void *ctx, struct str name)
+{
+    const struct directory_stamping *s = ctx;
+    mem_auto char *path = mem_printf("%s/%s/%.*s", s->root, s->folder, STR_ARGS(name));
+    struct stat st = {0};
+    if (stat(path, &st) && errno == ENOENT) return;
+    const int64_t values[] = {st.st_size, st.st_mtim.tv_sec, st.st_mtim.tv_nsec};
+    s->each(s->ctx, name, digest_of(values, sizeof values).lane[0]);
+}
+
+int directory_list_stamps(const char *root, const char *folder,
+                          void (*each)(void *ctx, struct str name, uint64_t stamp), void *ctx,
+                          struct error *err)
+{
+    struct directory_stamping s = {.root = root, .folder = folder, .each = each, .ctx = ctx};
+    return directory_list(root, folder, directory_stamp, &s, err);
 }
