@@ -20,6 +20,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
     def reply(self, status, body=b""):
+        self.has_replied = True
         self.send_response(status)
         self.send_header("Content-Length", len(body))
         self.end_headers()
@@ -66,6 +67,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.close_connection = True
             return
         body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+        self.has_replied = False
+        self.server.intercept(self, key)
+        if self.has_replied or self.close_connection:
+            return
         if not self.is_signed(url, body):
             self.refuse(403, "SignatureDoesNotMatch")
         elif bucket != BUCKET:
@@ -78,18 +83,25 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.reply(204)
         elif not key:
             self.list_page(dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True)))
+        elif key in objects and key in self.server.archived:
+            self.refuse(403, "InvalidObjectState")
         elif key in objects:
             self.reply(200, objects[key])
         else:
-            self.refuse(404, "NoSuchKey")
+            self.refuse(*self.server.missing)
 
     do_GET = do_PUT = do_DELETE = serve
 
 
 class S3Server(http.server.ThreadingHTTPServer):
+    """The keys in `archived` are listed but not served, and `missing` is the response for an absent key.
+    `intercept(request, key)` sees each request first, and may answer it."""
+    request_queue_size = 128
+
     def __init__(self, test, folder, host="127.0.0.1"):
         super().__init__((host, 0), Handler)
         self.objects, self.stops_at, self.is_stopped = {}, None, False
+        self.archived, self.missing, self.intercept = set(), (404, "NoSuchKey"), lambda request, key: None
         self.options = ["--s3-endpoint", f"http://{host}:{self.server_port}"]
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
         test.addCleanup(self.server_close)

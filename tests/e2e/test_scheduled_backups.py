@@ -40,7 +40,7 @@ def names(place):
 
 
 def wait_until_copied(place, revision):
-    eventually(lambda: max(b["untilRevision"] for b in backups(place)) >= revision)
+    eventually(lambda: max(b.get("untilRevision", 0) for b in backups(place)) >= revision)
 
 
 def finish_this_second():

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "cli/backup/aws_profile.h"
+#include "cli/backup/download_display.h"
 #include "net/http_client/http_proxy.h"
 
 #include <unistd.h>
@@ -83,6 +84,21 @@ static int args_find_credentials(struct archive_access *access, const char *file
     return rc ? error_wrap(err, rc, "%s", file) : 0;
 }
 
+/* `aws configure` writes the region to another file than the credentials. Like the AWS command line, this function
+ * ignores that file if it is absent or belongs to another user. */
+static int args_find_region(struct archive_access *access, struct error *err)
+{
+    mem_auto char *usual = mem_printf("%s/.aws/config", str_not_null(getenv("HOME")));
+    const char *file = args_or_variable(NULL, "AWS_CONFIG_FILE", NULL),
+               *profile = args_or_variable(NULL, "AWS_PROFILE", NULL);
+    if (!file) file = usual;
+    int rc = files_exists(file) ? text_file_read(file, &access->config, err) : 0;
+    if (!rc)
+        access->location.s3.region =
+            aws_profile_region(buf_str(&access->config), profile ? profile : "default");
+    return rc == E_DENIED ? 0 : rc;
+}
+
 static const char *args_find_proxy(const char *given, const char *endpoint)
 {
     struct server_url url;
@@ -101,6 +117,7 @@ static int args_find_s3(struct archive_access *access, const struct archive_args
                *ca_file = args_or_variable(a->ca_file, "AWS_CA_BUNDLE", NULL);
     const char *bucket = access->url.data + strlen(LOCATION_S3);
     int rc = args_find_credentials(access, a->credentials_file, err);
+    if (!rc && !region && !s3->region.n) rc = args_find_region(access, err);
     if (!rc && ca_file) rc = text_file_read(ca_file, &access->ca, err);
     if (rc) return rc;
     if (region || !s3->region.n) s3->region = str_of(region ? region : "us-east-1");
@@ -145,13 +162,15 @@ int archive_access_open(struct archive_access *out, const char *location,
 {
     int rc = archive_access_find(out, location, a, err);
     out->archive.passphrase = buf_str(&out->passphrase);
-    return rc ? rc : location_open(&out->archive.location, &out->location, err);
+    if (!rc) rc = location_open(&out->archive.location, &out->location, err);
+    if (!rc) download_display_attach(&out->archive);
+    return rc;
 }
 
 void archive_access_free(struct archive_access *access)
 {
-    struct buf *const buffers[] = {&access->passphrase, &access->url, &access->endpoint,
-                                   &access->credentials, &access->ca};
+    struct buf *const buffers[] = {&access->passphrase,  &access->url,    &access->endpoint,
+                                   &access->credentials, &access->config, &access->ca};
     location_close(access->archive.location);
     for (size_t i = 0; i < COUNT_OF(buffers); i++) buf_free(buffers[i]);
 }

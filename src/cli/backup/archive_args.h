@@ -20,7 +20,8 @@ struct archive_args {
          .help = "URL  S3 server (default: $AWS_ENDPOINT_URL, or else Amazon S3)"},                \
         {.name = "s3-region",                                                                      \
          OPTION_IN((a).region),                                                                    \
-         .help = "NAME  region of the bucket (default: $AWS_REGION, or else us-east-1)"},          \
+         .help = "NAME  region of the bucket (default: $AWS_REGION, ~/.aws/config, or else "       \
+                 "us-east-1)"},                                                                    \
         {.name = "s3-credentials",                                                                 \
          OPTION_IN((a).credentials_file),                                                          \
          .help = "FILE  AWS credentials file (default: $AWS_ACCESS_KEY_ID and "                    \
@@ -46,13 +47,14 @@ bool archive_args_are_given(const struct archive_args *a);
 struct archive_access {
     struct location_settings location;
     struct buf passphrase;
-    struct buf url, endpoint, credentials, ca; /* The memory into which `location` points. */
-    struct archive archive;                    /* Only archive_access_open sets this. */
+    struct buf url, endpoint, credentials, config,
+        ca;                 /* The memory into which `location` points. */
+    struct archive archive; /* Only archive_access_open sets this. */
 };
 /* Resolves the options for a directory or an s3:// URL. Call archive_access_free afterwards, even on failure. */
 int archive_access_find(struct archive_access *out, const char *location,
                         const struct archive_args *a, struct error *err);
-/* Works like archive_access_find, and also opens out->archive. */
+/* Works like archive_access_find, and also opens out->archive, which retries for minutes and shows its progress. */
 int archive_access_open(struct archive_access *out, const char *location,
                         const struct archive_args *a, struct error *err);
 void archive_access_free(struct archive_access *access);

@@ -37,8 +37,7 @@ static void profile_take_line(struct str line, struct s3_settings *out)
             *settings[i].value = profile_unquote(text_trim(line));
 }
 
-int aws_profile_read(struct str text, const char *profile, struct s3_settings *out,
-                     struct error *err)
+static void profile_read(struct str text, const char *profile, struct s3_settings *out)
 {
     bool applies = true;
     for (struct str line; text_line(&text, &line);) {
@@ -46,11 +45,24 @@ int aws_profile_read(struct str text, const char *profile, struct s3_settings *o
         if (end) {
             const struct str section =
                 text_trim((struct str){line.p + 1, (size_t)(end - line.p - 1)});
-            applies = str_is(profile_without_prefix(section, "profile "), profile);
+            applies = str_is(profile_unquote(profile_without_prefix(section, "profile ")), profile);
         } else if (applies && line.n) {
             profile_take_line(line, out);
         }
     }
+}
+
+struct str aws_profile_region(struct str text, const char *profile)
+{
+    struct s3_settings settings = {0};
+    profile_read(text, profile, &settings);
+    return settings.region;
+}
+
+int aws_profile_read(struct str text, const char *profile, struct s3_settings *out,
+                     struct error *err)
+{
+    profile_read(text, profile, out);
     if (out->access_key.n && out->secret_key.n) return 0;
     return error_set(err, E_NOTFOUND,
                      "it has no aws_access_key_id and aws_secret_access_key in [%s]", profile);

@@ -10,5 +10,7 @@
  * variables works too. Returns E_NOTFOUND if the profile lacks one of the two keys. */
 int aws_profile_read(struct str text, const char *profile, struct s3_settings *out,
                      struct error *err);
+/* Returns the profile's region in a file such as ~/.aws/config, or an empty string. */
+struct str aws_profile_region(struct str text, const char *profile);
 
 #endif

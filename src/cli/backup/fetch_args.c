@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "cli/past/text/local_time.h"
+#include "history/archive/download_cache.h"
 #include "history/archive/location_directory.h"
 #include "proto/scalar/moment.h"
 #include "proto/scalar/time_zone.h"
@@ -59,6 +60,31 @@ static int fetch_read_limit(const char *text, struct archive_limit *out, struct 
     return 0;
 }
 
+/* A directory is cached too, because it may be on a slow network filesystem. */
+static int fetch_resumably(struct archive *a, const struct fetch_options *o,
+                           struct fetch_result *out, struct error *err)
+{
+    struct str to = str_of(o->to);
+    while (to.n > 1 && str_ends(to, "/")) to.n--;
+    mem_auto char *cache = mem_printf("%.*s.download", STR_ARGS(to));
+    a->cache = cache;
+    int rc = archive_fetch(a, o, out, err);
+    a->cache = NULL;
+    if (rc == E_FULL && files_exists(cache)) {
+        fputs("the disk is nearly full, so the download starts again without keeping its files\n",
+              stderr);
+        download_cache_remove(cache);
+        buf_free(&out->bundles);
+        return archive_fetch(a, o, out, err);
+    }
+    if (!rc)
+        download_cache_remove(cache);
+    else if (files_exists(cache))
+        fprintf(stderr, "the encrypted files in %s are kept, so that the next attempt resumes\n",
+                cache);
+    return rc;
+}
+
 int fetch_args_run(const struct fetch_args *f, const char *source, const char *to,
                    struct fetch_result *out, struct error *err)
 {
@@ -68,7 +94,7 @@ int fetch_args_run(const struct fetch_args *f, const char *source, const char *t
     *out = (struct fetch_result){0};
     int rc = fetch_read_limit(f->at, &options.limit, err);
     if (!rc) rc = archive_access_open(&access, source, &f->archive, err);
-    if (!rc) rc = archive_fetch(&access.archive, &options, out, err);
+    if (!rc) rc = fetch_resumably(&access.archive, &options, out, err);
     if (rc) return rc;
     time_format_ms(out->info.time_ms, time);
     printf("fetched the backup %s and its log up to revision %" PRIu64 " of %s\n", out->backup.text,

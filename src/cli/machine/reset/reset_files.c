@@ -31,7 +31,8 @@ static const char *const config_names[] = {"admin.conf?(.pem)",
                                            NULL};
 static const char *const config_marks[] = {"seal.key",        "node.pem", "node",
                                            "init-unfinished", "master",   NULL};
-static const char *const data_names[] = {"@(master|node).@(pid|log)", "fetched-backup?(.partial)",
+static const char *const data_names[] = {"@(master|node).@(pid|log)",
+                                         "fetched-backup?(.partial|.download)",
                                          "restored-+([0-9])?(.partial)", NULL};
 static const char *const node_names[] = {"pods",       "logs",     "state",      "run",
                                          "containerd", "cni",      "network",    "kubelet",

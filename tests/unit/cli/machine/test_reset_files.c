@@ -24,6 +24,7 @@ static const struct {
     /* An interrupted verification or download of a backup leaves these. */
     {.path = "master/backup-check-0.partial", .fate = DOOMED},
     {.path = "fetched-backup.partial", .fate = DOOMED},
+    {.path = "fetched-backup.download", .fate = DOOMED},
     {.path = "fetched-backup.mine", .fate = KEPT},
 };
 
