@@ -183,6 +183,7 @@ FOLDERS = {
     ],
 
     "master": [
+        "settings",
         "members",
         ".",
         "queries",

@@ -2,7 +2,6 @@
 
 #include "base/mem.h"
 #include "base/text_file.h"
-#include "net/tls/tls.h"
 #include "node/host/exec.h"
 #include "proto/codec/base64.h"
 #include "proto/codec/json.h"
@@ -149,30 +148,46 @@ static int check_supported(const struct kube_access *a, struct error *err)
     return 0;
 }
 
+int credential_texts_read(const struct kube_access *a, struct credential_texts *out,
+                          struct error *err)
+{
+    buf_auto struct buf printed = BUF_INIT;
+    struct exec_answer answer;
+    *out = (struct credential_texts){.tls.insecure = a->insecure};
+    int rc = check_supported(a, err);
+    if (!rc) rc = read_text(&a->ca, &out->ca, &out->tls.ca, err);
+    if (!rc) rc = read_text(&a->cert, &out->cert, &out->tls.cert, err);
+    if (!rc) rc = read_text(&a->key, &out->key, &out->tls.key, err);
+    if (!rc) rc = read_text(&a->token, &out->token, &out->bearer, err);
+    if (rc || a->exec.type != MP_MAP || out->bearer.p || out->tls.cert.p) return rc;
+    rc = run_program(a, &printed, err);
+    if (!rc) rc = exec_answer_parse(buf_str(&printed), &out->packed, &answer, err);
+    if (rc) return error_wrap(err, rc, "the program that makes the credentials");
+    if (answer.cert.n) out->tls.cert = answer.cert, out->tls.key = answer.key;
+    out->bearer = answer.token;
+    return 0;
+}
+
+void credential_texts_free(struct credential_texts *t)
+{
+    buf_free(&t->ca);
+    buf_free(&t->cert);
+    buf_free(&t->key);
+    buf_free(&t->token);
+    buf_free(&t->packed);
+}
+
 int credentials_load(const struct kube_access *a, bool secure, struct credentials *out,
                      struct error *err)
 {
-    buf_auto struct buf ca = BUF_INIT, cert = BUF_INIT, key = BUF_INIT, token = BUF_INIT,
-                        printed = BUF_INIT, packed = BUF_INIT;
-    struct tls_client_texts texts = {.insecure = a->insecure};
-    struct str bearer = {0};
-    int rc = check_supported(a, err);
-    if (!rc) rc = read_text(&a->ca, &ca, &texts.ca, err);
-    if (!rc) rc = read_text(&a->cert, &cert, &texts.cert, err);
-    if (!rc) rc = read_text(&a->key, &key, &texts.key, err);
-    if (!rc) rc = read_text(&a->token, &token, &bearer, err);
-    if (!rc && a->exec.type == MP_MAP && !bearer.p && !texts.cert.p) {
-        struct exec_answer answer;
-        rc = run_program(a, &printed, err);
-        if (!rc) rc = exec_answer_parse(buf_str(&printed), &packed, &answer, err);
-        if (rc) error_wrap(err, rc, "the program that makes the credentials");
-        if (!rc && answer.cert.n) texts.cert = answer.cert, texts.key = answer.key;
-        if (!rc) bearer = answer.token;
-    }
-    if (!rc && secure) rc = tls_config_from_texts(&out->tls, &texts, err);
+    struct credential_texts texts;
+    int rc = credential_texts_read(a, &texts, err);
+    if (!rc && secure) rc = tls_config_from_texts(&out->tls, &texts.tls, err);
     if (rc && a->user && a->cluster)
-        return error_wrap(err, rc, "user '%s' of cluster '%s'", a->user, a->cluster);
-    return rc ? rc : put_authorization(a, bearer, &out->headers, err);
+        error_wrap(err, rc, "user '%s' of cluster '%s'", a->user, a->cluster);
+    if (!rc) rc = put_authorization(a, texts.bearer, &out->headers, err);
+    credential_texts_free(&texts);
+    return rc;
 }
 
 void credentials_free(struct credentials *c)

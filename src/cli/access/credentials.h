@@ -4,8 +4,18 @@
 #define LOGSHIP_CLI_ACCESS_CREDENTIALS_H
 
 #include "cli/access/kubeconfig.h"
+#include "net/tls/tls.h"
 
-struct tls_config;
+/* The credentials as texts, wherever the kubeconfig keeps them. They may point into the struct kubeconfig. */
+struct credential_texts {
+    struct tls_client_texts tls;
+    struct str bearer;
+    struct buf ca, cert, key, token, packed; /* What the files and the plugin have supplied. */
+};
+/* The caller must free *out even after a failure. */
+int credential_texts_read(const struct kube_access *a, struct credential_texts *out,
+                          struct error *err);
+void credential_texts_free(struct credential_texts *t);
 
 struct credentials {
     struct tls_config *tls; /* The TLS configuration, or NULL for plain HTTP. */

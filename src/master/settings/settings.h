@@ -1,0 +1,146 @@
+/* The settings of a cluster: the options of a master that should be equal on all masters. One table describes them
+ * (settings_table.c). This code does no I/O. */
+#ifndef LOGSHIP_MASTER_SETTINGS_SETTINGS_H
+#define LOGSHIP_MASTER_SETTINGS_SETTINGS_H
+
+#include "base/buf.h"
+#include "base/error.h"
+#include "proto/codec/mp.h"
+
+#define DEFAULT_POD_RANGE "10.244.0.0/16"
+
+/* Masters exchange these numbers, so a new setting goes at the end. */
+enum setting {
+    SETTING_KEEP_PAST,
+    SETTING_HISTORY_COMPRESSION,
+    SETTING_HISTORY_QUERY_MS,
+    SETTING_AUTHORIZATION,
+    SETTING_TOKENS,
+    SETTING_AUTHENTICATION_CONFIG,
+    SETTING_OIDC_ISSUER_URL,
+    SETTING_OIDC_CLIENT_ID,
+    SETTING_OIDC_CA,
+    SETTING_OIDC_USERNAME_CLAIM,
+    SETTING_OIDC_USERNAME_PREFIX,
+    SETTING_OIDC_GROUPS_CLAIM,
+    SETTING_OIDC_GROUPS_PREFIX,
+    SETTING_OIDC_REQUIRED_CLAIM,
+    SETTING_OIDC_SIGNING_ALGS,
+    SETTING_WEB_UI_CLIENT_ID,
+    SETTING_WEB_UI_SCOPES,
+    SETTING_SERVICE_ACCOUNT_ISSUER,
+    SETTING_SERVICE_ACCOUNT_JWKS_URI,
+    SETTING_API_AUDIENCES,
+    SETTING_AUDIT,
+    SETTING_AUDIT_POLICY,
+    SETTING_AUDIT_LOG_PATH,
+    SETTING_AUDIT_LOG_MAXSIZE,
+    SETTING_AUDIT_LOG_MAXAGE,
+    SETTING_AUDIT_LOG_MAXBACKUP,
+    SETTING_AUDIT_WEBHOOK_CONFIG,
+    SETTING_AUDIT_WEBHOOK_BATCH_MAX_SIZE,
+    SETTING_AUDIT_WEBHOOK_BATCH_MAX_WAIT,
+    SETTING_AUDIT_WEBHOOK_BATCH_BUFFER_SIZE,
+    SETTING_CLUSTER_CIDR,
+    SETTING_SERVICE_CLUSTER_IP_RANGE,
+    SETTING_NODE_MTU,
+    SETTING_CONTROLLERS,
+    SETTING_SCORING_STRATEGY,
+    SETTING_TERMINATED_POD_GC_THRESHOLD,
+    SETTING_NODE_GRACE_MS,
+    SETTING_AUTOSCALER_SYNC_MS,
+    SETTING_KUBERNETES_VERSION,
+    SETTING_HEARTBEAT_MS,
+    SETTING_ELECTION_MS,
+    SETTING_MAX_LAG_MS,
+    SETTING_COUNT
+};
+
+/* A set of settings is a mask of these bits. */
+static inline uint64_t setting_bit(enum setting which)
+{
+    return UINT64_C(1) << which;
+}
+
+enum setting_trait {
+    SETTING_NEEDS_RESTART = 1,
+    SETTING_IS_FILE = 2,      /* The option names a file, and the setting holds its content. */
+    SETTING_IS_SECRET = 4,    /* No message or diff shows the value. */
+    SETTING_IS_INHERITED = 8, /* `logship join` copies the option to a new master. */
+    SETTING_MAY_DIFFER = 16,  /* It is no problem if masters have different options. */
+};
+
+/* The settings of a group are valid or safe only together. */
+enum setting_group { GROUP_NONE, GROUP_LOGINS, GROUP_AUDIT_LOG, GROUP_RANGES, GROUP_RAFT };
+
+/* How a canonical text appears in a document. */
+enum setting_shape {
+    SETTING_AS_TEXT,
+    SETTING_AS_NUMBER,
+    SETTING_AS_LIST,     /* The text has commas between the items. */
+    SETTING_AS_LINES,    /* The text has one item on each line, because items may contain commas. */
+    SETTING_AS_DOCUMENT, /* The text is JSON. */
+};
+
+struct setting_input;
+struct setting_bounds {
+    uint64_t min, max; /* There are no bounds if `max` is 0. */
+};
+
+struct setting_row {
+    const char *name;         /* The key in a document, such as "audit-policy". */
+    const char *option;       /* The master's option, such as "audit-policy-file". */
+    const char *default_text; /* The canonical text of the default, or NULL if it is empty. */
+    unsigned traits;
+    enum setting_group group;
+    enum setting_shape shape;
+    /* Validates a value and appends its canonical text (settings_parsers.h). */
+    int (*parse)(const struct setting_input *in, struct buf *out, struct error *err);
+    const char *alternative; /* The other value of a setting that has only two. */
+    /* The numbers that a master can run with, and those that a document may introduce. */
+    struct setting_bounds valid, safe;
+    const char *help; /* The --help text of the option. */
+};
+extern const struct setting_row setting_rows[SETTING_COUNT];
+
+/* Each value is an allocated canonical text, or NULL if it is not set. Values that mean the same have the same text. */
+struct settings {
+    char *of[SETTING_COUNT];
+};
+#define settings_auto __attribute__((cleanup(settings_free)))
+
+void settings_free(struct settings *s);
+/* Replaces a value with a copy of a canonical text, which may be NULL. */
+void settings_set(struct settings *s, enum setting which, const char *text);
+/* Returns the value or else the default, and never NULL. */
+const char *settings_get(const struct settings *s, enum setting which);
+/* Returns SETTING_COUNT if no setting has this name. */
+enum setting setting_find(struct str name);
+
+/* Returns the value or else the default of a setting that is a number. */
+uint64_t settings_number(const struct settings *s, enum setting which);
+bool settings_is_default(const struct settings *s, enum setting which);
+/* Returns the set of settings for which settings_get gives different texts. */
+uint64_t settings_differences(const struct settings *a, const struct settings *b);
+
+/* Validates the value of an option, or the content of its file, and sets its canonical text. An error begins with
+ * `label`. */
+int settings_parse(struct settings *s, enum setting which, struct str text, const char *label,
+                   struct error *err);
+/* Reads a document into an empty `out`, and validates each value. `nulls` receives the settings that are null. */
+int settings_read(struct mp document, struct settings *out, uint64_t *nulls, struct error *err);
+/* Appends the document as msgpack, in the form that settings_read accepts. */
+void settings_write(const struct settings *s, struct buf *packed);
+/* Checks that a master can run with these settings, each by itself and all together. */
+int settings_check(const struct settings *s, struct error *err);
+/* Checks the same for a master's options, with the stricter rules for combining those, and with their names. */
+int settings_check_options(const struct settings *s, struct error *err);
+/* Refuses values that are too large or too dangerous to reach all masters at once. `s` is the result of applying a
+ * document to `current`, which is NULL for a new cluster. Unchanged values pass, because they may come from options. */
+int settings_check_limits(const struct settings *s, const struct settings *current,
+                          struct error *err);
+/* Appends the command-line words that give a setting this value, each followed by a NUL. An empty value needs none.
+ * The setting must not be a file. */
+void setting_put_words(enum setting which, const char *text, struct buf *words);
+
+#endif
