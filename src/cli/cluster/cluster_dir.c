@@ -67,7 +67,7 @@ char *cluster_node_port_address(const struct cluster_dir *d, unsigned k)
     .text_size = sizeof((struct cluster_settings *)0)->member
 
 /* The lines of the settings file, except for the saved master options and the IDs of replacement masters. */
-static const struct setting {
+static const struct cluster_file_row {
     const char *name;
     size_t offset, text_size; /* A text_size of 0 means that the setting is a number. */
 } settings[] = {
@@ -94,7 +94,7 @@ static void settings_line(struct cluster_settings *s, struct str name, struct st
 {
     uint64_t slot, number;
     bool is_number = str_to_u64(value, &number);
-    for (const struct setting *t = settings; t < settings + SETTINGS; t++) {
+    for (const struct cluster_file_row *t = settings; t < settings + SETTINGS; t++) {
         if (!str_is(name, t->name)) continue;
         if (t->text_size)
             snprintf((char *)s + t->offset, t->text_size, "%.*s", STR_ARGS(value));
@@ -107,7 +107,7 @@ static void settings_line(struct cluster_settings *s, struct str name, struct st
         s->successors[slot - 1] = number;
 }
 
-static int settings_read(struct cluster_dir *d, struct error *err)
+static int cluster_file_read(struct cluster_dir *d, struct error *err)
 {
     buf_auto struct buf text = BUF_INIT;
     mem_auto char *path = cluster_file(d, "cluster");
@@ -164,7 +164,7 @@ int cluster_dir_open(struct cluster_dir *out, const char *path,
     }
     *out = (struct cluster_dir){.path = realpath(path, NULL)};
     if (!out->path) return error_set(err, E_NOTFOUND, "%s does not exist", path);
-    int rc = settings_read(out, err);
+    int rc = cluster_file_read(out, err);
     if (rc == E_NOTFOUND && wanted) {
         out->settings = *wanted;
         out->settings.pod_range = pod_range_choose(wanted->api_port);

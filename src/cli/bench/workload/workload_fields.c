@@ -11,7 +11,7 @@ static bool is_named(struct str key, const char *name, const char *suffix)
            !strncasecmp(key.p + n, suffix, key.n - n);
 }
 
-struct mp settings_get(struct mp map, const char *name)
+struct mp workload_field_get(struct mp map, const char *name)
 {
     for (struct mp_iter it = mp_items(map); it.map && mp_iter_next(&it);)
         if (is_named(it.key, name, "")) return it.value;
@@ -71,8 +71,8 @@ static int check_setting(enum setting_type type, struct mp value, struct error *
     return error_set(err, E_INVALID, "must be %s", wanted[type].description);
 }
 
-static int store_setting(struct arena *arena, const struct setting *s, struct mp value, void *into,
-                         struct error *err)
+static int store_setting(struct arena *arena, const struct workload_field *s, struct mp value,
+                         void *into, struct error *err)
 {
     void *at = (char *)into + s->offset;
     int64_t ns = 0;
@@ -91,23 +91,24 @@ static int store_setting(struct arena *arena, const struct setting *s, struct mp
     return 0;
 }
 
-static const struct setting *find_setting(const struct setting *s, unsigned variant, struct str key,
-                                          const char *suffix)
+static const struct workload_field *find_setting(const struct workload_field *s, unsigned variant,
+                                                 struct str key, const char *suffix)
 {
     for (; s->name; s++)
         if ((!s->variants || s->variants & variant) && is_named(key, s->name, suffix)) return s;
     return NULL;
 }
 
-int settings_read(struct settings_reader *r, const struct setting *table, unsigned variant,
-                  struct mp map, void *into, struct error *err)
+int workload_fields_read(struct settings_reader *r, const struct workload_field *table,
+                         unsigned variant, struct mp map, void *into, struct error *err)
 {
     if (map.type == MP_END) return 0;
     if (map.type != MP_MAP) return error_set(err, E_INVALID, "must be a map");
     /* References to parameters are read in a second pass, because they take precedence. */
     for (int references = 0; references < 2; references++) {
         for (struct mp_iter it = mp_items(map); mp_iter_next(&it);) {
-            const struct setting *plain = find_setting(table, variant, it.key, ""), *s = plain;
+            const struct workload_field *plain = find_setting(table, variant, it.key, ""),
+                                        *s = plain;
             if (!s && r->params.type == MP_MAP) s = find_setting(table, variant, it.key, "Param");
             if (!s)
                 return error_set(err, E_UNSUPPORTED, "the field \"%.*s\" is not supported",

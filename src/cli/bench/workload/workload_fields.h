@@ -24,7 +24,7 @@ enum setting_type {
     SETTING_ANY,
 };
 
-struct setting {
+struct workload_field {
     const char *name; /* A NULL name ends the table. */
     enum setting_type type;
     size_t offset;
@@ -41,13 +41,13 @@ struct settings_reader {
 };
 
 /* Returns the field whose name equals `name` apart from case. */
-struct mp settings_get(struct mp map, const char *name);
+struct mp workload_field_get(struct mp map, const char *name);
 /* Looks up a reference of the form "$name". */
 int settings_param(struct settings_reader *r, struct mp reference, struct mp *out,
                    struct error *err);
 /* Stores each field of `map` in the struct at `into`. A missing map and null values leave the struct unchanged. */
-int settings_read(struct settings_reader *r, const struct setting *table, unsigned variant,
-                  struct mp map, void *into, struct error *err);
+int workload_fields_read(struct settings_reader *r, const struct workload_field *table,
+                         unsigned variant, struct mp map, void *into, struct error *err);
 /* Returns a copy of the msgpack value in `packed` that lives in the arena. */
 struct mp settings_keep(struct arena *arena, const struct buf *packed);
 

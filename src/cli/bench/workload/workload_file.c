@@ -13,7 +13,7 @@ enum { WORKLOAD_FILE_MAX = 16 << 20, WORKLOAD_NAME_MAX = 250, WORKLOAD_LABELS_BY
 /* Appends a name, which YAML may have read as a number. */
 static bool put_workload_name(struct mp owner, struct buf *out)
 {
-    struct mp name = settings_get(owner, "name");
+    struct mp name = workload_field_get(owner, "name");
     if (name.type == MP_INT) buf_put_int(out, name.i);
     buf_printf(out, "%.*s", STR_ARGS(mp_str(name)));
     return name.type == MP_INT ||
@@ -30,7 +30,8 @@ static int workload_of(struct arena *arena, struct mp test_case, struct mp setti
         return error_set(err, E_INVALID,
                          "it and each of its workloads need a name of up to %d bytes",
                          WORKLOAD_NAME_MAX);
-    struct mp shared = settings_get(test_case, "labels"), own = settings_get(settings, "labels");
+    struct mp shared = workload_field_get(test_case, "labels"),
+              own = workload_field_get(settings, "labels");
     if (shared.raw.n + own.raw.n > WORKLOAD_LABELS_BYTES)
         return error_set(err, E_TOOBIG, "a workload has more than %d bytes of labels",
                          WORKLOAD_LABELS_BYTES);
@@ -60,7 +61,7 @@ int workload_file_parse(struct arena *arena, const char *path, struct str text,
     struct workload *first = NULL, **last = &first;
     unsigned number = 1;
     for (struct mp_iter c = mp_items(cases); mp_iter_next(&c); number++) {
-        struct mp workloads = settings_get(c.value, "workloads");
+        struct mp workloads = workload_field_get(c.value, "workloads");
         if (workloads.type != MP_ARRAY || !workloads.count)
             return error_set(err, E_INVALID, "test case %u has no list of workloads", number);
         for (struct mp_iter w = mp_items(workloads); mp_iter_next(&w); last = &(*last)->next) {

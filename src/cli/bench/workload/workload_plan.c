@@ -20,7 +20,7 @@ enum { IN_CASE = 1, IN_WORKLOAD = 2, IN_SELECTOR = 4 };
         .offset = offsetof(struct workload_settings, member), .variants = (where)                  \
     }
 
-static const struct setting workload_settings[] = {
+static const struct workload_field workload_settings[] = {
     WORKLOAD_SETTING("name", ANY, unused, IN_CASE | IN_WORKLOAD),
     WORKLOAD_SETTING("labels", TEXTS, unused, IN_CASE | IN_WORKLOAD),
     WORKLOAD_SETTING("workloads", LIST, unused, IN_CASE),
@@ -115,11 +115,11 @@ static void list_unapplied(const struct workload_settings *s, const struct setti
 static int read_workload_settings(struct settings_reader *r, const struct workload *w,
                                   struct workload_settings *s, struct error *err)
 {
-    int rc = settings_read(r, workload_settings, IN_CASE, w->test_case, s, err);
+    int rc = workload_fields_read(r, workload_settings, IN_CASE, w->test_case, s, err);
     if (rc) return error_wrap(err, rc, "test case");
-    rc = settings_read(r, workload_settings, IN_WORKLOAD, w->settings, s, err);
+    rc = workload_fields_read(r, workload_settings, IN_WORKLOAD, w->settings, s, err);
     if (rc) return error_wrap(err, rc, "workload");
-    rc = settings_read(r, workload_settings, IN_SELECTOR, s->selector, s, err);
+    rc = workload_fields_read(r, workload_settings, IN_SELECTOR, s->selector, s, err);
     return rc ? error_wrap(err, rc, "thresholdMetricSelector") : 0;
 }
 

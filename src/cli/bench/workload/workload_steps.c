@@ -53,7 +53,7 @@ enum {
         .variants = (where)                                                                        \
     }
 
-static const struct setting step_settings[] = {
+static const struct workload_field step_settings[] = {
     STEP_SETTING("opcode", TEXT, opcode_name, 0),
     STEP_SETTING("count", COUNT, count, IN_NODES | IN_NAMESPACES | IN_PODS | IN_ANY | IN_SETS),
     STEP_SETTING("countMultiplier", COUNT, multiplier, IN_NODES | IN_PODS | IN_ANY),
@@ -116,11 +116,12 @@ static int read_strategy(struct settings_reader *r, struct plan_step *s, struct 
     bool labels = s->label_strategy.type == MP_MAP, unique = s->unique_strategy.type == MP_MAP;
     if (labels + unique + (s->allocatable_strategy.type == MP_MAP) > 1)
         return error_set(err, E_INVALID, "it can have only one node prepare strategy");
-    int rc = settings_read(r, step_settings, IN_LABEL_STRATEGY, s->label_strategy, s, err);
-    if (!rc) rc = settings_read(r, step_settings, IN_UNIQUE_STRATEGY, s->unique_strategy, s, err);
+    int rc = workload_fields_read(r, step_settings, IN_LABEL_STRATEGY, s->label_strategy, s, err);
     if (!rc)
-        rc = settings_read(r, step_settings, IN_ALLOCATABLE_STRATEGY, s->allocatable_strategy, s,
-                           err);
+        rc = workload_fields_read(r, step_settings, IN_UNIQUE_STRATEGY, s->unique_strategy, s, err);
+    if (!rc)
+        rc = workload_fields_read(r, step_settings, IN_ALLOCATABLE_STRATEGY,
+                                  s->allocatable_strategy, s, err);
     if (!rc && (labels || unique) && !s->label_key)
         return error_set(err, E_INVALID, "its strategy needs a labelKey");
     if (!rc && labels && !s->label_values.count)
@@ -178,7 +179,7 @@ static int read_step(struct settings_reader *r, struct mp map, struct plan_step 
 {
     s->count = 1u << s->opcode & IN_ANY ? 1 : 0;
     s->multiplier = 1;
-    int rc = settings_read(r, step_settings, 1u << s->opcode, map, s, err);
+    int rc = workload_fields_read(r, step_settings, 1u << s->opcode, map, s, err);
     if (!rc) rc = read_strategy(r, s, err);
     if (!rc) rc = resolve_template_params(r, s, err);
     if (rc) return rc;
@@ -240,7 +241,7 @@ static int add_step(struct step_list *list, struct plan_step s, struct error *er
 static int add_steps_of(struct step_list *list, struct mp map, size_t number, struct error *err)
 {
     struct plan_step s = {.number = number};
-    int rc = find_opcode(settings_get(map, "opcode"), &s.opcode, err);
+    int rc = find_opcode(workload_field_get(map, "opcode"), &s.opcode, err);
     if (!rc) rc = read_step(list->reader, map, &s, err);
     if (rc || s.opcode != STEP_CREATE_POD_SETS) return rc ? rc : add_step(list, s, err);
     struct plan_step pods = {.opcode = STEP_CREATE_PODS, .number = number};
@@ -259,7 +260,7 @@ int workload_steps_read(struct settings_reader *r, struct mp steps, const char *
     size_t number = 0;
     int rc = 0;
     for (struct mp_iter it = mp_items(steps); !rc && mp_iter_next(&it);) {
-        struct str opcode = mp_str(settings_get(it.value, "opcode"));
+        struct str opcode = mp_str(workload_field_get(it.value, "opcode"));
         rc = add_steps_of(&list, it.value, ++number, err);
         if (rc) error_wrap(err, rc, "step %zu (%.*s)", number, STR_ARGS(opcode));
     }
