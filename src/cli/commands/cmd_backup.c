@@ -15,6 +15,7 @@
 #include "history/backup/backup_reader.h"
 #include "history/backup/backup_source.h"
 #include "history/backup/backup_writer.h"
+#include "history/backup/rehearsal.h"
 #include "history/replay/replay.h"
 #include "net/tls/tls.h"
 #include "proto/scalar/timefmt.h"
@@ -25,8 +26,8 @@
 static const char about[] =
     "Back up a running or stopped cluster: its state at one revision, and the log up to that\n"
     "revision. The backup is a new directory, which 'logship restore', 'log', 'replay' and\n"
-    "'verify' can read. It is verified as it is written, and PATH appears only when the backup\n"
-    "is complete.\n\n"
+    "'verify' can read. PATH appears only when the backup is complete. The command then\n"
+    "verifies it by restoring it in $TMPDIR.\n\n"
     "  logship backup --to /mnt/monday          # on a master of a 'logship init' cluster\n"
     "  logship backup --kubeconfig admin.conf --to /mnt/monday\n"
     "  logship backup --dir /tmp/ship --to /mnt/monday\n"
@@ -150,6 +151,22 @@ static int backup_by_kubeconfig(const struct backup_args *w, const char *since,
     return rc;
 }
 
+/* The backup is kept in any case, and a lack of scratch space does not make it a failure. */
+static int backup_verify_written(const char *path, struct error *err)
+{
+    struct backup_source from = {0};
+    int rc = backup_source_open(&from, path, err);
+    if (!rc) rc = rehearsal_verify(&from, err);
+    backup_source_close(&from);
+    if (rc == E_CORRUPT) return error_wrap(err, rc, "%s", path);
+    if (rc)
+        fprintf(stderr,
+                "warning: the backup is complete, but could not be verified by a restore in "
+                "$TMPDIR: %s\n",
+                err->text);
+    return 0;
+}
+
 static int backup_run(const struct backup_args *w, struct error *err)
 {
     struct backup_writer *to;
@@ -175,7 +192,7 @@ static int backup_run(const struct backup_args *w, struct error *err)
     digest_hex(&info.state, digest);
     printf("%s\n  cluster  %s\n  revision %" PRIu64 " of %s\n  digest   %s\n", w->to, info.cluster,
            info.revision, time, digest);
-    return 0;
+    return backup_verify_written(w->to, err);
 }
 
 /* If this machine has a master that `logship init` set up, selects that master as the server. */

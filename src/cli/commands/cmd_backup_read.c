@@ -2,7 +2,6 @@
  * the location and the passphrase, and no cluster. */
 #include "cli/commands/commands.h"
 
-#include "base/files.h"
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/backup/backups_call.h"
@@ -17,7 +16,6 @@
 #include "proto/scalar/time_zone.h"
 
 #include <stdio.h>
-#include <unistd.h>
 
 #define FROM_HELP "LOCATION  s3://BUCKET/PREFIX or the directory of the scheduled backups"
 
@@ -138,34 +136,37 @@ int cmd_backup_list(int argc, char **argv)
 }
 
 /* Prints the result for one backup. Returns E_CORRUPT if it cannot be restored with this passphrase. */
-static int verify_backup(struct archive *a, struct archived_backup *b, const char *scratch,
-                         struct error *err)
+static int verify_backup(struct archive *a, struct archived_backup *b)
 {
-    const struct verify_options options = {scratch, bundled_seal_keys_check};
-    int rc = b->has_manifest ? archive_verify(a, b, &options, err)
-                             : error_set(err, E_CORRUPT, "%s", b->verification.problem);
-    if (!rc || rc == E_CORRUPT) printf("%s  %s\n", b->name.text, rc ? err->text : "good");
+    const struct verify_options options = {.check_keys = bundled_seal_keys_check};
+    struct error err = {0};
+    int rc = b->has_manifest ? archive_verify(a, b, &options, &err)
+                             : error_set(&err, E_CORRUPT, "%s", b->verification.problem);
+    printf("%s  %s%s\n", b->name.text, rc && rc != E_CORRUPT ? "could not be verified: " : "",
+           rc ? err.text : "good");
     fflush(stdout);
     return rc;
 }
 
-static int verify_backups(struct archive *a, const char *name, const char *scratch,
-                          struct error *err)
+static int verify_backups(struct archive *a, const char *name, struct error *err)
 {
     inventory_auto struct inventory c = {0};
-    size_t checked = 0, bad = 0;
+    size_t checked = 0, bad = 0, unknown = 0;
     int rc = inventory_load(&c, a, NULL, err);
-    for (struct archived_backup *b = c.backups; !rc && b < c.backups + c.count; b++) {
+    if (rc) return rc;
+    for (struct archived_backup *b = c.backups; b < c.backups + c.count; b++) {
         if (name ? strcmp(name, b->name.text) != 0 : b->state == BACKUP_INCOMPLETE) continue;
-        rc = verify_backup(a, b, scratch, err);
+        rc = verify_backup(a, b);
         checked++;
         bad += rc == E_CORRUPT;
-        if (rc == E_CORRUPT) rc = 0;
+        unknown += rc && rc != E_CORRUPT;
     }
-    if (rc || (checked && !bad)) return rc;
     if (bad)
         return error_set(err, E_CORRUPT, "%zu of %zu backups cannot be fully restored", bad,
                          checked);
+    if (unknown)
+        return error_set(err, E_IO, "%zu of %zu backups could not be verified", unknown, checked);
+    if (checked) return 0;
     return error_set(err, E_NOTFOUND, "%s has no complete backup%s%s", location_url(a->location),
                      name ? " named " : "", str_not_null(name));
 }
@@ -173,13 +174,11 @@ static int verify_backups(struct archive *a, const char *name, const char *scrat
 int cmd_backup_verify(int argc, char **argv)
 {
     static const char about[] =
-        "Verify scheduled backups as the masters do: download and decrypt every file, check the "
-        "hash\n"
-        "chain, and rebuild the state. This also proves that your copy of the passphrase is "
-        "right.\n"
-        "It changes nothing, and needs space in $TMPDIR for one copy of the state.";
+        "Verify scheduled backups as the masters do: restore each one in $TMPDIR, open the\n"
+        "result, and check its state and keys. This also proves that your copy of the passphrase\n"
+        "is right. It changes nothing, and uses at most half of the free space in $TMPDIR.";
     struct archive_args archive = {0};
-    const char *from = NULL, *name = NULL, *temporary = getenv("TMPDIR");
+    const char *from = NULL, *name = NULL;
     const struct option_row rows[] = {
         {.name = "from", OPTION_IN(from), .help = FROM_HELP, .required = true},
         {.name = "backup", OPTION_IN(name), .help = "NAME  backup to verify (default: all)"},
@@ -188,14 +187,9 @@ int cmd_backup_verify(int argc, char **argv)
     int rc = OPTIONS_PARSE("backup verify", about, rows, argc, argv, NULL);
     if (rc) return rc > 0 ? 0 : 2;
     archive_access_auto struct archive_access access = {0};
-    mem_auto char *dir = mem_printf("%s/logship-verify-XXXXXX", temporary ? temporary : "/tmp");
     struct error err = {0};
     rc = archive_access_open(&access, from, &archive, &err);
-    if (!rc && !mkdtemp(dir)) rc = files_errno(&err, "create", dir);
-    if (rc) return cli_fail("backup verify", &err);
-    mem_auto char *scratch = mem_printf("%s/state", dir);
-    rc = verify_backups(&access.archive, name, scratch, &err);
-    rmdir(dir);
+    if (!rc) rc = verify_backups(&access.archive, name, &err);
     return rc ? cli_fail("backup verify", &err) : 0;
 }
 

@@ -196,7 +196,8 @@ static int restore_run(const struct restore_args *w, struct error *err)
     int rc = restore_open_cluster(w->dir, &d, err);
     bool local = rc == 0;
     if (rc && rc != E_NOTFOUND) return rc;
-    rc = backup_source_open(&from, w->fetched ? w->fetched : w->from, err);
+    rc = w->fetched ? backup_source_take(&from, w->fetched, err)
+                    : backup_source_open(&from, w->from, err);
     if (rc == E_LOCKED)
         return error_wrap(err, rc,
                           "'logship backup' copies a running cluster; this needs files "

@@ -1,7 +1,7 @@
 /* The part of `logship verify` that checks a single directory. */
 #include "base/mem.h"
 #include "cli/commands/verify.h"
-#include "history/backup/backup_info.h"
+#include "history/backup/rehearsal.h"
 #include "history/erasure/check.h"
 #include "history/replay/replay.h"
 #include "history/retention/drop.h"
@@ -199,6 +199,14 @@ static int verify_until_still(struct verified *v, FILE *to, struct error *err)
     return verify_open(v, to, err);
 }
 
+static int verify_restore(const struct verified *v, struct error *err)
+{
+    struct backup_source from = {.store = v->store, .is_backup = true};
+    int rc = backup_info_load(v->dir, &from.info, err);
+    if (rc == E_NOTFOUND) return 0; /* The directory is a master's. */
+    return rc ? rc : rehearsal_verify(&from, err);
+}
+
 void verify_directory(const char *dir, FILE *to, struct verified *out)
 {
     struct error err = {0};
@@ -207,9 +215,13 @@ void verify_directory(const char *dir, FILE *to, struct verified *out)
     v.name = slash && slash[1] ? slash + 1 : v.dir;
     fprintf(to, "%s\n", dir);
     int rc = verify_until_still(&v, to, &err);
+    int restored = rc ? 0 : verify_restore(&v, &err);
+    if (restored == E_CORRUPT) rc = restored;
     v.damaged = rc != 0;
     if (rc)
         fprintf(to, "  DAMAGED %s\n", err.text[0] ? err.text : error_string(rc));
+    else if (restored)
+        fprintf(to, "  intact, but could not be verified by a restore in $TMPDIR: %s\n", err.text);
     else
         fputs("  good\n", to);
     *out = v;

@@ -13,6 +13,11 @@ static const char *fetch_directory(const struct machine *m)
     return istr_of(dir);
 }
 
+bool master_fetch_has_written(const struct machine *m, const char *source)
+{
+    return source == fetch_directory(m); /* The path is interned. */
+}
+
 void master_fetch_discard(const struct machine *m)
 {
     (void)folder_discard(fetch_directory(m), NULL); /* The next restore removes any leftovers. */

@@ -10,6 +10,8 @@
  * only checks the options. */
 int master_fetch_backup(struct machine *m, const struct fetch_args *args, const char **source,
                         struct error *err);
+/* Returns whether master_fetch_backup has set `source`. An equal path that the user gave does not count. */
+bool master_fetch_has_written(const struct machine *m, const char *source);
 /* Removes the downloaded backup, if there is one. */
 void master_fetch_discard(const struct machine *m);
 

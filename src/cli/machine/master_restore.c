@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "cli/machine/master_fetch.h"
 #include "cli/machine/master_setup.h"
 #include "cli/machine/service.h"
 #include "master/keys/seal_key.h"
@@ -95,7 +96,9 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
     mem_auto char *mark = mem_printf("%s/%s", path, BACKUP_FILE),
                   *identity = mem_printf("%s/identity", path);
     int rc = files_exists(mark) || !files_exists(identity) ? 0 : service_stop(m, &m->master, err);
-    if (!rc) rc = backup_source_open(&from, path, err);
+    if (!rc)
+        rc = master_fetch_has_written(m, path) ? backup_source_take(&from, path, err)
+                                               : backup_source_open(&from, path, err);
     if (rc) return rc;
     struct restore_options options = {.into = m->data_dir,
                                       .alone = true,

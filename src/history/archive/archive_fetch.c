@@ -121,8 +121,10 @@ static int fetch_write(struct archive *a, struct archived_backup *b, const struc
     struct archive_progress progress = {0};
     int rc = backup_writer_open(&sink.writer, o->to, err);
     if (rc) return rc;
+    backup_writer_set_scratch(sink.writer, o->scratch);
+    if (o->verifies) backup_writer_expect(sink.writer, &b->manifest.info);
     rc = archive_read(a, b, o->limit, &sink.sink, &progress, err);
-    if (rc == E_CORRUPT) rc = fetch_explain_damage(&progress, err);
+    if (rc == E_CORRUPT && !o->verifies) rc = fetch_explain_damage(&progress, err);
     if (!rc && !progress.end.revision)
         rc = error_set(err, E_GONE, "the cluster did not exist yet at --at");
     if (!rc) rc = backup_writer_end_here(sink.writer, last_master, err);
@@ -132,6 +134,14 @@ static int fetch_write(struct archive *a, struct archived_backup *b, const struc
     }
     out->reached_limit = progress.reached_limit;
     return backup_writer_finish(sink.writer, &out->info, err);
+}
+
+int archive_fetch_to_verify(struct archive *a, struct archived_backup *b, const char *to,
+                            const struct scratch_dir *scratch, struct error *err)
+{
+    const struct fetch_options options = {
+        .to = to, .limit = ARCHIVE_NO_LIMIT, .scratch = scratch, .verifies = true};
+    return fetch_write(a, b, &options, 0, &(struct fetch_result){0}, err);
 }
 
 /* Returns the last readable backup of b's cluster before `end`, or NULL. */

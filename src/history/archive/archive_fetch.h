@@ -5,11 +5,15 @@
 
 #include "history/archive/archive_read.h"
 
+struct scratch_dir;
+
 struct fetch_options {
     const char *to; /* The directory to create. */
     const char *
         backup; /* The name of the backup to use, or NULL to choose the one that covers the limit. */
     struct archive_limit limit;
+    const struct scratch_dir *scratch; /* The scratch directory that contains `to`, or NULL. */
+    bool verifies;                     /* Only archive_fetch_to_verify sets this. */
 };
 
 struct fetch_result {
@@ -23,5 +27,8 @@ struct fetch_result {
 };
 int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch_result *out,
                   struct error *err);
+/* Fetches all data of a backup that has a manifest, and also compares it with the state that the manifest records. */
+int archive_fetch_to_verify(struct archive *a, struct archived_backup *b, const char *to,
+                            const struct scratch_dir *scratch, struct error *err);
 
 #endif

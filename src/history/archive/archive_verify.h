@@ -1,5 +1,4 @@
-/* Verifies a backup by doing what a restore does: it downloads and decrypts every file, rebuilds the hash chain, and
- * folds the whole log. Unlike a restore, it does not store the log, so it needs disk space only for one keyframe. */
+/* Verifies a scheduled backup by restoring it (history/backup/rehearsal.h). */
 #ifndef LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_VERIFY_H
 #define LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_VERIFY_H
 
@@ -8,8 +7,7 @@
 struct world;
 
 struct verify_options {
-    const char
-        *scratch; /* A directory that does not exist or is empty. It is removed afterwards. */
+    const char *scratch; /* The prefix for scratch_dir_open, which may be NULL. */
     /* Checks that the backup's key bundles (key_bundle.h) fit the final state, and returns E_CORRUPT otherwise. */
     int (*check_keys)(struct mp bundles, struct world *state, struct error *err);
 };

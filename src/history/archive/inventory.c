@@ -26,6 +26,7 @@ static const struct record_layout manifest_layout =
                MEMBER(stored_manifest, m.first_ms, "firstTime"));
 static const struct record_layout verification_layout = LAYOUT_MAP(
     verification, MEMBER(verification, time_ms, "time"), MEMBER(verification, problem, "problem"),
+    MEMBER(verification, restored, "restored", .optional = true),
     MEMBER(verification, is_unreadable, "unreadable", .empty = RECORD_EMPTY_OMITTED));
 
 int inventory_put_manifest(struct archive *a, const struct archived_backup *b, struct error *err)
@@ -39,6 +40,8 @@ int inventory_put_manifest(struct archive *a, const struct archived_backup *b, s
 
 static void inventory_set_verification(struct archived_backup *b, const struct verification *v)
 {
+    static const struct verification none;
+    if (!v->restored && !v->problem[0]) v = &none;
     b->verification = *v;
     b->state = !v->time_ms ? BACKUP_UNVERIFIED : v->problem[0] ? BACKUP_DAMAGED : BACKUP_VERIFIED;
     if (v->is_unreadable) b->state = BACKUP_UNREADABLE;

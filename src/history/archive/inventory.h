@@ -22,6 +22,7 @@ struct verification {
     int64_t time_ms; /* When the verification began, or 0 if there was none. */
     char problem[sizeof((struct error *)0)->text]; /* The damage that was found, or "". */
     bool is_unreadable; /* The problem is not damage, but a file that could not be read. */
+    bool restored; /* The backup was restored. Older versions only read it, which does not count. */
 };
 
 enum backup_state {

@@ -3,6 +3,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "history/backup/backup_internal.h"
+#include "history/backup/scratch_dir.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,20 +25,42 @@ static int complete_check_log(struct backup_writer *w, struct error *err)
     return error_set(err, E_CORRUPT, "the entries are not those of the master's log");
 }
 
+/* Folds the log up to this revision or to its end, and saves keyframes on the way. */
+static int complete_fold_to(struct backup_writer *w, uint64_t revision, struct error *err)
+{
+    struct world *world = replay_world(w->replay);
+    int rc = 0;
+    while (!rc && world->revision < revision) {
+        uint64_t next_keyframe = world->index + STATE_SPACING;
+        world_begin_bulk(world);
+        while (!rc && world->revision < revision && world->index < next_keyframe)
+            rc = replay_step(w->replay, 0, err);
+        world_end_bulk(world);
+        if (rc == E_NOTFOUND) return 0;
+        if (!rc && world->index >= next_keyframe) rc = backup_writer_save_state(w, err);
+    }
+    return rc;
+}
+
+static int complete_check_expected(struct backup_writer *w, struct error *err)
+{
+    struct digest chain;
+    if (w->expected->index > w->info.index)
+        return error_set(err, E_CORRUPT, "its log is cut short");
+    int rc = store_chain_at(w->store, w->expected->index, &chain, err);
+    if (!rc) rc = complete_fold_to(w, w->expected->revision, err);
+    if (rc || (digest_equal(&chain, &w->expected->chain) &&
+               digest_equal(&replay_world(w->replay)->digest, &w->expected->state)))
+        return rc;
+    return error_set(err, E_CORRUPT, "its log does not lead to the state that the master had");
+}
+
 static int complete_fold(struct backup_writer *w, struct error *err)
 {
-    uint64_t saved = 0;
-    int rc = replay_open(&w->replay, w->store, UINT64_MAX, err);
-    if (rc) return rc;
-    const struct world *world = replay_world(w->replay);
-    saved = world->index;
-    while (!(rc = replay_step(w->replay, 0, err))) {
-        if (world->index - saved < STATE_SPACING) continue;
-        saved = world->index;
-        rc = backup_writer_save_state(w, err);
-        if (rc) return rc;
-    }
-    return rc == E_NOTFOUND ? 0 : rc;
+    int rc = replay_open_for(&w->replay, w->store, UINT64_MAX,
+                             w->scratch ? w->scratch->canceled : NULL, err);
+    if (!rc && w->expected) rc = complete_check_expected(w, err);
+    return rc ? rc : complete_fold_to(w, UINT64_MAX, err);
 }
 
 int backup_writer_complete(struct backup_writer *w, struct error *err)
@@ -77,6 +100,7 @@ int backup_writer_save_world(struct backup_writer *w, struct world *world, struc
     struct keyframe_writer *k;
     int rc = store_term_at(w->store, meta.index, &meta.term, err);
     if (!rc) rc = store_chain_at(w->store, meta.index, &meta.chain, err);
+    if (!rc && w->scratch) rc = scratch_dir_check_space(w->scratch, replay_state_bytes(world), err);
     if (!rc) rc = keyframe_create(w->store, &meta, &k, err);
     if (rc) return rc;
     rc = replay_save_state(world, k, err);

@@ -24,11 +24,18 @@ struct backup_writer {
     uint64_t members[STORE_PEERS_MAX];
     /* The folded state, which is available once everything has arrived. */
     struct replay *replay;
+    const struct scratch_dir *scratch;  /* See backup_writer_set_scratch. */
+    const struct backup_info *expected; /* See backup_writer_expect. */
 };
 
 /* Verifies the received log and folds it, so that w->replay holds the final state, and fills in the rest of w->info.
  * Call it after the last frame. */
 int backup_writer_complete(struct backup_writer *w, struct error *err);
+/* Moves the backup in `dir` into a new writer, which is then as if it had received and completed that backup. */
+int backup_writer_take_over(struct backup_writer *w, const char *dir, struct error *err);
+/* Gives a directory its final name, after syncing it unless the writer is in a scratch directory. */
+int backup_writer_rename(const struct backup_writer *w, const char *partial, const char *path,
+                         struct error *err);
 /* Saves the current state of w->replay as a keyframe. */
 int backup_writer_save_state(struct backup_writer *w, struct error *err);
 int backup_writer_save_world(struct backup_writer *w, struct world *world, struct error *err);

@@ -131,6 +131,14 @@ int backup_source_open(struct backup_source *out, const char *dir, struct error 
     return 0;
 }
 
+int backup_source_take(struct backup_source *out, const char *dir, struct error *err)
+{
+    struct backup_info info;
+    int rc = backup_info_load(dir, &info, err);
+    if (!rc) *out = (struct backup_source){.info = info, .dir = mem_strdup(dir), .is_backup = true};
+    return rc;
+}
+
 void backup_source_close(struct backup_source *s)
 {
     store_close(s->store);

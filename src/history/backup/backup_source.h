@@ -10,7 +10,7 @@
 enum { SOURCE_MASTERS = 64 };
 
 struct backup_source {
-    struct store *store;
+    struct store *store;     /* The store, or NULL after backup_source_take. */
     struct backup_info info; /* The description to pass to backup_reader_open. */
     char *dir;               /* The directory that is actually read. */
     bool is_backup;
@@ -28,6 +28,9 @@ struct backup_source {
  * time. Damaged logs are skipped with a message on stderr. Returns E_LOCKED if a directory is in use, E_NOTFOUND if
  * there is no data, and E_CORRUPT if no log is intact. */
 int backup_source_open(struct backup_source *out, const char *dir, struct error *err);
+/* Describes a backup that this process has just downloaded. A restore on the same file system then uses up its files,
+ * which saves the time and the space for a second copy. */
+int backup_source_take(struct backup_source *out, const char *dir, struct error *err);
 /* Fills in s->info from the files of a master, which may be running. s->store must already be open. */
 int backup_source_describe(struct backup_source *s, struct error *err);
 void backup_source_close(struct backup_source *s);

@@ -4,11 +4,13 @@
 #include "base/mem.h"
 #include "history/backup/backup_folder.h"
 #include "history/backup/backup_reader.h"
+#include "history/backup/scratch_dir.h"
 #include "raft/wire/wire.h"
 
 #include <endian.h>
 #include <inttypes.h>
 #include <raft.h>
+#include <stdio.h>
 
 int backup_writer_open(struct backup_writer **out, const char *path, struct error *err)
 {
@@ -23,6 +25,16 @@ int backup_writer_open(struct backup_writer **out, const char *path, struct erro
     else
         *out = w;
     return rc;
+}
+
+void backup_writer_set_scratch(struct backup_writer *w, const struct scratch_dir *d)
+{
+    w->scratch = d;
+}
+
+void backup_writer_expect(struct backup_writer *w, const struct backup_info *info)
+{
+    w->expected = info;
 }
 
 /* Handles the first frame, which describes the backup. */
@@ -97,18 +109,24 @@ static int writer_configuration(struct backup_writer *w, struct str bytes, uint6
     return 0;
 }
 
+static int writer_note_keyframe(struct backup_writer *w, uint64_t revision, struct error *err)
+{
+    struct keyframe *k;
+    int rc = keyframe_open(w->store, revision, &k, err);
+    if (rc) return rc;
+    rc = writer_configuration(w, keyframe_meta(k)->configuration,
+                              keyframe_meta(k)->configuration_index, err);
+    keyframe_close(k);
+    return rc;
+}
+
 /* Finishes the received keyframe, and resets the log so that it continues after that state. */
 static int writer_keyframe_done(struct backup_writer *w, struct error *err)
 {
     struct keyframe_meta meta;
     int rc = keyframe_receive_finish(w->keyframe, &meta, err);
     w->keyframe = NULL;
-    struct keyframe *k;
-    if (!rc) rc = keyframe_open(w->store, meta.revision, &k, err);
-    if (rc) return rc;
-    rc = writer_configuration(w, keyframe_meta(k)->configuration,
-                              keyframe_meta(k)->configuration_index, err);
-    keyframe_close(k);
+    if (!rc) rc = writer_note_keyframe(w, meta.revision, err);
     if (!rc && meta.index > w->info.index)
         rc = error_set(err, E_CORRUPT, "the state is newer than the backup");
     return rc ? rc : store_reset(w->store, meta.index, meta.term, &meta.chain, err);
@@ -166,8 +184,9 @@ static int writer_records(struct backup_writer *w, const struct wire *f, struct 
 }
 
 /* Masters on the same disk stop creating objects when space is low, so the backup fails before that happens. */
-static int writer_check_space(struct backup_writer *w, struct error *err)
+static int writer_check_space(struct backup_writer *w, uint64_t bytes, struct error *err)
 {
+    if (w->scratch) return scratch_dir_check_space(w->scratch, bytes, err);
     if (!store_usage(w->store).low) return 0;
     return error_set(err, E_FULL,
                      "%s: no space left, but for what masters need on this disk to go on", w->path);
@@ -177,7 +196,7 @@ static int writer_frame(struct backup_writer *w, struct str frame, struct error 
 {
     struct wire f;
     if (!w->begun) return writer_begin(w, frame, err);
-    int rc = writer_check_space(w, err);
+    int rc = writer_check_space(w, frame.n, err);
     if (!rc) rc = wire_read(frame, &f, err);
     if (rc) return rc;
     if (f.type == WIRE_CHUNK) return writer_chunk(w, &f, err);
@@ -208,7 +227,9 @@ int backup_writer_add_records(struct backup_writer *w, const struct record *reco
 {
     if (!w->begun || w->keyframe || records->index != store_bounds(w->store).last_index + 1)
         return error_set(err, E_CORRUPT, "entry %" PRIu64 " came out of order", records->index);
-    int rc = writer_check_space(w, err);
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < count; i++) bytes += sizeof *records + records[i].payload.n;
+    int rc = writer_check_space(w, bytes, err);
     for (size_t i = 0; !rc && i < count; i++) rc = writer_note(w, &records[i], err);
     return rc ? rc : store_append(w->store, records, count, err);
 }
@@ -227,6 +248,52 @@ int backup_writer_end_here(struct backup_writer *w, uint64_t last_master, struct
     return has_new_term ? store_hard_state_set(w->store, w->info.term, 0, err) : 0;
 }
 
+/* Finds the masters in the stored log. *base receives the revision of the keyframe before the log, if there is one. */
+static int writer_note_store(struct backup_writer *w, uint64_t *base, struct error *err)
+{
+    const struct log_bounds bounds = store_bounds(w->store);
+    mem_auto char *dir = mem_printf("%s/keyframes", w->partial);
+    mem_auto uint64_t *revisions = NULL;
+    struct store_cursor *cursor;
+    struct record record;
+    size_t count = 0;
+    int rc = bounds.first_index > 1 ? files_numbers(dir, ".mdb", &revisions, &count, err) : 0;
+    if (count) *base = revisions[0];
+    if (count) rc = writer_note_keyframe(w, *base, err);
+    if (rc || bounds.last_index < bounds.first_index) return rc;
+    if ((rc = store_cursor_open(w->store, bounds.first_index, &cursor, err))) return rc;
+    while (!rc && !(rc = store_cursor_next(cursor, &record, err)))
+        rc = writer_note(w, &record, err);
+    store_cursor_close(cursor);
+    return rc == E_NOTFOUND ? 0 : rc;
+}
+
+int backup_writer_take_over(struct backup_writer *w, const char *dir, struct error *err)
+{
+    mem_auto char *description = mem_printf("%s/%s", w->partial, BACKUP_FILE);
+    const struct store_options options = {.dir = w->partial, .no_sync = true};
+    uint64_t base = 0;
+    int rc = backup_info_load(dir, &w->info, err);
+    if (!rc && rename(dir, w->partial)) rc = files_errno(err, "rename", dir);
+    if (!rc) rc = files_remove(description, err);
+    if (!rc) rc = store_open(&w->store, &options, err);
+    w->begun = !rc;
+    if (!rc) rc = writer_note_store(w, &base, err);
+    if (!rc) rc = backup_writer_complete(w, err);
+    /* A stream would not have carried the keyframe of the final state, unless the log begins there. */
+    mem_auto char *last =
+        mem_printf("%s/keyframes/%020" PRIu64 ".mdb", w->partial, w->info.revision);
+    return rc || base == w->info.revision ? rc : files_remove(last, err);
+}
+
+/* Syncing a large scratch directory would delay the commits of a master on the same disk. */
+int backup_writer_rename(const struct backup_writer *w, const char *partial, const char *path,
+                         struct error *err)
+{
+    if (!w->scratch) return folder_publish(partial, path, err);
+    return rename(partial, path) ? files_errno(err, "rename to", path) : 0;
+}
+
 /* Writes the backup's description and renames the directory to its final name. */
 static int writer_publish(struct backup_writer *w, struct error *err)
 {
@@ -234,7 +301,7 @@ static int writer_publish(struct backup_writer *w, struct error *err)
     mem_auto char *path = mem_printf("%s/%s", w->partial, BACKUP_FILE);
     backup_info_write(&w->info, &json);
     int rc = files_replace(path, json.data, json.len, 0600, false, err);
-    return rc ? rc : folder_publish(w->partial, w->path, err);
+    return rc ? rc : backup_writer_rename(w, w->partial, w->path, err);
 }
 
 int backup_writer_finish(struct backup_writer *w, struct backup_info *out, struct error *err)

@@ -11,8 +11,13 @@
 
 struct backup_writer;
 struct record;
+struct scratch_dir;
 /* Starts writing a backup to `path`. Returns E_EXISTS if the path is already in use. */
 int backup_writer_open(struct backup_writer **out, const char *path, struct error *err);
+/* Makes the writer keep to the limits of the scratch directory that contains its path. `d` may be NULL. */
+void backup_writer_set_scratch(struct backup_writer *w, const struct scratch_dir *d);
+/* Makes the writer check that the log passes through this state. `info` must outlive the writer. */
+void backup_writer_expect(struct backup_writer *w, const struct backup_info *info);
 /* Processes the next bytes of the stream, which need not end at a frame boundary. */
 int backup_writer_write(struct backup_writer *w, const void *bytes, size_t n, struct error *err);
 /* Appends entries that continue the log, instead of frames that hold them. They may go beyond the end that the stream's

@@ -42,6 +42,7 @@ static int restore_copy(struct restore *r, const struct backup_source *from, str
 {
     struct backup_reader *reader;
     buf_auto struct buf frame = BUF_INIT;
+    if (!from->store) return backup_writer_take_over(r->first, from->dir, err);
     int rc = backup_reader_open(&reader, from->store, &from->info, 0, err);
     if (rc) return rc;
     while (!rc && !(rc = backup_reader_next(reader, &frame, err))) {
@@ -169,6 +170,7 @@ static int restore_found_quorum(struct restore *r, struct error *err)
     if (!rc) rc = restore_skip_revisions(r, err);
     if (!rc) rc = restore_pause_backups(r, err);
     if (!rc) rc = restore_forget_sites(r, err);
+    r->result.state = replay_world(w->replay)->digest;
     return rc ? rc : backup_writer_save_state(w, err);
 }
 
@@ -217,7 +219,7 @@ static int restore_publish(const struct restore *r, struct error *err)
     int rc = 0;
     for (unsigned k = 1; !rc && k <= r->result.masters; k++) {
         mem_auto char *partial = restore_partial(r, k), *path = restore_path(r, k);
-        rc = folder_publish(partial, path, err);
+        rc = backup_writer_rename(r->first, partial, path, err);
     }
     return rc;
 }
@@ -290,6 +292,7 @@ int restore_masters(const struct backup_source *from, const struct restore_optio
     int rc = files_make_dirs(options->into, err);
     if (!rc) rc = backup_writer_open(&r.first, first, err);
     if (rc) return rc;
+    backup_writer_set_scratch(r.first, options->scratch);
     rc = restore_write(&r, from, err);
     backup_writer_abandon(r.first);
     for (unsigned k = 2; k <= r.result.masters; k++) {

@@ -17,6 +17,7 @@
 #include "history/backup/backup_source.h"
 
 struct object;
+struct scratch_dir;
 struct world;
 
 struct restore_preview {
@@ -29,6 +30,7 @@ struct restore_preview {
 struct restore_result {
     struct backup_info info; /* The description of the data that was restored. */
     uint64_t revision;       /* The new cluster continues after this revision. */
+    struct digest state;     /* The digest of the state with which the new masters start. */
     bool paused_backups;     /* The cluster has scheduled backups. */
     unsigned masters;
     uint64_t ids[STORE_PEERS_MAX]; /* The IDs of the new masters, indexed by member slot - 1. */
@@ -44,6 +46,7 @@ struct restore_options {
     /* The highest master ID that is in use, in addition to those that the source knows about. */
     uint64_t last_master;
     int64_t now_ms;
+    const struct scratch_dir *scratch; /* The scratch directory that contains `into`, or NULL. */
     /* An optional callback that inspects the restored state before any directory gets its final name. An error aborts
      * the restore. */
     int (*check)(void *ctx, const struct restore_preview *preview, struct error *err);

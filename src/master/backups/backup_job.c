@@ -4,7 +4,9 @@
 #include "base/mem.h"
 #include "history/archive/plan.h"
 #include "history/backup/schedule_secret.h"
+#include "history/backup/scratch_dir.h"
 #include "master/backups/backup_run.h"
+#include "master/backups/detached_thread.h"
 #include "master/endpoints/endpoints.h"
 #include "master/sites/sites.h"
 #include "proto/scalar/timefmt.h"
@@ -41,7 +43,6 @@ static void job_start_run(struct backup_job *job, struct core *core,
                           const struct backup_info *state)
 {
     schedule_auto struct backup_schedule copy = {0};
-    if (!job->scratch) job->scratch = mem_printf("%s/backup-check", core->options.data_dir);
     uint64_t promoted = last_promotion(sites_view(core->sites));
     const struct backup_run_options options = {.store = core->store,
                                                .gate = &core->gate.gate,
@@ -127,6 +128,20 @@ static void job_lead(struct backup_job *job, struct core *core, struct object *s
         job_run_schedule(job, core, lines);
 }
 
+static void *job_sweep(void *prefix)
+{
+    scratch_dir_sweep(prefix);
+    mem_free(prefix);
+    return NULL;
+}
+
+/* A master that has crashed during a verification may never lead again, so it removes the remains when it starts. */
+static void job_prepare_scratch(struct backup_job *job, const struct core *core)
+{
+    job->scratch = mem_printf("%s/backup-check", core->options.data_dir);
+    detached_thread_start(job_sweep, mem_strdup(job->scratch));
+}
+
 void backup_job_tick(struct backup_job *job, struct core *core)
 {
     struct backup_status *status = &core->members.own.backups;
@@ -135,6 +150,7 @@ void backup_job_tick(struct backup_job *job, struct core *core)
     const struct member *leader = members_get(&core->members, quorum.leader_id);
     struct object *secret = schedule_secret_find(core->world);
     buf_auto struct buf lines = BUF_INIT;
+    if (!job->scratch) job_prepare_scratch(job, core);
     job_read_schedule(job, secret);
     /* Followers repeat the leader's figures, so that a new leader knows them even while the location is down. */
     if (leader && leader->known) *status = leader->peer_status.backups;

@@ -138,26 +138,12 @@ static int keeper_take(struct keeper *k, const struct backup_info *state, struct
     return keeper_load(k, state->cluster, err);
 }
 
-/* A stopped run may still be verifying, so each verification takes the lowest directory number that is free. Reusing
- * the numbers means that the remains of a crash are replaced. */
-static int keeper_verify_in_scratch(struct keeper *k, struct archived_backup *b, struct error *err)
-{
-    enum { SCRATCH_DIRS = 32 };
-    static atomic_bool in_use[SCRATCH_DIRS];
-    unsigned number = 0;
-    while (number < SCRATCH_DIRS && atomic_exchange(&in_use[number], true)) number++;
-    if (number == SCRATCH_DIRS) return error_set(err, E_BUSY, "earlier verifications still hang");
-    mem_auto char *scratch = mem_printf("%s-%u", k->run->options.scratch, number);
-    int rc = archive_verify(k->archive, b,
-                            &(struct verify_options){scratch, bundled_seal_keys_check}, err);
-    in_use[number] = false;
-    return rc;
-}
-
 static int keeper_verify(struct keeper *k, struct archived_backup *b, struct error *err)
 {
     struct verification result = {.time_ms = backup_run_now_ms(k->run)};
-    int rc = keeper_verify_in_scratch(k, b, err);
+    const struct verify_options options = {k->run->options.scratch, bundled_seal_keys_check};
+    int rc = archive_verify(k->archive, b, &options, err);
+    result.restored = !rc;
     if (rc == E_CORRUPT) memcpy(result.problem, err->text, sizeof result.problem);
     if (!rc) trace_info("backup", "%s is verified", b->name.text);
     if (!rc || rc == E_CORRUPT) rc = inventory_put_verification(k->archive, b, &result, err);

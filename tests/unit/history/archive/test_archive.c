@@ -7,6 +7,9 @@
 #include "history/archive/key_bundle.h"
 #include "history/archive/upload.h"
 #include "history/backup/backup_folder.h"
+#include "history/backup/schedule_secret.h"
+#include "history/backup/scratch_dir.h"
+#include "proto/record/record.h"
 
 #include <glob.h>
 
@@ -282,6 +285,67 @@ static void a_backup_of_another_history_is_not_continued(void **state)
     archive_test_close(&a);
 }
 
+static int expect_paused_schedule(struct mp bundles, struct world *state, struct error *err)
+{
+    (void)bundles, (void)err;
+    return schedule_secret_is_paused(schedule_secret_find(state)) ? 0 : E_INVALID;
+}
+
+static void verification_restores_and_leaves_nothing_behind(void **state)
+{
+    struct archive_test a;
+    struct scratch_dir in_use;
+    glob_t left;
+    archive_test_open(&a, *state);
+    mem_auto char *crashed = mem_printf("%s-0.partial/log", a.fetched),
+                  *pattern = mem_printf("%s*", a.fetched);
+    take_backup(&a, true);
+    fixture_secret(a.t, ++a.revision, SCHEDULE_SECRET, "Opaque");
+    copy_log(&a, &a.copy);
+    assert_ok(a.t, scratch_dir_open(&in_use, a.fetched, &a.t->err));
+    assert_ok(a.t, files_make_dirs(crashed, &a.t->err));
+    const struct verify_options options = {a.fetched, expect_paused_schedule};
+    assert_ok(a.t, archive_verify(&a.archive, newest(&a), &options, &a.t->err));
+    assert_int_equal(glob(pattern, 0, NULL, &left), 0);
+    assert_int_equal(left.gl_pathc, 1);
+    assert_string_equal(left.gl_pathv[0], in_use.path);
+    globfree(&left);
+    scratch_dir_close(&in_use);
+    archive_test_close(&a);
+}
+
+static void a_lack_of_space_is_not_damage(void **state)
+{
+    struct archive_test a;
+    struct scratch_dir full;
+    archive_test_open(&a, *state);
+    take_backup(&a, true);
+    assert_ok(a.t, scratch_dir_open(&full, a.fetched, &a.t->err));
+    full.keep_free_bytes = UINT64_MAX;
+    struct archived_backup *b = newest(&a);
+    assert_int_equal(archive_fetch_to_verify(&a.archive, b, a.fetched, &full, &a.t->err), E_FULL);
+    b->manifest.bytes = UINT64_MAX;
+    assert_int_equal(verify(&a, b), E_FULL);
+    scratch_dir_close(&full);
+    archive_test_close(&a);
+}
+
+static void a_backup_that_an_older_version_only_read_is_unverified(void **state)
+{
+    struct archive_test a;
+    buf_auto struct buf mark = BUF_INIT;
+    archive_test_open(&a, *state);
+    take_backup(&a, true);
+    record_write(&mark, RECORD(FIELD_INT("time", NOW_MS), FIELD_TEXT("problem", "")));
+    assert_ok(
+        a.t, archive_put(&a.archive, newest(&a)->name.text, "verified", buf_str(&mark), &a.t->err));
+    assert_int_equal(newest(&a)->state, BACKUP_UNVERIFIED);
+    const struct verification restored = {.time_ms = NOW_MS, .restored = true};
+    assert_ok(a.t, inventory_put_verification(&a.archive, newest(&a), &restored, &a.t->err));
+    assert_int_equal(newest(&a)->state, BACKUP_VERIFIED);
+    archive_test_close(&a);
+}
+
 int main(void)
 {
     schema_init();
@@ -290,6 +354,9 @@ int main(void)
         story(the_log_that_reaches_furthest_is_used),
         story(a_clock_that_was_ahead_once_does_not_end_a_restore),
         story(a_lost_manifest_does_not_lead_to_an_older_state),
+        story(verification_restores_and_leaves_nothing_behind),
+        story(a_lack_of_space_is_not_damage),
+        story(a_backup_that_an_older_version_only_read_is_unverified),
         story(damage_to_any_file_is_found),
         story(a_backup_of_another_history_is_not_continued),
     };
