@@ -119,6 +119,29 @@ class Directory(Story):
         self.passphrase.write_text("another passphrase")
         self.assert_refused(self.fetch(check=False), "encrypted with another passphrase")
 
+    def test_a_rehearsal_reports_what_came_back(self):
+        c, kept, single = self.cluster, self.folder / "kept", self.folder / "single"
+        create(c, "db", SECRETS, {"metadata": {"name": "db"}, "stringData": {"password": "first"}})
+        self.schedule()
+        revision = create(c, "rehearsed")
+        wait_until_copied(c, create(c, "after-the-rehearsed-time"))
+        rehearse = "backup", "rehearse", *self.source, "--at", revision, "--dir", kept
+        self.assertRegex(c.logship(*rehearse).stdout,
+                         rf"(?s)opened in .* revision {revision} .* \d+ configmaps\n.*decrypt ([1-9]\d*) of \1 Secrets")
+        master, = kept.iterdir()
+        c.logship("verify", "--dir", master)
+        log = c.logship("log", "--dir", master, "--last", 20).stdout
+        self.assertIn("default/rehearsed", log)
+        self.assertNotIn("after-the-rehearsed-time", log)
+        self.assert_refused(c.logship(*rehearse, check=False), "nothing is overwritten")
+
+        logship(c, "backup", "--dir", c.dir, "--to", single)
+        rehearse = "backup", "rehearse", "--from", single
+        self.assertIn("the Secrets were not checked", c.logship(*rehearse).stdout)
+        c.logship(*rehearse, "--seal-key", c.dir / "seal.key")
+        (self.folder / "wrong").write_bytes(bytes(range(32)))
+        self.assert_refused(c.logship(*rehearse, "--seal-key", self.folder / "wrong", check=False), "default/db")
+
     def test_a_damaged_backup(self):
         c = self.cluster
         self.schedule()

@@ -89,7 +89,7 @@ int fetch_args_run(const struct fetch_args *f, const char *source, const char *t
                    struct fetch_result *out, struct error *err)
 {
     archive_access_auto struct archive_access access = {0};
-    struct fetch_options options = {.to = to, .backup = f->backup};
+    struct fetch_options options = {.to = to, .backup = f->backup, .scratch = f->scratch};
     char time[TIME_TEXT];
     *out = (struct fetch_result){0};
     int rc = fetch_read_limit(f->at, &options.limit, err);

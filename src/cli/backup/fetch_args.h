@@ -8,6 +8,7 @@
 struct fetch_args {
     struct archive_args archive;
     const char *at, *backup;
+    const struct scratch_dir *scratch; /* The scratch directory to fetch into, or NULL. */
 };
 
 #define FETCH_OPTIONS(f)                                                                           \

@@ -41,19 +41,18 @@ static const char about[] =
     "  list         list the backups\n"
     "  now          take a backup now\n"
     "  verify       check backups and your passphrase, without a cluster\n"
+    "  rehearse     try a restore without disturbing the running cluster\n"
     "  fetch        download a backup for 'logship log' and 'replay'\n"
     "  delete       delete a backup before it expires\n"
     "  resume       continue the backups after a restore\n"
     "  unschedule   stop taking backups";
 
-static const struct verb backup_subcommands[] = {{.name = "schedule", .run = cmd_backup_schedule},
-                                                 {.name = "list", .run = cmd_backup_list},
-                                                 {.name = "now", .run = cmd_backup_action},
-                                                 {.name = "verify", .run = cmd_backup_verify},
-                                                 {.name = "fetch", .run = cmd_backup_fetch},
-                                                 {.name = "delete", .run = cmd_backup_action},
-                                                 {.name = "resume", .run = cmd_backup_resume},
-                                                 {.name = "unschedule", .run = cmd_backup_action}};
+static const struct verb backup_subcommands[] = {
+    {.name = "schedule", .run = cmd_backup_schedule}, {.name = "list", .run = cmd_backup_list},
+    {.name = "now", .run = cmd_backup_action},        {.name = "verify", .run = cmd_backup_verify},
+    {.name = "rehearse", .run = cmd_backup_rehearse}, {.name = "fetch", .run = cmd_backup_fetch},
+    {.name = "delete", .run = cmd_backup_action},     {.name = "resume", .run = cmd_backup_resume},
+    {.name = "unschedule", .run = cmd_backup_action}};
 
 struct backup_args {
     const char *dir, *server, *ca, *cert, *key, *to, *since, *kubeconfig, *context;

@@ -27,6 +27,8 @@ int cmd_masters(int argc, char **argv);
 bool cmd_masters_has_subcommand(const char *verb);
 int cmd_backup_schedule(int argc, char **argv); /* Runs `logship backup schedule`. */
 int cmd_backup_resume(int argc, char **argv);   /* Runs `logship backup resume`. */
+/* Runs `logship backup rehearse`. */
+int cmd_backup_rehearse(int argc, char **argv);
 /* Runs `logship backup now`, `delete` or `unschedule`. */
 int cmd_backup_action(int argc, char **argv);
 int cmd_backup_list(int argc, char **argv);   /* Runs `logship backup list`. */

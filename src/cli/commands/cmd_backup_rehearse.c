@@ -1,0 +1,153 @@
+/* `logship backup rehearse` tries a restore and reports the result. It only reads the source, and starts no master. */
+#include "cli/commands/commands.h"
+
+#include "actors/objects/world/world.h"
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/mem.h"
+#include "cli/backup/fetch_args.h"
+#include "history/backup/backup_folder.h"
+#include "history/backup/rehearsal.h"
+#include "master/backups/bundled_seal_keys.h"
+#include "master/members/key_check.h"
+#include "proto/scalar/timefmt.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static const char about[] =
+    "Rehearse a restore: restore a backup into a scratch directory, open the result as a\n"
+    "master would, and report what came back and how long that took. The command only reads\n"
+    "the backups, contacts nothing else, writes no keys and needs no root, so it is safe\n"
+    "while the cluster runs.\n\n"
+    "  logship backup rehearse --from s3://backups/prod --passphrase-file passphrase --at 20m\n"
+    "  logship backup rehearse --from /mnt/monday --seal-key seal.key --dir /tmp/rehearsal";
+
+struct rehearse_args {
+    const char *from, *dir, *seal_key;
+    struct fetch_args fetch;
+};
+
+static int rehearse_open_scratch(const char *dir, struct scratch_dir *out, struct error *err)
+{
+    if (!dir) return scratch_dir_open(out, NULL, err);
+    mem_auto char *prefix = mem_printf("%s/.logship-scratch", dir);
+    scratch_dir_sweep(prefix);
+    int rc = folder_check_free(dir, err);
+    if (!rc) rc = files_make_dirs(dir, err);
+    return rc ? rc : scratch_dir_open(out, prefix, err);
+}
+
+/* Adds the keys of scheduled backups to `seal`. */
+static int rehearse_open_source(const struct rehearse_args *w, const struct scratch_dir *scratch,
+                                struct backup_source *out, struct seal_file *seal,
+                                struct error *err)
+{
+    mem_auto char *to = mem_printf("%s/fetched", scratch->path);
+    struct fetch_args fetch = w->fetch;
+    struct fetch_result fetched = {0};
+    bool is_location;
+    int rc = fetch_args_detect(&fetch, w->from, &is_location, err);
+    if (rc) return rc;
+    if (!is_location) return backup_source_open(out, w->from, err);
+    fetch.scratch = scratch;
+    rc = fetch_args_run(&fetch, w->from, to, &fetched, err);
+    if (!rc) rc = bundled_seal_keys_add(mp_read_buf(&fetched.bundles), seal, err);
+    buf_free(&fetched.bundles);
+    return rc ? rc : backup_source_take(out, to, err);
+}
+
+static void rehearse_print_state(const struct rehearsal *r, uint64_t took_ms)
+{
+    const struct backup_info *info = &r->restored.info;
+    char time[TIME_TEXT], digest[DIGEST_HEX];
+    time_format_ms(info->time_ms, time);
+    digest_hex(&info->state, digest);
+    printf("restored and opened in %.1f s\n  cluster  %s\n  revision %" PRIu64
+           " of %s\n  digest   %s\n",
+           (double)took_ms / 1000, info->cluster, info->revision, time, digest);
+    for (unsigned k = 0; k < r->world->kind_count; k++) {
+        const struct kind *kind = r->world->kinds[k].objects ? kind_at(k) : NULL;
+        if (kind)
+            printf("  %8zu %s%s%s\n", world_count(r->world, kind), kind->resource,
+                   *kind->group ? "." : "", kind->group);
+    }
+}
+
+/* Tries every Secret, but fails only if a master would reject the keys. */
+static int rehearse_check_secrets(struct world *w, struct seal_keys *keys, struct error *err)
+{
+    enum { NAMED_MAX = 10 };
+    size_t count = world_count(w, kind_secret), unreadable = 0;
+    if (!keys->count) {
+        puts("the Secrets were not checked, because this source has no keys; pass --seal-key");
+        return 0;
+    }
+    for (struct actor *a = world_first(w, kind_secret, NULL); a; a = world_next(a, NULL))
+        if (!seal_can_decrypt(keys, a->object) && unreadable++ < NAMED_MAX)
+            fprintf(stderr, "warning: no key decrypts the Secret %s/%.*s\n", a->object->id->ns,
+                    STR_ARGS(object_name(a->object)));
+    printf("the keys decrypt %zu of %zu Secrets\n", count - unreadable, count);
+    if (key_check_secrets(w, seal_can_decrypt, keys) != EVIDENCE_CANNOT_DECRYPT) return 0;
+    return error_set(err, E_CONFLICT,
+                     "a master would not start with these keys; pass the --seal-key of that time, "
+                     "or restore a later state");
+}
+
+static int rehearse_keep(const struct rehearsal *r, const char *dir, struct error *err)
+{
+    if (!dir) {
+        puts("nothing was kept; to look at the result, repeat the command with --dir DIR");
+        return 0;
+    }
+    mem_auto char *path = mem_printf("%s/m%" PRIu64, dir, r->restored.ids[0]);
+    int rc = folder_publish(r->dir, path, err);
+    if (rc) return rc;
+    printf("look at the result with these commands, and then delete %s:\n"
+           "  logship log --dir '%s' --last 20\n"
+           "  logship fork --from '%s' --dir '%s/sandbox'\n",
+           dir, path, path, dir);
+    return 0;
+}
+
+static int rehearse_run(const struct rehearse_args *w, struct error *err)
+{
+    scratch_dir_auto struct scratch_dir scratch = {0};
+    rehearsal_auto struct rehearsal rehearsal = {0};
+    struct backup_source from = {0};
+    struct seal_file seal = {0};
+    uint64_t began_ms = clock_now_ms();
+    int rc = w->seal_key ? seal_key_read(w->seal_key, true, &seal, err) : 0;
+    if (!rc) rc = rehearse_open_scratch(w->dir, &scratch, err);
+    if (!rc) rc = rehearse_open_source(w, &scratch, &from, &seal, err);
+    if (!rc) rc = rehearsal_run(&from, &scratch, &rehearsal, err);
+    backup_source_close(&from);
+    if (rc) return rc;
+    rehearse_print_state(&rehearsal, clock_now_ms() - began_ms);
+    rc = rehearse_check_secrets(rehearsal.world, &seal.keys, err);
+    return rc ? rc : rehearse_keep(&rehearsal, w->dir, err);
+}
+
+int cmd_backup_rehearse(int argc, char **argv)
+{
+    struct rehearse_args w = {0};
+    const struct option_row rows[] = {
+        {.name = "from",
+         OPTION_IN(w.from),
+         .help = "PATH  a backup, the location of scheduled backups, or the data directory of a "
+                 "stopped master",
+         .required = true},
+        {.name = "dir",
+         OPTION_IN(w.dir),
+         .help = "DIR  new directory in which to keep the result (default: work in $TMPDIR, and "
+                 "keep nothing)"},
+        {.name = "seal-key",
+         OPTION_IN(w.seal_key),
+         .help = "FILE  key to try on the Secrets, besides those in scheduled backups"},
+        FETCH_OPTIONS(w.fetch),
+    };
+    int rc = OPTIONS_PARSE("backup rehearse", about, rows, argc, argv, NULL);
+    if (rc) return rc > 0 ? 0 : 2;
+    struct error err = {0};
+    return rehearse_run(&w, &err) ? cli_fail("backup rehearse", &err) : 0;
+}
