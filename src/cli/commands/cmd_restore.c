@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/real_host.h"
 #include "cli/backup/fetch_args.h"
+#include "cli/backup/old_masters_ask.h"
 #include "cli/backup/restored_keys.h"
 #include "cli/cluster/cluster_create.h"
 #include "cli/cluster/cluster_key.h"
@@ -179,12 +180,40 @@ static int restore_explain_damage(const struct restore_args *w, struct error *er
                      why.text);
 }
 
-static int restore_check_keys(void *bundles, const struct restore_preview *p, struct error *err)
+/* This command starts no master, and the old ones may still be stopped before the new ones start, so it only warns. */
+static void restore_warn_of_old_masters(const struct restore_args *w,
+                                        const struct restore_preview *p)
 {
-    if (!bundled_seal_keys_check(mp_read_buf(bundles), p->world, err)) return 0;
-    return error_set(err, E_CONFLICT,
-                     "the Secrets of that time are encrypted with a retired key that these backups "
-                     "lack; choose a later --at");
+    mem_auto char *pki = mem_printf("%s/pki", w->dir);
+    const char *keys = files_exists(pki) ? "pki" : "keys";
+    mem_auto char *ca = mem_printf("%s/%s/ca.crt", w->dir, keys),
+                  *ca_key = mem_printf("%s/%s/ca.key", w->dir, keys);
+    old_masters_auto struct old_masters old = {0};
+    buf_auto struct buf warnings = BUF_INIT;
+    struct error why = {0};
+    old_masters_add_restored(&old, p);
+    old_masters_ask(&old, ca, ca_key);
+    if (old_masters_check(&old, &why))
+        buf_printf(
+            &warnings,
+            "warning: %s. Stop the masters of all sites before you start the restored ones, which "
+            "would otherwise be a second cluster. If only followers are left, 'logship promote' "
+            "loses less than a restore. To try a backup, use 'logship backup rehearse'\n",
+            why.text);
+    else
+        old_masters_put_warnings(&old, &warnings);
+    if (warnings.len) fputs(warnings.data, stderr);
+}
+
+static int restore_check_state(void *args, const struct restore_preview *p, struct error *err)
+{
+    const struct restore_args *w = args;
+    if (w->fetched && bundled_seal_keys_check(mp_read_buf(&w->bundles), p->world, err))
+        return error_set(err, E_CONFLICT,
+                         "the Secrets of that time are encrypted with a retired key that these "
+                         "backups lack; choose a later --at");
+    restore_warn_of_old_masters(w, p);
+    return 0;
 }
 
 static int restore_run(const struct restore_args *w, struct error *err)
@@ -205,9 +234,10 @@ static int restore_run(const struct restore_args *w, struct error *err)
     if (rc == E_CORRUPT) return restore_explain_damage(w, err);
     if (rc) return rc;
     if (local) rc = restore_check_cluster(&d, &from, err);
-    struct restore_options options = {.into = w->dir, .now_ms = host.wall_ms(&host)};
-    if (w->fetched) options.check = restore_check_keys;
-    options.ctx = (void *)&w->bundles;
+    struct restore_options options = {.into = w->dir,
+                                      .now_ms = host.wall_ms(&host),
+                                      .check = restore_check_state,
+                                      .ctx = (void *)w};
     if (local) options.masters = cluster_master_count(&d);
     if (local) options.last_master = restore_last_master(&d);
     mem_auto char *keys = mem_printf("%s/keys", w->dir);

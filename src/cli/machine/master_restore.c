@@ -3,15 +3,15 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
+#include "cli/backup/old_masters_ask.h"
 #include "cli/machine/master_fetch.h"
 #include "cli/machine/master_setup.h"
 #include "cli/machine/service.h"
+#include "history/sites/site_file.h"
 #include "master/keys/seal_key.h"
 #include "master/members/key_check.h"
-#include "node/host/dial.h"
-#include "proto/node/join_token.h"
 
-#include <unistd.h>
+#include <stdio.h>
 
 static int refuse_seal_key(const char *file, struct error *err)
 {
@@ -40,33 +40,39 @@ static int check_backup(const struct machine *m, const struct backup_info *info,
     return refuse_seal_key(file, err);
 }
 
-/* Tests only the TCP connection. A hung master must count as running, because it may resume. */
-static bool master_listens(const char *address)
+/* This machine's files may know masters and sites that were added after the backup. */
+static void add_known_masters(const struct machine *m, struct old_masters *old)
 {
-    enum { DIAL_MS = 3000 };
-    const struct patience patience = patience_of(DIAL_MS, 0);
-    int fd;
-    if (dial(address, &patience, &fd, NULL)) return false;
-    close(fd);
-    return true;
+    const char *dir = master_setup_option(m, "--dir");
+    mem_auto struct site_file *site = mem_new(struct site_file);
+    struct master_list known = {0};
+    master_setup_list_masters(m, true, &known, NULL);
+    old_masters_add_group(old, known.apis.items, known.apis.count, true);
+    mem_free((void *)known.apis.items);
+    if (dir && !site_file_load(dir, site, &(struct error){0}))
+        old_masters_add_sites(old, &site->view);
 }
 
-/* Fails if a majority of the old masters is running. The new master rejects them, but they would continue as a second
- * cluster. */
-static int check_old_masters(const struct machine *m, const char *const *all, size_t count,
+/* Fails if the old cluster still runs. `restored` is NULL before the backup has been read. */
+static int check_old_masters(const struct machine *m, const struct restore_preview *restored,
                              struct error *err)
 {
-    buf_auto struct buf running = BUF_INIT;
-    size_t found = 0;
-    for (size_t i = 0; i < count && found + count - i > count / 2; i++)
-        if (!str_is(address_host(all[i]), machine_public_address(m)) && master_listens(all[i]))
-            buf_printf(&running, "%s%s", found++ ? ", " : "", all[i]);
-    if (found <= count / 2) return 0;
-    return error_set(err, E_CONFLICT,
-                     "a majority of the masters runs (%s) and would go on as a second cluster, so "
-                     "nothing was restored. To go back to the backup, stop them first. To replace "
-                     "only this master: 'logship join'",
-                     running.data);
+    old_masters_auto struct old_masters old = {.cluster = master_setup_option(m, "--cluster"),
+                                               .own_host = machine_public_address(m)};
+    buf_auto struct buf warnings = BUF_INIT;
+    struct error why = {0};
+    add_known_masters(m, &old);
+    if (restored) old_masters_add_restored(&old, restored);
+    old_masters_ask(&old, master_setup_option(m, "--ca"), master_setup_option(m, "--ca-key"));
+    if (old_masters_check(&old, &why))
+        return error_set(err, E_CONFLICT,
+                         "%.160s and would go on as a second cluster, so nothing was restored. To "
+                         "try the backup: 'logship backup rehearse'. To go back to it, stop the "
+                         "masters of all sites first. To replace only this master: 'logship join'",
+                         why.text);
+    if (restored) old_masters_put_warnings(&old, &warnings);
+    if (warnings.len) fputs(warnings.data, stderr);
+    return 0;
 }
 
 /* Tries the seal key on the restored Secrets, since not every backup records the key's fingerprint. */
@@ -83,7 +89,7 @@ static int check_secrets(const struct machine *m, struct world *restored, struct
 /* Also checks the masters that the backup lists: a saved admin.conf may predate them. */
 static int check_restored(void *machine, const struct restore_preview *p, struct error *err)
 {
-    int rc = check_old_masters(machine, p->masters, p->master_count, err);
+    int rc = check_old_masters(machine, p, err);
     return rc ? rc : check_secrets(machine, p->world, err);
 }
 
@@ -117,9 +123,7 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
 
 int master_restore_check_stopped(const struct machine *m, struct error *err)
 {
-    static struct master_list known;
-    master_setup_list_masters(m, true, &known, NULL);
-    return check_old_masters(m, known.apis.items, known.apis.count, err);
+    return check_old_masters(m, NULL, err);
 }
 
 int master_restore_data(struct machine *m, const char *path, struct restore_result *out,
@@ -128,6 +132,6 @@ int master_restore_data(struct machine *m, const char *path, struct restore_resu
     static struct master_list known;
     /* Errors are ignored, because a restored config directory may lack admin.conf. */
     master_setup_list_masters(m, true, &known, NULL);
-    int rc = check_old_masters(m, known.apis.items, known.apis.count, err);
+    int rc = check_old_masters(m, NULL, err);
     return rc ? rc : restore_data(m, path, known.last_id, out, err);
 }

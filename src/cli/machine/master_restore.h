@@ -10,7 +10,7 @@
  * another cluster, if this machine lacks the matching seal key, or if a majority of the old masters is running. */
 int master_restore_data(struct machine *m, const char *path, struct restore_result *out,
                         struct error *err);
-/* Makes the first check of master_restore_data, which fails if a majority of the masters in admin.conf runs. */
+/* Makes the first check of master_restore_data, which asks only the masters that this machine knows. */
 int master_restore_check_stopped(const struct machine *m, struct error *err);
 
 #endif
