@@ -61,6 +61,27 @@ class Restore(unittest.TestCase):
         self.assertRegex(restored.stderr, f"a follower runs at {east.address}:6443.*logship promote")
         self.assertIn("at-west", names_at(self.spare))
 
+    def test_the_passphrase_and_the_ca_were_replaced(self) -> None:
+        first, spare = self.first, self.spare
+        leaked = self.schedule("leaked")
+        revision = create(first, "early")
+        wait_until_copied(first, create(first, "late"))
+        fresh = self.schedule("fresh")
+        first.admin("keys", "rotate", "ca")
+        first.admin("keys", "retire", "ca")
+        wait_until_copied(first, create(first, "after-the-rotation"))
+        first.kill()
+        source = self.location, "--at", revision
+        self.assertIn("a retired CA", spare.run("backup", "rehearse", "--from", *source, *leaked).stderr)
+        self.assertNotIn("a retired CA", spare.set_up("init", "--no-node", "--restore", *source, *fresh).stderr)
+        self.assertEqual((spare.config / "ca.crt").read_text(), (first.config / "ca.crt").read_text())
+        self.assertEqual({"early", "late"} & set(names_at(spare)), {"early"})
+        self.assertIn("the newest backup has another passphrase",
+                      spare.admin("backup", "resume", *leaked, check=False).stderr)
+        spare.admin("backup", "resume", *fresh)
+        wait_until_copied(spare, create(spare, "resumed"))
+        spare.run("backup", "rehearse", "--from", self.location, *fresh)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -99,6 +99,18 @@ int fetch_args_run(const struct fetch_args *f, const char *source, const char *t
     time_format_ms(out->info.time_ms, time);
     printf("fetched the backup %s and its log up to revision %" PRIu64 " of %s\n", out->backup.text,
            out->info.revision, time);
+    if (out->has_newer_keys.text[0])
+        fprintf(stderr,
+                "warning: the keys in the newer backup %s cannot be read, so older keys are "
+                "restored. They may include a retired CA, which current kubeconfigs and nodes "
+                "reject. If the passphrase was changed, restore again with the new one, which also "
+                "reaches earlier times. Otherwise repeat any key rotation since then\n",
+                out->has_newer_keys.text);
+    if (out->passed_over.text[0])
+        fprintf(stderr,
+                "warning: the backup %s cannot be read, and may have changes that this one lacks; "
+                "see 'logship backup list'\n",
+                out->passed_over.text);
     if (out->damaged_bundles)
         fputs("warning: a copy of the keys is damaged, so keys from before the last rotation may "
               "be restored\n",

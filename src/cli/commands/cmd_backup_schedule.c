@@ -148,7 +148,7 @@ int cmd_backup_resume(int argc, char **argv)
     const struct option_row rows[] = {
         {.name = "passphrase-file",
          OPTION_IN(file),
-         .help = "FILE  your passphrase, which must be that of the restored schedule",
+         .help = "FILE  your passphrase, which must be that of the newest backup",
          .required = true},
         ACCESS_OPTIONS(access),
     };

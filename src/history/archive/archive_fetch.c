@@ -12,9 +12,14 @@
 
 #define FETCH_CHOOSE "'logship backup list' shows all backups, and --backup NAME selects one"
 
+static bool fetch_is_readable(const struct archived_backup *b)
+{
+    return b->has_manifest && b->state != BACKUP_UNREADABLE;
+}
+
 static bool fetch_same_history(const struct archived_backup *a, const struct archived_backup *b)
 {
-    return a && b && a->has_manifest && b->has_manifest && a->state != BACKUP_DAMAGED &&
+    return a && b && fetch_is_readable(a) && b->has_manifest && a->state != BACKUP_DAMAGED &&
            a->manifest.schedule_id == b->manifest.schedule_id;
 }
 
@@ -62,13 +67,34 @@ static int fetch_find_candidates(const struct inventory *c, struct archive_limit
     return first ? 0 : error_set(err, E_NOTFOUND, "there is no complete backup");
 }
 
+/* Returns the first later backup that is readable and whose history reaches the limit, or else `unreadable` itself. The
+ * first one is the most likely to have the seal key of that time. */
+static struct archived_backup *fetch_find_substitute(const struct inventory *c,
+                                                     struct archived_backup *unreadable,
+                                                     struct archive_limit limit,
+                                                     struct backup_name *passed_over)
+{
+    for (struct archived_backup *b = unreadable + 1; b < c->backups + c->count; b++) {
+        if (!fetch_is_readable(b) || b->state == BACKUP_DAMAGED || !fetch_reaches_back(b, limit))
+            continue;
+        /* Only a restore or a promotion makes revisions catch up with the clock, and both can abandon changes. */
+        if (b->name.revision / REVISIONS_PER_MS >= (uint64_t)unreadable->name.time_ms)
+            *passed_over = unreadable->name;
+        return b;
+    }
+    return unreadable;
+}
+
 static int fetch_choose(struct archive *a, const struct inventory *c, struct archive_limit limit,
-                        struct archived_backup **out, struct error *err)
+                        struct archived_backup **out, struct backup_name *passed_over,
+                        struct error *err)
 {
     struct fetch_candidates found = {0};
     int rc = fetch_find_candidates(c, limit, &found, err);
     *out = found.best ? found.best : found.after;
-    if (rc || !found.best || !found.best->has_manifest) return rc;
+    if (!rc && *out && !fetch_is_readable(*out))
+        *out = fetch_find_substitute(c, *out, limit, passed_over);
+    if (rc || !found.best || !fetch_is_readable(found.best)) return rc;
     rc = inventory_load_log(a, found.best, NULL, err);
     if (rc || !archive_limit_includes(limit, found.best->end.revision, found.best->end.time_ms))
         return rc;
@@ -82,7 +108,12 @@ static int fetch_choose(struct archive *a, const struct inventory *c, struct arc
         rc = inventory_load_log(a, found.before, NULL, err);
         if (found.before->end.revision > found.best->end.revision) *out = found.before;
     }
-    return rc;
+    /* Once a backup has a log, that of the previous one has ended. */
+    if (found.before && *out == found.best &&
+        found.best->end.index == found.best->manifest.info.index &&
+        (rc || !fetch_is_readable(found.before)))
+        *passed_over = found.before->name;
+    return rc == E_UNSUPPORTED ? 0 : rc;
 }
 
 struct fetch_sink {
@@ -103,13 +134,13 @@ static int fetch_records(struct archive_sink *sink, const struct record *records
     return backup_writer_add_records(w, records, count, err);
 }
 
-static int fetch_explain_damage(const struct archive_progress *progress, struct error *err)
+static int fetch_explain_damage(int rc, const struct archive_progress *progress, struct error *err)
 {
     const struct error cause = *err;
     char time[TIME_TEXT];
-    if (!progress->in_log) return error_set(err, E_CORRUPT, "%.200s; " FETCH_CHOOSE, cause.text);
+    if (!progress->in_log) return error_set(err, rc, "%.200s; " FETCH_CHOOSE, cause.text);
     time_format_s(progress->end.time_ms / 1000, time);
-    return error_set(err, E_CORRUPT,
+    return error_set(err, rc,
                      "%.200s; the changes up to %s are intact, and --at %" PRIu64 " restores them",
                      cause.text, time, progress->end.revision);
 }
@@ -124,7 +155,8 @@ static int fetch_write(struct archive *a, struct archived_backup *b, const struc
     backup_writer_set_scratch(sink.writer, o->scratch);
     if (o->verifies) backup_writer_expect(sink.writer, &b->manifest.info);
     rc = archive_read(a, b, o->limit, &sink.sink, &progress, err);
-    if (rc == E_CORRUPT && !o->verifies) rc = fetch_explain_damage(&progress, err);
+    if ((rc == E_CORRUPT || rc == E_UNSUPPORTED) && !o->verifies)
+        rc = fetch_explain_damage(rc, &progress, err);
     if (!rc && !progress.end.revision)
         rc = error_set(err, E_GONE, "the cluster did not exist yet at --at");
     if (!rc) rc = backup_writer_end_here(sink.writer, last_master, err);
@@ -155,26 +187,42 @@ static const struct archived_backup *fetch_last_before(const struct inventory *c
     return NULL;
 }
 
-/* A state from before the chosen backup was taken may need a seal key that only the previous backup still has. */
+/* Adds the backup's key bundles to `all`, as far as they are readable. */
+static int fetch_add_keys(struct archive *a, const struct archived_backup *b,
+                          struct record_list *all, struct fetch_result *out, struct error *err)
+{
+    buf_auto struct buf bundles = BUF_INIT;
+    int rc = b->has_manifest
+                 ? key_bundles_get(a, b->name.text, &bundles, &out->damaged_bundles, err)
+                 : E_DENIED;
+    if (rc) return rc == E_DENIED || rc == E_NOTFOUND || rc == E_UNSUPPORTED ? 0 : rc;
+    for (struct mp_iter it = mp_items(mp_read_buf(&bundles)); mp_iter_next(&it);)
+        record_list_add(all, FIELD_VALUE(NULL, it.value));
+    return 0;
+}
+
 static int fetch_keys(struct archive *a, const struct inventory *c, const struct archived_backup *b,
                       struct fetch_result *out, struct error *err)
 {
-    const struct archived_backup *newest = fetch_last_before(c, b, c->backups + c->count);
-    const struct archived_backup *const sources[] = {
-        newest == b ? NULL : newest, b,
-        out->info.revision < b->name.revision ? fetch_last_before(c, b, b) : NULL};
     record_list_auto struct record_list all = {0};
-    buf_auto struct buf bundles = BUF_INIT;
-    for (size_t i = 0; i < COUNT_OF(sources); i++) {
-        if (!sources[i]) continue;
-        int rc = key_bundles_get(a, sources[i]->name.text, &bundles, &out->damaged_bundles, err);
-        if (rc) return rc;
-        for (struct mp_iter it = mp_items(mp_read_buf(&bundles)); mp_iter_next(&it);)
-            record_list_add(&all, FIELD_VALUE(NULL, it.value));
+    int rc = 0;
+    for (size_t i = c->count; !rc && i-- > (size_t)(b - c->backups);) {
+        const struct archived_backup *source = &c->backups[i];
+        if ((all.count && source != b) || !backup_name_is_of(&source->name, b->name.cluster) ||
+            (source->state == BACKUP_INCOMPLETE && !source->has_orphaned_log))
+            continue;
+        rc = fetch_add_keys(a, source, &all, out, err);
+        if (!all.count && !out->has_newer_keys.text[0]) out->has_newer_keys = source->name;
     }
+    /* A state from before the chosen backup was taken may need a seal key that only the previous backup still has. */
+    const struct archived_backup *previous = fetch_last_before(c, b, b);
+    if (!rc && previous && out->info.revision < b->name.revision)
+        rc = fetch_add_keys(a, previous, &all, out, err);
+    if (rc) return rc;
     record_write(&out->bundles, FIELD_LIST(NULL, &all));
     return all.count ? 0
-                     : error_set(err, E_CORRUPT, "the cluster's keys are missing; " FETCH_CHOOSE);
+                     : error_set(err, E_CORRUPT,
+                                 "the cluster's keys are missing or unreadable; " FETCH_CHOOSE);
 }
 
 static int fetch_backup(struct archive *a, const struct inventory *c, struct archived_backup *b,
@@ -202,7 +250,7 @@ int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch
     struct archived_backup *b = NULL;
     *out = (struct fetch_result){0};
     int rc = inventory_load(&c, a, NULL, err);
-    if (!rc && !o->backup) rc = fetch_choose(a, &c, o->limit, &b, err);
+    if (!rc && !o->backup) rc = fetch_choose(a, &c, o->limit, &b, &out->passed_over, err);
     if (!rc && !b && !(b = inventory_find(&c, o->backup)))
         rc = error_set(err, E_NOTFOUND, "there is no backup %.100s; " FETCH_CHOOSE, o->backup);
     if (rc) return error_wrap(err, rc, "%s", location_url(a->location));

@@ -24,6 +24,10 @@ struct fetch_result {
      * backup, because nodes and clients already use the newest keys. The caller frees it, even on failure. */
     struct buf bundles;
     size_t damaged_bundles; /* The number of bundles that were left out. */
+    /* A backup that is newer than the keys, but whose own are unreadable, or "". */
+    struct backup_name has_newer_keys;
+    /* An unreadable backup that may have changes within the limit that the result lacks, or "". */
+    struct backup_name passed_over;
 };
 int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch_result *out,
                   struct error *err);

@@ -31,7 +31,8 @@ enum backups_action {
 };
 
 /* A request visits the location on a thread, and the state on the core. ACTION_SCHEDULE does so in this order and then
- * writes the Secret. ACTION_LIST and ACTION_DELETE do so in the opposite order. The other actions skip the location. */
+ * writes the Secret. ACTION_LIST and ACTION_DELETE do so in the opposite order. ACTION_RESUME visits the core before
+ * and after the location. The other actions skip the location. */
 struct backups_request {
     struct gate_query query;
     struct inbox_task returned;
@@ -42,7 +43,7 @@ struct backups_request {
     struct backup_schedule schedule;
     struct buf
         offered_key; /* For ACTION_RESUME, the key that the client has derived from its passphrase. */
-    bool is_paused;
+    bool has_checked_key, is_paused;
     uint64_t revision; /* The cluster's revision. */
     struct command *command;
     struct buf json;
@@ -102,11 +103,34 @@ static int backups_list(struct backups_request *b, struct archive *a, struct inv
     return rc;
 }
 
+/* A restored schedule can be from before a change of the passphrase. The old one may have leaked, and must not encrypt
+ * the current keys, so the newest backup decides. If the location cannot tell, the restored passphrase applies. */
+static int backups_check_offered_key(struct backups_request *b, struct archive *a,
+                                     const char *cluster)
+{
+    inventory_auto struct inventory c = {0};
+    buf_auto struct buf manifest = BUF_INIT;
+    if (b->offered_key.len != sizeof a->key)
+        return error_set(&b->err, E_INVALID, "the key is malformed");
+    memcpy(&a->key, b->offered_key.data, sizeof a->key);
+    bool is_restored = sodium_memcmp(&a->key, &b->schedule.key, sizeof a->key) == 0;
+    int rc = inventory_load(&c, a, cluster, &b->err) ? E_IO : E_NOTFOUND;
+    for (size_t i = c.count; rc == E_NOTFOUND && i--;)
+        rc = archive_get(a, c.backups[i].name.text, "manifest", &manifest, &b->err);
+    b->has_checked_key = !rc || (is_restored && rc != E_DENIED);
+    if (b->has_checked_key) return 0;
+    return error_set(&b->err, E_CONFLICT,
+                     "the %s has another passphrase; give that one, or choose any with 'logship "
+                     "backup schedule'",
+                     rc == E_DENIED ? "newest backup" : "restored schedule");
+}
+
 static int backups_use_archive(struct backups_request *b, struct archive *a)
 {
     const char *cluster = b->edge->core->options.cluster;
     inventory_auto struct inventory c = {0};
     if (b->action == ACTION_SCHEDULE) return archive_probe(a, cluster, &b->err);
+    if (b->action == ACTION_RESUME) return backups_check_offered_key(b, a, cluster);
     int rc = inventory_load(&c, a, cluster, &b->err);
     if (rc) return rc;
     return b->action == ACTION_LIST ? backups_list(b, a, &c) : backups_delete(b, a, &c);
@@ -132,7 +156,8 @@ static void *backups_on_thread(void *arg)
 static void backups_returned(struct inbox_task *task)
 {
     struct backups_request *b = container_of(task, struct backups_request, returned);
-    if (b->action == ACTION_SCHEDULE && !b->err.code && b->request->x)
+    if ((b->action == ACTION_SCHEDULE || b->action == ACTION_RESUME) && !b->err.code &&
+        b->request->x)
         api_query(b->request->api, &b->query, FRESH_LINEARIZABLE);
     else
         backups_finish(b);
@@ -177,14 +202,11 @@ static int backups_read_schedule(struct backups_request *b, struct object *secre
         return error_set(&b->err, E_CONFLICT,
                          "backups are paused, because this cluster was restored. If it replaces "
                          "the original cluster, run 'logship backup resume'");
+    schedule_free(&b->schedule);
     if (schedule_from_secret(secret, &b->edge->keyring->seal, &b->schedule, &b->err))
         return error_wrap(&b->err, E_CONFLICT, "run 'logship backup schedule' again");
-    /* A restored schedule can be from before a change of the passphrase, and nobody could read its backups. */
-    const struct str key = {(const char *)&b->schedule.key, sizeof b->schedule.key};
-    if (b->action != ACTION_RESUME || str_eq(buf_str(&b->offered_key), key)) return 0;
-    return error_set(
-        &b->err, E_CONFLICT,
-        "the restored schedule has another passphrase; replace it with 'logship backup schedule'");
+    if (b->has_checked_key) memcpy(&b->schedule.key, b->offered_key.data, sizeof b->schedule.key);
+    return 0;
 }
 
 /* A new schedule inherits the ID of a running one, since the cluster's history is unbroken. */
@@ -212,6 +234,7 @@ static void backups_on_core(struct gate_query *q, struct system *s)
     b->err.code = b->action == ACTION_SCHEDULE ? backups_check_versions(b->edge->core, &b->err)
                                                : backups_read_schedule(b, secret);
     if (b->err.code || b->action == ACTION_LIST || b->action == ACTION_DELETE) return;
+    if (b->action == ACTION_RESUME && !b->has_checked_key) return;
     const struct object *stored = world_get(w, kind_secret, ns, STR(SCHEDULE_SECRET));
     enum command_op op = b->action == ACTION_UNSCHEDULE ? COMMAND_DELETE
                          : stored                       ? COMMAND_UPDATE
