@@ -64,6 +64,7 @@ static int fetch_read_limit(const char *text, struct archive_limit *out, struct 
 static int fetch_resumably(struct archive *a, const struct fetch_options *o,
                            struct fetch_result *out, struct error *err)
 {
+    if (o->scratch) return archive_fetch(a, o, out, err); /* A cache would not be kept there. */
     struct str to = str_of(o->to);
     while (to.n > 1 && str_ends(to, "/")) to.n--;
     mem_auto char *cache = mem_printf("%.*s.download", STR_ARGS(to));

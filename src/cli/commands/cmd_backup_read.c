@@ -140,8 +140,10 @@ static int verify_backup(struct archive *a, struct archived_backup *b)
 {
     const struct verify_options options = {.check_keys = bundled_seal_keys_check};
     struct error err = {0};
-    int rc = b->has_manifest ? archive_verify(a, b, &options, &err)
-                             : error_set(&err, E_CORRUPT, "%s", b->verification.problem);
+    int rc = b->has_manifest
+                 ? archive_verify(a, b, &options, &err)
+                 : error_set(&err, b->verification.is_unreadable ? E_UNREADABLE : E_CORRUPT, "%s",
+                             b->verification.problem);
     printf("%s  %s%s\n", b->name.text, rc && rc != E_CORRUPT ? "could not be verified: " : "",
            rc ? err.text : "good");
     fflush(stdout);
@@ -151,7 +153,7 @@ static int verify_backup(struct archive *a, struct archived_backup *b)
 static int verify_backups(struct archive *a, const char *name, struct error *err)
 {
     inventory_auto struct inventory c = {0};
-    size_t checked = 0, bad = 0, unknown = 0;
+    size_t checked = 0, bad = 0, unknown = 0, outages = 0;
     int rc = inventory_load(&c, a, NULL, err);
     if (rc) return rc;
     for (struct archived_backup *b = c.backups; b < c.backups + c.count; b++) {
@@ -160,6 +162,11 @@ static int verify_backups(struct archive *a, const char *name, struct error *err
         checked++;
         bad += rc == E_CORRUPT;
         unknown += rc && rc != E_CORRUPT;
+        /* While the location is down, each further backup would be retried for minutes. */
+        outages = rc && rc != E_CORRUPT && rc != E_UNREADABLE && rc != E_FULL ? outages + 1 : 0;
+        if (outages == 2)
+            return error_set(err, rc,
+                             "two backups in a row could not be verified, so no more are tried");
     }
     if (bad)
         return error_set(err, E_CORRUPT, "%zu of %zu backups cannot be fully restored", bad,

@@ -113,7 +113,7 @@ static int fetch_choose(struct archive *a, const struct inventory *c, struct arc
         found.best->end.index == found.best->manifest.info.index &&
         (rc || !fetch_is_readable(found.before)))
         *passed_over = found.before->name;
-    return rc == E_UNSUPPORTED ? 0 : rc;
+    return rc == E_UNREADABLE ? 0 : rc;
 }
 
 struct fetch_sink {
@@ -155,7 +155,7 @@ static int fetch_write(struct archive *a, struct archived_backup *b, const struc
     backup_writer_set_scratch(sink.writer, o->scratch);
     if (o->verifies) backup_writer_expect(sink.writer, &b->manifest.info);
     rc = archive_read(a, b, o->limit, &sink.sink, &progress, err);
-    if ((rc == E_CORRUPT || rc == E_UNSUPPORTED) && !o->verifies)
+    if ((rc == E_CORRUPT || rc == E_UNREADABLE) && !o->verifies)
         rc = fetch_explain_damage(rc, &progress, err);
     if (!rc && !progress.end.revision)
         rc = error_set(err, E_GONE, "the cluster did not exist yet at --at");
@@ -195,7 +195,7 @@ static int fetch_add_keys(struct archive *a, const struct archived_backup *b,
     int rc = b->has_manifest
                  ? key_bundles_get(a, b->name.text, &bundles, &out->damaged_bundles, err)
                  : E_DENIED;
-    if (rc) return rc == E_DENIED || rc == E_NOTFOUND || rc == E_UNSUPPORTED ? 0 : rc;
+    if (rc) return rc == E_DENIED || rc == E_NOTFOUND || rc == E_UNREADABLE ? 0 : rc;
     for (struct mp_iter it = mp_items(mp_read_buf(&bundles)); mp_iter_next(&it);)
         record_list_add(all, FIELD_VALUE(NULL, it.value));
     return 0;
