@@ -1,6 +1,9 @@
 """A cluster of an earlier release is upgraded one master at a time, under load, and goes back.
 
-scripts/build-earlier makes the old program, unless LOGSHIP_OLD names one."""
+scripts/build-earlier makes the old program, unless LOGSHIP_OLD names one. The soak also runs these tests with the
+oldest release. test_combined.py upgrades a cluster that has every feature turned on."""
+import pathlib
+import re
 import signal
 import unittest
 
@@ -10,6 +13,16 @@ from cluster import Cluster, config_map, eventually, replica_set
 from writers import Writers
 
 PODS = "/api/v1/namespaces/default/pods"
+# The format in a data directory's file `identity`, as a msgpack integer. A release refuses formats above its own.
+FORMAT = re.compile(rb"(?<=\xa6format)(?:[\x00-\x7f]|\xce....)", re.DOTALL)
+
+
+def format_of(directory: pathlib.Path) -> int:
+    return int.from_bytes(FORMAT.findall((directory / "identity").read_bytes())[0][-4:])
+
+
+def supported_format(c: Cluster) -> int:
+    return c.get("/logship/status", master=1)["masters"][0]["format"]
 
 
 def pod(name, cpu, **spec):
@@ -34,8 +47,11 @@ class Upgrade(unittest.TestCase):
 
     def start_with(self, program, master):
         """As `systemctl restart` does after another package was installed."""
-        c = self.cluster
         self.stop(master)
+        self.start(program, master)
+
+    def start(self, program, master):
+        c = self.cluster
         c.program = program
         try:
             c.up()
@@ -78,7 +94,7 @@ class Upgrade(unittest.TestCase):
         writers = Writers(c)
         self.addCleanup(writers.stop)
         self.check(writers, 0)
-        old = self.builds()["m1"]
+        old, old_format = self.builds()["m1"], supported_format(c)
         for done, master in enumerate((2, 1, 3), 1):
             self.stop(master)
             writers.wait_for_writes(400)  # more than a keyframe
@@ -110,24 +126,34 @@ class Upgrade(unittest.TestCase):
             out = c.logship("replay", "--dir", c.dir / f"m{master}", "--until", last["revision"], "--digest").stdout
             self.assertIn(last["digest"], out)
 
+        # Without a new format, the way back stays open. The test then marks the directory as a later version would.
+        identity = c.dir / "m2/identity"
+        marked = identity.read_bytes()
+        if format_of(c.dir / "m2") <= old_format:
+            self.start_with(self.old, 2)
+            c.wait_for_agreement()
+            self.stop(2)
+            identity.write_bytes(FORMAT.sub(bytes([old_format + 1]), marked))
+        else:
+            self.stop(2)
+
         # Now the old build ends before it has touched the data, or the cluster.
         with self.assertRaises(AssertionError):
-            self.start_with(self.old, 2)
+            self.start(self.old, 2)
         self.assertIn("was written by a version of logship with another format", c.process_log("m2"))
+        identity.write_bytes(marked)
         c.up()
         c.wait_for_agreement()
 
 
 class CompressedHistory(unittest.TestCase):
-    def test_the_old_version_is_refused_until_the_history_is_expanded(self) -> None:
+    def test_versions_without_compression_are_refused_until_the_history_is_expanded(self) -> None:
         old = packages.earlier_program()
+        knows_compression = "--history-compression" in packages.run(old, "master", "--help")
         # Two masters keep the old version, so that the cluster level cannot be the reason for a refusal.
         c = Cluster("--nodes", "0", "--runtime", "sim", "--keyframe-entries", "10", program=old)
         self.addCleanup(c.close)
-        for k in range(10):
-            c.create(config_map(f"large{k}", text=f"line {k}\n" * 130000))
-        c.create(config_map("last"))
-        before = c.wait_until_idle()
+        old_format = supported_format(c)
 
         def restart(program: str, *options: str) -> None:
             c.kill("m1", signal.SIGTERM)
@@ -138,22 +164,38 @@ class CompressedHistory(unittest.TestCase):
         def history() -> dict:
             return c.get("/logship/status", master=1)["history"]
 
-        restart(cluster.LOGSHIP)
+        def check_with_old_version() -> None:
+            c.program = old
+            c.logship("verify", "--dir", c.dir / "m1")
+            replayed = c.logship("replay", "--dir", c.dir / "m1", "--until", before["revision"], "--digest").stdout
+            self.assertIn(before["digest"], replayed)
+
+        if knows_compression:  # The new version must be the one that compresses.
+            restart(old, "--history-compression", "disabled")
+        for k in range(10):
+            c.create(config_map(f"large{k}", text=f"line {k}\n" * 130000))
+        c.create(config_map("last"))
+        before = c.wait_until_idle()
+
+        restart(cluster.LOGSHIP, *(["--history-compression", "enabled"] if knows_compression else []))
         eventually(lambda: 0 < history()["diskBytes"] < history()["uncompressedBytes"] / 8)
         status = c.logship("status", "--kubeconfig", c.kubeconfig, "--server", f"https://127.0.0.1:{c.port}",
                            check=False)
         self.assertIn("The history of m1 is compressed from", status.stdout)
         c.logship("verify", "--dir", c.dir / "m1")
-        c.program = old
-        self.assertIn("with another format", c.logship("replay", "--dir", c.dir / "m1", "--digest", check=False).stderr)
+        self.assertGreater(format_of(c.dir / "m1"), old_format)
+        if knows_compression:
+            check_with_old_version()
+        else:
+            c.program = old
+            refusal = c.logship("replay", "--dir", c.dir / "m1", "--digest", check=False).stderr
+            self.assertIn("with another format", refusal)
 
         restart(cluster.LOGSHIP, "--history-compression", "disabled")
         eventually(lambda: "history is expanded" in c.process_log("m1"))
         self.assertFalse(history()["compressed"])
-        c.program = old
-        c.logship("verify", "--dir", c.dir / "m1")
-        replayed = c.logship("replay", "--dir", c.dir / "m1", "--until", before["revision"], "--digest").stdout
-        self.assertIn(before["digest"], replayed)
+        self.assertLessEqual(format_of(c.dir / "m1"), old_format)
+        check_with_old_version()
 
 
 if __name__ == "__main__":
