@@ -131,6 +131,13 @@ def e2e_jobs() -> Iterator[Job]:
                   in_memory="in-memory" in traits(name), quick="quick" in traits(name), seconds=30, cpu_seconds=15)
 
 
+def combined_job(seed: int) -> Job:
+    """Ten actions that the seed chooses, instead of the fixed sequence of test_combined."""
+    fixed = next(job for job in e2e_jobs() if job.name == "e2e/test_combined")
+    return dataclasses.replace(fixed, name=f"combined/{seed}", env=(("SEED", str(seed)), ("ACTIONS", "10")),
+                               seconds=150, cpu_seconds=40)
+
+
 def fault_job(name: str, seed: str) -> Job:
     return Job(f"faults/{name}", (sys.executable, "tests/faults/run", "--seed", seed, "--verdicts", name),
                Kind.REAL_TIME, ("release:logship",), seconds=20, cpu_seconds=8)

@@ -24,6 +24,7 @@ NAME_EXAMPLES = """examples of names:
   sanitized/base/map       the same tests under AddressSanitizer and UndefinedBehaviorSanitizer
   test_log                 an end-to-end file; test_log.Log.test_filters is one of its tests
   sim/swarm/42             any seed of any profile
+  combined/1..30           these seeds of the test with every feature, side by side
   fuzz/json                a fuzzer
   faults/leader-alone      a fault on a real cluster
   unit, e2e, tidy/base     all tests whose names begin so
@@ -40,7 +41,8 @@ def arguments() -> argparse.Namespace:
     suite.add_argument("--full", action="store_true", help="run every test, with fixed seeds; some need root")
     suite.add_argument("--soak", type=float, metavar="HOURS",
                        help="run what needs time or chance for so long after the builds. A NAME is then one of the "
-                            "parts sim, fuzz, faults, random, tidy, threads and changed, or a test to repeat")
+                            "parts sim, fuzz, faults, combined, oldest, random, tidy, threads and changed, or a test "
+                            "to repeat")
     parser.add_argument("--skip-quick", action="store_true",
                         help="with --full, leave out the tests of the quick suite, because they have just run")
     parser.add_argument("--list", action="store_true", help="print the names of the tests instead of running them")

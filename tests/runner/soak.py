@@ -52,6 +52,18 @@ def faults(chance: random.Random) -> Iterator[Job]:
         yield with_seed(catalog.fault_job(name, seed), seed)
 
 
+def combined(chance: random.Random) -> Iterator[Job]:
+    while True:
+        yield catalog.combined_job(int(new_seed(chance)))
+
+
+def oldest_upgrade(jobs: list[Job]) -> Iterator[Job]:
+    """Unlike the last release, the oldest one lacks several log formats and compression."""
+    job = next(job for job in jobs if job.name == "e2e/test_upgrade")
+    yield dataclasses.replace(job, name=f"{job.name}@oldest", needs=("release:logship", "oldest:logship"),
+                              env=(("LOGSHIP_OLD", f"{TOP}/build/oldest/logship"),))
+
+
 def random_tests(jobs: list[Job], chance: random.Random) -> Iterator[Job]:
     """The unit and end-to-end tests that draw their inputs from SEED."""
     def is_seeded(job: Job) -> bool:
@@ -110,6 +122,8 @@ def parts(jobs: list[Job], chance: random.Random) -> dict[str, Iterator[Job]]:
         "sim": simulation(chance),
         "fuzz": fuzzing(chance),
         "faults": faults(chance),
+        "combined": combined(chance),
+        "oldest": oldest_upgrade(jobs),
         "random": random_tests(jobs, chance),
         "tidy": deep_analysis(chance),
         "threads": thread_sanitizer(jobs, chance),

@@ -30,11 +30,13 @@ FOLDERS = {  # the command that builds into each, and the steps that it needs
     "sanitized": (("scripts/build-sanitized",), ("setup/clang", "setup/ui")),
     "threads": (("scripts/build-sanitized", "--threads"), ("setup/clang", "setup/ui")),
     "earlier": (("scripts/build-earlier",), ("setup/packages",)),
+    "oldest": (("scripts/build-earlier", "build/oldest", "0d868acb"), ("setup/packages",)),
 }
 STAGES = [
     Stage("build/release", "release", ("logship", "logship-sim", "csi-test-driver", "manual")),
     Stage("build/unit-tests", "release"),
     Stage("build/earlier", "earlier"),
+    Stage("build/oldest", "oldest"),
     Stage("build/sanitized", "sanitized"),
     Stage("build/threads", "threads"),
 ]

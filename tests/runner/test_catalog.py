@@ -23,6 +23,10 @@ class Names(unittest.TestCase):
                              ("sim/swarm/123456", "sim/swarm/123456"), ("fuzz/json", "fuzz/json")):
             self.assertEqual(found(name), [wanted])
 
+    def test_a_range_of_seeds(self):
+        self.assertEqual(found("combined/7"), ["combined/7"])
+        self.assertEqual([dict(job.env)["SEED"] for job in names.find("combined/9..11", JOBS)], ["9", "10", "11"])
+
     def test_an_unknown_name_is_refused_with_similar_ones(self):
         with self.assertRaisesRegex(names.UnknownName, "Similar names: e2e/test_log"):
             found("test_lgo")
