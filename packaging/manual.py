@@ -65,7 +65,7 @@ def main(version: str, output: str, *program: str) -> None:
         page.append(section(program, verb))
         if verb == "master":
             page += [section(program, verb, change) for change in ("list", "add", "remove", "move", "replace")]
-        if verb in ("past", "backup"):
+        if verb in ("past", "backup", "settings"):
             page += [section(program, verb, question) for question in verbs_of(program, verb)]
     with open(output, "w", encoding="utf-8") as file:
         file.write("\n".join(page) + FILES)

@@ -205,6 +205,7 @@ FOLDERS = {
         "manifests",
         "access",
         "master",
+        "settings",
         "cluster",
         "bench/report",
         "bench",

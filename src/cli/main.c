@@ -32,13 +32,13 @@ static const struct verb verb_version = {
     .name = "version", .summary = "Print the version", .run = cmd_version};
 
 static const struct verb *const verbs[] = {
-    &verb_up,      &verb_down,       &verb_init,    &verb_join,      &verb_token,
-    &verb_keys,    &verb_kubeconfig, &verb_address, &verb_move,      &verb_reset,
-    &verb_follow,  &verb_switch,     &verb_promote, &verb_site,      &verb_clusterset,
-    &verb_status,  &verb_log,        &verb_past,    &verb_ui,        &verb_mcp,
-    &verb_replay,  &verb_verify,     &verb_backup,  &verb_restore,   &verb_fork,
-    &verb_capsule, &verb_bench,      &verb_import,  &verb_preflight, &verb_master,
-    &verb_node,    &verb_simnodes,   &verb_version,
+    &verb_up,         &verb_down,    &verb_init,       &verb_join,    &verb_token,
+    &verb_settings,   &verb_keys,    &verb_kubeconfig, &verb_address, &verb_move,
+    &verb_reset,      &verb_follow,  &verb_switch,     &verb_promote, &verb_site,
+    &verb_clusterset, &verb_status,  &verb_log,        &verb_past,    &verb_ui,
+    &verb_mcp,        &verb_replay,  &verb_verify,     &verb_backup,  &verb_restore,
+    &verb_fork,       &verb_capsule, &verb_bench,      &verb_import,  &verb_preflight,
+    &verb_master,     &verb_node,    &verb_simnodes,   &verb_version,
 };
 
 static int usage(FILE *out)

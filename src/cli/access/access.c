@@ -43,6 +43,17 @@ static char *default_path(void)
     return mem_printf("%s/.kube/config", user ? user->pw_dir : home ? home : "");
 }
 
+int access_use_local_cluster(struct access_options *o, const char *dir, struct error *err)
+{
+    if (!dir) return 0;
+    if (o->kubeconfig)
+        return error_set(err, E_INVALID, "--dir and --kubeconfig exclude each other");
+    mem_auto char *path = mem_printf("%s/kubeconfig", dir);
+    o->kubeconfig = istr_of(path);
+    if (files_exists(path)) return 0;
+    return error_set(err, E_NOTFOUND, "%s is not the directory of a local cluster", dir);
+}
+
 int access_add_files(const struct access_options *o, struct kubeconfig *files, unsigned *count,
                      struct error *err)
 {

@@ -54,6 +54,8 @@ struct access_options {
         .help = "GROUP  group to impersonate, together with --as; may be repeated"                 \
     }
 
+/* Selects the kubeconfig of the local cluster in `dir`, unless `dir` is NULL. */
+int access_use_local_cluster(struct access_options *o, const char *dir, struct error *err);
 /* Loads the kubeconfig files that kubectl would use, and adds their number to *count. */
 int access_add_files(const struct access_options *o, struct kubeconfig *files, unsigned *count,
                      struct error *err);

@@ -80,6 +80,7 @@ static const struct cluster_file_row {
     {.name = "service-range", TEXT(service_range)},
     {.name = "pod-range", NUMBER(pod_range)},
     {.name = "started", NUMBER(started)},
+    {.name = "pending", NUMBER(pending)},
     {.name = "forked", NUMBER(forked)},
     {.name = "joining", NUMBER(joining)},
     {.name = "vacant", NUMBER(vacant)},

@@ -38,6 +38,8 @@ struct cluster_settings {
     /* The masters' --service-cluster-ip-range, or "" for the default. */
     char service_range[104];
     struct passed_options kept; /* The other master options that are saved for later starts. */
+    /* The set of cluster settings whose saved options have changed since all masters were last started together. */
+    unsigned long long pending;
     /* The N of the pod network 10.N.0.0/16 (see pod_range.h). If it is 0, N is derived from the API port. */
     unsigned long long pod_range;
     /* This is 1 once every master has run. From then on, a master without data must have lost it. */

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-enum { STATUS_CALL_MS = 2000, NODES_CALL_MS = 10000 };
+enum { STATUS_CALL_MS = 2000, DOCUMENT_CALL_MS = 10000 };
 
 struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *err)
 {
@@ -109,12 +109,12 @@ bool cluster_master_has_started(struct cluster_client *c, unsigned k)
            !(body.len && strstr(body.data, KEY_WAITS_TEXT));
 }
 
-int cluster_nodes_list(struct cluster_client *c, const char *path, struct buf *packed)
+int cluster_get(struct cluster_client *c, const char *path, struct buf *packed)
 {
     for (unsigned k = 1; k <= c->dir->settings.masters; k++) {
         if (!cluster_has_master(c->dir, k)) continue;
         buf_auto struct buf body = BUF_INIT;
-        if (master_get(c, k, path, NODES_CALL_MS, &body) == 200)
+        if (master_get(c, k, path, DOCUMENT_CALL_MS, &body) == 200)
             return json_parse(body.data, body.len, packed, NULL);
     }
     return E_TIMEOUT;

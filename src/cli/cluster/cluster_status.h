@@ -32,9 +32,8 @@ bool cluster_master_responds(struct cluster_client *c, unsigned k);
 /* Returns whether the master in slot K responds and has compared its keys with those of the other masters. Until it
  * has, it rejects requests. */
 bool cluster_master_has_started(struct cluster_client *c, unsigned k);
-/* Fetches the NodeList at this API path and appends it to `packed` as msgpack. Returns E_TIMEOUT if no master returns
- * the list. */
-int cluster_nodes_list(struct cluster_client *c, const char *path, struct buf *packed);
+/* Fetches the document at this path and appends it to `packed` as msgpack. Returns E_TIMEOUT if no master sends it. */
+int cluster_get(struct cluster_client *c, const char *path, struct buf *packed);
 /* Returns the TLS configuration with the administrator's certificate, or NULL on failure. It is loaded once per
  * process. */
 struct tls_config *cluster_admin_tls(const struct cluster_dir *d, struct error *err);

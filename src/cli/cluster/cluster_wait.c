@@ -201,7 +201,7 @@ static void look(struct nodes_wait *w, struct cluster_client *c)
     w->some_may_come = false;
     buf_clear(&w->missing);
     awaited_nodes_put_path(&w->d->settings, &path);
-    if (!cluster_nodes_list(c, path.data, &list)) see_nodes(w, mp_read_buf(&list), memory);
+    if (!cluster_get(c, path.data, &list)) see_nodes(w, mp_read_buf(&list), memory);
     for (unsigned k = 1; k <= w->d->settings.nodes; k++) {
         char name[32];
         snprintf(name, sizeof name, "n%u", k);

@@ -140,10 +140,17 @@ const char *passed_options_get(const struct passed_options *p, const char *name)
     return NULL;
 }
 
+void passed_options_unset(struct passed_options *p, const char *name)
+{
+    for (size_t i = 0; i < COUNT; i++)
+        if (strcmp(table[i].name, name) == 0) p->values[i] = NULL;
+}
+
 void passed_options_put_args(const struct passed_options *p, struct arg_list *args)
 {
     for (size_t i = 0; i < COUNT; i++)
         if (p->values[i]) arg_list_add(args, mem_printf("--%s", table[i].name), p->values[i]);
+    for (size_t i = 0; i < p->words.count; i++) arg_list_add(args, p->words.items[i], NULL);
 }
 
 bool passed_options_save(struct passed_options *kept, const struct passed_options *given,
@@ -170,7 +177,7 @@ bool passed_options_save(struct passed_options *kept, const struct passed_option
 struct passed_options passed_options_of_start(const struct passed_options *kept,
                                               const struct passed_options *given)
 {
-    struct passed_options p = {0};
+    struct passed_options p = {.words = given->words};
     for (size_t i = 0; i < COUNT; i++) p.values[i] = (table[i].setting ? kept : given)->values[i];
     return p;
 }

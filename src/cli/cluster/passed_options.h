@@ -20,6 +20,7 @@ enum { PASSED_OPTIONS_MAX = 32 };
  * freed. */
 struct passed_options {
     const char *values[PASSED_OPTIONS_MAX];
+    struct option_list words; /* Further arguments, which are never saved. */
 };
 
 /* Returns the options that this command accepts, for use in a row of type OPTION_ROWS. The result is valid until the
@@ -29,6 +30,7 @@ struct option_rows *passed_options_rows(enum passing_verb verb);
 struct passed_options passed_options_given(void);
 /* Returns NULL if the option is not set. */
 const char *passed_options_get(const struct passed_options *p, const char *name);
+void passed_options_unset(struct passed_options *p, const char *name);
 void passed_options_put_args(const struct passed_options *p, struct arg_list *args);
 
 /* Copies into `kept` those options in `given` that a cluster saves, and prints a note about each change unless

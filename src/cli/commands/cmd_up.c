@@ -12,12 +12,14 @@
 #include "cli/cluster/cluster_start.h"
 #include "cli/cluster/cluster_stop.h"
 #include "cli/cluster/cluster_wait.h"
+#include "cli/cluster/local_settings.h"
 #include "cli/cluster/pod_range.h"
 #include "cli/cluster/ports.h"
 #include "cli/cluster/processes.h"
 #include "cli/master/audit_args.h"
 #include "cli/master/authentication_args.h"
 #include "cli/master/master_args.h"
+#include "cli/settings/settings_start.h"
 #include "node/node.h"
 
 #include <signal.h>
@@ -39,6 +41,7 @@ struct up_args {
     struct settings_given given;
     unsigned sim_delay;
     struct passed_options passed;
+    struct local_settings settings;
     bool detach;
     /* The nodes cannot run on this machine, so the rest of the cluster was started without them. */
     bool nodes_missing;
@@ -151,13 +154,19 @@ static void up_wait_for_signal(const struct cluster_dir *d)
     cluster_stop(d, false);
 }
 
+static bool up_masters_run(const struct processes *p)
+{
+    for (size_t i = 0; i < p->count; i++)
+        if (p->items[i].name[0] == 'm') return true;
+    return false;
+}
+
 /* Tells the user that new options do not affect running masters, which keep the options they were started with. */
 static void up_note_tuning(const struct up_args *w, const struct processes *p)
 {
     buf_auto struct buf names = BUF_INIT;
-    bool runs = false;
-    for (size_t i = 0; i < p->count; i++) runs |= p->items[i].name[0] == 'm';
-    if (runs && (passed_options_list_unsaved(&w->passed, &names) || w->given.service_range))
+    if (up_masters_run(p) &&
+        (passed_options_list_unsaved(&w->passed, &names) || w->given.service_range))
         printf(
             "  %s and --service-cluster-ip-range apply to masters that are started from now on\n",
             names.data);
@@ -176,16 +185,18 @@ static int up_run(struct up_args *w, struct cluster_dir *d, struct error *err)
 {
     struct processes p;
     processes_read(d, &p);
+    int rc = local_settings_save(&w->settings, d, &w->passed, up_masters_run(&p), err);
     printf("cluster in %s%s\n", d->path, d->created ? " (new)" : "");
     up_note_tuning(w, &p);
     up_note_ports(d);
-    int rc = cluster_create_account_key(d, err);
+    if (!rc) rc = cluster_create_account_key(d, err);
     unsigned lost = 0;
     if (!rc) rc = up_masters(d, w, &p, &lost, err);
     if (!rc) rc = cluster_wait_masters(d, &p, err);
     struct nodes_started nodes = {&p, p.count, clock_wall_s()};
     if (!rc) rc = up_nodes(d, w, &p, err);
     if (!rc && !w->nodes_missing) cluster_wait_nodes(d, &nodes);
+    if (!rc) rc = local_settings_apply(&w->settings, d, err);
     if (!rc && !lost && !d->settings.started) {
         d->settings.started = 1;
         rc = cluster_dir_save(d, err);
@@ -238,8 +249,8 @@ static bool up_args_are_valid(const struct up_args *w)
 
 static int cmd_up(int argc, char **argv)
 {
-    struct up_args w = {.given = {SETTING_NOT_GIVEN, SETTING_NOT_GIVEN, SETTING_NOT_GIVEN,
-                                  SETTING_NOT_GIVEN, NULL, NULL}};
+    static struct up_args w = {.given = {SETTING_NOT_GIVEN, SETTING_NOT_GIVEN, SETTING_NOT_GIVEN,
+                                         SETTING_NOT_GIVEN, NULL, NULL}};
     struct settings_given *given = &w.given;
     const struct option_row *range = options_find(master_rows, str_of("service-cluster-ip-range"));
     const struct option_row rows[] = {
@@ -267,6 +278,7 @@ static int cmd_up(int argc, char **argv)
          OPTION_IN(given->api_port),
          .help = "PORT  API port of the first master (default: 6443); PORT + 100 and PORT + 200 "
                  "are also used"},
+        SETTINGS_FILE_OPTIONS(w.settings.path, w.settings.yes),
         {.name = "", .type = OPTION_ROWS, .value = passed_options_rows(PASSED_BY_UP), .help = ""},
         {.name = range->name,
          .type = range->type,
@@ -285,12 +297,11 @@ static int cmd_up(int argc, char **argv)
     if (!up_args_are_valid(&w)) return 2;
     struct cluster_dir d;
     struct error err = {0};
+    if (local_settings_read(&w.settings, w.dir, &w.passed, &given->service_range, &err))
+        return cli_fail("up", &err) + 1;
     if (given->sim_nodes != SETTING_NOT_GIVEN && simnodes_count_check(given->sim_nodes, &err))
         return cli_fail("up", &err);
-    if (cluster_open(&d, w.dir, &w.given, &err) ||
-        (passed_options_save(&d.settings.kept, &w.passed, d.created) &&
-         cluster_dir_save(&d, &err)) ||
-        up_run(&w, &d, &err))
+    if (cluster_open(&d, w.dir, &w.given, &err) || up_run(&w, &d, &err))
         return cli_fail("up", &err);
     fflush(stdout);
     if (!w.detach) up_wait_for_signal(&d);

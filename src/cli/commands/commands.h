@@ -17,7 +17,7 @@ extern const struct verb verb_up, verb_down, verb_status, verb_master, verb_node
 
 extern const struct verb verb_init, verb_join, verb_token, verb_keys, verb_kubeconfig, verb_move;
 extern const struct verb verb_capsule, verb_mcp, verb_reset, verb_address, verb_import;
-extern const struct verb verb_clusterset;
+extern const struct verb verb_clusterset, verb_settings;
 extern const struct verb verb_follow, verb_switch, verb_promote, verb_site;
 
 int cmd_master_replace(int argc, char **argv); /* Runs `logship master replace`. */

@@ -1,0 +1,19 @@
+/* Applies a settings file: prints the differences, asks before history is dropped, and waits for the masters. */
+#ifndef LOGSHIP_CLI_SETTINGS_SETTINGS_APPLY_H
+#define LOGSHIP_CLI_SETTINGS_SETTINGS_APPLY_H
+
+#include "cli/access/access.h"
+#include "cli/settings/settings_manifest.h"
+
+enum settings_consent {
+    SETTINGS_ASK,
+    SETTINGS_CONFIRMED,
+    SETTINGS_DRY_RUN,
+    /* The cluster has just been created, so it has no history to lose and no differences are printed. */
+    SETTINGS_NEW_CLUSTER,
+};
+
+int settings_manifest_apply(const struct access_options *access, const struct settings_manifest *f,
+                            enum settings_consent consent, struct error *err);
+
+#endif

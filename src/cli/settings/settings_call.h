@@ -1,0 +1,20 @@
+/* The requests with which commands read and change a cluster's settings. Each tries the kubeconfig's other masters if
+ * one does not respond, and waits for an election. */
+#ifndef LOGSHIP_CLI_SETTINGS_SETTINGS_CALL_H
+#define LOGSHIP_CLI_SETTINGS_SETTINGS_CALL_H
+
+#include "cli/access/session.h"
+
+#define SETTINGS_AGENT "logship-settings"
+
+/* Returns E_CONFLICT if the stored settings cannot be decrypted. */
+int settings_call_get(struct session *s, struct session_answer *out, struct error *err);
+/* Sends a document to replace that of `revision`, or any if that is negative. `flags` is part of the query.
+ * Returns E_CONFLICT for a 409. */
+int settings_call_put(struct session *s, int64_t revision, const char *flags, struct str json,
+                      struct session_answer *out, struct error *err);
+/* These two functions read and write the label that holds the legacy behavior. */
+int settings_call_get_legacy(struct session *s, const char **mode, struct error *err);
+int settings_call_set_legacy(struct session *s, const char *mode, struct error *err);
+
+#endif
