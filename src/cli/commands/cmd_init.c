@@ -6,6 +6,7 @@
 #include "cli/cluster/cluster_create.h"
 #include "cli/machine/api_address.h"
 #include "cli/machine/checks/machine_checks.h"
+#include "cli/machine/init_settings.h"
 #include "cli/machine/joining.h"
 #include "cli/machine/master_fetch.h"
 #include "cli/machine/master_restore.h"
@@ -13,6 +14,8 @@
 #include "cli/machine/range_check.h"
 #include "cli/machine/service.h"
 #include "cli/machine/tokens.h"
+#include "cli/settings/settings_apply.h"
+#include "cli/settings/settings_start.h"
 #include "net/tls/authority.h"
 #include "proto/node/join_token.h"
 #include "proto/scalar/address.h"
@@ -47,7 +50,9 @@ struct init_args {
     const char *pod_ranges, *service_ranges, *legacy_behavior, *backup;
     const char *floating, *balancer;
     unsigned masters;
-    bool adopts;
+    bool adopts, yes;
+    const char *settings_path;
+    struct settings_manifest settings;
     struct fetch_args fetch;
 };
 
@@ -78,15 +83,57 @@ static int init_check_empty(const struct machine *m, struct error *err)
         found);
 }
 
-static void init_set_options(struct init_args *w)
+static void init_put_given(const struct init_args *w, struct options_file *o)
 {
-    struct options_file *o = &w->machine.master.options;
-    master_setup_files(&w->machine);
     if (w->pod_ranges) options_file_set(o, "--cluster-cidr", w->pod_ranges);
     if (w->service_ranges) options_file_set(o, "--service-cluster-ip-range", w->service_ranges);
     if (w->legacy_behavior) options_file_set(o, "--legacy-behavior", w->legacy_behavior);
     options_file_merge(o, &w->machine.master_words);
+}
+
+static int init_read_settings(struct init_args *w, struct error *err)
+{
+    struct options_file given = {0};
+    init_put_given(w, &given);
+    int rc =
+        init_settings_read(&w->machine, w->settings_path, &given, !w->backup, &w->settings, err);
+    options_file_free(&given);
+    return rc;
+}
+
+static void init_set_options(struct init_args *w)
+{
+    struct options_file *o = &w->machine.master.options;
+    struct option_list from_file = {0};
+    /* A restored master that has its former options also has the cluster's ranges. */
+    settings_start_put_words(&w->settings, !w->backup || !o->words.count, &from_file);
+    master_setup_files(&w->machine);
+    options_file_merge(o, &from_file);
+    mem_free((void *)from_file.items);
+    init_put_given(w, o);
     range_check_read_options(&w->machine);
+}
+
+static struct access_options init_access(const struct machine *m)
+{
+    mem_auto char *server = mem_printf("https://%s", master_setup_api(m));
+    return (struct access_options){.kubeconfig = master_setup_option(m, "--admin-kubeconfig"),
+                                   .server = istr_of(server)};
+}
+
+static int init_apply_settings(const struct init_args *w, struct error *err)
+{
+    const struct access_options access = init_access(&w->machine);
+    if (!w->settings_path) return 0;
+    if (!w->backup)
+        return settings_manifest_apply(&access, &w->settings, SETTINGS_NEW_CLUSTER, err);
+    int rc = settings_manifest_apply(&access, &w->settings,
+                                     w->yes ? SETTINGS_CONFIRMED : SETTINGS_ASK, err);
+    return rc ? error_wrap(
+                    err, rc,
+                    "the cluster is restored, but still needs 'logship settings apply -f %s'",
+                    w->settings_path)
+              : 0;
 }
 
 static struct address_change init_address_change(const struct init_args *w)
@@ -100,9 +147,7 @@ static struct address_change init_address_change(const struct init_args *w)
 static int init_print_tokens(const struct init_args *w, struct error *err)
 {
     const struct address_change change = init_address_change(w);
-    mem_auto char *server = mem_printf("https://%s", master_setup_api(&w->machine));
-    const struct access_options access = {
-        .kubeconfig = master_setup_option(&w->machine, "--admin-kubeconfig"), .server = server};
+    const struct access_options access = init_access(&w->machine);
     struct session *s = NULL;
     int rc = session_open(&access, "logship-init", &s, err);
     if (!rc && w->backup && !change.address)
@@ -129,8 +174,15 @@ static int init_start(struct init_args *w, struct error *err)
     /* Later starts use --join. Without it, the master would start a new cluster if its disk were not mounted. */
     options_file_set(&m->master.options, "--join", NULL);
     rc = service_save(m, &m->master, err);
-    if (!rc && !m->no_node) rc = joining_own_node(m, err);
-    return rc ? rc : init_print_tokens(w, err);
+    if (rc) return rc;
+    /* A restore is finished even if the settings fail, because repeating it would discard what was written since. */
+    struct error refusal = {0};
+    int refused = init_apply_settings(w, &refusal);
+    if (!refused || w->backup) {
+        if (!m->no_node) rc = joining_own_node(m, err);
+        if (!rc) rc = init_print_tokens(w, err);
+    }
+    return rc || !refused ? rc : error_set(err, refused, "%s", refusal.text);
 }
 
 /* A master that is running already may hold the floating address itself, so the address is not probed then. */
@@ -262,6 +314,7 @@ static int cmd_init(int argc, char **argv)
         {.name = "masters",
          OPTION_IN(w.masters),
          .help = "N  planned number of masters, for printing their join commands (default: 1)"},
+        SETTINGS_FILE_OPTIONS(w.settings_path, w.yes),
         {.name = "cluster-cidr",
          OPTION_IN(w.pod_ranges),
          .help = "CIDR[,CIDR]  IP range for pods (default: 10.244.0.0/16)"},
@@ -300,13 +353,14 @@ static int cmd_init(int argc, char **argv)
                        "--at, --backup, --passphrase-file and the --s3 options need --restore");
     if (w.floating && w.balancer)
         rc = error_set(&err, E_INVALID, "give either --api-address or --load-balancer");
-    if (w.adopts &&
-        (w.floating || w.balancer || m->advertised || w.backup || w.legacy_behavior || w.masters ||
-         w.pod_ranges || w.service_ranges || m->api_port || m->no_node || m->name ||
-         m->node_words.count || m->mtu || m->checks_only || m->ignored_checks.count))
+    if (w.adopts && (w.settings_path || w.floating || w.balancer || m->advertised || w.backup ||
+                     w.legacy_behavior || w.masters || w.pod_ranges || w.service_ranges ||
+                     m->api_port || m->no_node || m->name || m->node_words.count || m->mtu ||
+                     m->checks_only || m->ignored_checks.count))
         rc = error_set(&err, E_INVALID,
                        "--adopt leaves the master as it is, and sets no node up: of the other "
                        "options it takes --address, --tls-san, --master-arg and the directories");
+    if (!rc && w.settings_path) rc = init_read_settings(&w, &err);
     if (!rc) rc = machine_checks_take_options(&w.machine, true, &err);
     if (rc) return cli_fail("init", &err) + 1;
     rc = machine_open(&w.machine, &err);
