@@ -209,7 +209,7 @@ class Cluster:
 
     def logship(self, *args, check=True, timeout=120):
         done = subprocess.run([self.program, *map(str, args)], capture_output=True, text=True,
-                              timeout=timeout)
+                              stdin=subprocess.DEVNULL, timeout=timeout)
         if check and done.returncode:
             raise AssertionError(f"logship {args}: {done.returncode}\n{done.stdout}{done.stderr}")
         return done
