@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 enum { RETRY_MS = 1000, STOP_S = 3, SPARE_BYTES = 1 << 20, LOSS_SHOWN_MS = 10 * 1000 };
+enum { HUNG_MS = 10 * 1000 };
 
 size_t audit_count_lines(struct str lines)
 {
@@ -46,6 +47,7 @@ void audit_worker_refused(struct audit_worker *w, size_t events, const char *rea
 void audit_worker_accepted(struct audit_worker *w)
 {
     set_text(w, w->refusal, "");
+    atomic_store(&w->busy_ms, clock_now_ms());
 }
 
 void audit_worker_check(struct audit_worker *w, uint64_t now_ms, struct audit_health *out)
@@ -54,6 +56,10 @@ void audit_worker_check(struct audit_worker *w, uint64_t now_ms, struct audit_he
     pthread_mutex_lock(&w->lock);
     memcpy(out->problem, w->problem[0] ? w->problem : w->refusal, sizeof out->problem);
     pthread_mutex_unlock(&w->lock);
+    uint64_t busy_ms = atomic_load(&w->busy_ms);
+    if (!out->problem[0] && busy_ms && now_ms >= busy_ms + HUNG_MS)
+        snprintf(out->problem, sizeof out->problem, "a delivery has hung for more than %d s",
+                 HUNG_MS / 1000);
     if (lost != w->lost_seen) w->lost_seen_ms = now_ms;
     w->lost_seen = lost;
     if (!out->problem[0] && now_ms - w->lost_seen_ms >= LOSS_SHOWN_MS) {
@@ -100,7 +106,9 @@ static void *worker_run(void *arg)
     for (size_t count;
          (count = audit_queue_take(&w->queue, w->gather_events, w->gather_ms, &lines));) {
         size_t bytes = lines.len;
+        atomic_store(&w->busy_ms, clock_now_ms());
         worker_deliver(w, buf_str(&lines));
+        atomic_store(&w->busy_ms, 0);
         if (lines.cap > SPARE_BYTES) buf_free(&lines);
         buf_clear(&lines);
         audit_queue_done(&w->queue, count, bytes);

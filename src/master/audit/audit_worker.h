@@ -31,6 +31,8 @@ struct audit_worker {
      * call, and the time when it last saw that value change. */
     unsigned long long lost_before, lost_seen;
     uint64_t lost_seen_ms;
+    /* The monotonic time at which the running delivery began or last made progress, or 0 if none runs. */
+    atomic_ullong busy_ms;
 };
 
 /* Starts the worker thread, with the given limits for its queue. The caller must first set backend.plugin, the gather

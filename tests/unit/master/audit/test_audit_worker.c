@@ -1,4 +1,5 @@
 /* A back end that fails: its events wait, nobody waits for them, and what does not fit is counted. */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "master/audit/audit_webhook.h"
 
@@ -12,13 +13,14 @@
 
 struct place {
     struct audit_worker worker;
-    atomic_bool works;
+    atomic_bool works, hangs;
     struct buf got;
 };
 
 static int deliver(struct audit_worker *w, struct str lines, size_t *at, struct error *err)
 {
     struct place *p = container_of(w, struct place, worker);
+    while (atomic_load(&p->hangs)) usleep(1000);
     if (!atomic_load(&p->works)) return error_set(err, E_FULL, "there is no space");
     buf_append(&p->got, lines.p + *at, lines.n - *at);
     *at = lines.n;
@@ -119,6 +121,23 @@ static void a_webhook_gets_a_list(void **state)
                                    "\"metadata\":{},\"items\":[{\"a\":1},{\"b\":2}]}");
 }
 
+static void a_delivery_that_hangs_is_a_problem(void **state)
+{
+    (void)state;
+    struct audit_health health = {0};
+    struct place *p = start(true, 10);
+    for (int hangs = 1; hangs >= 0; hangs--) {
+        atomic_store(&p->hangs, hangs);
+        send(p, 0, 1);
+        for (unsigned i = 0; i < 6000 && (health.problem[0] != 0) != hangs; i++) {
+            usleep(10000);
+            audit_worker_check(&p->worker, clock_now_ms() + 60000, &health);
+        }
+        assert_string_equal(health.problem, hangs ? "a delivery has hung for more than 10 s" : "");
+    }
+    stop(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,6 +145,7 @@ int main(void)
         cmocka_unit_test(events_wait_until_it_works_again),
         cmocka_unit_test(the_end_does_not_wait_for_a_place_that_fails),
         cmocka_unit_test(a_webhook_gets_a_list),
+        cmocka_unit_test(a_delivery_that_hangs_is_a_problem),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
