@@ -12,6 +12,7 @@ enum {
     KEYS_REFRESH_MS = 5 * 60 * 1000,
     KEYS_RETRY_MS = 5000,
     KEYS_PAUSE_MS = 1000,
+    KEYS_FIRST_MS = 900,       /* A first fetch that takes longer is a problem until it ends. */
     KEYS_FETCH_MS = 10 * 1000, /* The time limit for both requests of a fetch together. */
     KEYS_REDIRECTS_MAX = 5,
     KEYS_RESPONSE_MAX = 1 << 20,
@@ -300,6 +301,7 @@ struct tls_config *issuer_keys_tls(const struct issuer_keys *k)
 
 const char *issuer_keys_problem(const struct issuer_keys *k)
 {
+    if (!k->due_ms && uv_now(k->loop) >= k->began_ms + KEYS_FIRST_MS) return "no response yet";
     return k->problem.code ? k->problem.text : NULL;
 }
 

@@ -33,7 +33,7 @@ enum provider_endpoint { ENDPOINT_AUTHORIZATION, ENDPOINT_TOKEN, PROVIDER_ENDPOI
 const char *issuer_keys_endpoint(const struct issuer_keys *k, enum provider_endpoint which);
 /* Returns the TLS configuration for the issuer's servers, which exists once an endpoint is known. */
 struct tls_config *issuer_keys_tls(const struct issuer_keys *k);
-/* Returns why the last fetch failed, or NULL if it did not. */
+/* Returns why the last fetch failed, or NULL if it did not. A slow first fetch counts as failed. */
 const char *issuer_keys_problem(const struct issuer_keys *k);
 
 /* Asks for a fetch like issuer_keys_await, without waiting for it. */
