@@ -61,10 +61,21 @@ static void findings_add(struct scrub_findings *f, const char *text)
     f->count++;
 }
 
+static void scrub_skipped(struct scrub *c, int rc, const struct error *err)
+{
+    if (c->round.unread.code) return;
+    error_set(&c->round.unread, rc, "%s", err->text);
+    c->report.last.unread = c->round.unread;
+}
+
 /* Records damage. A file that was deleted in the meantime or cannot be opened right now does not count as damaged. */
 static void scrub_found(struct scrub *c, int rc, const struct error *err, const char *advice)
 {
-    if (rc != E_CORRUPT && rc != E_IO) return;
+    if (rc >= 0 || rc == E_NOTFOUND || rc == E_GONE || rc == E_BUSY) return;
+    if (rc != E_CORRUPT && rc != E_IO) {
+        scrub_skipped(c, rc, err);
+        return;
+    }
     store_mark(c->at_keyframes ? STORE_MARK_scrub_keyframe : STORE_MARK_scrub_segment);
     findings_add(&c->round, err->text);
     if (findings_have(&c->report.last, err->text)) return;
@@ -204,13 +215,17 @@ static uint64_t scrub_keyframe(struct scrub *c)
     struct error err = {0};
     size_t n = 0, i = 0;
     struct stat st;
-    if (files_numbers(c->s->keyframe_dir, ".mdb", &revisions, &n, &err)) return 0;
+    int rc = files_numbers(c->s->keyframe_dir, ".mdb", &revisions, &n, &err);
+    if (rc) {
+        scrub_skipped(c, rc, &err);
+        return 0;
+    }
     while (i < n && revisions[i] < c->at) i++;
     uint64_t revision = i < n ? revisions[i] : 0;
     mem_free(revisions);
     if (i == n) return 0;
     mem_auto char *path = keyframe_path(c->s, revision);
-    int rc = keyframe_file_check(path, &err);
+    rc = keyframe_file_check(path, &err);
     scrub_found(c, rc, &err, "an older keyframe is used until the next one is written");
     c->round.keyframes++;
     c->at = revision + 1;

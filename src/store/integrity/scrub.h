@@ -18,6 +18,7 @@ struct scrub_findings {
     /* The number of problems found. Only the first SCRUB_FINDINGS have a text. */
     unsigned count;
     char text[SCRUB_FINDINGS][SCRUB_TEXT];
+    struct error unread; /* Why a file could not be checked. The code is 0 if all could. */
 };
 
 struct scrub_report {

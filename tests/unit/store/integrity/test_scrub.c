@@ -35,6 +35,7 @@ static const struct scrub_findings *scrub_round(struct scrub *c)
     uint64_t rounds = scrub_report(c)->rounds;
     for (unsigned steps = 0; scrub_step(c); steps++) assert_true(steps < 1000);
     assert_int_equal(scrub_report(c)->rounds, rounds + 1);
+    assert_string_equal(scrub_report(c)->last.unread.text, "");
     return &scrub_report(c)->last;
 }
 
@@ -208,6 +209,20 @@ static void a_segment_truncated_while_it_is_scrubbed_is_skipped(void **state)
     scrub_free(c);
 }
 
+static void files_that_cannot_be_checked_are_reported(void **state)
+{
+    struct scratch *t = *state;
+    log_make(t);
+    struct scrub *c = scrub_new(t->store);
+    mem_auto char *dir = mem_printf("%s/keyframes", t->dir), *away = mem_printf("%s/away", t->dir);
+    assert_int_equal(rename(dir, away), 0);
+    while (scrub_step(c)) continue;
+    assert_non_null(strstr(scrub_report(c)->last.unread.text, "keyframes"));
+    assert_int_equal(rename(away, dir), 0);
+    assert_int_equal(scrub_round(c)->count, 0);
+    scrub_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +233,7 @@ int main(void)
         story(a_damaged_record_is_found_and_the_round_goes_on),
         story(truncating_the_log_during_a_round_is_no_damage),
         story(a_segment_truncated_while_it_is_scrubbed_is_skipped),
+        story(files_that_cannot_be_checked_are_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
