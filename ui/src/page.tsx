@@ -3,6 +3,7 @@ import { useCallback, useEffect, useMemo, useRef, useState } from "preact/hooks"
 import { forgetToken, hasToken, isRefusal, setToken } from "./api.ts";
 import { useKinds, useOverview } from "./data.ts";
 import { useDiagnosis, useOutages } from "./diagnosis.ts";
+import { useHealth } from "./health.ts";
 import { type Stretch, useActivity, useStretch } from "./history.ts";
 import { useIdentity } from "./identity.ts";
 import { findRoutines, type Mark, routineKey } from "./model/activity.ts";
@@ -32,7 +33,7 @@ import { Search } from "./view/search.tsx";
 import { Services } from "./view/services.tsx";
 import { SiteBar } from "./view/sites.tsx";
 import { Slider } from "./view/slider.tsx";
-import { CopyLink, Headline, Limits, MomentBar, Views, Whereabouts } from "./view/top.tsx";
+import { ClusterProblems, CopyLink, Headline, Limits, MomentBar, Views, Whereabouts } from "./view/top.tsx";
 import { Undo } from "./view/undo.tsx";
 
 const hour = 3_600_000;
@@ -159,6 +160,7 @@ function Cluster({ logOut }: { logOut: () => void }) {
   const identity = useIdentity();
   const now = useNow();
   const rules = useRules("");
+  const health = useHealth(rules, Boolean(moment), now);
   const kinds = useKinds();
   const typed = useMemo(() => readFilter(address.filter, kinds), [address.filter, kinds]);
   const [home, setHome] = useState(selected?.ns ?? "");
@@ -234,6 +236,8 @@ function Cluster({ logOut }: { logOut: () => void }) {
           <Headline
             overview={overview}
             diagnosis={rules && !mayAsk("what-broke") ? undefined : diagnosis}
+            health={health}
+            pulse={pulse}
             busy={loading}
           />
         )}
@@ -241,6 +245,7 @@ function Cluster({ logOut }: { logOut: () => void }) {
         <MomentBar pulse={pulse} busy={loading} />
       </header>
       <SiteBar mayList={allowsPath(rules, "/logship/sites")} />
+      <ClusterProblems health={health} />
       <Limits hidden={overview?.hidden} past={past || !rules} confined={confined} />
       {past && <Slider span={span} outages={outages.value?.outages ?? []} causes={causes} {...timeline} />}
       <div class="toolbar">

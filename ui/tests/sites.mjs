@@ -9,6 +9,7 @@ try {
   const { page, close } = await open(browser, `${address}#token=${administrator}`);
   await shows(page, "east leads, 0 of 1 masters ready");
   assert.match(await page.locator(".sites li").nth(1).innerText(), /^west follows, [\d.]+ s behind$/);
+  await shows(page, /reports \d+ cluster problems/);
   await page.locator("main[aria-busy=false]").waitFor();
   await close();
 

@@ -1,35 +1,47 @@
 // The top of the page: is everything well, when is this, and what is shown?
 import { useEffect, useState } from "preact/hooks";
-import { publicAddress } from "../api.ts";
+import { followerLag, publicAddress } from "../api.ts";
 import type { Loaded, Pulse } from "../data.ts";
 import type { Diagnosed } from "../diagnosis.ts";
 import type { Stretch } from "../history.ts";
 import { type View, views, writeAddress } from "../model/address.ts";
 import type { Overview } from "../model/overview.ts";
+import { highLagSeconds } from "../model/sites.ts";
 import { showAgo, showTime } from "../model/time.ts";
+import { type Checks, verdictOf } from "../model/verdict.ts";
 import { plural } from "../model/words.ts";
 import { useShared } from "./context.ts";
 
-/** Claims that all is well only if the master has just checked everything. Pass undefined if the user may not ask. */
-function verdictOf(diagnosis: Loaded<Diagnosed> | undefined, partial: boolean): [look: string, text: string] {
-  const value = diagnosis?.value;
-  const problems = value?.incidents.filter((i) => i.state === "problem").length;
-  if (problems) return ["bad", `${value.more ? "At least " : ""}${plural(problems, "problem")}`];
-  if (!diagnosis || diagnosis.error) return ["unknown", "Problems unknown"];
-  if (!value) return ["unknown", "Checking…"];
-  if (partial || value.hidden) return ["good", "No problem in what you can see"];
-  return ["good", value.incomplete ? "No problem found so far" : "No problems"];
+/** The diagnosis of the present is repeated every minute, so an older one means that a request hangs. */
+const diagnosisValidMs = 150_000;
+
+function checkedIncidents(diagnosis: Loaded<Diagnosed> | undefined, askedAfter: number): Checks["incidents"] {
+  if (!diagnosis) return "forbidden";
+  const { value, error, other } = diagnosis;
+  const count = value?.incidents.filter((i) => i.state === "problem").length ?? 0;
+  if (!count && error) return "failed";
+  if (!value || (!count && (other || value.asked < askedAfter))) return "pending";
+  return { count, more: Boolean(value.more), incomplete: Boolean(value.incomplete) };
 }
 
 interface HeadlineProps {
   overview: Overview;
-  diagnosis: Loaded<Diagnosed> | undefined;
+  diagnosis: Loaded<Diagnosed> | undefined; // It is undefined if the user may not ask.
+  health: Checks["health"];
+  pulse: Pulse | undefined;
   busy: boolean;
 }
 
-export function Headline({ overview, diagnosis, busy }: HeadlineProps) {
-  const { cluster, user } = useShared().identity;
-  const [look, text] = verdictOf(diagnosis, Boolean(overview.hidden));
+export function Headline({ overview, diagnosis, health, pulse, busy }: HeadlineProps) {
+  const { identity, address, now } = useShared();
+  const { cluster, user } = identity;
+  const isLive = pulse && now <= pulse.due && (followerLag() ?? 0) < highLagSeconds;
+  const [look, text] = verdictOf({
+    incidents: checkedIncidents(diagnosis, address.moment ? 0 : now - diagnosisValidMs),
+    health,
+    partial: Boolean(overview.hidden || diagnosis?.value?.hidden),
+    stale: !address.moment && !isLive,
+  });
   useEffect(() => {
     document.title = [look === "bad" && text, cluster, user, "Logship"].filter(Boolean).join(" · ");
   }, [look, text, cluster, user]);
@@ -43,6 +55,20 @@ export function Headline({ overview, diagnosis, busy }: HeadlineProps) {
         {plural(overview.count, "pod")}
       </span>
     </div>
+  );
+}
+
+export function ClusterProblems({ health }: { health: Checks["health"] }) {
+  if (typeof health === "string" || !health.length) return null;
+  return (
+    <details class="limits has-problem">
+      <summary>
+        <code>logship status</code> reports {plural(health.length, "cluster problem")}
+      </summary>
+      {health.map((problem) => (
+        <p key={problem}>{problem}</p>
+      ))}
+    </details>
   );
 }
 

@@ -1,0 +1,26 @@
+// Decides what the headline says. It claims that all is well only about what has just been checked.
+import { plural } from "./words.ts";
+
+/** The result of a check, or why there is none. */
+export type Checked<T> = T | "pending" | "failed" | "forbidden";
+
+export interface Checks {
+  incidents: Checked<{ count: number; more: boolean; incomplete: boolean }>;
+  /** The problems that `logship status` lists. */
+  health: Checked<string[]>;
+  /** The user's permissions hide some objects. */
+  partial: boolean;
+  /** The page is not live, or comes from a follower that lags. */
+  stale: boolean;
+}
+
+export function verdictOf({ incidents, health, partial, stale }: Checks): [look: string, text: string] {
+  if (typeof incidents === "object" && incidents.count)
+    return ["bad", `${incidents.more ? "At least " : ""}${plural(incidents.count, "problem")}`];
+  if (typeof health === "object" && health.length) return ["bad", plural(health.length, "cluster problem")];
+  if (stale || incidents === "failed" || incidents === "forbidden" || health === "failed")
+    return ["unknown", "Problems unknown"];
+  if (incidents === "pending" || health === "pending") return ["unknown", "Checking…"];
+  if (partial || health === "forbidden") return ["good", "No problem in what you can see"];
+  return ["good", incidents.incomplete || incidents.more ? "No problem found so far" : "No problems"];
+}
