@@ -55,7 +55,8 @@ static int args_check(struct status_args *a, char **kubeconfig, struct error *er
     return error_set(err, E_NOTFOUND, "%s is not the directory of a local cluster", a->dir);
 }
 
-static void status_print(const struct status_args *a, const struct status_answer *answer)
+static void status_print(const struct status_args *a, const struct status_answer *answer,
+                         bool is_detour)
 {
     const struct buf *json = &answer->document.text, *packed = &answer->document.packed;
     buf_auto struct buf out = BUF_INIT;
@@ -64,7 +65,7 @@ static void status_print(const struct status_args *a, const struct status_answer
         printable_escape(&out, 0, PRINTABLE_JSON);
     } else {
         struct time_zone *zone = local_zone();
-        status_put_screen(mp_read_buf(packed), zone, output_has_colors(), &out);
+        status_put_screen(mp_read_buf(packed), is_detour, zone, output_has_colors(), &out);
         time_zone_free(zone);
     }
     fwrite(out.data, 1, out.len, stdout);
@@ -101,7 +102,7 @@ static int cmd_status(int argc, char **argv)
         return 1;
     }
     if (message.len) fprintf(stderr, "Warning: %s", message.data);
-    status_print(&a, &answer);
+    status_print(&a, &answer, message.len > 0);
     const struct buf *packed = &answer.document.packed;
     bool good = !message.len && status_is_good(mp_read_buf(packed));
     status_answer_free(&answer);

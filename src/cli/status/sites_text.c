@@ -23,11 +23,15 @@ static void put_lag(struct grid *g, struct mp master)
     grid_cell(g, seconds >= HIGH_S ? GRID_RED : GRID_PLAIN, buf_str(&text));
 }
 
+bool sites_master_is_ready(struct mp master)
+{
+    return mp_bool(mp_get(master, "serves"), false) && mp_bool(mp_get(master, "sameBranch"), false);
+}
+
 static void put_site_master(struct grid *g, struct mp master)
 {
     bool answers = mp_bool(mp_get(master, "answers"), false);
-    bool is_ready =
-        mp_bool(mp_get(master, "serves"), false) && mp_bool(mp_get(master, "sameBranch"), false);
+    bool is_ready = sites_master_is_ready(master);
     struct str host = mp_str(mp_get(master, "host"));
     int64_t revision = mp_i64(mp_get(master, "revision"), 0);
     grid_cell(g, GRID_PLAIN, mp_str(mp_get(master, "site")));

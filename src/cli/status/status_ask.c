@@ -23,6 +23,9 @@ static int ask_one(const struct access_options *o, unsigned timeout_ms, struct s
         rc = error_set(err, E_UNSUPPORTED, "%s is no master of Logship", out->server);
     else if (!rc && out->document.status != 200)
         rc = session_refusal(s, &out->document, NULL, err);
+    else if (!rc && mp_get(mp_read_buf(&out->document.packed), "masters").type != MP_ARRAY)
+        rc = error_set(err, E_INVALID, "the response of %s is not the status of a master",
+                       out->server);
     session_close(s);
     return rc;
 }

@@ -43,6 +43,23 @@ static bool reports_health(struct mp status)
     return mp_get(status, "nodes").type != MP_END;
 }
 
+/* An older master may show a master of another site as down, or as a second leader, without reporting a problem. */
+static unsigned put_unready_site_masters(struct mp status, const struct time_zone *zone,
+                                         struct buf *out)
+{
+    unsigned count = 0;
+    struct buf line = BUF_INIT;
+    for (struct mp_iter it = mp_items(mp_path(status, "sites.masters")); mp_iter_next(&it);) {
+        if (sites_master_is_ready(it.value)) continue;
+        advice_put_problem(&line, NULL, "master %.*s of site %.*s is not ready",
+                           STR_ARGS(mp_str(mp_get(it.value, "apiAddress"))),
+                           STR_ARGS(mp_str(mp_get(it.value, "site"))));
+        put_own_problem(&line, zone, out);
+        count++;
+    }
+    return count;
+}
+
 /* Appends a line for each problem, and returns the number of problems. */
 static unsigned put_problems(struct mp status, const struct time_zone *zone, struct buf *out)
 {
@@ -50,7 +67,12 @@ static unsigned put_problems(struct mp status, const struct time_zone *zone, str
     struct buf line = BUF_INIT;
     for (struct mp_iter it = mp_items(mp_get(status, "concerns")); mp_iter_next(&it); count++)
         put_problem(mp_str(it.value), zone, out);
-    if (reports_health(status)) return count;
+    if (mp_get(status, "concerns").type != MP_ARRAY) {
+        put_problem(STR("the response has no list of problems, so the cluster's health is unknown"),
+                    zone, out);
+        count++;
+    }
+    if (reports_health(status)) return count ? count : put_unready_site_masters(status, zone, out);
     for (struct mp_iter it = mp_items(mp_get(status, "masters")); mp_iter_next(&it);) {
         if (is_up(it.value)) continue;
         advice_put_problem(&line, ADVICE(ADVICE_START_MASTER), "%.*s is down",
@@ -74,7 +96,7 @@ bool status_lacks_majority(struct mp status)
 bool status_is_good(struct mp status)
 {
     buf_auto struct buf problems = BUF_INIT;
-    return mp_get(status, "concerns").type == MP_ARRAY && !put_problems(status, NULL, &problems);
+    return !put_problems(status, NULL, &problems);
 }
 
 static void put_state(struct grid *g, struct mp master)
@@ -159,6 +181,7 @@ static void put_known(struct grid *g, struct mp master, const char *field)
     grid_cell(g, GRID_PLAIN, text.n ? text : STR("<unknown>"));
 }
 
+/* In a cluster with several sites, a follower is a master of another site, so Raft's followers are called voters. */
 static void put_master(struct grid *g, struct mp status, struct mp master)
 {
     struct str name = mp_str(mp_get(master, "name"));
@@ -169,7 +192,8 @@ static void put_master(struct grid *g, struct mp status, struct mp master)
     else if (str_eq(name, mp_str(mp_get(status, "leader"))))
         grid_cell(g, GRID_PLAIN, STR("leader"));
     else
-        grid_cell(g, GRID_PLAIN, STR("follower"));
+        grid_cell(g, GRID_PLAIN,
+                  str_of(mp_get(status, "sites").type == MP_MAP ? "voter" : "follower"));
     put_revision(g, master);
     put_clock(g, master);
     put_disk(g, master);
@@ -194,12 +218,16 @@ static void put_masters(struct mp status, bool colours, struct buf *out)
     grid_free(&g);
 }
 
-static void put_health_problems(struct mp status, const struct time_zone *zone, bool colours,
-                                struct buf *out)
+static void put_health_problems(struct mp status, bool is_detour, const struct time_zone *zone,
+                                bool colours, struct buf *out)
 {
     buf_auto struct buf problems = BUF_INIT;
     unsigned count = put_problems(status, zone, &problems);
-    if (status_is_good(status)) {
+    if (!count && is_detour) {
+        put_problem(STR("another master had to be asked; the warning says why"), zone, &problems);
+        count++;
+    }
+    if (!count) {
         buf_puts(out, "All is well.\n");
         return;
     }
@@ -269,7 +297,14 @@ static void put_elections(struct str elections, struct buf *out)
     buf_puts(out, ".\n");
 }
 
-void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
+static void put_unfinished_scrub(struct mp status, struct buf *out)
+{
+    if (mp_i64(mp_path(status, "scrub.rounds"), 1)) return;
+    buf_puts(out,
+             "The master that was asked has not scrubbed all of its old data since it started.\n");
+}
+
+void status_put_screen(struct mp status, bool is_detour, const struct time_zone *zone, bool colours,
                        struct buf *out)
 {
     struct mp sites = mp_get(status, "sites");
@@ -289,6 +324,11 @@ void status_put_screen(struct mp status, const struct time_zone *zone, bool colo
     put_api_address(mp_get(status, "api"), out);
     put_elections(mp_str(mp_get(status, "elections")), out);
     put_history(status, out);
-    if (!follows) put_backups(status, out);
-    put_health_problems(status, zone, colours, out);
+    put_unfinished_scrub(status, out);
+    if (!follows || mp_bool(mp_get(sites, "knowsLeadingHealth"), false))
+        put_backups(status, out);
+    else
+        buf_puts(out, "Not checked: the problems of the leading site's masters, the backups and "
+                      "the cluster set. Run 'logship status' at that site.\n");
+    put_health_problems(status, is_detour, zone, colours, out);
 }

@@ -7,7 +7,9 @@
 
 struct time_zone;
 
-void status_put_screen(struct mp status, const struct time_zone *zone, bool colours,
+/* `is_detour` says that the status comes from another master than the one that was asked first, which is a problem even
+ * if the status reports none. */
+void status_put_screen(struct mp status, bool is_detour, const struct time_zone *zone, bool colours,
                        struct buf *out);
 /* Returns whether the responding master reaches at most half of all masters. */
 bool status_lacks_majority(struct mp status);

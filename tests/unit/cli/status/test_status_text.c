@@ -18,8 +18,12 @@ static void put(const char *text, struct buf *out, bool *good)
         if (*p == '\'') *p = '"';
     assert_int_equal(json_parse(json, strlen(json), &packed, NULL), 0);
     struct mp status = mp_read(packed.data, packed.len);
-    status_put_screen(status, NULL, false, out);
+    status_put_screen(status, false, NULL, false, out);
     *good = status_is_good(status);
+    assert_int_equal(*good, strstr(out->data, "All is well") != NULL);
+    buf_auto struct buf detour = BUF_INIT;
+    status_put_screen(status, true, NULL, false, &detour);
+    assert_null(strstr(detour.data, "All is well"));
 }
 
 static void a_healthy_cluster_is_well(void **state)
@@ -94,6 +98,33 @@ static void a_master_that_an_earlier_build_misses_is_a_problem(void **state)
     assert_null(strstr(out.data, "0 of 0 nodes"));
 }
 
+static void a_second_leader_that_an_older_master_accepts_is_a_problem(void **state)
+{
+    (void)state;
+    buf_auto struct buf out = BUF_INIT;
+    bool good;
+    put("{'leader':'m1','masters':[{'name':'m2','up':true}],'nodes':{},'concerns':[],"
+        "'sites':{'masters':[{'site':'east','apiAddress':'a:1','role':'leader',"
+        "'answers':true,'serves':true,'sameBranch':false}]}}",
+        &out, &good);
+    assert_non_null(strstr(out.data, "1 problem:\n- master a:1 of site east is not ready\n"));
+    assert_non_null(strstr(out.data, "m2       Ready    voter"));
+}
+
+static void what_was_not_checked_is_named(void **state)
+{
+    (void)state;
+    buf_auto struct buf out = BUF_INIT;
+    bool good;
+    put("{'nodes':{},'concerns':[],'scrub':{'rounds':0},'sites':{'follows':true}}", &out, &good);
+    assert_true(good); /* A rolling upgrade must be able to continue. */
+    assert_non_null(strstr(out.data, "Not checked: the problems of the leading site"));
+    assert_non_null(strstr(out.data, "has not scrubbed all"));
+    buf_clear(&out);
+    put("{'nodes':{},'concerns':null}", &out, &good);
+    assert_non_null(strstr(out.data, "1 problem:\n- the response has no list of problems"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -101,6 +132,8 @@ int main(void)
         cmocka_unit_test(problems_follow_the_table),
         cmocka_unit_test(missing_fields_are_no_problems),
         cmocka_unit_test(a_master_that_an_earlier_build_misses_is_a_problem),
+        cmocka_unit_test(a_second_leader_that_an_older_master_accepts_is_a_problem),
+        cmocka_unit_test(what_was_not_checked_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
