@@ -9,6 +9,7 @@ import threading
 import time
 import unittest
 
+from advice import advised, until_well
 from cluster import Cluster, eventually
 from machines import Machines
 from site_machines import add_site, await_equal_digests
@@ -272,8 +273,10 @@ class Membership(unittest.TestCase):
         await_equal_digests([west, standby])
         west.kill()
         eventually(lambda: condition(east.get(f"{MEMBERS}/west"), "Ready")[1], equals="Expired")
+        advised(east, "REACH_MEMBER", "member west of the cluster set is Expired")
         standby.admin("promote", "--yes")
         eventually(lambda: condition(east.get(f"{MEMBERS}/west"), "Ready")[1], equals="Connected")
+        until_well(east)
 
     def kubeconfig_of(self, cluster):
         """Returns a kubeconfig for the master that gets the test's own requests."""

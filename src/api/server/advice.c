@@ -161,6 +161,13 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_aggregation.Aggregation.test_status_names_an_api_that_is_not_available */
     [ADVICE_REPAIR_API_SERVICE] =
         "Repair its server. If it is no longer needed, run 'kubectl delete apiservice {}'",
+    /* test_clusterset.Membership.test_a_member_is_silent_until_its_follower_is_promoted */
+    [ADVICE_REACH_MEMBER] = "Check that cluster and the network path to it. If it is gone for "
+                            "good, remove {} with 'logship clusterset leave'",
+    /* test_status_sites.Sites.test_each_site_reports_the_other */
+    [ADVICE_STOP_ONE_COPY] =
+        "Nodes and clients may use either. Find out which copy has the changes that you need, and "
+        "stop the masters of the other, but keep their data",
     /* test_sites.Mishaps.test_followers_that_are_down_removed_and_cut_off */
     [ADVICE_START_FOLLOWER] =
         "Start it, or repair the network between the sites. If it is gone for "

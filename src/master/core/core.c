@@ -188,6 +188,8 @@ void core_tick(struct core *core)
     founding_wait_tick(core);
     core_clock_tick(core);
     disk_space_tick(core);
+    health_work_tick(&core->health_problems, core_now_ms(core),
+                     core->host->wall_ms(core->host) / 1000);
     sites_tick(core->sites);
     agreement_tick(core); /* This acts on the health problems that the calls above have set. */
     activity_rename("commands");
@@ -305,6 +307,7 @@ int core_open(struct core *core, const struct core_options *options, struct erro
                                             .fold_deferred = late_fold_now,
                                             .restore = core_restore,
                                             .write_keyframe = keyframe_job_start,
+                                            .put_voter_problems = core_gate_put_voter_problems,
                                             .writes_changed = core_update_leading};
     if (options->sites) core->sites = sites_new(core, &hooks);
     return 0;

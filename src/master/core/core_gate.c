@@ -4,10 +4,12 @@
 #include "master/core/core_internal.h"
 
 #include "actors/remote_nodes/node_problems.h"
+#include "api/server/cluster_health.h"
 #include "base/activity.h"
 #include "base/inbox_budget.h"
 #include "base/mem.h"
 #include "master/queries/history.h"
+#include "master/sites/site_message.h"
 
 #include <stdio.h>
 
@@ -138,7 +140,14 @@ static void core_gate_other(const struct core *core, const struct member *p, uin
     const char *why = net->why_down && !m->up ? net->why_down(net, slot) : NULL;
     m->silent_ms = now - (p->seen_ms ? p->seen_ms : now);
     snprintf(m->why_down, sizeof m->why_down, "%s", why ? why : "");
-    if (member_sends_no_status(p, now)) snprintf(m->build, sizeof m->build, "an earlier build");
+    if (!member_sends_no_status(p, now)) return;
+    /* Only versions of the first level send no status. At a higher level, silence means a fault. */
+    if (system_level(core->system) <= LEVEL_FIRST)
+        snprintf(m->build, sizeof m->build, "an earlier build");
+    else
+        m->health_problems =
+            STR("it is connected but has sent no status, so its health is unknown. Check its log, "
+                "and whether it can connect to the other masters");
 }
 
 static void core_gate_members(const struct core *core, struct gate_status *out)
@@ -184,10 +193,12 @@ static void core_gate_members(const struct core *core, struct gate_status *out)
 
 /* A node stays Ready in the stored state until its grace period ends. The status counts it as ready only once the
  * leader has heard from it. */
-static void core_gate_nodes(struct core *core, uint64_t leader_slot, struct gate_status *out)
+static void core_gate_nodes(struct core *core, struct gate_status *out)
 {
-    const struct member *leader = members_get(&core->members, leader_slot);
-    uint64_t awaited = leader ? leader->peer_status.awaited_nodes : core->members.own.awaited_nodes;
+    const struct site_report *leading = sites_leading_report(core->sites);
+    uint64_t awaited =
+        leading ? leading->awaited_nodes
+                : members_awaited_nodes(&core->members, quorum_status(core->quorum).leader_id);
     node_problems_report(core->node_problems, out);
     out->nodes.ready -= awaited < out->nodes.ready ? awaited : out->nodes.ready;
 }
@@ -224,9 +235,9 @@ static void core_gate_elections(const struct core *core, struct gate_status *out
     out->elections = gate_status_keep(out, buf_str(&text));
 }
 
-static void core_gate_status(struct gate *gate, struct gate_status *out)
+/* Initializes the status with what this master knows about its own quorum. */
+static void core_gate_quorum(struct core *core, struct gate_status *out)
 {
-    struct core *core = container_of(gate, struct core_gate, gate)->core;
     struct quorum_status q = quorum_status(core->quorum);
     struct store_usage disk = store_usage(core->store);
     *out = (struct gate_status){.role = q.role,
@@ -249,12 +260,27 @@ static void core_gate_status(struct gate *gate, struct gate_status *out)
     snprintf(out->self, sizeof out->self, "%s", core->options.name);
     core_gate_members(core, out);
     core_gate_address(core, out);
+}
+
+void core_gate_put_voter_problems(struct core *core, struct buf *lines)
+{
+    struct gate_status status;
+    core_gate_quorum(core, &status);
+    cluster_health_put(&status, lines);
+    gate_status_free(&status);
+}
+
+static void core_gate_status(struct gate *gate, struct gate_status *out)
+{
+    struct core *core = container_of(gate, struct core_gate, gate)->core;
+    const struct site_report *leading = sites_leading_report(core->sites);
+    core_gate_quorum(core, out);
     core_gate_sites(core, out);
     core_gate_elections(core, out);
-    core_gate_nodes(core, q.leader_id, out);
+    core_gate_nodes(core, out);
     const char *reason = health_not_serving_reason(&core->health_problems);
     if (reason) out->not_serving_reason = gate_status_keep(out, str_of(reason));
-    out->backups = core->members.own.backups;
+    out->backups = leading ? leading->backups : core->members.own.backups;
     scrub_job_report(core->scrub, &out->scrub);
     out->history = compression_job_report(core->compression);
 }

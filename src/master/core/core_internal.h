@@ -41,6 +41,8 @@ void late_work_turn(struct core *core);
 
 /* Initializes the gate (core_gate.c), which handles queries from the edges and reports this master's status. */
 void core_gate_init(struct core_gate *g, struct core *core);
+/* Appends the problems of all voters and of their floating address, one per line. */
+void core_gate_put_voter_problems(struct core *core, struct buf *lines);
 
 /* Submits a command from one of this master's clients, and tracks it until its result is known (client_command.c).
  * Any thread may call it. The command's done() callback runs on the thread that owns the inbox `home`. */

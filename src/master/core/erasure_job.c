@@ -111,6 +111,7 @@ static void erasure_done(struct bulk_job *bulk, int ran)
     struct erasure_job *job = container_of(bulk, struct erasure_job, bulk);
     struct core *core = job->core;
     core->rewrites_files = false;
+    health_work_end(&core->health_problems, HEALTH_WORK_ERASURE);
     mem_free(job->revisions);
     job->revisions = NULL;
     if (ran) return;
@@ -171,6 +172,7 @@ static void erasure_begin(struct erasure_job *job)
         quorum_forget_entries(core->quorum, core->world->index);
     }
     core->rewrites_files = true;
+    health_work_begin(&core->health_problems, HEALTH_WORK_ERASURE, core_now_ms(core));
     job->err = (struct error){0};
     job->roll = (struct disk_job){.type = DISK_CALL, .call = erasure_roll, .done = erasure_rolled};
     core->options.disk->submit(core->options.disk, &job->roll);

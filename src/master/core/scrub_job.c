@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 enum { SCRUB_FIRST_MS = 2000, SCRUB_ROUND_MS = 5 * 60 * 1000, SCRUB_STEP_MS = 20 };
+enum { SCRUB_RETRY_MS = 5000 }; /* The pause after a round that could not read every file. */
 
 struct scrub_job {
     struct bulk_job bulk;
@@ -33,21 +34,30 @@ static void scrub_job_warn(struct core *core, const struct scrub_findings *found
         health_problem_set(&core->health_problems, HEALTH_DAMAGE, HEALTH_NOTICE, &lost,
                            "its data is damaged in %u place%s, first: %s", found->count,
                            found->count > 1 ? "s" : "", found->text[0]);
+    if (!found->unread.code)
+        health_problem_clear(&core->health_problems, HEALTH_UNSCRUBBED);
+    else
+        health_problem_set(&core->health_problems, HEALTH_UNSCRUBBED, HEALTH_NOTICE,
+                           ADVICE(ADVICE_REPAIR_FILES),
+                           "some of its data cannot be checked for damage: %s", found->unread.text);
 }
 
 static void scrub_job_done(struct bulk_job *bulk, int ran)
 {
     struct scrub_job *job = container_of(bulk, struct scrub_job, bulk);
     job->running = false;
+    health_work_end(&job->core->health_problems, HEALTH_WORK_SCRUB);
     if (ran) return;
     const struct core_options *o = &job->core->options;
     uint64_t pause = job->bytes * 1000 / o->scrub_bytes_s;
-    if (!job->bytes)
+    job->report = *scrub_report(job->scrub);
+    if (!job->bytes && job->report.last.unread.code)
+        pause = SCRUB_RETRY_MS;
+    else if (!job->bytes)
         pause = o->scrub_round_ms ? o->scrub_round_ms : SCRUB_ROUND_MS;
     else if (pause < SCRUB_STEP_MS)
         pause = SCRUB_STEP_MS;
     job->due_ms = core_now_ms(job->core) + pause;
-    job->report = *scrub_report(job->scrub);
     scrub_job_warn(job->core, &job->report.last);
 }
 
@@ -67,6 +77,7 @@ void scrub_job_tick(struct scrub_job *job)
     if (!core->options.scrub_bytes_s || job->running || core->stopping) return;
     if (core_now_ms(core) < job->due_ms) return;
     job->running = true;
+    health_work_begin(&core->health_problems, HEALTH_WORK_SCRUB, core_now_ms(core));
     core->options.bulk->submit(core->options.bulk, &job->bulk);
 }
 

@@ -3,6 +3,7 @@
 #include "api/server/advice.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "proto/scalar/timefmt.h"
 
 static bool has_line(const char *text, struct str wanted)
 {
@@ -82,4 +83,60 @@ void health_problems_put(const struct health_problems *c, struct buf *out)
         if (out->len > start) buf_putc(out, '\n');
         buf_puts(out, c->of[i % HEALTH_COUNT].text);
     }
+}
+
+/* --- Background work --- */
+
+/* Bulk jobs have long limits, because they may wait for others that take minutes. */
+static const struct {
+    const char *name, *consequence, *suspect;
+    uint64_t limit_s;
+} works[HEALTH_WORK_COUNT] = {
+    [HEALTH_WORK_SCRUB] = {.name = "the scrub",
+                           .consequence = "damage to its data would go unnoticed",
+                           .suspect = "its disk",
+                           .limit_s = 300},
+    [HEALTH_WORK_DATA_SIZE] = {.name = "the measurement of its data",
+                               .consequence = "the forecast for its disk is old",
+                               .suspect = "its disk",
+                               .limit_s = 300},
+    [HEALTH_WORK_ERASURE] = {.name = "an erasure",
+                             .consequence = "the values may still be in its files",
+                             .suspect = "its disk",
+                             .limit_s = 900},
+    [HEALTH_WORK_LOG_COPY] = {.name = "the copy of the log",
+                              .consequence = "the backups may lack the later changes",
+                              .suspect = "the location of the backups",
+                              .limit_s = 20},
+};
+
+void health_work_begin(struct health_problems *c, enum health_work which, uint64_t due_ms)
+{
+    if (c->work[which].is_pending) return;
+    c->work[which].is_pending = true;
+    c->work[which].due_ms = due_ms;
+    c->work[which].due_s = 0;
+}
+
+void health_work_end(struct health_problems *c, enum health_work which)
+{
+    c->work[which].is_pending = false;
+}
+
+/* The text has a fixed time instead of an age, because every change of it is logged. */
+void health_work_tick(struct health_problems *c, uint64_t now_ms, int64_t now_s)
+{
+    buf_auto struct buf lines = BUF_INIT;
+    char since[TIME_TEXT];
+    for (unsigned i = 0; i < HEALTH_WORK_COUNT; i++) {
+        uint64_t due_ms = c->work[i].due_ms;
+        if (!c->work[i].is_pending || now_ms < due_ms + works[i].limit_s * 1000) continue;
+        if (!c->work[i].due_s) c->work[i].due_s = now_s - (int64_t)((now_ms - due_ms) / 1000);
+        time_format_s(c->work[i].due_s, since);
+        advice_put_problem(
+            &lines, NULL,
+            "%s has had no result since %s, so %s. Check whether %s hangs or is overloaded",
+            works[i].name, since, works[i].consequence, works[i].suspect);
+    }
+    health_problem_set_lines(c, HEALTH_OVERDUE, HEALTH_NOTICE, buf_str(&lines));
 }

@@ -8,6 +8,7 @@
 #include "base/buf.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct advice; /* Defined in api/server/advice.h. */
 
@@ -46,7 +47,11 @@ enum health_problem {
     HEALTH_NODE_PORTS,
     /* This master is the leader and some nodes have not connected to it yet. */
     HEALTH_AWAITED_NODES,
-    HEALTH_WEBHOOKS, /* Webhooks or aggregated APIs are failing. */
+    HEALTH_OVERDUE,    /* Background work has not finished in time (health_work_begin). */
+    HEALTH_UNSCRUBBED, /* The scrub cannot read a file. */
+    HEALTH_NO_BACKUP,  /* Backups are scheduled, but no verified one is known yet. */
+    HEALTH_OTHER_COPY, /* A master leads another copy of this cluster. */
+    HEALTH_WEBHOOKS,   /* Webhooks, aggregated APIs or members of the cluster set are failing. */
     /* The authentication configuration is invalid, or the keys of an issuer cannot be fetched. */
     HEALTH_AUTHENTICATION,
     HEALTH_BACKUPS,   /* Scheduled backups fail, are damaged, too old or paused. */
@@ -65,11 +70,25 @@ enum health_effect {
     HEALTH_NOTICE = 16, /* The problem is only reported, and has no other effect. */
 };
 
+/* The background work that reports its problems only when it finishes. */
+enum health_work {
+    HEALTH_WORK_SCRUB,
+    HEALTH_WORK_DATA_SIZE,
+    HEALTH_WORK_ERASURE,
+    HEALTH_WORK_LOG_COPY,
+    HEALTH_WORK_COUNT
+};
+
 struct health_problems {
     struct {
         unsigned effects; /* A mask of enum health_effect, or 0 if there is no problem. */
         char *text;       /* One line for each problem, or NULL if there is none. */
     } of[HEALTH_COUNT];
+    struct {
+        bool is_pending;
+        uint64_t due_ms; /* The monotonic time at which the work began, or should have begun. */
+        int64_t due_s;   /* The same as a Unix time, once the work is overdue. */
+    } work[HEALTH_WORK_COUNT];
 };
 
 /* Sets or updates a problem. `format` describes what is wrong, and `advice` says what to do about it. `advice` may be
@@ -88,5 +107,13 @@ unsigned health_effects(const struct health_problems *c);
 void health_problems_put(const struct health_problems *c, struct buf *out);
 /* Returns the reason why this master is not serving clients, or NULL if it is serving. */
 const char *health_not_serving_reason(const struct health_problems *c);
+
+/* Work that hangs or never starts reports nothing, which must not pass for good news. It therefore becomes a problem
+ * itself unless health_work_end is called within its time limit after `due_ms`. Beginning pending work has no
+ * effect. */
+void health_work_begin(struct health_problems *c, enum health_work which, uint64_t due_ms);
+void health_work_end(struct health_problems *c, enum health_work which);
+/* Updates HEALTH_OVERDUE, given the monotonic time and the Unix time. */
+void health_work_tick(struct health_problems *c, uint64_t now_ms, int64_t now_s);
 
 #endif

@@ -108,6 +108,12 @@ uint64_t members_address_holder(const struct members *m)
     return holder;
 }
 
+uint64_t members_awaited_nodes(struct members *m, uint64_t leader_slot)
+{
+    const struct member *leader = members_get(m, leader_slot);
+    return leader ? leader->peer_status.awaited_nodes : m->own.awaited_nodes;
+}
+
 uint64_t members_newest_revision(const struct members *m)
 {
     uint64_t newest = 0;

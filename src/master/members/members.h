@@ -63,6 +63,8 @@ bool members_receive(struct members *m, uint64_t slot, struct str message, uint6
 uint32_t members_gone(struct members *m, uint64_t now_ms);
 /* Returns the slot of the master that holds the cluster's floating address, or 0 if no connected master does. */
 uint64_t members_address_holder(const struct members *m);
+/* Returns the number of nodes that the leader has not heard from yet. */
+uint64_t members_awaited_nodes(struct members *m, uint64_t leader_slot);
 /* Returns the highest revision that any other connected master has reported. */
 uint64_t members_newest_revision(const struct members *m);
 /* Returns the highest level (proto/log/features.h) that all masters support. A master that has not sent its status

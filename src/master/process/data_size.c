@@ -29,6 +29,7 @@ static void data_size_done(struct bulk_job *job, int ran)
 {
     struct data_size *d = container_of(job, struct data_size, job);
     d->running = false;
+    health_work_end(&d->core->health_problems, HEALTH_WORK_DATA_SIZE);
     if (ran) return;
     d->core->members.own.data_bytes = d->bytes;
     d->core->members.own.disk_full_s = d->full_s;
@@ -40,6 +41,7 @@ void data_size_tick(struct data_size *d, struct bulk *bulk)
     if (d->running || now_ms < d->due_ms) return;
     d->due_ms = now_ms + EVERY_MS;
     d->running = true;
+    health_work_begin(&d->core->health_problems, HEALTH_WORK_DATA_SIZE, now_ms);
     d->now_ms = now_ms;
     d->job = (struct bulk_job){data_size_work, data_size_done};
     bulk->submit(bulk, &d->job);

@@ -4,8 +4,10 @@
 #include "api/server/advice.h"
 #include "base/mem.h"
 #include "kube/aggregation/api_service.h"
+#include "kube/multicluster/clusterset.h"
 #include "master/core.h"
 #include "proto/object/condition.h"
+#include "proto/object/object_fields.h"
 
 #include <stdlib.h>
 #include <uv.h>
@@ -112,23 +114,48 @@ static void watch_api_services(struct world *world, struct buf *lines)
     for (struct actor *a = world_first(world, kind_apiservice, NULL); a; a = world_next(a, NULL)) {
         const struct object *o = a->object;
         struct mp available = status_condition(o->status, "Available");
-        if (!mp_is(mp_get(available, "status"), "False") ||
+        if (mp_is(mp_get(available, "status"), "True") ||
             !api_service_is_remote(doc_path(o->body, "spec")))
             continue;
         struct str message = mp_str(mp_get(available, "message"));
+        if (available.type != MP_MAP) message = STR("it has not been checked yet");
         advice_put_problem(lines, ADVICE(ADVICE_REPAIR_API_SERVICE, .subject = o->id->name),
                            "the aggregated API %s is not available: %.*s", o->id->name,
                            STR_ARGS(message));
     }
 }
 
+static void watch_cluster_set(struct world *world, struct buf *lines)
+{
+    unsigned count = 0;
+    for (struct actor *a = world_first(world, clusterset_kind(CLUSTERSET_MEMBER), NULL);
+         a && count < CLUSTERSET_MEMBERS_MAX; a = world_next(a, NULL)) {
+        const struct object *o = a->object;
+        struct mp ready = status_condition(o->status, "Ready");
+        bool is_current = mp_i64(status_path(o->status, "observedGeneration"), -1) ==
+                          (int64_t)object_generation(o);
+        if (is_current && mp_is(mp_get(ready, "status"), "True")) continue;
+        struct str state = is_current ? mp_str(mp_get(ready, "reason")) : STR("Pending");
+        struct str message = is_current ? mp_str(mp_get(ready, "message")) : STR("no response yet");
+        advice_put_problem(lines, ADVICE(ADVICE_REACH_MEMBER, .subject = o->id->name),
+                           "member %s of the cluster set is %.*s: %.*s", o->id->name,
+                           STR_ARGS(state), STR_ARGS(message));
+        count++;
+    }
+}
+
 void extension_watch_tick(struct extension_watch *w, struct core *core)
 {
     buf_auto struct buf lines = BUF_INIT;
-    if (core_now_ms(core) < w->due_ms) return;
+    bool leads = system_leads(core->system);
+    if (core_now_ms(core) < w->due_ms && leads == w->led) return;
+    w->led = leads;
     w->due_ms = core_now_ms(core) + LOOK_MS;
     watch_webhooks(w, core, &lines);
-    if (system_leads(core->system)) watch_api_services(core->world, &lines);
+    if (leads) {
+        watch_api_services(core->world, &lines);
+        watch_cluster_set(core->world, &lines);
+    }
     health_problem_set_lines(&core->health_problems, HEALTH_WEBHOOKS, HEALTH_NOTICE,
                              buf_str(&lines));
 }

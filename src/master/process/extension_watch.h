@@ -1,4 +1,5 @@
-/* Reports failing webhooks and unavailable aggregated APIs as a health problem. Use it only on the core thread. */
+/* Reports failing webhooks, unavailable aggregated APIs and members of the cluster set that are not ready as a health
+ * problem. Use it only on the core thread. */
 #ifndef LOGSHIP_MASTER_PROCESS_EXTENSION_WATCH_H
 #define LOGSHIP_MASTER_PROCESS_EXTENSION_WATCH_H
 
@@ -12,6 +13,7 @@ struct extension_watch {
     /* The clients that probe whether a failed webhook is reachable again. */
     struct webhook_clients webhook_clients;
     uint64_t due_ms;
+    bool led; /* This master was the leader at the last check. */
 };
 void extension_watch_tick(struct extension_watch *w, struct core *core);
 

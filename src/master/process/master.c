@@ -94,6 +94,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     data_size_tick(&m->data_size, &m->pool.bulk);
     room_job_tick(&m->room, &m->pool.bulk);
     backup_job_tick(&m->backups, &m->core);
+    backup_watch_tick(&m->backup_watch, &m->backups, &m->core);
     spare_memory_tick(&m->spare_memory, &m->pool.bulk, m->host.monotonic_ms(&m->host));
 }
 

@@ -10,6 +10,7 @@
 #include "master/keys/keyring.h"
 #include "master/master.h"
 #include "master/process/authentication_watch.h"
+#include "master/process/backup_watch.h"
 #include "master/process/bulk_pool.h"
 #include "master/process/certificate_files.h"
 #include "master/process/certificate_issuer.h"
@@ -47,6 +48,7 @@ struct master {
     struct data_size data_size;
     struct room_job room;
     struct backup_job backups;
+    struct backup_watch backup_watch;
     struct extension_watch extensions;
     struct reach_watch reach;
     struct authentication_watch authentication;

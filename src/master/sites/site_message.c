@@ -1,5 +1,7 @@
 #include "master/sites/site_message.h"
 
+#include <stdio.h>
+
 #define TEXT(member, name)  MEMBER(site_report, member, name, .empty = RECORD_EMPTY_OMITTED)
 #define CARGO(member, name) MEMBER(site_message, member, name, .empty = RECORD_EMPTY_OMITTED)
 
@@ -30,7 +32,14 @@ static const struct record_layout report_layout = LAYOUT_MAP(site_report,
     MEMBER_BYTES(site_report, keys, "keys"),
     MEMBER_BYTES(site_report, active_keys, "activeKeys"),
     MEMBER_STRUCT(site_report, loss, &site_loss_layout, "loss"),
-    TEXT(problems, "problems"));
+    TEXT(problems, "problems"),
+    TEXT(covers_voters, "coversVoters"),
+    TEXT(backups.state, "backups"),
+    TEXT(backups.verified_ms, "backupTime"),
+    TEXT(backups.verified_revision, "backupRevision"),
+    TEXT(backups.copied_ms, "backupCopied"),
+    TEXT(backups.failed_revision, "backupFailed"),
+    TEXT(awaited_nodes, "awaitedNodes"));
 
 static const struct record_layout message_layout = LAYOUT_MAP(site_message,
     MEMBER_STRUCT(site_message, report, &report_layout, "report"),
@@ -46,6 +55,25 @@ static const struct record_layout message_layout = LAYOUT_MAP(site_message,
     MEMBER(site_message, keys, "keys"));
 // clang-format on
 
+void site_problems_fit(struct str lines, char out[SITE_PROBLEMS_MAX])
+{
+    enum { LAST_LINE_MAX = 100 };
+    size_t at = 0;
+    unsigned omitted = 0;
+    out[0] = '\0';
+    for (struct str line; str_split(&lines, '\n', &line);) {
+        if (!line.n) continue;
+        if (at + line.n < SITE_PROBLEMS_MAX - LAST_LINE_MAX)
+            at += (size_t)snprintf(out + at, SITE_PROBLEMS_MAX - at, "%.*s\n", STR_ARGS(line));
+        else
+            omitted++;
+    }
+    if (omitted)
+        snprintf(out + at, SITE_PROBLEMS_MAX - at,
+                 "%u more problem%s, which 'logship status' lists on that machine\n", omitted,
+                 omitted > 1 ? "s" : "");
+}
+
 void site_message_write(const struct site_message *m, struct buf *out)
 {
     record_write(out, FIELD_STRUCT(NULL, &message_layout, m));
@@ -55,9 +83,17 @@ void site_message_write(const struct site_message *m, struct buf *out)
 static bool numbers_are_valid(const struct site_message *m)
 {
     const struct site_report *r = &m->report;
-    const uint64_t numbers[] = {r->at.key,  r->last_id,           r->index,
-                                r->lag_ms,  (uint64_t)r->time_ms, m->after,
-                                m->held_ms, m->state_size,        m->state_offset};
+    const uint64_t numbers[] = {r->at.key,
+                                r->last_id,
+                                r->index,
+                                r->lag_ms,
+                                (uint64_t)r->time_ms,
+                                m->after,
+                                m->held_ms,
+                                m->state_size,
+                                m->state_offset,
+                                (uint64_t)r->backups.verified_ms,
+                                (uint64_t)r->backups.copied_ms};
     for (size_t i = 0; i < COUNT_OF(numbers); i++)
         if (numbers[i] >= SITE_ID_LIMIT) return false;
     return true;

@@ -17,7 +17,7 @@ enum {
     SITE_PIECE_BYTES = 1 << 20, /* The bytes of entries or of a keyframe in one response. */
     /* One entry can be much larger than SITE_PIECE_BYTES. */
     SITE_RESPONSE_MAX = 16 << 20,
-    SITE_PROBLEMS_MAX = 1024,
+    SITE_PROBLEMS_MAX = 4096,
     /* The lag of a master that has no idea how far behind it is, which is a year. */
     SITE_LAG_UNKNOWN_S = 365 * 24 * 3600,
 };
@@ -41,7 +41,12 @@ struct site_report {
     struct digest keys;        /* A digest of the fingerprints of all its keys. */
     struct digest active_keys; /* A digest of those that it signs and encrypts with. */
     struct site_loss loss;
-    char problems[SITE_PROBLEMS_MAX]; /* A follower's health problems, one per line. */
+    /* A follower's health problems or, from a voter, those of all voters. There is one per line. */
+    char problems[SITE_PROBLEMS_MAX];
+    /* The sender is a voter that fills in `problems` and the leader's figures below. Older versions do not. */
+    bool covers_voters;
+    struct backup_status backups;
+    uint64_t awaited_nodes;
 };
 
 /* What a message asks for or delivers, besides the report. */
@@ -72,6 +77,8 @@ struct site_message {
     struct mp keys;   /* In a response, the cluster's keys if the follower has others. */
 };
 
+/* Copies as many whole lines as fit, and says in a last one how many do not. */
+void site_problems_fit(struct str lines, char out[SITE_PROBLEMS_MAX]);
 void site_message_write(const struct site_message *m, struct buf *out);
 int site_message_read(struct str bytes, struct site_message *out, struct error *err);
 

@@ -116,13 +116,6 @@ static struct digest active_keys_digest(const struct peer_status *own)
     return digest_of(active, sizeof active);
 }
 
-static void describe_problems(const struct core *core, char out[SITE_PROBLEMS_MAX])
-{
-    buf_auto struct buf lines = BUF_INIT;
-    health_problems_put(&core->health_problems, &lines);
-    snprintf(out, SITE_PROBLEMS_MAX, "%.*s", STR_ARGS(buf_str(&lines)));
-}
-
 void sites_describe(struct sites *s, struct site_report *r)
 {
     struct core *core = s->core;
@@ -159,7 +152,7 @@ void sites_describe(struct sites *s, struct site_report *r)
              quorum_seat(core->quorum, quorum_own_slot(core->quorum)).address);
     memcpy(r->host, own->host, sizeof r->host);
     memcpy(r->build, own->build, sizeof r->build);
-    if (core->follows) describe_problems(core, r->problems);
+    sites_describe_health(s, r);
 }
 
 void sites_write_message(struct sites *s, struct site_message *m,
@@ -202,6 +195,8 @@ struct site_peer *site_peers_hear(struct sites *s, const char *api, const struct
     if (p) {
         p->report = m->report;
         p->heard_ms = core_now_ms(s->core);
+    } else {
+        sites_hear_stranger(s, &m->report);
     }
     if ((p || !sites_guard(s, GUARD_SITE_STRANGER)) && m->view.type != MP_END)
         hear_view(s, m->view);

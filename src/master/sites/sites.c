@@ -208,6 +208,7 @@ void sites_tick(struct sites *s)
     if (s->is_unsaved) sites_save(s);
     check_loss(s, core_now_ms(s->core));
     site_serving_tick(s);
+    sites_status_tick(s);
     if (s->core->follows) site_copy_tick(s);
     if (s->core->follows || s->is_closed || s->is_leaving) return;
     adopt_stored_view(s);

@@ -12,6 +12,8 @@
 #include "history/sites/site_start.h"
 #include "master/core.h"
 
+struct site_report;
+
 /* How a master calls the masters of other sites. */
 struct site_net {
     /* Sends a copy of `request` to the master with this API address. `done` is called later, exactly once, with the
@@ -52,6 +54,7 @@ struct site_hooks {
     void (*fold_deferred)(struct core *core);
     int (*restore)(void *core, struct keyframe *k, struct error *err);
     void (*write_keyframe)(struct core *core, const struct keyframe_meta *meta);
+    void (*put_voter_problems)(struct core *core, struct buf *lines);
     /* Called when the result of sites_allow_writes has changed. */
     void (*writes_changed)(struct core *core);
 };
@@ -94,6 +97,9 @@ const char *sites_own_site(const struct sites *s);
  * keys do not count, because the voters retire them one after the other. */
 const char *sites_find_outdated_follower(const struct sites *s, uint64_t revision);
 
+/* On a follower, returns the current report of the voter that knows most about the leading site. Otherwise, or if no
+ * voter reports the health of that site, it returns NULL. */
+const struct site_report *sites_leading_report(const struct sites *s);
 /* Appends the description of all sites as JSON. `with_view` adds the whole view. */
 void sites_put_json(struct sites *s, bool with_view, struct buf *json);
 /* Appends one line for each problem of another site. */

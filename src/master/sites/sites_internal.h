@@ -84,6 +84,10 @@ struct sites {
     struct site_view *rival; /* The view of a site that was promoted as well, or NULL. */
     struct site_peer peers[SITE_MASTERS_MAX];
     unsigned peer_count;
+    /* The problems for a voter's reports, which are too frequent to collect them for each. */
+    char problems[SITE_PROBLEMS_MAX];
+    uint64_t problems_due_ms;
+    uint64_t other_copy_ms; /* When the leader of another copy of the cluster last called. */
     struct site_copy copy;
     struct site_serving serving;
     struct buf refusal;
@@ -135,6 +139,12 @@ void sites_write_message(struct sites *s, struct site_message *m,
 struct site_peer *site_peers_hear(struct sites *s, const char *api, const struct site_message *m);
 /* Starts the calls that are due. */
 void site_peers_call(struct sites *s);
+
+/* --- sites_status.c --- */
+void sites_describe_health(struct sites *s, struct site_report *out);
+/* Sets a health problem if the report, of a master that the view does not list, shows a second leader. */
+void sites_hear_stranger(struct sites *s, const struct site_report *r);
+void sites_status_tick(struct sites *s);
 
 /* --- site_copy.c --- */
 int site_copy_start(struct sites *s, struct error *err);

@@ -1,14 +1,18 @@
-/* Describes the sites for /logship/status, /logship/sites and /metrics. */
+/* Describes the sites for /logship/status, /logship/sites and /metrics, and this master's health for them.
+ *
+ * Every master in the view either has a current report, whose problems are repeated here, or is a problem itself. */
 #include "master/sites/sites_internal.h"
 
 #include "api/server/advice.h"
+#include "api/server/cluster_health.h"
 #include "base/metric_text.h"
 #include "proto/scalar/timefmt.h"
 
 enum {
-    /* A master that is silent or behind for this long is a problem. Both are longer than a change of role takes. */
+    /* A master that is silent or behind for this long needs repair. Both are longer than a change of role takes. */
     PROBLEM_SILENT_MS = 10 * 1000,
     PROBLEM_LAG_MS = 30 * 1000,
+    PROBLEMS_PERIOD_MS = 250,
 };
 
 /* What this master knows about one master in the view, including itself. */
@@ -38,7 +42,7 @@ static bool standing_of_voter(struct sites *s, struct standing *out)
         memcpy(out->report.host, m->peer_status.host, sizeof out->report.host);
         memcpy(out->report.build, m->peer_status.build, sizeof out->report.build);
         out->silent_ms = core_now_ms(core) - m->heard_ms;
-        out->answers = out->silent_ms < SITE_SILENT_MS;
+        out->answers = out->silent_ms < MASTER_SILENT_MS;
         return out->is_heard = out->shares_branch = true;
     }
     return false;
@@ -112,6 +116,8 @@ void sites_put_json(struct sites *s, bool with_view, struct buf *json)
             FIELD_BOOL("follows", s->core->follows),
             FIELD_IF(s->core->follows,
                      FIELD_DECIMAL("lagSeconds", (double)sites_own_lag_ms(s) / 1000, 3)),
+            FIELD_IF(s->core->follows,
+                     FIELD_BOOL("knowsLeadingHealth", sites_leading_report(s) != NULL)),
             FIELD_UINT("revision", w->revision),
             OMIT_EMPTY(FIELD_TIME_MS("lastChange", w->time_ms)),
             FIELD_UINT("generation", v->generation),
@@ -141,34 +147,142 @@ void sites_put_metrics(struct sites *s, struct buf *out)
     }
 }
 
+/* --- Reports of health --- */
+
+void sites_describe_health(struct sites *s, struct site_report *r)
+{
+    struct core *core = s->core;
+    buf_auto struct buf lines = BUF_INIT;
+    if (core->follows) {
+        health_problems_put(&core->health_problems, &lines);
+        site_problems_fit(buf_str(&lines), r->problems);
+    }
+    if (core->follows || r->follows) return;
+    if (core_now_ms(core) >= s->problems_due_ms) {
+        s->hooks->put_voter_problems(core, &lines);
+        site_problems_fit(buf_str(&lines), s->problems);
+        s->problems_due_ms = core_now_ms(core) + PROBLEMS_PERIOD_MS;
+    }
+    memcpy(r->problems, s->problems, strlen(s->problems) + 1);
+    r->covers_voters = true;
+    r->backups = core->members.own.backups;
+    r->awaited_nodes = members_awaited_nodes(&core->members, quorum_status(core->quorum).leader_id);
+}
+
+const struct site_report *sites_leading_report(const struct sites *s)
+{
+    const struct site_report *best = NULL;
+    for (unsigned i = 0; s && s->core->follows && i < s->peer_count; i++) {
+        const struct site_peer *p = &s->peers[i];
+        const struct site_report *r = &p->report;
+        if (r->covers_voters && site_peer_is_live(s, p) && site_peer_shares_branch(s, p) &&
+            (!best || r->leads + r->has_leader > best->leads + best->has_leader))
+            best = r;
+    }
+    return best;
+}
+
+/* A restored cluster has forgotten its sites, but a site that still leads keeps calling the addresses that it knows. */
+void sites_hear_stranger(struct sites *s, const struct site_report *r)
+{
+    if (!r->leads || r->origin == s->file.view.origin || !quorum_status(s->core->quorum).leads)
+        return;
+    s->other_copy_ms = core_now_ms(s->core);
+    health_problem_set(&s->core->health_problems, HEALTH_OTHER_COPY, HEALTH_NOTICE,
+                       ADVICE(ADVICE_STOP_ONE_COPY),
+                       "there are two leaders: %s leads another copy of this cluster", r->at.api);
+}
+
+void sites_status_tick(struct sites *s)
+{
+    if (core_now_ms(s->core) - s->other_copy_ms >= PROBLEM_SILENT_MS)
+        health_problem_clear(&s->core->health_problems, HEALTH_OTHER_COPY);
+}
+
 /* --- Problems --- */
 
-static void put_follower_problems(struct sites *s, const struct standing *m, struct buf *lines)
+static void put_reported(const char *name, const struct site_report *r, struct buf *lines)
 {
-    buf_auto struct buf name = BUF_INIT, age = BUF_INIT;
-    const char *api = m->at->api;
-    buf_printf(&name, "follower %s of site %s", api, m->at->site);
-    if (m->silent_ms >= PROBLEM_SILENT_MS) {
-        time_put_age((int64_t)(m->silent_ms / 1000), &age);
-        advice_put_problem(lines, ADVICE(ADVICE_START_FOLLOWER, .subject = api),
-                           "%s has not answered for %s%s%s%s", name.data, age.data,
-                           *m->why_silent ? " (" : "", m->why_silent, *m->why_silent ? ")" : "");
-    }
-    if (!m->answers) return;
-    for (struct str rest = str_of(m->report.problems), line;
-         !m->is_self && str_split(&rest, '\n', &line);)
-        if (line.n) advice_put_problem(lines, NULL, "%s: %.*s", name.data, STR_ARGS(line));
+    for (struct str rest = str_of(r->problems), line; str_split(&rest, '\n', &line);)
+        if (line.n) advice_put_problem(lines, NULL, "%s: %.*s", name, STR_ARGS(line));
+}
+
+static void put_silent(const struct standing *m, const char *name, struct buf *lines)
+{
+    buf_auto struct buf detail = BUF_INIT;
+    const struct advice repair = {.id = m->report.follows ? ADVICE_START_FOLLOWER
+                                                          : ADVICE_REACH_MASTER,
+                                  .subject = m->at->api};
+    time_put_age((int64_t)(m->silent_ms / 1000), &detail);
+    if (*m->why_silent) buf_printf(&detail, " (%s)", m->why_silent);
+    advice_put_problem(lines, m->silent_ms >= PROBLEM_SILENT_MS ? &repair : NULL,
+                       "%s has not answered for %s, so its health is unknown", name, detail.data);
+}
+
+static void put_other_branch(const struct sites *s, const struct standing *m, const char *name,
+                             struct buf *lines)
+{
+    if (s->rival && m->report.branch == site_view_branch(s->rival)->id) return;
+    if (m->report.leads && m->report.origin != s->file.view.origin &&
+        (!s->core->follows || sites_leading_report(s)))
+        advice_put_problem(lines, ADVICE(ADVICE_STOP_ONE_COPY),
+                           "there are two leaders: %s leads a restored copy of this cluster", name);
+    else
+        advice_put_problem(lines, NULL,
+                           "%s has another branch of the log. After a switch or promotion, this "
+                           "ends within seconds. Otherwise, run 'logship status' on its machine",
+                           name);
+}
+
+static void put_follower_problems(struct sites *s, const struct standing *m, const char *name,
+                                  struct buf *lines)
+{
+    buf_auto struct buf age = BUF_INIT;
+    if (!m->is_self) put_reported(name, &m->report, lines);
     if (m->shares_branch && strcmp(m->at->site, site_view_branch(&s->file.view)->site) == 0 &&
         !site_view_find_founder(&s->file.view, m->report.at.key))
         advice_put_problem(lines, NULL,
                            "%s was away when its site took over, so it does not vote. Run the "
                            "command of 'logship token create --master' on its machine",
-                           name.data);
+                           name);
     if (m->is_self || !m->report.serves || m->lag_ms < sites_own_lag_ms(s) + PROBLEM_LAG_MS) return;
     time_put_age((int64_t)(m->lag_ms / 1000), &age);
     advice_put_problem(lines, NULL,
-                       "%s is %s behind. Check its disk and the network between the sites",
-                       name.data, lag_is_known(m) ? age.data : "far");
+                       "%s is %s behind. Check its disk and the network between the sites", name,
+                       lag_is_known(m) ? age.data : "far");
+}
+
+static void put_master_problems(struct sites *s, struct standing *m, struct buf *lines)
+{
+    bool is_listed_voter =
+        !m->report.follows && strcmp(m->at->site, site_view_branch(&s->file.view)->site) == 0;
+    if (is_listed_voter && !s->core->follows)
+        return; /* api/server/cluster_health.c reports the other voters. */
+    if (!m->answers) m->report.follows = !is_listed_voter;
+    mem_auto char *name = mem_printf("%s %s of site %s", m->report.follows ? "follower" : "master",
+                                     m->at->api, m->at->site);
+    if (!m->answers) {
+        put_silent(m, name, lines);
+        return;
+    }
+    size_t start = lines->len;
+    if (m->report.follows) put_follower_problems(s, m, name, lines);
+    if (!m->shares_branch)
+        put_other_branch(s, m, name, lines);
+    else if (!m->is_self && lines->len == start &&
+             (!m->report.serves || (is_listed_voter && !m->report.has_leader)))
+        advice_put_problem(lines, NULL, "%s %s. Run 'logship status' on its machine", name,
+                           m->report.serves ? "knows no leader" : "serves no clients");
+}
+
+/* One voter speaks for all, so that each of their problems appears once. */
+static void put_leading_problems(const struct sites *s, struct buf *lines)
+{
+    const struct site_report *r = sites_leading_report(s);
+    if (!r) return;
+    mem_auto char *name = mem_printf("master %s of site %s reports", r->at.api,
+                                     site_view_branch(&s->file.view)->site);
+    put_reported(name, r, lines);
 }
 
 /* Returns a master that answers but belongs to a cluster that was restored since this follower began. */
@@ -228,10 +342,10 @@ void sites_put_problems(struct sites *s, struct buf *lines)
                            "site %s has taken over, so this master is changing its role",
                            site_view_branch(v)->site);
     if (s->core->follows) put_own_problem(s, lines);
+    put_leading_problems(s, lines);
     for (unsigned i = 0; i < v->master_count; i++) {
         standing_of(s, &v->masters[i], &m);
-        if (m.report.follows || strcmp(m.at->site, site_view_branch(v)->site) != 0)
-            put_follower_problems(s, &m, lines);
+        put_master_problems(s, &m, lines);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "master/members/health.h"
 #include "master/members/lag_check.h"
 #include "master/members/members.h"
+#include "master/sites/site_message.h"
 #include "proto/codec/mp.h"
 
 #include <setjmp.h>
@@ -297,6 +298,38 @@ static void the_lag_is_the_age_of_a_change_that_is_still_missing(void **state)
     assert_int_equal(lag_check_update(&c, 9, 0, 70000), 6000);
 }
 
+static void work_without_a_result_becomes_a_problem(void **state)
+{
+    (void)state;
+    enum { HOUR_MS = 3600 * 1000, NOW_S = 1769829120 };
+    for (enum health_work work = 0; work < HEALTH_WORK_COUNT; work++) {
+        struct health_problems health = {0};
+        health_work_begin(&health, work, 5000);
+        health_work_tick(&health, 1000, NOW_S);
+        assert_int_equal(health_effects(&health), 0);
+        health_work_begin(&health, work, 5000 + HOUR_MS);
+        for (int late_s = 0; late_s < 2; late_s++) {
+            health_work_tick(&health, 5000 + HOUR_MS, NOW_S + late_s);
+            assert_non_null(strstr(health.of[HEALTH_OVERDUE].text, "since 2026-01-31T02:12:00Z"));
+        }
+        health_work_end(&health, work);
+        health_work_tick(&health, 5000 + HOUR_MS, NOW_S);
+        assert_int_equal(health_effects(&health), 0);
+    }
+}
+
+static void another_site_is_told_how_many_problems_do_not_fit(void **state)
+{
+    (void)state;
+    buf_auto struct buf lines = BUF_INIT;
+    char out[SITE_PROBLEMS_MAX];
+    site_problems_fit(buf_str(&lines), out);
+    assert_string_equal(out, "");
+    for (int i = 0; i < 9; i++) buf_printf(&lines, "%01000d\n", i);
+    site_problems_fit(buf_str(&lines), out);
+    assert_non_null(strstr(out, "002\n6 more problems"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -314,6 +347,8 @@ int main(void)
         cmocka_unit_test(below_its_level_a_feature_needs_the_announcement_of_every_master),
         cmocka_unit_test(enforcement_waits_for_the_last_master_of_an_earlier_build),
         cmocka_unit_test(a_master_is_gone_when_it_has_not_answered_for_a_while),
+        cmocka_unit_test(work_without_a_result_becomes_a_problem),
+        cmocka_unit_test(another_site_is_told_how_many_problems_do_not_fit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
