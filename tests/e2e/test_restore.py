@@ -43,7 +43,9 @@ class Restore(unittest.TestCase):
         before_sites = create(east, "before-sites")
         add_site(east, [west], "west")
         east.admin("backup", "--to", single)
+        east.admin("address", "add-name", "east.example")
         west.admin("switch")
+        west.admin("address", "add-name", "west.example")
         wait_until_copied(west, create(west, "at-west"))
         eventually(lambda: "leader" in [m["role"] for m in east.get("/logship/status")["sites"]["masters"]])
         restore = "init", "--no-node", "--restore"
@@ -57,9 +59,13 @@ class Restore(unittest.TestCase):
         self.assertIn("a second cluster", written.stderr)
 
         west.kill()
+        self.spare.address = west.address
         restored = self.spare.set_up(*restore, self.location, *passphrase)
         self.assertRegex(restored.stderr, f"a follower runs at {east.address}:6443.*logship promote")
         self.assertIn("at-west", names_at(self.spare))
+        self.assertEqual(self.spare.get("/logship/address")["setting"]["names"], ["west.example"])
+        site = east.get("/logship/status")["sites"]["self"]
+        self.assertIn("east.example", str(self.spare.get(f"/api/v1/namespaces/kube-system/secrets/api-address-{site}")))
 
     def test_the_passphrase_and_the_ca_were_replaced(self) -> None:
         first, spare = self.first, self.spare

@@ -108,6 +108,7 @@ static int restore_data(struct machine *m, const char *path, uint64_t last_maste
     if (rc) return rc;
     struct restore_options options = {.into = m->data_dir,
                                       .alone = true,
+                                      .host = machine_public_address(m),
                                       .now_ms = clock_wall_ms(),
                                       .check = check_restored,
                                       .last_master = last_master,

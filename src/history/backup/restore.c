@@ -8,6 +8,7 @@
 #include "history/backup/earlier_runs.h"
 #include "history/backup/revision_bound.h"
 #include "history/backup/schedule_secret.h"
+#include "history/backup/site_addresses.h"
 #include "history/site_view/site_view.h"
 #include "raft/wire/wire.h"
 
@@ -154,6 +155,7 @@ static int restore_forget_sites(struct restore *r, struct error *err)
                                          .kind = kind_secret,
                                          .ns = STR(SITES_NAMESPACE),
                                          .name = STR(SITES_SECRET)});
+    site_addresses_put_renames(world, r->options.host, &writer);
     return restore_add_entry(r, &writer, err);
 }
 

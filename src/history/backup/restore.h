@@ -45,6 +45,7 @@ struct restore_options {
     bool alone;
     /* The highest master ID that is in use, in addition to those that the source knows about. */
     uint64_t last_master;
+    const char *host; /* The host of the new master (site_addresses.h), or NULL if it is unknown. */
     int64_t now_ms;
     const struct scratch_dir *scratch; /* The scratch directory that contains `into`, or NULL. */
     /* An optional callback that inspects the restored state before any directory gets its final name. An error aborts

@@ -7,11 +7,11 @@
 #define LOGSHIP_MASTER_ADDRESS_ADDRESS_SETTING_H
 
 #include "base/error.h"
+#include "history/backup/site_addresses.h"
 #include "proto/codec/mp.h"
 #include "proto/scalar/address.h"
 
 #define ADDRESS_PATH        "/logship/address"
-#define ADDRESS_SECRET      "api-address"
 #define ADDRESS_SECRET_TYPE "logship.io/api-address"
 #define ADDRESS_ANNOTATION  "logship.io/setting"
 
