@@ -52,21 +52,21 @@ static int check_setting(enum setting_type type, struct mp value, struct error *
         enum mp_type type;
         const char *description;
     } wanted[] = {
-        [SETTING_TEXT] = {MP_STR, "a string"},
-        [SETTING_FLAG] = {MP_BOOL, "true or false"},
-        [SETTING_DURATION] = {MP_STR, "a duration, such as 10s"},
-        [SETTING_TEXTS] = {MP_ARRAY, "a list of strings"},
-        [SETTING_TEXT_MAP] = {MP_MAP, "a map of strings"},
-        [SETTING_LIST] = {MP_ARRAY, "a list"},
-        [SETTING_MAP] = {MP_MAP, "a map"},
+        [WORKLOAD_TEXT] = {MP_STR, "a string"},
+        [WORKLOAD_FLAG] = {MP_BOOL, "true or false"},
+        [WORKLOAD_DURATION] = {MP_STR, "a duration, such as 10s"},
+        [WORKLOAD_TEXTS] = {MP_ARRAY, "a list of strings"},
+        [WORKLOAD_TEXT_MAP] = {MP_MAP, "a map of strings"},
+        [WORKLOAD_LIST] = {MP_ARRAY, "a list"},
+        [WORKLOAD_MAP] = {MP_MAP, "a map"},
     };
-    if (type == SETTING_ANY) return 0;
-    if (type == SETTING_COUNT) {
+    if (type == WORKLOAD_ANY) return 0;
+    if (type == WORKLOAD_COUNT) {
         int64_t n = mp_i64(value, -1);
         if (n >= 0 && n <= WORKLOAD_COUNT_MAX) return 0;
         return error_set(err, E_INVALID, "must be a whole number from 0 to %d", WORKLOAD_COUNT_MAX);
     }
-    bool texts = type == SETTING_TEXTS || type == SETTING_TEXT_MAP;
+    bool texts = type == WORKLOAD_TEXTS || type == WORKLOAD_TEXT_MAP;
     if (value.type == wanted[type].type && (!texts || holds_only_text(value))) return 0;
     return error_set(err, E_INVALID, "must be %s", wanted[type].description);
 }
@@ -77,14 +77,14 @@ static int store_setting(struct arena *arena, const struct workload_field *s, st
     void *at = (char *)into + s->offset;
     int64_t ns = 0;
     int rc = check_setting(s->type, value, err);
-    if (!rc && s->type == SETTING_DURATION) rc = duration_parse(value.s, &ns, err);
+    if (!rc && s->type == WORKLOAD_DURATION) rc = duration_parse(value.s, &ns, err);
     if (!rc && ns < 0) rc = error_set(err, E_INVALID, "must not be negative");
     if (rc) return rc;
-    if (s->type == SETTING_TEXT)
+    if (s->type == WORKLOAD_TEXT)
         *(const char **)at = value.s.n ? arena_text(arena, value.s) : NULL;
-    else if (s->type == SETTING_COUNT || s->type == SETTING_DURATION)
+    else if (s->type == WORKLOAD_COUNT || s->type == WORKLOAD_DURATION)
         *(uint64_t *)at = (uint64_t)mp_i64(value, ns);
-    else if (s->type == SETTING_FLAG)
+    else if (s->type == WORKLOAD_FLAG)
         *(bool *)at = value.b;
     else
         *(struct mp *)at = value;

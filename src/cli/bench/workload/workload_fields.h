@@ -12,16 +12,16 @@
 enum { WORKLOAD_COUNT_MAX = 50 * 1000 * 1000 };
 
 enum setting_type {
-    SETTING_TEXT,     /* Stored in a const char *. */
-    SETTING_COUNT,    /* Stored in a uint64_t. */
-    SETTING_FLAG,     /* Stored in a bool. */
-    SETTING_DURATION, /* Stored in a uint64_t, as nanoseconds. */
+    WORKLOAD_TEXT,     /* Stored in a const char *. */
+    WORKLOAD_COUNT,    /* Stored in a uint64_t. */
+    WORKLOAD_FLAG,     /* Stored in a bool. */
+    WORKLOAD_DURATION, /* Stored in a uint64_t, as nanoseconds. */
     /* The remaining types are stored in a struct mp. */
-    SETTING_TEXTS,
-    SETTING_TEXT_MAP,
-    SETTING_LIST,
-    SETTING_MAP,
-    SETTING_ANY,
+    WORKLOAD_TEXTS,
+    WORKLOAD_TEXT_MAP,
+    WORKLOAD_LIST,
+    WORKLOAD_MAP,
+    WORKLOAD_ANY,
 };
 
 struct workload_field {

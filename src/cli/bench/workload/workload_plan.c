@@ -16,7 +16,7 @@ enum { IN_CASE = 1, IN_WORKLOAD = 2, IN_SELECTOR = 4 };
 
 #define WORKLOAD_SETTING(text, kind, member, where)                                                \
     {                                                                                              \
-        .name = (text), .type = SETTING_##kind,                                                    \
+        .name = (text), .type = WORKLOAD_##kind,                                                   \
         .offset = offsetof(struct workload_settings, member), .variants = (where)                  \
     }
 

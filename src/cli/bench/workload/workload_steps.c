@@ -49,7 +49,7 @@ enum {
 
 #define STEP_SETTING(text, kind, member, where)                                                    \
     {                                                                                              \
-        .name = (text), .type = SETTING_##kind, .offset = offsetof(struct plan_step, member),      \
+        .name = (text), .type = WORKLOAD_##kind, .offset = offsetof(struct plan_step, member),     \
         .variants = (where)                                                                        \
     }
 
