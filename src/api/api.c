@@ -184,6 +184,7 @@ void api_free(struct api *a)
     api_services_free(a->api_services);
     pod_policies_free(a->pod_policies);
     authorizer_free(a->authorizer);
+    authorizer_free(a->unused_authorizer);
     openapi_cache_free(a->openapi);
     access_events_free(a->access_events);
     caller_cache_free(a->callers);

@@ -12,17 +12,19 @@
 #define LOGSHIP_MASTER_MASTER_H
 
 #include "api/api.h"
-#include "master/audit_options.h"
-#include "master/authentication_options.h"
 #include "master/core.h"
+#include "master/settings/settings.h"
 
 struct master_options {
-    /* The command line's settings for each component. The process adds the event loops, keys, disk and other
-     * resources. */
+    /* The options of each component. The process adds the settings that are in effect, and the event loops, keys, disk
+     * and other resources. */
     struct core_options core;
     struct api_options api;
-    struct audit_options audit_log; /* The options for the Kubernetes audit log. */
-    struct authentication_options authentication;
+    /* The canonical values of the settings that were given as options, and their texts as they were last read. The
+     * spelling matters because older masters compare --keep-past as text, and the log names a token by its line. */
+    struct settings given, spelled;
+    const char *setting_files[SETTING_COUNT]; /* The paths that those options name. */
+    bool ignores_cluster_settings;
     const char *dir; /* The master's data directory. */
     const char *node_address;
     /* Behind NAT, the IP address at which other machines reach this master. Otherwise it is NULL. */
@@ -47,7 +49,7 @@ struct master_options {
     const char *const *shared;
     /* A NULL-terminated list of the options that scheduled backups contain (history/archive/key_bundle.h). */
     const char *const *backed_up;
-    unsigned node_mtu; /* The MTU that joining nodes give their pods, or 0 if none is set. */
+    atomic_uint node_mtu; /* The MTU that joining nodes give their pods, or 0 if none is set. */
 };
 
 enum { MASTER_REMOVED = 1, MASTER_CHANGES_ROLE };

@@ -205,6 +205,11 @@ void controllers_free(struct controllers *c)
     mem_free(c);
 }
 
+void controllers_set_terminated_pods_max(struct controllers *c, uint32_t count)
+{
+    c->times.terminated_pods_max = count;
+}
+
 void controllers_node_heartbeat(struct controllers *c, istr node, uint64_t now_ms)
 {
     if (c->node_lifecycle) node_lifecycle_heartbeat(c->node_lifecycle, node, now_ms);

@@ -18,6 +18,7 @@ struct finished_pod {
 
 struct pod_gc {
     struct reconciler reconciler;
+    const struct controller_times *times;
     uint32_t threshold;
     struct tree pods; /* The finished pods, in the order of their deletion. */
     /* The next pod of the current pass, or NULL between passes, and the number of pods before it. */
@@ -72,7 +73,7 @@ static void pod_gc_enqueue(struct reconciler *r)
 static void pod_gc_changed(struct reconciler *r, const struct change *change)
 {
     struct pod_gc *c = pod_gc_of(r);
-    if (change_object(change)->id->kind != kind_pod || c->threshold == UINT32_MAX) return;
+    if (change_object(change)->id->kind != kind_pod) return;
     struct finished_pod was = finished_of(change->before), is = finished_of(change->after);
     if (was.id == is.id && was.is_evicted == is.is_evicted) return;
     if (was.id) {
@@ -120,10 +121,26 @@ static void pod_gc_clear(struct reconciler *r)
     while (c->pods.count) finished_remove(c, tree_first(&c->pods));
 }
 
+static uint32_t threshold_of(const struct controller_times *times)
+{
+    return times->terminated_pods_max ? times->terminated_pods_max : UINT32_MAX;
+}
+
+/* The threshold is a cluster setting, which may change at any time. */
+static void pod_gc_turn(struct reconciler *r, uint64_t now_ms)
+{
+    (void)now_ms;
+    struct pod_gc *c = pod_gc_of(r);
+    if (c->threshold == threshold_of(c->times)) return;
+    c->threshold = threshold_of(c->times);
+    pod_gc_enqueue(r);
+}
+
 static void pod_gc_init(struct reconciler *r, const struct controller_times *times)
 {
     struct pod_gc *c = pod_gc_of(r);
-    c->threshold = times->terminated_pods_max ? times->terminated_pods_max : UINT32_MAX;
+    c->times = times;
+    c->threshold = threshold_of(times);
     c->pods.compare = finished_compare;
 }
 
@@ -134,6 +151,7 @@ static const struct reconciler_type pod_gc_type = {
     .takes = "pods",
     .respects_budget = true,
     .init = pod_gc_init,
+    .turn = pod_gc_turn,
     .free = pod_gc_clear,
     .changed = pod_gc_changed,
     .restored = pod_gc_clear,

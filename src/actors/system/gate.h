@@ -161,7 +161,7 @@ struct gate {
     bool follows;
     /* On such a master, the monotonic time up to which its state is known to have every change. */
     atomic_llong current_ms;
-    unsigned max_lag_ms; /* The lag above which such a master is not ready. */
+    atomic_uint max_lag_ms; /* The lag above which such a master is not ready. */
     /* The set of features that not all masters have yet, during an upgrade. Read it with gate_has_feature. */
     atomic_uint missing_features;
     /* The filter for requests that the rules of admission webhooks and policies may match (admission/rule_index.h). If

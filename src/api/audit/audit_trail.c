@@ -8,7 +8,7 @@
 struct audit_trail {
     pthread_rwlock_t lock; /* Protects `policy`. */
     struct audit_policy *policy;
-    struct audit_backend *backends;
+    struct audit_backend *_Atomic backends;
     atomic_ullong events;
 };
 
@@ -54,7 +54,8 @@ struct audit_verdict audit_trail_decide(struct audit_trail *t, const struct audi
 void audit_trail_send(struct audit_trail *t, struct str line)
 {
     atomic_fetch_add_explicit(&t->events, 1, memory_order_relaxed);
-    for (struct audit_backend *b = t->backends; b; b = b->next) b->take(b, line);
+    for (struct audit_backend *b = t->backends; b; b = b->next)
+        if (!b->is_off) b->take(b, line);
 }
 
 void audit_trail_put_metrics(const struct audit_trail *t, struct buf *out)

@@ -14,6 +14,7 @@ struct audit_backend {
     void (*take)(struct audit_backend *b, struct str line);
     /* The number of events that were delayed or lost because the backend failed. */
     atomic_ullong errors;
+    atomic_bool is_off; /* The backend receives no further events. */
     struct audit_backend *next;
 };
 
@@ -21,7 +22,7 @@ struct audit_trail;
 struct audit_trail *audit_trail_new(void);
 /* Frees the trail but not its backends, which their owner frees. */
 void audit_trail_free(struct audit_trail *t);
-/* Adds a backend. It must be called before the first event is sent. */
+/* Adds a backend. Only one thread may do so. */
 void audit_trail_add(struct audit_trail *t, struct audit_backend *b);
 /* Replaces the current policy, and takes ownership of `p`. */
 void audit_trail_set_policy(struct audit_trail *t, struct audit_policy *p);

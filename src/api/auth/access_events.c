@@ -42,6 +42,11 @@ struct access_events *access_events_new(struct api *a, unsigned policy)
     return t;
 }
 
+void access_events_set_policy(struct access_events *t, unsigned policy)
+{
+    t->policy = policy;
+}
+
 void access_events_free(struct access_events *t)
 {
     if (!t) return;

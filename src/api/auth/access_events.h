@@ -16,6 +16,7 @@
 struct access_events;
 /* Returns NULL if nothing is to be recorded, because `policy` is 0 or the instance is read-only. */
 struct access_events *access_events_new(struct api *a, unsigned policy);
+void access_events_set_policy(struct access_events *t, unsigned policy);
 void access_events_free(struct access_events *t);
 /* This function and those after it record nothing if the instance's access_events is NULL. */
 void access_events_tick(struct access_events *t, uint64_t now_ms);

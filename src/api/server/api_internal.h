@@ -28,8 +28,10 @@ struct api {
     struct api_options options;
     struct http_server *server;
     struct auth *auth;
-    struct oidc *oidc; /* This is NULL if no provider is configured, or the instance has stopped. */
+    struct oidc *oidc; /* This is NULL if options.oidc is, or if the instance has stopped. */
     struct authorizer *authorizer; /* If this is NULL, every client is allowed everything. */
+    /* The authorizer after RBAC was turned off. Running requests may still refer to it. */
+    struct authorizer *unused_authorizer;
     struct watch_hub *watches;
     struct network_feed *network; /* The network streams of nodes. */
     struct definitions *definitions;

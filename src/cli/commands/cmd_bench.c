@@ -8,7 +8,6 @@
 #include "cli/cluster/ports.h"
 #include "cli/commands/commands.h"
 #include "cli/master/master_args.h"
-#include "master/master.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -391,7 +390,8 @@ static int cmd_bench(int argc, char **argv)
     asked.json = output && strcmp(output, "json") == 0;
     struct error err = {0};
     asked.passed = passed_options_given();
-    asked.strategy = master_args()->core.scoring_strategy;
+    const char *strategy = option_text(options_find(master_rows, STR("scoring-strategy")));
+    asked.strategy = str_is(str_of(strategy), "MostAllocated") ? MOST_ALLOCATED : LEAST_ALLOCATED;
     if (check_request(&asked, name, &err) ||
         bench_report_open(report, argc, given, &asked.report, &err)) {
         cli_fail("bench", &err);

@@ -16,9 +16,8 @@
 #include "cli/cluster/pod_range.h"
 #include "cli/cluster/ports.h"
 #include "cli/cluster/processes.h"
-#include "cli/master/audit_args.h"
-#include "cli/master/authentication_args.h"
 #include "cli/master/master_args.h"
+#include "cli/master/setting_args.h"
 #include "cli/settings/settings_start.h"
 #include "node/node.h"
 
@@ -216,8 +215,8 @@ static const char *up_option_value(const void *options, const char *name)
     return passed_options_get(options, name);
 }
 
-/* Checks the given authentication options together with the saved ones, because masters will start with both. */
-static bool up_authentication_is_valid(const struct up_args *w)
+/* Checks the options for logins and the audit policy together with the saved ones, because masters start with both. */
+static bool up_passed_are_valid(const struct up_args *w)
 {
     struct cluster_dir existing;
     struct error err = {0};
@@ -225,16 +224,14 @@ static bool up_authentication_is_valid(const struct up_args *w)
     if (!cluster_dir_open(&existing, w->dir, NULL, &err)) merged = existing.settings.kept;
     mem_free(existing.path);
     passed_options_save(&merged, &w->passed, true);
-    return authentication_args_check("up", up_option_value, &merged);
+    return setting_args_check("up", up_option_value, &merged);
 }
 
 /* Prints an error message if the arguments are invalid. */
 static bool up_args_are_valid(const struct up_args *w)
 {
     const struct cluster_settings wanted = settings_new(&w->given);
-    if (!audit_policy_is_valid("up", passed_options_get(&w->passed, "audit-policy-file")) ||
-        !up_authentication_is_valid(w))
-        return false;
+    if (!up_passed_are_valid(w)) return false;
     if (wanted.nodes > UINT_MAX || wanted.sim_nodes > UINT_MAX) {
         fputs("logship up: --nodes and --sim-nodes can be at most 4294967295\n", stderr);
         return false;

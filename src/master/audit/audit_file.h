@@ -5,9 +5,10 @@
 #include "master/audit/audit_worker.h"
 #include "master/audit/rotating_file.h"
 
-/* Opens the audit log and starts its worker thread. `file` supplies only the path and the rotation limits, and is
- * copied. */
-int audit_file_start(struct audit_worker **out, const struct rotating_file *file,
-                     struct error *err);
+/* Starts a worker if *worker is NULL, and directs its events to this file, including those that are waiting. `file`
+ * supplies only the path and the rotation limits, and is copied. The worker opens the file when it needs it. */
+void audit_file_configure(struct audit_worker **worker, const struct rotating_file *file);
+/* Opens the file now. Other threads than the worker's may call this only before the first event. */
+int audit_file_open(struct audit_worker *worker, struct error *err);
 
 #endif

@@ -13,6 +13,15 @@ void audit_queue_init(struct audit_queue *q, size_t bytes_max, size_t events_max
     pthread_condattr_destroy(&monotonic);
 }
 
+void audit_queue_change(struct audit_queue *q, size_t events_max)
+{
+    pthread_mutex_lock(&q->lock);
+    q->events_max = events_max;
+    q->hurries = true;
+    pthread_mutex_unlock(&q->lock);
+    pthread_cond_signal(&q->changed);
+}
+
 bool audit_queue_put(struct audit_queue *q, struct str line)
 {
     pthread_mutex_lock(&q->lock);
@@ -36,12 +45,13 @@ static void sleep_until(struct audit_queue *q, size_t wanted, const struct times
 {
     int rc = 0;
     q->wanted = wanted;
-    while (q->waiting < wanted && !q->closing && !rc) {
+    while (q->waiting < wanted && !q->closing && !(end && q->hurries) && !rc) {
         q->sleeps = true;
         rc = end ? pthread_cond_timedwait(&q->changed, &q->lock, end)
                  : pthread_cond_wait(&q->changed, &q->lock);
     }
     q->sleeps = false;
+    if (end) q->hurries = false;
 }
 
 size_t audit_queue_take(struct audit_queue *q, size_t wanted, unsigned gather_ms, struct buf *lines)

@@ -21,9 +21,12 @@ struct audit_queue {
     bool sleeps;
     size_t wanted;
     bool closing;
+    bool hurries; /* The next wait with a time limit ends at once. */
 };
 
 void audit_queue_init(struct audit_queue *q, size_t bytes_max, size_t events_max);
+/* Changes the limit, and cuts the backend's current or next delay short, so that it sees its new settings. */
+void audit_queue_change(struct audit_queue *q, size_t events_max);
 /* Adds one event. Returns false, and drops the event, if the queue is full. */
 bool audit_queue_put(struct audit_queue *q, struct str line);
 /* Waits for the first event, and then for up to `gather_ms` until `wanted` events have accumulated. Moves all waiting

@@ -3,10 +3,12 @@
 #define LOGSHIP_MASTER_AUDIT_AUDIT_WEBHOOK_H
 
 #include "master/audit/audit_worker.h"
-#include "master/audit_options.h"
+#include "master/settings/settings.h"
 
-/* Starts the backend's worker thread. Everything that the options point to must outlive the worker. */
-struct audit_worker *audit_webhook_start(const struct audit_webhook_options *o);
+/* Starts a worker if *worker is NULL, and directs its events to the webhook of these settings, including the events
+ * that are waiting. */
+int audit_webhook_configure(struct audit_worker **worker, const struct settings *s,
+                            struct error *err);
 
 /* Appends an EventList to `json` that contains the events in `lines`, which has one event per line. It does no I/O. */
 void audit_put_list(struct str lines, struct buf *json);

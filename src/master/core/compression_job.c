@@ -27,6 +27,7 @@ struct compression_job {
     /* While the job is running, only its other thread may use the remaining fields. */
     struct compression_inventory taken;
     enum compression_action action;
+    bool expands; /* The value of expands_history when the step began. */
     int status;
     struct error err;
 };
@@ -57,7 +58,7 @@ static void compression_submit(struct compression_job *job, void (*work)(struct 
 static void compression_step_end(struct compression_job *job)
 {
     uint64_t now_ms = core_now_ms(job->core), pause_ms = now_ms - job->began_ms;
-    bool expands = job->core->options.expands_history;
+    bool expands = job->expands;
     if (!job->load.quiet && !expands) pause_ms *= BUSY_PAUSES;
     if (job->status) pause_ms += job->limits->quiet_ms;
     /* These errors are transient: the log has changed in the meantime. */
@@ -75,7 +76,7 @@ static void compression_convert(struct bulk_job *bulk)
 {
     struct compression_job *job = container_of(bulk, struct compression_job, bulk);
     job->status =
-        job->core->options.expands_history
+        job->expands
             ? compressor_expand(job->compressor, &job->err)
             : compressor_compress(job->compressor, job->action == COMPRESSION_ANY_FILE, &job->err);
 }
@@ -113,6 +114,7 @@ static void compression_step_begin(struct compression_job *job)
 {
     struct core *core = job->core;
     job->began_ms = core_now_ms(core);
+    job->expands = core->options.expands_history;
     job->action = compression_next_action(job);
     if (job->action == COMPRESSION_WAIT) {
         job->due_ms = job->began_ms + job->limits->quiet_ms;

@@ -8,6 +8,7 @@
 #include "history/retention/drop.h"
 #include "history/retention/drop_plan.h"
 #include "history/retention/expiry_plan.h"
+#include "history/retention/policy_text.h"
 #include "master/sites/sites.h"
 #include "proto/scalar/timefmt.h"
 
@@ -53,15 +54,38 @@ struct retention_job {
     uint64_t expiry_from, expiry_due_ms;
 };
 
+static bool policy_is_current(const struct retention_job *job)
+{
+    return strcmp(job->policy.text, str_not_null(job->core->options.keep_past)) == 0;
+}
+
+/* The job must not be running, because its other thread reads the policy. */
+static void policy_load(struct retention_job *job)
+{
+    struct core *core = job->core;
+    job->differs_since_ms = core_now_ms(core);
+    job->expiry_from = job->expiry_due_ms = job->overtake_due_ms = 0;
+    /* Fall back to the default. The table of settings has already rejected an invalid value. */
+    if (keep_policy_parse(core->options.keep_past, &job->policy, NULL))
+        keep_policy_parse(NULL, &job->policy, NULL);
+    memcpy(core->members.own.keep_past, job->policy.text, sizeof job->policy.text);
+}
+
+static void policy_reload(struct retention_job *job)
+{
+    policy_load(job);
+    if (job->done >= job->core->world->drop.revision)
+        health_problem_clear(&job->core->health_problems, HEALTH_KEEP_PAST);
+    health_problem_clear(&job->core->health_problems, HEALTH_KEEP_PAST_DIFFERS);
+    health_problem_clear(&job->core->health_problems, HEALTH_KEEP_PAST_KIND);
+    health_problem_clear(&job->core->health_problems, HEALTH_KEEP_PAST_UNKNOWN);
+}
+
 struct retention_job *retention_job_new(struct core *core)
 {
     struct retention_job *job = mem_new(struct retention_job);
     job->core = core;
-    job->differs_since_ms = core_now_ms(core);
-    /* Fall back to the default. The command line has already rejected an invalid value. */
-    if (keep_policy_parse(core->options.keep_past, &job->policy, NULL))
-        keep_policy_parse(NULL, &job->policy, NULL);
-    memcpy(core->members.own.keep_past, job->policy.text, sizeof job->policy.text);
+    policy_load(job);
     return job;
 }
 
@@ -190,7 +214,7 @@ static const char *who_differs(struct retention_job *job, unsigned *agreeing)
     for (uint64_t slot = 1; slot <= core->members.count; slot++) {
         const struct member *p = members_get(&core->members, slot);
         if (!p || (!p->up && !p->heard_ms)) continue;
-        if ((p->up && !p->known) || strcmp(p->peer_status.keep_past, job->policy.text) != 0)
+        if ((p->up && !p->known) || !keep_policy_same(p->peer_status.keep_past, job->policy.text))
             return core_member_name(core, slot);
         ++*agreeing;
     }
@@ -357,7 +381,7 @@ static void plan_work(struct bulk_job *bulk)
         job->status = expiry_plan(&job->expiry, s, &job->err);
 }
 
-/* The plan is discarded if another leader has committed a drop in the meantime. */
+/* The plan is discarded if another leader has committed a drop in the meantime, or if the policy has changed. */
 static void plan_done(struct bulk_job *bulk, int ran)
 {
     struct retention_job *job = container_of(bulk, struct retention_job, bulk);
@@ -366,7 +390,7 @@ static void plan_done(struct bulk_job *bulk, int ran)
     if (job->input.low_disk_free_bytes)
         job->low_due_ms = now_ms + LOW_PAUSE_LOOKS * (now_ms - job->began_ms);
     if (!ran && !job->status && due && job->core->world->drop.revision == job->last_drop &&
-        masters_agree(job))
+        policy_is_current(job) && masters_agree(job))
         plan_send(job);
     else
         plan_end(job, !ran && !job->status && !due);
@@ -407,6 +431,7 @@ void retention_job_tick(struct retention_job *job)
 {
     struct core *core = job->core;
     const struct world *w = core->world;
+    if (!job->running && !policy_is_current(job)) policy_reload(job);
     bool agreed = job->policy.text[0] && masters_agree(job) && kinds_are_named_right(job);
     check_kept_have_room(job);
     if (job->running || core->stopping || core->rewrites_files || core_now_ms(core) < job->due_ms)

@@ -1,7 +1,7 @@
 /* An edge is a thread with its own event loop that serves API clients and node connections. */
 #include "master/process/master_internal.h"
 
-#include "api/api.h"
+#include "api/api_change.h"
 #include "api/encoding/seal.h"
 #include "base/activity.h"
 #include "base/inbox_budget.h"
@@ -9,7 +9,6 @@
 #include "base/rate_limit.h"
 #include "base/trace.h"
 #include "master/address/address_endpoint.h"
-#include "master/audit/master_audit.h"
 #include "master/backups/backups_endpoint.h"
 #include "master/endpoints/endpoints.h"
 #include "master/join/join_endpoint.h"
@@ -64,10 +63,6 @@ static int edge_open_api(struct edge *e)
     options.gate = &e->m->core.gate.gate;
     options.tls = e->m->api_tls;
     options.reuse_port = e->m->edge_count > 1;
-    options.audit_trail = master_audit_trail(e->m->audit);
-    options.oidc = e->m->authentication.shared;
-    options.web_ui_client_id = o->authentication.web_ui_client_id;
-    options.web_ui_scope = o->authentication.web_ui_scope;
     options.cluster = o->core.cluster;
     options.master = o->core.name;
     options.seal_key = &e->m->keys.seal;
@@ -90,7 +85,10 @@ static int edge_open_api(struct edge *e)
         options.master_handlers[MASTER_JOIN_TOKENS] = token_endpoint_serve;
         options.master_handlers[MASTER_ADDRESS] = address_endpoint_serve;
     }
-    return api_start(&e->api, &options, &e->err);
+    int rc = api_start(&e->api, &options, &e->err);
+    if (rc) return rc;
+    return api_change_tokens(e->api, str_of(settings_effects_spelling(e->m, SETTING_TOKENS)),
+                             &e->err);
 }
 
 /* Nodes receive Secrets in decrypted form over TLS. On the masters' disks, Secrets are always encrypted. */
@@ -166,6 +164,38 @@ struct edge *edge_start(struct master *m, unsigned number, struct error *err)
         .loop = &e->loop, .inbox = &e->inbox, .api = e->api, .next = m->address.holder.listeners};
     m->address.holder.listeners = &e->floating;
     return e;
+}
+
+/* A copy of what an edge needs from the settings, which only the core thread may read once the edge runs. */
+struct edge_settings {
+    struct inbox_task task;
+    struct edge *edge;
+    struct api_options api;
+    unsigned history_query_ms;
+    char *tokens; /* This is NULL if they have not changed. */
+};
+
+static void edge_use_settings(struct inbox_task *task)
+{
+    struct edge_settings *s = container_of(task, struct edge_settings, task);
+    struct error err = {0};
+    s->edge->endpoints.history_query_ms = s->history_query_ms;
+    if (s->tokens && api_change_tokens(s->edge->api, str_of(s->tokens), &err))
+        trace_error("settings", "tokens: %s", err.text);
+    api_change_options(s->edge->api, &s->api);
+    mem_free(s->tokens);
+    mem_free(s);
+}
+
+void edge_change(struct edge *e, bool has_new_tokens)
+{
+    struct edge_settings *s = mem_new(struct edge_settings);
+    *s = (struct edge_settings){.task.run = edge_use_settings,
+                                .edge = e,
+                                .api = e->m->options.api,
+                                .history_query_ms = e->m->options.history_query_ms};
+    if (has_new_tokens) s->tokens = mem_strdup(settings_effects_spelling(e->m, SETTING_TOKENS));
+    inbox_post(&e->inbox, &s->task);
 }
 
 /* Counts an edge whose requests have finished, and stops the master's loop after the last one. It runs on the core

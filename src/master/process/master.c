@@ -76,6 +76,12 @@ static void loop_check(uv_check_t *check)
     uv_timer_start(&m->alarm, loop_alarm, ms, 0);
 }
 
+static void loop_options_changed(struct master *m)
+{
+    struct error err = {0};
+    if (settings_effects_change(m, &m->options.given, &err)) trace_warn("settings", "%s", err.text);
+}
+
 static void loop_heartbeat(uv_timer_t *timer)
 {
     ACTIVITY("job", "maintenance");
@@ -87,7 +93,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     cluster_address_tick(&m->address);
     certificate_files_tick(&m->certificates, &m->core);
     master_audit_tick(m->audit, &m->core);
-    authentication_watch_tick(&m->authentication, &m->core);
+    if (option_files_tick(&m->option_files, &m->core)) loop_options_changed(m);
     extension_watch_tick(&m->extensions, &m->core);
     if (!m->core.stopping) reach_watch_tick(&m->reach, &m->core);
     directory_format_tick(&m->directory_format, &m->core);
@@ -373,8 +379,8 @@ static int loop_open(struct master *m, struct error *err)
     int rc = keyring_open(&m->keys, &m->options, err);
     if (!rc) rc = loop_open_tls(m, err);
     if (!rc) rc = loop_open_extensions(m, err);
-    if (!rc) rc = master_audit_open(&m->audit, &m->options.audit_log, err);
-    if (!rc) rc = authentication_watch_open(&m->authentication, &m->options.authentication, err);
+    if (!rc) rc = option_files_open(&m->option_files, &m->options, err);
+    if (!rc) rc = settings_effects_start(m, &m->options.given, err);
     if (!rc) rc = loop_open_store(m, err);
     if (rc) return rc;
     rc = loop_open_core(m, err);
@@ -386,7 +392,7 @@ static int loop_open(struct master *m, struct error *err)
     m->room.core = &m->core;
     m->backups.keys = &m->keys;
     m->spare_memory.store = m->store;
-    unsigned beat = m->options.core.heartbeat_ms ? m->options.core.heartbeat_ms : 100;
+    unsigned beat = m->options.core.heartbeat_ms;
     uv_timer_start(&m->heartbeat, loop_heartbeat, beat, beat);
     return 0;
 }
@@ -410,12 +416,6 @@ int master_run(const struct master_options *options, struct error *err)
     int rc = loop_open(m, err);
     if (rc && master_was_removed(m)) return MASTER_REMOVED;
     if (rc) return rc;
-    if (options->api.open_access)
-        trace_warn("core",
-                   "every authenticated API client may do everything (--authorization open). To "
-                   "give clients the roles that they need: kubectl create clusterrolebinding NAME "
-                   "--clusterrole=edit --serviceaccount=NAMESPACE:ACCOUNT (or --user, --group); "
-                   "then start the masters with --authorization rbac");
     trace_info("core", "%s serves the API at https://%s", m->options.core.name,
                options->api.address);
     watchdog_watch(m->watchdog, m->loop, true);

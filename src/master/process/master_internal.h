@@ -9,7 +9,6 @@
 #include "master/endpoints/endpoints.h"
 #include "master/keys/keyring.h"
 #include "master/master.h"
-#include "master/process/authentication_watch.h"
 #include "master/process/backup_watch.h"
 #include "master/process/bulk_pool.h"
 #include "master/process/certificate_files.h"
@@ -17,8 +16,10 @@
 #include "master/process/data_size.h"
 #include "master/process/directory_format.h"
 #include "master/process/extension_watch.h"
+#include "master/process/option_files.h"
 #include "master/process/reach_watch.h"
 #include "master/process/room_job.h"
+#include "master/process/settings_effects.h"
 #include "master/process/site_client.h"
 #include "master/process/spare_memory.h"
 #include "master/process/token_issuer.h"
@@ -51,7 +52,8 @@ struct master {
     struct backup_watch backup_watch;
     struct extension_watch extensions;
     struct reach_watch reach;
-    struct authentication_watch authentication;
+    struct option_files option_files;
+    struct settings_effects effects;
     struct directory_format directory_format;
     struct store *store;
     struct disk *disk;
@@ -59,7 +61,7 @@ struct master {
     struct watchdog *watchdog;
     struct past_thread *past;
     struct request_metrics *request_metrics; /* The request metrics, shared by all edges. */
-    struct master_audit *audit; /* The audit log, or NULL if no audit policy is configured. */
+    struct master_audit *audit;
     struct edge **edges;
     unsigned edge_count, edges_stopped;
     struct certificate_files certificates;
@@ -90,6 +92,8 @@ int site_role_open(struct master *m, struct error *err);
 
 /* Starts an edge thread (edge.c) and waits until it is listening. Returns NULL and sets `err` if that fails. */
 struct edge *edge_start(struct master *m, unsigned number, struct error *err);
+/* Sends the edge the current options of the API, and the static tokens if they have changed. */
+void edge_change(struct edge *e, bool has_new_tokens);
 /* Asks the edge to let its running requests finish. The master's loop exits once the requests of all edges have
  * finished. */
 void edge_stop(struct edge *e);

@@ -62,12 +62,18 @@ static inline uint64_t setting_bit(enum setting which)
     return UINT64_C(1) << which;
 }
 
+static inline uint64_t settings_from_to(enum setting first, enum setting last)
+{
+    return 2 * setting_bit(last) - setting_bit(first);
+}
+
 enum setting_trait {
     SETTING_NEEDS_RESTART = 1,
-    SETTING_IS_FILE = 2,      /* The option names a file, and the setting holds its content. */
-    SETTING_IS_SECRET = 4,    /* No message or diff shows the value. */
-    SETTING_IS_INHERITED = 8, /* `logship join` copies the option to a new master. */
-    SETTING_MAY_DIFFER = 16,  /* It is no problem if masters have different options. */
+    SETTING_IS_FILE = 2,        /* The option names a file, and the setting holds its content. */
+    SETTING_IS_SECRET = 4,      /* No message or diff shows the value. */
+    SETTING_IS_INHERITED = 8,   /* `logship join` copies the option to a new master. */
+    SETTING_MAY_DIFFER = 16,    /* It is no problem if masters have different options. */
+    SETTING_IS_REPEATABLE = 32, /* The values of a repeated option add up. */
 };
 
 /* The settings of a group are valid or safe only together. */

@@ -68,12 +68,13 @@ const struct setting_row setting_rows[SETTING_COUNT] = {
                                     .group = GROUP_LOGINS, .parse = setting_parse_text,
                                     .help = "TEXT  prefix for group names"},
     [SETTING_OIDC_REQUIRED_CLAIM] =
-        {NAMED("oidc-required-claim"), .traits = SETTING_IS_INHERITED, .group = GROUP_LOGINS,
-         .shape = SETTING_AS_LINES, .parse = setting_parse_claims,
+        {NAMED("oidc-required-claim"), .traits = SETTING_IS_INHERITED | SETTING_IS_REPEATABLE,
+         .group = GROUP_LOGINS, .shape = SETTING_AS_LINES, .parse = setting_parse_claims,
          .help = "CLAIM=VALUE  claim that tokens must have; may be repeated"},
     [SETTING_OIDC_SIGNING_ALGS] = {NAMED("oidc-signing-algs"), .default_text = "RS256",
-                                   .traits = SETTING_IS_INHERITED, .group = GROUP_LOGINS,
-                                   .shape = SETTING_AS_LIST, .parse = setting_parse_algorithms,
+                                   .traits = SETTING_IS_INHERITED | SETTING_IS_REPEATABLE,
+                                   .group = GROUP_LOGINS, .shape = SETTING_AS_LIST,
+                                   .parse = setting_parse_algorithms,
                                    .help = "LIST  accepted signature algorithms (default: RS256)"},
     [SETTING_WEB_UI_CLIENT_ID] = {NAMED("web-ui-client-id"), .traits = SETTING_IS_INHERITED,
                                   .group = GROUP_LOGINS, .parse = setting_parse_text,
@@ -81,12 +82,14 @@ const struct setting_row setting_rows[SETTING_COUNT] = {
                                       "ID  public client at the provider with which the web UI "
                                       "logs people in; it must be among the provider's audiences"},
     [SETTING_WEB_UI_SCOPES] =
-        {NAMED("web-ui-scopes"), .default_text = "email,profile", .traits = SETTING_IS_INHERITED,
-         .group = GROUP_LOGINS, .shape = SETTING_AS_LIST, .parse = setting_parse_scopes,
+        {NAMED("web-ui-scopes"), .default_text = "email,profile",
+         .traits = SETTING_IS_INHERITED | SETTING_IS_REPEATABLE, .group = GROUP_LOGINS,
+         .shape = SETTING_AS_LIST, .parse = setting_parse_scopes,
          .help = "LIST  scopes that the web UI asks for besides openid (default: email,profile)"},
     [SETTING_SERVICE_ACCOUNT_ISSUER] =
         {NAMED("service-account-issuer"), .default_text = ACCOUNT_ISSUER_DEFAULT,
-         .traits = SETTING_IS_INHERITED, .shape = SETTING_AS_LIST, .parse = setting_parse_issuers,
+         .traits = SETTING_IS_INHERITED | SETTING_IS_REPEATABLE, .shape = SETTING_AS_LIST,
+         .parse = setting_parse_issuers,
          .help = "URL  issuer of service account tokens; if it is repeated, the later ones are "
                  "only accepted (default: " ACCOUNT_ISSUER_DEFAULT ")"},
     [SETTING_SERVICE_ACCOUNT_JWKS_URI] =
@@ -94,7 +97,8 @@ const struct setting_row setting_rows[SETTING_COUNT] = {
          .parse = setting_parse_https_url,
          .help = "URL  location of the public keys in the discovery document (default: the host "
                  "that the client contacted)"},
-    [SETTING_API_AUDIENCES] = {NAMED("api-audiences"), .traits = SETTING_IS_INHERITED,
+    [SETTING_API_AUDIENCES] = {NAMED("api-audiences"),
+                               .traits = SETTING_IS_INHERITED | SETTING_IS_REPEATABLE,
                                .shape = SETTING_AS_LIST, .parse = setting_parse_list,
                                .help =
                                    "LIST  audiences of the service account tokens that the API "

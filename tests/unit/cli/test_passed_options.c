@@ -2,8 +2,9 @@
 #include "cli/cluster/passed_options.h"
 
 #include "base/text_file.h"
-#include "cli/master/master_args.h"
+#include "cli/master/setting_args.h"
 #include "master/master.h"
+#include "master/settings/settings_options.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,6 +16,13 @@ static int parse(enum passing_verb verb, char *option, char *value)
     char *argv[] = {"verb", option, value, NULL};
     const struct option_row rows[] = {{"", OPTION_ROWS, passed_options_rows(verb), "", false}};
     return OPTIONS_PARSE("verb", "", rows, 3, argv, NULL);
+}
+
+static const struct settings *given_settings(void)
+{
+    static struct master_options options;
+    assert_true(setting_args_read(&options));
+    return &options.given;
 }
 
 static void assert_saved_as(const struct passed_options *kept, const char *expected)
@@ -46,10 +54,10 @@ static void values_are_checked_as_by_a_master(void **state)
     assert_true(parse(PASSED_BY_FORK, "--edges", "2") < 0);
     assert_true(parse(PASSED_BY_UP, "--history-query-ms", "1000") < 0);
     assert_int_equal(parse(PASSED_BY_UP, "--history-query-ms", "5000"), 0);
-    assert_int_equal(master_args()->history_query_ms, 5000);
+    assert_int_equal(settings_number(given_settings(), SETTING_HISTORY_QUERY_MS), 5000);
     assert_true(parse(PASSED_BY_FORK, "--scoring-strategy", "Best") < 0);
     assert_int_equal(parse(PASSED_BY_FORK, "--scoring-strategy", "MostAllocated"), 0);
-    assert_int_equal(master_args()->core.scoring_strategy, MOST_ALLOCATED);
+    assert_string_equal(given_settings()->of[SETTING_SCORING_STRATEGY], "MostAllocated");
 }
 
 static void settings_keep_the_names_of_earlier_releases(void **state)
@@ -94,9 +102,11 @@ static void only_another_value_changes_what_is_kept(void **state)
 static void a_threshold_of_zero_keeps_all_finished_pods(void **state)
 {
     (void)state;
+    /* An earlier case has left this option empty, which a master refuses. */
+    *(const char **)options_find(setting_option_rows, STR("audit-policy-file"))->value = NULL;
     assert_true(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "few") < 0);
     assert_int_equal(parse(PASSED_BY_UP, "--terminated-pod-gc-threshold", "0"), 0);
-    assert_int_equal(master_args()->core.times.terminated_pods_max, UINT32_MAX);
+    assert_int_equal(settings_terminated_pods_max(given_settings()), UINT32_MAX);
 }
 
 int main(void)

@@ -1,35 +1,60 @@
 #include "api/auth/credentials/account_issuer.h"
 
+#include "base/mem.h"
 #include "proto/record/record.h"
 
-static struct account_issuer_settings issuer_settings;
+#include <stdatomic.h>
 
-void account_issuer_configure(const struct account_issuer_settings *settings)
+/* Settings are immutable and never freed, so threads read them without a lock. They change very rarely. */
+struct issuer_settings {
+    struct mp issuers, audiences;
+    istr jwks_uri;
+    struct record_list lists[2];
+    const struct issuer_settings *previous;
+};
+
+static const struct issuer_settings default_issuer_settings;
+static const struct issuer_settings *_Atomic issuer_settings = &default_issuer_settings;
+
+static struct mp split_at_commas(struct str text, struct record_list *list)
 {
-    issuer_settings = *settings;
-    if (!settings->audiences.count) issuer_settings.audiences = settings->issuers;
+    for (struct str item; text.n && str_split(&text, ',', &item);)
+        record_list_add(list, FIELD_TEXT(NULL, item));
+    return record_list_end(list);
+}
+
+void account_issuer_configure(const char *issuers, const char *audiences, const char *jwks_uri)
+{
+    struct issuer_settings *s = mem_new(struct issuer_settings);
+    s->issuers = split_at_commas(str_of(issuers), &s->lists[0]);
+    s->audiences = split_at_commas(str_of(audiences), &s->lists[1]);
+    if (!s->audiences.count) s->audiences = s->issuers;
+    s->jwks_uri = jwks_uri && *jwks_uri ? istr_of(jwks_uri) : NULL;
+    s->previous = issuer_settings;
+    issuer_settings = s;
 }
 
 struct str account_issuer(void)
 {
-    return issuer_settings.issuers.count ? mp_str(mp_at(issuer_settings.issuers, 0))
-                                         : STR(ACCOUNT_ISSUER_DEFAULT);
+    const struct mp issuers = atomic_load(&issuer_settings)->issuers;
+    return issuers.count ? mp_str(mp_at(issuers, 0)) : STR(ACCOUNT_ISSUER_DEFAULT);
 }
 
 const char *account_issuer_jwks_uri(void)
 {
-    return issuer_settings.jwks_uri;
+    return atomic_load(&issuer_settings)->jwks_uri;
 }
 
 bool account_issuer_is_ours(struct str issuer)
 {
-    return str_is(issuer, ACCOUNT_ISSUER_DEFAULT) || mp_list_has(issuer_settings.issuers, issuer);
+    return str_is(issuer, ACCOUNT_ISSUER_DEFAULT) ||
+           mp_list_has(atomic_load(&issuer_settings)->issuers, issuer);
 }
 
 bool account_audience_denotes_us(struct str audience)
 {
     return str_is(audience, ACCOUNT_ISSUER_DEFAULT) ||
-           mp_list_has(issuer_settings.audiences, audience);
+           mp_list_has(atomic_load(&issuer_settings)->audiences, audience);
 }
 
 bool account_audience_is_ours(struct mp wanted)
@@ -41,8 +66,9 @@ bool account_audience_is_ours(struct mp wanted)
 
 void account_put_our_audience(struct buf *out)
 {
-    if (issuer_settings.audiences.count)
-        mp_put(out, issuer_settings.audiences);
+    const struct mp audiences = atomic_load(&issuer_settings)->audiences;
+    if (audiences.count)
+        mp_put(out, audiences);
     else
         record_write(out, FIELD_ARRAY(NULL, FIELD_TEXT(NULL, ACCOUNT_ISSUER_DEFAULT)));
 }

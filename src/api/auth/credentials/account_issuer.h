@@ -8,14 +8,10 @@
 
 #define ACCOUNT_ISSUER_DEFAULT "https://kubernetes.default.svc.cluster.local"
 
-/* The lists are msgpack arrays of strings. Each field may be empty, which selects its default. */
-struct account_issuer_settings {
-    struct mp issuers;    /* The first one is written into new tokens. */
-    struct mp audiences;  /* These default to the issuers. */
-    const char *jwks_uri; /* The URL of the keys in the discovery document. */
-};
-/* Changes the settings. It must be called before any thread uses them, and their memory must stay valid. */
-void account_issuer_configure(const struct account_issuer_settings *settings);
+/* Changes the settings, even while other threads use them. The lists have commas between their items, and NULL or ""
+ * selects a default. The first issuer is written into new tokens, and the audiences default to the issuers. `jwks_uri`
+ * is the URL of the keys in the discovery document. */
+void account_issuer_configure(const char *issuers, const char *audiences, const char *jwks_uri);
 
 struct str account_issuer(void);
 const char *account_issuer_jwks_uri(void); /* Returns NULL if none is set. */

@@ -20,8 +20,9 @@ void openid_configuration(struct request *r)
         return;
     }
     struct str host = request_host(r);
-    if (account_issuer_jwks_uri())
-        buf_puts(&keys, account_issuer_jwks_uri());
+    const char *jwks_uri = account_issuer_jwks_uri();
+    if (jwks_uri)
+        buf_puts(&keys, jwks_uri);
     else
         buf_printf(&keys, "https://%.*s/openid/v1/jwks", STR_ARGS(host));
     record_write_json(

@@ -109,7 +109,7 @@ void oidc_tick(struct oidc *o)
     if (!o) return;
     struct authentication_config *config = oidc_shared_config(o->shared);
     if (config != o->config) oidc_configure(o, authentication_config_ref(config));
-    for (size_t i = 0; i < config->jwt_count; i++) {
+    for (size_t i = 0; config && i < config->jwt_count; i++) {
         issuer_keys_tick(o->keys[i]);
         const char *problem = issuer_keys_problem(o->keys[i]);
         if (!problem) continue;
@@ -133,7 +133,8 @@ void oidc_serve_login(struct request *r)
     const struct api_options *options = &r->api->options;
     struct web_login_provider p = {.client_id = options->web_ui_client_id,
                                    .scope = options->web_ui_scope};
-    for (size_t i = 0; o && p.client_id && !p.authenticator && i < o->config->jwt_count; i++) {
+    for (size_t i = 0;
+         o && o->config && p.client_id && !p.authenticator && i < o->config->jwt_count; i++) {
         if (!mp_list_has(o->config->jwt[i].audiences, str_of(p.client_id))) continue;
         p.authenticator = &o->config->jwt[i];
         p.keys = o->keys[i];

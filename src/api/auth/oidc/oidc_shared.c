@@ -5,17 +5,16 @@
 #include <pthread.h>
 
 struct oidc_shared {
-    unsigned algorithms;
+    atomic_uint algorithms;
     pthread_mutex_t lock; /* The lock protects the remaining fields. */
     struct authentication_config *config;
     const void *reporter;
     struct buf problems;
 };
 
-struct oidc_shared *oidc_shared_new(unsigned algorithms)
+struct oidc_shared *oidc_shared_new(void)
 {
     struct oidc_shared *s = mem_new(struct oidc_shared);
-    s->algorithms = algorithms;
     pthread_mutex_init(&s->lock, NULL);
     return s;
 }
@@ -25,11 +24,13 @@ unsigned oidc_shared_algorithms(const struct oidc_shared *s)
     return s->algorithms;
 }
 
-void oidc_shared_set_config(struct oidc_shared *s, struct authentication_config *config)
+void oidc_shared_set_config(struct oidc_shared *s, struct authentication_config *config,
+                            unsigned algorithms)
 {
     pthread_mutex_lock(&s->lock);
     struct authentication_config *old = s->config;
     s->config = config;
+    s->algorithms = algorithms;
     pthread_mutex_unlock(&s->lock);
     authentication_config_unref(old);
 }

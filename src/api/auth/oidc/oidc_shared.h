@@ -7,15 +7,16 @@
 
 struct oidc_shared;
 
-/* `algorithms` is the set of accepted signature algorithms (jws_algorithm_bit). The result lives until the process
- * exits. */
-struct oidc_shared *oidc_shared_new(unsigned algorithms);
+/* The result has no configuration yet, and lives until the process exits. */
+struct oidc_shared *oidc_shared_new(void);
 
 unsigned oidc_shared_algorithms(const struct oidc_shared *s);
 
-/* Replaces the configuration, and takes over the caller's reference. */
-void oidc_shared_set_config(struct oidc_shared *s, struct authentication_config *config);
-/* Returns a new reference to the configuration. */
+/* Replaces the configuration, which may be NULL, and takes over the caller's reference. `algorithms` is the set of
+ * accepted signature algorithms (jws_algorithm_bit). */
+void oidc_shared_set_config(struct oidc_shared *s, struct authentication_config *config,
+                            unsigned algorithms);
+/* Returns a new reference to the configuration, or NULL if there is none. */
 struct authentication_config *oidc_shared_config(struct oidc_shared *s);
 
 /* Stores the problems of an API thread, as lines from advice_put_problem. All threads talk to the same issuers, so only

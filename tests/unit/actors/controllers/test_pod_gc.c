@@ -100,9 +100,25 @@ static void a_pass_does_not_read_the_pods_that_stay(void **state)
     assert_in_range(large, 0, small * 3 / 2);
 }
 
+static void the_threshold_changes_while_the_controller_runs(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_threshold(UINT32_MAX);
+    add_pod(s, "a", succeeded);
+    add_pod(s, "b", succeeded);
+    assert_left(s, "ab");
+    controllers_set_terminated_pods_max(s->controllers, 1);
+    assert_left(s, "b");
+    controllers_set_terminated_pods_max(s->controllers, UINT32_MAX);
+    add_pod(s, "c", succeeded);
+    assert_left(s, "bc");
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_threshold_changes_while_the_controller_runs),
         cmocka_unit_test(evicted_pods_go_first_and_then_the_oldest),
         cmocka_unit_test(no_pod_is_deleted_in_place_of_one_with_a_finalizer),
         cmocka_unit_test(a_pass_does_not_read_the_pods_that_stay),

@@ -1,0 +1,20 @@
+/* The options of `logship master` that are cluster settings. They are made from the table of settings. */
+#ifndef LOGSHIP_CLI_MASTER_SETTING_ARGS_H
+#define LOGSHIP_CLI_MASTER_SETTING_ARGS_H
+
+#include "cli/options/options.h"
+
+struct master_options;
+
+extern struct option_rows setting_option_rows;
+
+/* Checks the parsed options, reads their files, and fills in out->given, out->spelled and out->setting_files. Prints an
+ * error and returns false if they are invalid. */
+bool setting_args_read(struct master_options *out);
+/* Checks the options for logins and the audit policy that `value` returns by name, in the same way. */
+bool setting_args_check(const char *verb, const char *(*value)(const void *ctx, const char *name),
+                        const void *ctx);
+/* Appends the options that a joining master inherits, as they were given. */
+void setting_args_put_shared(struct arg_list *out);
+
+#endif

@@ -1,0 +1,58 @@
+#include "master/audit/audit_path.h"
+
+#include "base/files.h"
+#include "base/mem.h"
+#include "master/settings/settings_options.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Returns the path with the symbolic links in its existing directories resolved. */
+static char *resolve_directories(const char *path)
+{
+    for (const char *end = strrchr(path, '/'); end && end > path;
+         end = memrchr(path, '/', (size_t)(end - path))) {
+        mem_auto char *directory = mem_strndup(path, (size_t)(end - path));
+        mem_auto char *real = realpath(directory, NULL);
+        if (real) return mem_printf("%s%s", real, end);
+    }
+    return mem_strdup(path);
+}
+
+static int check_log_place(const char *path, const char *data_dir, struct error *err)
+{
+    mem_auto char *data = realpath(data_dir, NULL), *real = resolve_directories(path);
+    if (!data) return files_errno(err, "open", data_dir);
+    size_t n = strlen(data);
+    if (strncmp(real, data, n) != 0 || real[n] != '/' || settings_log_fits_data_dir(real + n + 1))
+        return 0;
+    return error_set(err, E_DENIED, "%s is among the master's own data", path);
+}
+
+static int check_log_content(const char *path, struct error *err)
+{
+    static const char event[] = "{\"kind\":\"Event\"";
+    char start[sizeof event - 1];
+    struct stat st;
+    if (!lstat(path, &st) && !S_ISREG(st.st_mode))
+        return error_set(err, E_DENIED, "%s is not a regular file", path);
+    int fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+    if (fd < 0) return files_errno(err, "open", path);
+    ssize_t n = pread(fd, start, sizeof start, 0);
+    close(fd);
+    if (n >= 0 && memcmp(start, event, (size_t)n) == 0) return 0;
+    return error_set(err, E_DENIED, "%s exists and is not an audit log", path);
+}
+
+int audit_path_prepare(const char *path, const char *data_dir, struct error *err)
+{
+    const char *slash = strrchr(path, '/');
+    mem_auto char *directory =
+        slash ? mem_strndup(path, (size_t)(slash - path) + 1) : mem_strdup(".");
+    /* The store may not have created its directory yet, which only its owner may read. */
+    int rc = files_make_dir(data_dir, err);
+    if (!rc) rc = check_log_place(path, data_dir, err);
+    if (!rc) rc = files_make_dirs(directory, err);
+    return rc ? rc : check_log_content(path, err);
+}

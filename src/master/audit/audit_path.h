@@ -1,0 +1,12 @@
+/* Checks the path of an audit log that comes from the cluster's settings. Whoever writes those must not be able to make
+ * a master append to or rotate other files on its machine. */
+#ifndef LOGSHIP_MASTER_AUDIT_AUDIT_PATH_H
+#define LOGSHIP_MASTER_AUDIT_AUDIT_PATH_H
+
+#include "base/error.h"
+
+/* Creates the file and its directories if they are missing. Returns an error if it cannot be written, is among the
+ * master's own data, is not a regular file, or holds something other than audit events. */
+int audit_path_prepare(const char *path, const char *data_dir, struct error *err);
+
+#endif
