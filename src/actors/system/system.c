@@ -264,6 +264,8 @@ static bool system_has_room(struct system *s, const struct command *c)
     const struct object *o =
         c->op == COMMAND_UPDATE ? world_get(s->world, c->kind, c->ns, str_of(c->name)) : NULL;
     if (o && o->deleted_s) return true;
+    /* A handover to another site is a way out of a full disk. */
+    if (sites_secret_is_target(s->world, c)) return true;
     return s->space == SYSTEM_SPACE_LOW && c->kind != kind_event &&
            (!request_id_is_given(&c->request) || command_is_vital(c));
 }

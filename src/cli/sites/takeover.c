@@ -6,6 +6,7 @@
 #include "cli/options/print.h"
 #include "cli/past/text/local_time.h"
 #include "cli/sites/site_access.h"
+#include "proto/node/join_token.h"
 #include "proto/scalar/time_zone.h"
 #include "proto/scalar/timefmt.h"
 
@@ -19,6 +20,8 @@ enum {
     VOTERS_PATIENCE_MS = 10 * 1000,
     FOLLOWERS_PATIENCE_MS = 15 * 1000,
     PROMOTION_PATIENCE_MS = 8000,
+    CHECK_PATIENCE_MS = 20 * 1000,
+    CHECK_MS = 200,
 };
 
 static struct str text_at(struct mp map, const char *path)
@@ -75,11 +78,51 @@ static void await_new_voters(const struct access_options *access, struct mp befo
             uv_sleep(LOOK_MS);
 }
 
+/* Returns an error that says why the site has no leader. */
+static int explain_no_leader(const struct access_options *access, struct mp before, struct str site,
+                             struct error *err)
+{
+    session_answer_auto struct session_answer a = {0};
+    unsigned listed = 0, running = 0;
+    for (struct mp_iter it = mp_items(mp_get(before, "masters")); mp_iter_next(&it);) {
+        if (!str_eq(text_at(it.value, "site"), site)) continue;
+        listed++;
+        running += !sites_describe_at(access, site_master_api(it.value), &a, err);
+    }
+    return error_set(
+        err, E_TIMEOUT,
+        "site %.*s has no leader yet, so nothing can be changed. %u of its %u masters answer. %s",
+        STR_ARGS(site), running, listed,
+        running > listed / 2 ? "Open port 7000 between them, and see 'logship status' there"
+                             : "Start the others, unless they are still loading their data");
+}
+
+/* Waits for the leader after a takeover that is certain, and says early what may be wrong. */
+static int await_founding(const struct access_options *access, struct mp before, struct str site,
+                          struct session_answer *out, struct error *err)
+{
+    if (await_leader(access, before, site, VOTERS_PATIENCE_MS, out)) return 0;
+    explain_no_leader(access, before, site, err);
+    print_line(stderr, "Still waiting: %s.", err->text);
+    if (await_leader(access, before, site, LEADER_PATIENCE_MS, out)) return 0;
+    return explain_no_leader(access, before, site, err);
+}
+
+static void print_new_names(struct mp sites)
+{
+    buf_auto struct buf names = BUF_INIT;
+    for (struct mp_iter it = mp_items(mp_path(sites, "view.founders")); mp_iter_next(&it);)
+        buf_printf(&names, "%sm%lld at %.*s", names.len ? ", " : "", number_of(it.value, "id"),
+                   STR_ARGS(address_host(istr_get(text_at(it.value, "peer")))));
+    if (names.len) print_line(stdout, "Its masters have new names: %s.", names.data);
+}
+
 static void print_new_leader(struct mp sites, uint64_t began_ms)
 {
     print_line(stdout, "Site %.*s leads after %.1f s, at https://%.*s.",
                STR_ARGS(text_at(sites, "leading")), (double)(clock_now_ms() - began_ms) / 1000,
                STR_ARGS(site_master_api(sites_find_master(sites, "role", "leader"))));
+    print_new_names(sites);
 }
 
 /* --- logship switch --- */
@@ -122,6 +165,22 @@ static void await_old_site(const struct access_options *access, struct mp after,
     print_line(stdout, "Site %.*s does not follow it yet: see 'logship status'.", STR_ARGS(old));
 }
 
+/* The leader decides from past reports, so the check is repeated until those are newer than this command. */
+static int check_switch(const struct access_options *access, struct str site, struct error *err)
+{
+    session_answer_auto struct session_answer a = {0};
+    for (uint64_t began_ms = clock_now_ms();; uv_sleep(CHECK_MS)) {
+        long long waited_ms = (long long)(clock_now_ms() - began_ms);
+        int rc = sites_change_on_leader(access, "switch", istr_get(site), true, &a, err);
+        if (rc || number_of(mp_read_buf(&a.packed), "checkedMsAgo") <= waited_ms) return rc;
+        if (waited_ms > CHECK_PATIENCE_MS)
+            return error_set(
+                err, E_TIMEOUT,
+                "site %.*s has not finished checking its ports, so nothing was changed",
+                STR_ARGS(site));
+    }
+}
+
 int takeover_switch(const struct access_options *access, const char *named, bool dry_run,
                     struct error *err)
 {
@@ -136,17 +195,20 @@ int takeover_switch(const struct access_options *access, const char *named, bool
         print_line(stdout, "Site %.*s leads already.", STR_ARGS(site));
         return 0;
     }
-    uint64_t began_ms = clock_now_ms();
-    rc = sites_change_on_leader(access, "switch", istr_get(site), dry_run, &answer, err);
+    rc = check_switch(access, site, err);
     if (!rc && dry_run) print_line(stdout, "Site %.*s could take over.", STR_ARGS(site));
-    if (dry_run || (rc && rc != E_UNKNOWN)) return rc;
-    if (!await_leader(access, before, site, rc ? UNCERTAIN_PATIENCE_MS : LEADER_PATIENCE_MS, &last))
-        return rc ? error_wrap(err, rc, "'logship site list' shows whether the switch has begun")
-                  : error_set(err, E_TIMEOUT,
-                              "the old site has handed over, but site %.*s has no leader yet, so "
-                              "nothing can be changed. Start its masters. If they are lost, run "
-                              "'logship promote' at the old site",
-                              STR_ARGS(site));
+    if (rc || dry_run) return rc;
+    uint64_t began_ms = clock_now_ms();
+    rc = sites_change_on_leader(access, "switch", istr_get(site), false, &answer, err);
+    if (rc && rc != E_UNKNOWN) return rc;
+    if (rc && !await_leader(access, before, site, UNCERTAIN_PATIENCE_MS, &last))
+        return error_wrap(err, rc, "'logship site list' shows whether the switch has begun");
+    struct error why = {0};
+    if (!rc && await_founding(access, before, site, &last, &why))
+        return error_set(err, E_TIMEOUT,
+                         "the old site has handed over, but %s. To go back, stop them all, and run "
+                         "'logship promote' at the old site",
+                         why.text);
     print_new_leader(mp_read_buf(&last.packed), began_ms);
     print_line(stdout, "It has every change up to the handover at revision %lld.",
                number_of(mp_read_buf(&last.packed), "takeover.afterRevision"));
@@ -196,6 +258,9 @@ static void print_risks(struct mp sites, struct mp plan)
         "- Only the cluster's objects were copied. Data in volumes, container images, and DNS\n"
         "  names and load balancers in front of the cluster are yours to move.\n\n",
         STR_ARGS(old));
+    if (text_at(plan, "warning").n)
+        print_line(stdout, "Warning: this site may be unable to accept changes: %.*s.",
+                   STR_ARGS(text_at(plan, "warning")));
 }
 
 static void print_next_steps(struct str old, long long revision)
@@ -232,11 +297,11 @@ int takeover_promote(const struct access_options *access, enum takeover_consent 
     uint64_t began_ms = clock_now_ms();
     rc = promote_when_possible(access, api, false, &plan, err);
     if (rc && rc != E_UNKNOWN) return rc;
-    if (!await_leader(access, before, site, rc ? UNCERTAIN_PATIENCE_MS : LEADER_PATIENCE_MS, &last))
-        return rc ? error_wrap(err, rc, "'logship site list' shows whether the promotion has begun")
-                  : error_set(err, E_TIMEOUT,
-                              "site %.*s was promoted, but has no leader yet: see 'logship status'",
-                              STR_ARGS(site));
+    if (rc && !await_leader(access, before, site, UNCERTAIN_PATIENCE_MS, &last))
+        return error_wrap(
+            err, rc, "'logship site list' on this machine shows whether the promotion has begun");
+    if (!rc && await_founding(access, before, site, &last, err))
+        return error_wrap(err, E_TIMEOUT, "the promotion has begun");
     print_new_leader(mp_read_buf(&last.packed), began_ms);
     await_new_voters(access, before, site);
     print_next_steps(text_at(before, "leading"),
@@ -246,23 +311,50 @@ int takeover_promote(const struct access_options *access, enum takeover_consent 
 
 /* --- logship site yield --- */
 
-static int yield_masters(const struct access_options *access, struct mp sites, struct error *err)
+static long long branch_of(struct mp sites)
+{
+    long long id = 0;
+    for (struct mp_iter it = mp_items(mp_path(sites, "view.branches")); mp_iter_next(&it);)
+        id = number_of(it.value, "id");
+    return id;
+}
+
+/* Both sides can be at one site, so each master is asked for its branch. The lists are separated by spaces. */
+static void list_own_side(const struct access_options *access, struct mp sites, struct buf *side,
+                          struct buf *silent)
 {
     session_answer_auto struct session_answer a = {0};
-    unsigned failed = 0;
+    struct error ignored;
     for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
         struct str api = site_master_api(it.value);
-        struct error why = {0};
         if (!mp_bool(mp_get(it.value, "sameBranch"), false) &&
             !str_eq(text_at(it.value, "site"), text_at(sites, "leading")))
             continue;
+        struct buf *list = sites_describe_at(access, api, &a, &ignored) ? silent : side;
+        if (list == silent || branch_of(mp_read_buf(&a.packed)) == branch_of(sites))
+            buf_printf(list, "%s%.*s", list->len ? " " : "", STR_ARGS(api));
+    }
+}
+
+static int yield_masters(const struct access_options *access, struct str side, struct str silent,
+                         struct error *err)
+{
+    session_answer_auto struct session_answer a = {0};
+    unsigned failed = 0;
+    for (struct str api; side.n && str_split(&side, ' ', &api);) {
+        struct error why = {0};
         bool yields = !sites_change_at(access, api, "yield=true", &a, &why);
         print_line(stdout, "  %.*s %s%s", STR_ARGS(api),
                    yields ? "yields" : "does not yield: ", why.text);
         failed += !yields;
     }
-    return failed ? error_set(err, E_CLOSED, "repeat the command with --server for those masters")
-                  : 0;
+    for (struct str api; silent.n && str_split(&silent, ' ', &api); failed++)
+        print_line(stdout, "  %.*s does not yield: it does not answer", STR_ARGS(api));
+    return failed
+               ? error_set(
+                     err, E_CLOSED,
+                     "repeat the command with --server for those masters, if they are on this side")
+               : 0;
 }
 
 int takeover_yield(const struct access_options *access, enum takeover_consent consent,
@@ -277,14 +369,19 @@ int takeover_yield(const struct access_options *access, enum takeover_consent co
                              "yield=true&dryRun=All", &plan, err);
     if (rc) return rc;
     struct str rival = text_at(mp_read_buf(&plan.packed), "site");
+    buf_auto struct buf side = BUF_INIT, silent = BUF_INIT;
+    list_own_side(access, sites, &side, &silent);
     print_line(
         stdout,
-        "Site %.*s would follow site %.*s, and its changes after revision %lld would be lost.",
-        STR_ARGS(own), STR_ARGS(rival), number_of(mp_read_buf(&plan.packed), "afterRevision"));
+        "%s %.*s would follow %ssite %.*s, and its changes after revision %lld would be lost.",
+        str_eq(own, rival) ? "This part of site" : "Site", STR_ARGS(own),
+        str_eq(own, rival) ? "the rest of " : "", STR_ARGS(rival),
+        number_of(mp_read_buf(&plan.packed), "afterRevision"));
+    print_line(stdout, "These masters would yield: %s", str_not_null(side.data));
     if (consent == TAKEOVER_DRY_RUN) return 0;
-    if (consent == TAKEOVER_ASKS && !confirm("Give up site %.*s's changes", STR_ARGS(own)))
+    if (consent == TAKEOVER_ASKS && !confirm("Give up their changes"))
         return error_set(err, E_DENIED, "nothing was changed. --yes skips the question");
-    rc = yield_masters(access, sites, err);
+    rc = yield_masters(access, buf_str(&side), buf_str(&silent), err);
     if (!rc)
         puts("'logship log --lost' lists the lost changes. Nodes that obeyed this site stay "
              "NotReady\n"

@@ -96,6 +96,7 @@ static void loop_heartbeat(uv_timer_t *timer)
     if (option_files_tick(&m->option_files, &m->core)) loop_options_changed(m);
     extension_watch_tick(&m->extensions, &m->core);
     if (!m->core.stopping) reach_watch_tick(&m->reach, &m->core);
+    if (!m->core.stopping) site_ports_tick(m->site_ports);
     directory_format_tick(&m->directory_format, &m->core);
     data_size_tick(&m->data_size, &m->pool.bulk);
     room_job_tick(&m->room, &m->pool.bulk);
@@ -351,6 +352,7 @@ static int loop_open_core(struct master *m, struct error *err)
     rc = core_open(&m->core, &core, err);
     if (rc) return rc;
     if (!follows) peers_attach(m->peers, m->core.quorum);
+    if (follows) m->site_ports = site_ports_new(&m->core, m->loop, behind_nat ? behind_nat : peer);
     rc = core_start(&m->core, err);
     m->keys.core = &m->core;
     m->keys.changed = loop_keys_changed;

@@ -21,6 +21,7 @@
 #include "master/process/room_job.h"
 #include "master/process/settings_effects.h"
 #include "master/process/site_client.h"
+#include "master/process/site_ports.h"
 #include "master/process/spare_memory.h"
 #include "master/process/token_issuer.h"
 #include "master/process/watchdog.h"
@@ -77,6 +78,7 @@ struct master {
     struct master_certificate_issuer certificate_issuer;
     struct site_options site;
     struct site_client site_client;
+    struct site_ports *site_ports; /* It is NULL on a voter. */
     struct lost_log lost;
     /* The storage for the options that site_role_open replaces. */
     struct quorum_server own_server;

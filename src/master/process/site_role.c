@@ -39,6 +39,11 @@ static int role_take_keys(struct core *core, struct mp keys, struct error *err)
     return rc;
 }
 
+static void role_describe_ports(struct core *core, struct site_fitness *out)
+{
+    site_ports_describe(master_of(core)->site_ports, out);
+}
+
 /* Once a master has followed, its ID and its peers come from its directory, and only its own addresses from the
  * options. */
 static void role_adjust_options(struct master *m, uint64_t id)
@@ -76,6 +81,7 @@ int site_role_open(struct master *m, struct error *err)
     m->site.dir = o->dir;
     m->site.max_lag_ms = o->max_lag_ms;
     m->site.restart = role_restart;
+    m->site.describe_ports = role_describe_ports;
     m->site.put_keys = o->manages_keys ? role_put_keys : NULL;
     m->site.take_keys = o->manages_keys ? role_take_keys : NULL;
     int rc = site_start(m->store, o->dir, &identity, &m->host, true, &m->site.start, err);

@@ -108,7 +108,9 @@ static void change_done(struct site_change *c)
     record_write_json(&j->call.response,
                       RECORD(FIELD_TEXT("site", c->branch.site), FIELD_UINT("branch", c->branch.id),
                              FIELD_UINT("afterRevision", c->branch.fork.revision),
-                             FIELD_UINT("founders", c->founders)));
+                             FIELD_UINT("founders", c->founders),
+                             OMIT_EMPTY(FIELD_UINT("checkedMsAgo", c->checked_ms)),
+                             OMIT_EMPTY(FIELD_TEXT("warning", c->warning.text))));
     job_post(j, j->home, sites_reply);
 }
 

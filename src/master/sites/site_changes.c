@@ -204,6 +204,7 @@ static int check_founder(struct sites *s, const struct site_peer *p, struct erro
         return error_set(err, E_CLOSED, "%s does not serve the current log", p->at.api);
     if (!digest_equal(&r->keys, &own.keys) && sites_guard(s, GUARD_SITE_KEYS))
         return error_set(err, E_CLOSED, "%s has other keys", p->at.api);
+    if (site_fitness_check(p->at.api, r, err)) return E_CLOSED;
     if (r->lag_ms <= SWITCH_LAG_MS) return 0;
     return error_set(err, E_CLOSED, "%s is %" PRIu64 " s behind", p->at.api, r->lag_ms / 1000);
 }
@@ -212,6 +213,7 @@ static int plan_switch(struct sites *s, struct site_change *c, struct site_view 
 {
     const char *site = c->subject;
     unsigned listed = site_view_count_masters(v, site), ready = 0;
+    const struct site_report *reports[SITE_MASTERS_MAX];
     struct error why = {0};
     if (strcmp(site, site_view_branch(v)->site) == 0)
         return error_set(&c->err, E_EXISTS, "site %s leads already", site);
@@ -232,13 +234,19 @@ static int plan_switch(struct sites *s, struct site_change *c, struct site_view 
             error_set(&why, E_CLOSED, "%s has never answered", m->api);
             continue;
         }
-        ready += !check_founder(s, p, &why);
         site_view_add_founder(v, m->key, m->peer);
+        if (check_founder(s, p, &why)) continue;
+        reports[ready++] = &p->report;
+        uint64_t age_ms = core_now_ms(s->core) - p->heard_ms + p->report.fitness.checked_ms;
+        if (age_ms > c->checked_ms) c->checked_ms = age_ms;
     }
     c->founders = v->founder_count;
-    if (ready > listed / 2) return 0;
-    return error_set(&c->err, E_BUSY, "only %u of the %u masters of site %s could take over: %s",
-                     ready, listed, site, why.text);
+    if (ready <= listed / 2)
+        return error_set(&c->err, E_BUSY,
+                         "only %u of the %u masters of site %s could take over: %s", ready, listed,
+                         site, why.text);
+    int rc = site_fitness_check_links(reports, ready, listed, &c->err);
+    return rc ? error_wrap(&c->err, rc, "site %s cannot take over", site) : 0;
 }
 
 static int plan_removal(struct site_change *c, struct site_view *v)
@@ -340,7 +348,12 @@ static int check_others(struct sites *s, struct error *err)
         is_current |= p->report.lag_ms < SITE_SILENT_MS;
         is_behind |= p->report.index > s->copy.index && !p->why_failed[0];
     }
-    if (is_current || voters > site_view_count_masters(v, leading) / 2)
+    if (!is_current && voters > site_view_count_masters(v, leading) / 2)
+        return error_set(err, E_BUSY,
+                         "site %s is still running, but has no leader: 'logship status' there says "
+                         "why. To take over from it instead, stop its masters first",
+                         leading);
+    if (is_current)
         return error_set(err, E_BUSY,
                          "site %s is still running, so 'logship switch' can take over from it "
                          "without losing anything. If it runs but cannot do that, stop its masters",
@@ -360,6 +373,8 @@ static void add_promoted_founders(struct sites *s, struct site_view *v)
         if (strcmp(p->at.site, site) != 0) continue;
         found[count] = p->at;
         if (p->heard_ms) found[count].key = p->report.at.key;
+        /* Without a key, the new leader would take a master that is no founder for a removed voter. */
+        if (!p->at.key) site_view_put_master(v, &found[count], NULL);
         is_live[count] = site_peer_is_live(s, p) && site_peer_shares_branch(s, p) &&
                          p->report.follows && p->report.serves;
         live += is_live[count++];
@@ -392,6 +407,21 @@ static uint64_t revision_after_promotion(const struct sites *s, const struct sit
     return highest + next->id % SPREAD;
 }
 
+/* A promotion is the last resort, so what would refuse a switch only causes a warning. */
+static void warn_of_obstacles(struct sites *s, const struct site_view *v, struct error *warning)
+{
+    struct site_report own;
+    const struct site_report *reports[SITE_MASTERS_MAX + 1] = {&own};
+    unsigned count = 1;
+    sites_describe(s, &own);
+    for (const struct site_peer *p = s->peers; p < s->peers + s->peer_count; p++)
+        if (site_peer_is_live(s, p) && site_view_find_founder(v, p->report.at.key))
+            reports[count++] = &p->report;
+    int rc = site_fitness_check_links(reports, count, v->founder_count, warning);
+    for (unsigned i = 0; !rc && i < count; i++)
+        rc = site_fitness_check(reports[i]->at.api, reports[i], warning);
+}
+
 static void promote(struct sites *s, struct site_change *c)
 {
     const struct world *w = s->core->world;
@@ -405,6 +435,7 @@ static void promote(struct sites *s, struct site_change *c)
     site_view_add_branch(v, &c->branch);
     add_promoted_founders(s, v);
     c->founders = v->founder_count;
+    warn_of_obstacles(s, v, &c->warning);
     if (c->dry_run) return;
     /* Nobody may hear of the branch unless this master remembers it after a crash. */
     mem_auto struct site_file *next = mem_copy(&s->file, sizeof *next);

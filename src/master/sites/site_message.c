@@ -23,6 +23,10 @@ static const struct record_layout report_layout = LAYOUT_MAP(site_report,
     MEMBER(site_report, leads, "leads"),
     MEMBER(site_report, has_leader, "hasLeader"),
     MEMBER(site_report, serves, "serves"),
+    TEXT(fitness.obstacle, "obstacle"),
+    MEMBER(site_report, fitness.listening_ms, "listening", .empty = RECORD_EMPTY_OMITTED),
+    TEXT(fitness.unreached, "unreached"),
+    MEMBER(site_report, fitness.checked_ms, "checked", .empty = RECORD_EMPTY_OMITTED),
     MEMBER(site_report, index, "index"),
     MEMBER(site_report, revision, "revision"),
     MEMBER(site_report, time_ms, "time"),
@@ -96,7 +100,7 @@ static bool numbers_are_valid(const struct site_message *m)
                                 (uint64_t)r->backups.copied_ms};
     for (size_t i = 0; i < COUNT_OF(numbers); i++)
         if (numbers[i] >= SITE_ID_LIMIT) return false;
-    return true;
+    return r->fitness.checked_ms < SITE_ID_LIMIT;
 }
 
 int site_message_read(struct str bytes, struct site_message *out, struct error *err)

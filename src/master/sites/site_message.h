@@ -22,6 +22,15 @@ enum {
     SITE_LAG_UNKNOWN_S = 365 * 24 * 3600,
 };
 
+/* What a follower has found out about its ability to lead. Older versions leave all of it empty. */
+struct site_fitness {
+    char obstacle[200];    /* Why it could not lead, as a clause that begins with "it" or "its". */
+    uint64_t listening_ms; /* How long its port for Raft has been open, or 0 if it is not. */
+    /* The Raft addresses of its own site that it cannot reach, each followed by a space. */
+    char unreached[512];
+    uint64_t checked_ms; /* How long ago the oldest of its probes of those addresses began. */
+};
+
 struct site_report {
     char cluster[37];
     struct site_master at; /* The sender's addresses and key. Its site is not sent. */
@@ -30,6 +39,7 @@ struct site_report {
     uint64_t origin, generation, branch, view_revision;
     uint64_t last_id; /* The highest master ID that the sender knows. */
     bool follows, leads, has_leader, serves;
+    struct site_fitness fitness;
     /* The last committed entry of the sender's branch that it can send. */
     uint64_t index;
     /* The sender's state: its revision, the time of its last change, and its digest. */

@@ -4,6 +4,7 @@
  * followers behind NAT work too, and so that a voter still learns of a promotion if only its own calls get through. */
 #include "master/sites/sites_internal.h"
 
+#include "api/server/advice.h"
 #include "base/trace.h"
 
 #include <stdio.h>
@@ -13,6 +14,7 @@ enum {
     VOTER_CALLS_AFTER_MS = 1500,
     LOSS_PERIOD_MS = 10 * 1000,
     CALL_TIMEOUT_MS = 3000,
+    OUT_OF_TOUCH_MS = 4000, /* This is longer than a change of role usually takes. */
     /* The pause after the first failure. It is short because masters start again whenever their role changes. */
     FIRST_RETRY_MS = 200,
     /* A follower that has caught up asks at most this often, so that a busy source sends many entries at once. */
@@ -71,6 +73,46 @@ const char *sites_leader_node_address(const struct sites *s)
             return p->report.at.node;
     }
     return NULL;
+}
+
+bool sites_master_votes(struct sites *s, const struct site_master *m)
+{
+    const struct site_peer *p = site_peer_find(s, m->api);
+    return p && site_peer_is_live(s, p) && !p->report.follows;
+}
+
+bool sites_master_is_out_of_touch(struct sites *s, const struct site_master *m)
+{
+    const struct site_peer *p = site_peer_find(s, m->api);
+    if (!site_master_follows(&s->file.view, m)) return false;
+    if (s->core->follows && sites_own_lag_ms(s) >= OUT_OF_TOUCH_MS) return true;
+    return p && core_now_ms(s->core) - (p->heard_ms ? p->heard_ms : p->known_ms) >= OUT_OF_TOUCH_MS;
+}
+
+/* A promotion that is repeated on another machine splits one site, so the sides are also named by their masters. */
+void site_peers_put_rivalry(struct sites *s, struct buf *lines)
+{
+    if (!s->rival) return;
+    const struct site_branch *own = site_view_branch(&s->file.view),
+                             *rival = site_view_branch(s->rival);
+    buf_auto struct buf what = BUF_INIT, others = BUF_INIT;
+    bool has_leader = sites_own_lag_ms(s) < SITE_SILENT_MS, rival_has_leader = false;
+    for (const struct site_peer *p = s->peers; p < s->peers + s->peer_count; p++) {
+        if (p->report.branch != rival->id) continue;
+        buf_printf(&others, "%s%s", others.len ? ", " : "", p->at.api);
+        rival_has_leader |= p->report.lag_ms < SITE_SILENT_MS;
+    }
+    if (strcmp(own->site, rival->site) == 0)
+        buf_printf(&what, "site %s was promoted twice, and has split in two", own->site);
+    else
+        buf_printf(
+            &what,
+            "both site %s and site %s were promoted, and each has changes that the other lacks",
+            own->site, rival->site);
+    advice_put_problem(lines, ADVICE(ADVICE_YIELD),
+                       "%s. The side of %s has %s leader, and the side of %s has %s leader",
+                       what.data, sites_own_api(s), has_leader ? "a" : "no",
+                       str_not_null(others.data), rival_has_leader ? "a" : "no");
 }
 
 /* --- This master's report --- */
@@ -145,6 +187,7 @@ void sites_describe(struct sites *s, struct site_report *r)
         .keys = keys_digest(own),
         .active_keys = active_keys_digest(own),
         .loss = s->file.loss};
+    site_fitness_describe(s, &r->fitness);
     memcpy(r->cluster, core->world->cluster, sizeof r->cluster);
     memcpy(r->at.api, own->api_address, sizeof r->at.api);
     memcpy(r->at.node, own->node_address, sizeof r->at.node);

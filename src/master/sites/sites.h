@@ -22,6 +22,8 @@ struct site_net {
                  void (*done)(void *arg, const struct error *err, struct str response), void *arg);
 };
 
+struct site_fitness; /* Defined in site_message.h. */
+
 struct site_options {
     struct site_net *net;
     const char *dir;         /* The master's data directory. */
@@ -33,6 +35,8 @@ struct site_options {
      * the master does not manage its keys. */
     int (*put_keys)(struct core *core, struct buf *packed, struct error *err);
     int (*take_keys)(struct core *core, struct mp keys, struct error *err);
+    /* Fills in what a follower knows about its site's ports for Raft. It may be NULL. */
+    void (*describe_ports)(struct core *core, struct site_fitness *out);
 };
 
 /* The bits in core_options.guards_off with which the simulation shows that each rule is needed. */
@@ -93,6 +97,10 @@ const char *sites_leader_node_address(const struct sites *s);
 const struct site_view *sites_view(const struct sites *s);
 /* Returns the name of this master's site, or "" if the view does not say. */
 const char *sites_own_site(const struct sites *s);
+/* Returns whether the master is known to vote at present, on any branch. */
+bool sites_master_votes(struct sites *s, const struct site_master *m);
+/* Returns whether the master could have been promoted without the leading site hearing of it. */
+bool sites_master_is_out_of_touch(struct sites *s, const struct site_master *m);
 /* Returns the API address of a follower that is down or lacks this master's active keys or `revision`, or NULL. Old
  * keys do not count, because the voters retire them one after the other. */
 const char *sites_find_outdated_follower(const struct sites *s, uint64_t revision);
@@ -152,6 +160,9 @@ struct site_change {
     /* For a switch or promotion, the new branch and the number of its founders. */
     struct site_branch branch;
     unsigned founders;
+    uint64_t
+        checked_ms; /* For a switch, the age of the oldest report or probe that it relies on. */
+    struct error warning; /* For a promotion, why the site may be unable to lead. */
     void (*done)(struct site_change *c);
 };
 /* `done` may be called before this function returns. */

@@ -137,6 +137,8 @@ void sites_write_message(struct sites *s, struct site_message *m,
 /* Records the report in a message from the master at `api`, and acts on its view. Returns the sender, or NULL if the
  * view does not list it. */
 struct site_peer *site_peers_hear(struct sites *s, const char *api, const struct site_message *m);
+/* Appends the problem of a rival branch, if there is one. */
+void site_peers_put_rivalry(struct sites *s, struct buf *lines);
 /* Starts the calls that are due. */
 void site_peers_call(struct sites *s);
 
@@ -163,6 +165,16 @@ void site_copy_abandon_state(struct sites *s);
 /* Answers the requests that need not wait any longer. */
 void site_serving_turn(struct sites *s);
 void site_serving_tick(struct sites *s);
+
+/* --- site_fitness.c --- */
+void site_fitness_describe(struct sites *s, struct site_fitness *out);
+/* Returns an error if the follower at `api` reports that it could not lead. */
+int site_fitness_check(const char *api, const struct site_report *r, struct error *err);
+/* Returns an error unless one of these followers could be elected by a majority of `voters` masters. */
+int site_fitness_check_links(const struct site_report *const *ready, unsigned count,
+                             unsigned voters, struct error *err);
+/* Appends a line for each follower that could not lead, and for each port that would prevent an election. */
+void site_fitness_put_problems(struct sites *s, struct buf *lines);
 
 /* --- site_changes.c --- */
 /* On the leader, writes the sites Secret if the masters or the branch have changed. */

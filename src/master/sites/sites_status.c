@@ -332,11 +332,8 @@ void sites_put_problems(struct sites *s, struct buf *lines)
 {
     const struct site_view *v = &s->file.view;
     struct standing m;
-    if (s->rival)
-        advice_put_problem(lines, ADVICE(ADVICE_YIELD),
-                           "both site %s and site %s were promoted, and each has changes that the "
-                           "other lacks",
-                           site_view_branch(v)->site, site_view_branch(s->rival)->site);
+    site_peers_put_rivalry(s, lines);
+    site_fitness_put_problems(s, lines);
     if (s->is_leaving)
         advice_put_problem(lines, NULL,
                            "site %s has taken over, so this master is changing its role",

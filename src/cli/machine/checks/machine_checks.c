@@ -22,7 +22,7 @@ enum { CHECK_CALL_MS = 5000 };
 struct examination {
     struct machine *m;
     enum range_check_occasion occasion;
-    bool as_master;
+    bool as_master, as_follower;
     const char *master; /* The API address of the master that this machine joins, or NULL. */
     /* That master's description of the cluster, and its list of masters. Older versions omit some fields. */
     struct buf cluster, listing;
@@ -92,7 +92,7 @@ static void check_address(struct examination *e)
     check_rules_address(s, &e->report);
 }
 
-/* A master must reach the others. Only the master that has just responded is known to be running. */
+/* A voter must reach the others of its own site. Only the master that has just responded is known to be running. */
 static void check_peer_ports(struct examination *e)
 {
     const char *peer = istr_get(mp_str(cluster_field(e, "peer"))), *port = strrchr(peer, ':');
@@ -102,8 +102,8 @@ static void check_peer_ports(struct examination *e)
     for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&e->listing), "masters"));
          count < PORT_PROBES_MAX && mp_iter_next(&it);) {
         struct str host = address_host(istr_get(mp_str(mp_get(it.value, "node"))));
-        if (!host.n || str_is(host, machine_public_address(e->m)) ||
-            str_eq(host, address_host(peer)))
+        if (!host.n || mp_str(mp_get(it.value, "site")).n ||
+            str_is(host, machine_public_address(e->m)) || str_eq(host, address_host(peer)))
             continue;
         mem_auto char *address = address_join(host, (unsigned)strtoul(port + 1, NULL, 10));
         probes[count++].address = istr_of(address);
@@ -149,7 +149,7 @@ static void check_ports(struct examination *e, bool has_containers)
         check_report_add(&e->report, CHECK_PORTS, FINDING_ERROR, "%s", why.text);
     if (has_containers && !service_runs(e->m, &e->m->node))
         node_checks_ports(e->m, &e->node, &e->report);
-    if (e->master && e->as_master) check_peer_ports(e);
+    if (e->master && e->as_master && !e->as_follower) check_peer_ports(e);
     if (e->master && !e->as_master) check_api_ports(e);
 }
 
@@ -265,6 +265,7 @@ int machine_checks_for_join(struct machine *m, const struct join_token *token,
     struct examination e = {.m = m,
                             .occasion = is_member ? RANGE_CHECK_MEMBER : RANGE_CHECK_JOIN,
                             .as_master = token->master,
+                            .as_follower = token->follower,
                             .master = token->address};
     int rc = ask_cluster(&e, tls, err);
     if (!rc)
