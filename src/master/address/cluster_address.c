@@ -13,13 +13,17 @@
 
 enum { APPLY_RETRY_MS = 1000 };
 
-istr cluster_address_secret_name(const struct core *core)
+static istr secret_name_of_site(const struct core *core, const char *site)
 {
-    const char *site = sites_own_site(core->sites);
     if (!*site || strcmp(site, sites_view(core->sites)->first_site) == 0)
         return istr_of(ADDRESS_SECRET);
     mem_auto char *name = mem_printf(ADDRESS_SECRET "-%s", site);
     return istr_of(name);
+}
+
+istr cluster_address_secret_name(const struct core *core)
+{
+    return secret_name_of_site(core, sites_own_site(core->sites));
 }
 
 struct object *cluster_address_secret(const struct core *core)
@@ -144,10 +148,52 @@ static void caught_up(void *arg, int status)
     c->has_caught_up = status == 0;
 }
 
+/* Adds the address of the site whose first master is `first`, if it has one. */
+static void add_site_address(struct core *core, const struct site_master *first,
+                             struct record_list *addresses, struct record_list *silent)
+{
+    const struct site_view *v = sites_view(core->sites);
+    struct address_setting setting;
+    struct error ignored;
+    bool is_silent = true;
+    for (const struct site_master *m = v->masters; m < v->masters + v->master_count; m++) {
+        if (strcmp(m->site, first->site) != 0) continue;
+        if (m < first) return;
+        is_silent &= sites_master_is_out_of_touch(core->sites, m);
+    }
+    const struct object *secret = world_get(core->world, kind_secret, istr_of(JOIN_NAMESPACE),
+                                            istr_str(secret_name_of_site(core, first->site)));
+    if (!secret || cluster_address_read(secret, &setting, &ignored) || !setting.address[0]) return;
+    record_list_add(addresses, FIELD_TEXT(NULL, setting.address));
+    if (is_silent) record_list_add(silent, FIELD_TEXT(NULL, setting.address));
+}
+
+/* Tells nodes how to find whichever site leads next (node/identity/site_search.h). */
+static void publish_sites(struct keyring *keyring)
+{
+    struct core *core = keyring->core;
+    const struct site_view *v = sites_view(core->sites);
+    if (!v->origin) return;
+    const struct branch_path path = site_view_path(v);
+    record_list_auto struct record_list addresses = {0}, silent = {0};
+    buf_auto struct buf branch = BUF_INIT, json = BUF_INIT;
+    branch_path_put(&path, &branch);
+    for (const struct site_master *m = v->masters; m < v->masters + v->master_count; m++) {
+        add_site_address(core, m, &addresses, &silent);
+        if (sites_master_is_out_of_touch(core->sites, m))
+            record_list_add(&silent, FIELD_TEXT(NULL, m->api));
+    }
+    record_write_json(&json,
+                      RECORD(FIELD_TEXT("branch", &branch), FIELD_LIST("addresses", &addresses),
+                             FIELD_LIST("silent", &silent)));
+    keyring_publish_sites(keyring, buf_str(&json));
+}
+
 void cluster_address_tick(struct cluster_address *c)
 {
     if (!c->keyring) return;
     struct core *core = c->keyring->core;
+    publish_sites(c->keyring);
     if (!c->has_caught_up) {
         if (c->is_catching_up || !quorum_status(core->quorum).leader_id) return;
         c->is_catching_up = true;

@@ -86,7 +86,8 @@ static bool keyring_publish(struct keyring *k)
     add_other_sites(k, &masters);
     record_write_json(
         &json, RECORD(FIELD_TEXT("authority", &pem), FIELD_LIST("masters", &masters),
-                      OMIT_EMPTY(FIELD_TEXT("address", k->core->members.own.cluster_address))));
+                      OMIT_EMPTY(FIELD_TEXT("address", k->core->members.own.cluster_address)),
+                      FIELD_IF(k->sites_json.len, FIELD_JSON("sites", &k->sites_json))));
     record_write(&packed, FIELD_LIST(NULL, &apis));
     if (str_eq(buf_str(&json), buf_str(&k->public_json))) return false;
     pthread_mutex_lock(&k->lock);
@@ -97,6 +98,14 @@ static bool keyring_publish(struct keyring *k)
     pthread_mutex_unlock(&k->lock);
     atomic_fetch_add(&k->generation, 1);
     return true;
+}
+
+void keyring_publish_sites(struct keyring *k, struct str json)
+{
+    if (str_eq(json, buf_str(&k->sites_json))) return;
+    buf_clear(&k->sites_json);
+    buf_append(&k->sites_json, json.p, json.n);
+    keyring_publish(k);
 }
 
 void keyring_put_public(struct keyring *k, struct buf *json)

@@ -32,6 +32,7 @@ struct keyring {
     void (*changed)(struct keyring *k);
     struct master_places places;
     uint64_t sites_revision; /* The revision of the list of sites that was last published. */
+    struct buf sites_json;   /* What keyring_publish_sites was last given. */
     /* The contents of the `addresses` file in the master's data directory. */
     struct buf saved_places;
     /* The fingerprint of the CA key with which each other master signs. */
@@ -59,6 +60,8 @@ void keyring_tick(struct keyring *k);
  * and announces the new keys to the other masters. */
 int keyring_reload(struct keyring *k, struct error *err);
 
+/* Sets the field `sites` of the public information (node/identity/site_search.h). */
+void keyring_publish_sites(struct keyring *k, struct str json);
 /* These two functions append public_json and api_addresses, respectively. Any thread may call them. */
 void keyring_put_public(struct keyring *k, struct buf *json);
 void keyring_put_api_addresses(struct keyring *k, struct buf *packed);

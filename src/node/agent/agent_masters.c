@@ -3,6 +3,7 @@
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
+#include "node/link/link_sites.h"
 
 void agent_update_readiness(struct agent *a)
 {
@@ -40,7 +41,7 @@ void agent_masters_welcome(struct agent *a, const struct node_message *welcome)
     bool before = a->distrust[0] != '\0';
     const struct masters_seen seen = a->seen;
     char why[sizeof a->distrust] = "";
-    if (masters_seen_trust(&a->seen, a->options.name, welcome, why, sizeof why))
+    if (link_sites_trust(&a->link, &a->seen, welcome, why, sizeof why))
         agent_masters_save(a);
     else
         trace_error("node", "%s does not obey master %s: %s", a->options.name,

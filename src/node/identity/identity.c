@@ -17,18 +17,22 @@ enum {
     IDENTITY_PAUSE_MS = 500,
     IDENTITY_PAUSE_MAX_MS = 16 * 1000,
     IDENTITY_PERIOD_MS = 3600 * 1000,
+    IDENTITY_SEARCH_MS = 3000,
 };
 
 struct node_identity {
     struct node_identity_files files;
     struct tls_config *tls;
     uv_thread_t thread;
-    unsigned turn;   /* Selects the master to query, which is the one that responded last. */
-    uv_mutex_t lock; /* Protects all following fields. */
+    unsigned turn;        /* Selects the master to query, which is the one that responded last. */
+    unsigned search_turn; /* Selects the next address to poll for another site. */
+    bool has_sites;       /* Some answer has come from a cluster with several sites. */
+    uv_mutex_t lock;      /* Protects all following fields. */
     char problem[IDENTITY_PROBLEM];
     uv_cond_t changed;
     bool woken, stopping;
     struct known_masters masters;
+    struct site_search search;
 };
 
 static int identity_renew(struct node_identity *i, const char *address, struct tls_config *tls,
@@ -46,20 +50,6 @@ static int identity_renew(struct node_identity *i, const char *address, struct t
         rc = join_call(address, tls, JOIN_PATH, buf_str(&json), IDENTITY_CALL_MS, &answer, err);
     if (!rc) rc = join_save_certificate(&own, mp_read_buf(&answer), i->files.certificate, err);
     if (!rc) trace_info("node", "%s has renewed its certificate", i->files.name);
-    return rc;
-}
-
-static int identity_ask(struct node_identity *i, const char *address, struct error *err)
-{
-    buf_auto struct buf answer = BUF_INIT;
-    struct tls_config *tls = NULL;
-    int rc = tls_config_client(&tls, i->files.ca, err);
-    if (!rc)
-        rc = join_call(address, tls, JOIN_PATH, (struct str){0}, IDENTITY_CALL_MS, &answer, err);
-    if (!rc) rc = join_save_ca(mp_read_buf(&answer), i->files.ca, err);
-    if (!rc) rc = join_save_masters(mp_read_buf(&answer), NULL, i->files.masters, err);
-    if (!rc) rc = identity_renew(i, address, tls, err);
-    tls_config_free(tls);
     return rc;
 }
 
@@ -95,11 +85,41 @@ static const char *api_address_at(const struct known_masters *masters, unsigned 
                                       : masters->api[at - masters->shared_count];
 }
 
+/* The answer may have reordered the addresses. The link must have them before it hears that it should move. */
+static void identity_note_answer(struct node_identity *i, const char *address, struct mp answer)
+{
+    struct known_masters masters;
+    identity_load_masters(i, &masters);
+    i->has_sites |= mp_get(answer, "sites").type == MP_MAP;
+    for (unsigned turn = 0; turn < masters.shared_count + masters.count; turn++)
+        if (i->has_sites && strcmp(api_address_at(&masters, turn), address) == 0) i->turn = turn;
+    site_search_note_answer(node_identity_lock_search(i), address, answer);
+    node_identity_unlock_search(i);
+}
+
+static int identity_ask(struct node_identity *i, const char *address, struct error *err)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct tls_config *tls = NULL;
+    int rc = tls_config_client(&tls, i->files.ca, err);
+    if (!rc)
+        rc = join_call(address, tls, JOIN_PATH, (struct str){0}, IDENTITY_CALL_MS, &answer, err);
+    if (!rc) rc = join_save_ca(mp_read_buf(&answer), i->files.ca, err);
+    if (!rc) rc = join_save_masters(mp_read_buf(&answer), NULL, i->files.masters, err);
+    if (!rc) identity_note_answer(i, address, mp_read_buf(&answer));
+    if (!rc) rc = identity_renew(i, address, tls, err);
+    tls_config_free(tls);
+    return rc;
+}
+
 static int identity_round(struct node_identity *i)
 {
     struct known_masters masters;
     struct error err = {0};
     int rc = E_CLOSED;
+    uv_mutex_lock(&i->lock);
+    i->woken = false;
+    uv_mutex_unlock(&i->lock);
     for (unsigned tries = 0;
          identity_load_masters(i, &masters) && rc && tries < masters.shared_count + masters.count;
          tries++) {
@@ -122,10 +142,56 @@ static bool identity_wait(struct node_identity *i, uint64_t ms, bool until_woken
     uv_mutex_lock(&i->lock);
     while (!i->stopping && !(until_woken && i->woken) && (now_ns = uv_hrtime()) < end_ns)
         uv_cond_timedwait(&i->changed, &i->lock, end_ns - now_ns);
-    if (until_woken) i->woken = false;
     bool runs = !i->stopping;
     uv_mutex_unlock(&i->lock);
     return runs;
+}
+
+static bool identity_is_interrupted(struct node_identity *i)
+{
+    uv_mutex_lock(&i->lock);
+    bool is_interrupted = i->woken || i->stopping;
+    uv_mutex_unlock(&i->lock);
+    return is_interrupted;
+}
+
+static bool identity_poll(struct node_identity *i, const char *address)
+{
+    buf_auto struct buf answer = BUF_INIT;
+    struct tls_config *tls = NULL;
+    struct error err = {0};
+    int rc = tls_config_client(&tls, i->files.ca, &err);
+    if (!rc)
+        rc = join_call(address, tls, JOIN_PATH, (struct str){0}, IDENTITY_CALL_MS, &answer, &err);
+    tls_config_free(tls);
+    if (rc) return false;
+    bool is_wanted = site_search_wants(node_identity_lock_search(i), mp_read_buf(&answer));
+    node_identity_unlock_search(i);
+    return is_wanted && !identity_ask(i, address, &err);
+}
+
+/* Polls the search's addresses once. Returns false if there are none. */
+static bool identity_search(struct node_identity *i)
+{
+    const struct search_addresses targets = *site_search_targets(node_identity_lock_search(i));
+    node_identity_unlock_search(i);
+    for (unsigned n = 0; n < targets.count && !identity_is_interrupted(i); n++)
+        if (identity_poll(i, targets.at[i->search_turn++ % targets.count])) break;
+    return targets.count > 0;
+}
+
+/* Searches for another site until the next round is due. The master that answers may notice a silent site later than
+ * the leader that has woken the node, so the round is repeated once. */
+static bool identity_rest(struct node_identity *i)
+{
+    uint64_t end_ms = clock_now_ms() + IDENTITY_PERIOD_MS;
+    for (bool is_first = true; i->has_sites && (identity_search(i) || is_first); is_first = false) {
+        if (!identity_wait(i, IDENTITY_SEARCH_MS, true)) return false;
+        if (identity_is_interrupted(i) || clock_now_ms() >= end_ms ||
+            (is_first && identity_round(i)))
+            return true;
+    }
+    return identity_wait(i, IDENTITY_PERIOD_MS, true);
 }
 
 static void identity_main(void *arg)
@@ -135,8 +201,7 @@ static void identity_main(void *arg)
     for (bool runs = true; runs;) {
         bool failed = identity_round(i) != 0;
         if (!failed) pause_ms = IDENTITY_PAUSE_MS;
-        runs = identity_wait(i, pause_ms, false) &&
-               identity_wait(i, failed ? 0 : IDENTITY_PERIOD_MS, true);
+        runs = identity_wait(i, pause_ms, false) && (failed || identity_rest(i));
         if (failed && pause_ms < IDENTITY_PAUSE_MAX_MS) pause_ms *= 2;
     }
 }
@@ -193,5 +258,16 @@ void node_identity_masters(struct node_identity *i, struct known_masters *out)
 {
     uv_mutex_lock(&i->lock);
     *out = i->masters;
+    uv_mutex_unlock(&i->lock);
+}
+
+struct site_search *node_identity_lock_search(struct node_identity *i)
+{
+    uv_mutex_lock(&i->lock);
+    return &i->search;
+}
+
+void node_identity_unlock_search(struct node_identity *i)
+{
     uv_mutex_unlock(&i->lock);
 }

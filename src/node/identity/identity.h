@@ -7,7 +7,7 @@
 #ifndef LOGSHIP_NODE_IDENTITY_IDENTITY_H
 #define LOGSHIP_NODE_IDENTITY_IDENTITY_H
 
-#include "node/identity/join_call.h"
+#include "node/identity/site_search.h"
 
 struct node_identity;
 
@@ -29,6 +29,9 @@ void node_identity_stop(struct node_identity *i);
 void node_identity_wake(struct node_identity *i);
 /* Copies the current addresses of the masters to *out. Any thread may call it. */
 void node_identity_masters(struct node_identity *i, struct known_masters *out);
+/* Returns the search for another site, which the thread carries out. The caller must unlock it soon. */
+struct site_search *node_identity_lock_search(struct node_identity *i);
+void node_identity_unlock_search(struct node_identity *i);
 enum { IDENTITY_PROBLEM = 400 };
 /* Copies the reason why the certificate cannot be renewed, or an empty string, to `out`. Any thread may call it. */
 void node_identity_problem(struct node_identity *i, char out[IDENTITY_PROBLEM]);

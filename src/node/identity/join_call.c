@@ -71,6 +71,12 @@ int join_save_masters(struct mp answer, const char *joined_at, const char *maste
     if (!text.len) return 0;
     struct str cluster = mp_str(mp_get(answer, "address"));
     if (cluster.n) buf_printf(&text, "%.*s cluster\n", STR_ARGS(cluster));
+    unsigned sites = 0;
+    for (struct mp_iter it = mp_items(mp_path(answer, "sites.addresses")); mp_iter_next(&it);) {
+        struct str address = mp_str(it.value);
+        if (address.n && !str_eq(address, cluster) && sites++ < KNOWN_SITES_MAX)
+            buf_printf(&text, "%.*s site\n", STR_ARGS(address));
+    }
     if (!joined_at)
         known_masters_load(&before, masters_file, NULL);
     else if (!is_own_address(masters, joined_at))
@@ -87,27 +93,30 @@ int known_masters_load(struct known_masters *out, const char *file, struct error
     struct str rest = buf_str(&text), line;
     unsigned joined = 0;
     out->count = out->shared_count = 0;
-    while (!rc && out->count < KNOWN_MASTERS_MAX && text_line(&rest, &line)) {
+    while (!rc && text_line(&rest, &line)) {
+        char api[sizeof *out->api], node[sizeof *out->node];
         mem_auto char *copy = mem_strndup(line.p, line.n);
         if (!line.n || *copy == '#') continue;
-        if (sscanf(copy, "%271s %271s", out->api[out->count], out->node[out->count]) != 2)
+        if (sscanf(copy, "%271s %271s", api, node) != 2)
             return error_set(err, E_INVALID,
                              "%s: each line must have a master's addresses for the API and for "
                              "nodes, such as 192.0.2.1:6443 192.0.2.1:7100",
                              file);
-        bool is_joined = strcmp(out->node[out->count], "joined") == 0;
-        if (!is_joined && strcmp(out->node[out->count], "cluster") != 0) {
-            out->count++;
+        bool is_joined = strcmp(node, "joined") == 0;
+        if (!is_joined && strcmp(node, "cluster") != 0 && strcmp(node, "site") != 0) {
+            if (out->count == KNOWN_MASTERS_MAX) continue;
+            memcpy(out->api[out->count], api, sizeof api);
+            memcpy(out->node[out->count++], node, sizeof node);
             continue;
         }
-        /* One entry is left for the cluster's address, which the masters may publish later. */
-        if (out->shared_count == KNOWN_SHARED_MAX || (is_joined && ++joined == KNOWN_SHARED_MAX))
+        /* The other entries are left for the addresses that the masters may publish later. */
+        if (out->shared_count == KNOWN_SHARED_MAX || (is_joined && ++joined > KNOWN_JOINED_MAX))
             return error_set(err, E_INVALID,
                              "%s: at most %d lines may end in \"joined\", and one in \"cluster\": "
                              "remove the others",
-                             file, KNOWN_SHARED_MAX - 1);
+                             file, KNOWN_JOINED_MAX);
         out->is_joined[out->shared_count] = is_joined;
-        memcpy(out->shared[out->shared_count++], out->api[out->count], sizeof *out->shared);
+        memcpy(out->shared[out->shared_count++], api, sizeof api);
     }
     return rc || out->count ? rc : error_set(err, E_INVALID, "%s names no master", file);
 }

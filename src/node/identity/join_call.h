@@ -22,12 +22,13 @@ int join_save_ca(struct mp answer, const char *ca_file, struct error *err);
 /* Saves the masters from the response to a GET. Each line of the file has a master's API address and node address.
  *
  * A shared API address has a word in place of the node address, so older versions take it for an unreachable master.
- * The word is "cluster" for the address that the masters publish, and "joined" for `joined_at`, the address in the
- * join token. If `joined_at` is NULL, the file keeps its "joined" lines. */
+ * The word is "cluster" for the address that the masters publish, "site" for that of another site, and "joined" for
+ * `joined_at`, the address in the join token. If `joined_at` is NULL, the file keeps its "joined" lines. */
 int join_save_masters(struct mp answer, const char *joined_at, const char *masters_file,
                       struct error *err);
 
-enum { KNOWN_MASTERS_MAX = 16, KNOWN_SHARED_MAX = 4 };
+enum { KNOWN_MASTERS_MAX = 16, KNOWN_JOINED_MAX = 3, KNOWN_SITES_MAX = 8 };
+enum { KNOWN_SHARED_MAX = KNOWN_JOINED_MAX + 1 + KNOWN_SITES_MAX };
 struct known_masters {
     unsigned count;
     char api[KNOWN_MASTERS_MAX][272], node[KNOWN_MASTERS_MAX][272];

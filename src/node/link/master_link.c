@@ -1,6 +1,7 @@
 #include "node/link/master_link.h"
 
 #include "base/trace.h"
+#include "node/link/link_sites.h"
 #include "node/link/link_tunnels.h"
 #include "proto/node/join_token.h"
 
@@ -180,7 +181,7 @@ static void master_link_check_renewal(struct master_link *l)
 static void master_link_on_heartbeat(uv_timer_t *timer)
 {
     struct master_link *l = timer->data;
-    if (!l->link) return;
+    if (!l->link || link_sites_move(l)) return;
     /* Any traffic on the connection counts as a sign of life. When nodes share a connection, a reply can be queued
      * behind many messages for other nodes. */
     uint64_t heard = link_last_received_ms(l->link);
@@ -230,8 +231,8 @@ static void master_link_welcomed(struct master_link *l, const struct node_messag
     /* A random first delay spreads the heartbeats of many nodes over the period. */
     uint64_t first = randombytes_uniform((uint32_t)period);
     uv_timer_start(&l->timer, master_link_on_heartbeat, first, period);
-    node_identity_wake(l->masters->identity);
     l->events->welcome(l, m);
+    node_identity_wake(l->masters->identity);
 }
 
 static void master_link_on_frame(struct link *link, const void *bytes, size_t n)
@@ -339,6 +340,7 @@ static void master_link_lost(struct master_link *l, const char *address, const s
     struct masters *m = l->masters;
     if (l->welcomed) {
         trace_info("node", "%s: link to master %s lost: %s", l->name, address, why->text);
+        link_sites_note_loss(l, why);
     } else {
         master_link_failed(l, address, why);
     }

@@ -15,6 +15,15 @@ static void seen_take(struct masters_seen *seen, const struct node_message *welc
     seen->revision = welcome->revision;
 }
 
+/* A restore forgets the sites, and skips to the revision that is its time in microseconds
+ * (history/backup/revision_bound.h). Without such a skip, the leader has merely not read the list of sites yet. */
+static bool seen_outlived_restore(const struct masters_seen *seen, uint64_t revision)
+{
+    enum { SKIP_MIN = 1000 * 1000, CLOCK_ERROR_MS = 1000 };
+    return seen->branch.origin && revision > seen->revision + SKIP_MIN &&
+           (int64_t)(revision / 1000) + CLOCK_ERROR_MS < seen->led_ms;
+}
+
 bool masters_seen_trust(struct masters_seen *seen, const char *node,
                         const struct node_message *welcome, char *why, size_t n)
 {
@@ -25,8 +34,9 @@ bool masters_seen_trust(struct masters_seen *seen, const char *node,
     branch_path_parse(welcome->branch, &branch);
     enum branch_relation relation = branch_path_compare(&seen->branch, &branch);
     bool is_other_site = relation == BRANCH_ANCESTOR || relation == BRANCH_SIBLING;
+    bool is_copy = relation == BRANCH_UNRELATED && seen_outlived_restore(seen, welcome->revision);
     if (!seen->cluster[0] || allowed ||
-        (same && !is_other_site && welcome->revision >= seen->revision)) {
+        (same && !is_other_site && !is_copy && welcome->revision >= seen->revision)) {
         seen_take(seen, welcome, &branch);
         return true;
     }
@@ -35,6 +45,8 @@ bool masters_seen_trust(struct masters_seen *seen, const char *node,
         snprintf(what, sizeof what, "a site that %s",
                  relation == BRANCH_ANCESTOR ? "has taken over from these masters"
                                              : "was promoted as well as these masters");
+    else if (same && is_copy)
+        snprintf(what, sizeof what, "a site that still led after these masters were restored");
     else if (same)
         snprintf(what, sizeof what, "this cluster, whose masters are only at %llu",
                  (ull)welcome->revision);

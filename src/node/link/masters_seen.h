@@ -8,7 +8,8 @@
  * which applies if the node has seen no revision above the annotation's value.
  *
  * In a cluster with several sites, the node also remembers the branch of the log that it has obeyed. It ignores the
- * masters of a site that has since been replaced, and those of a site that was promoted at the same time as its own. */
+ * masters of a site that has since been replaced, and those of a site that was promoted at the same time as its own.
+ * It also ignores a copy that was restored from a backup while its own site was still leading. */
 #ifndef LOGSHIP_NODE_MASTERS_SEEN_H
 #define LOGSHIP_NODE_MASTERS_SEEN_H
 
@@ -20,6 +21,8 @@ struct masters_seen {
     char cluster[UID_TEXT];
     uint64_t revision;
     struct branch_path branch;
+    /* The wall time until which that branch is known to have had a leader, or 0. It is not saved. */
+    int64_t led_ms;
 };
 
 /* Returns whether the node may trust the masters that sent this welcome message. If so, it records them in *seen;

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/trace.h"
 #include "node/link/flags_check.h"
+#include "node/link/link_sites.h"
 #include "node/link/node_doc.h"
 #include "proto/node/simulated_node.h"
 
@@ -105,10 +106,19 @@ static void sim_on_renewal_changed(struct master_link *l)
     sim_send_node_status(sim_node_of(l));
 }
 
+/* A simulated node has no containers to protect, so it obeys any masters until it has found the right site. */
 static void sim_on_welcome(struct master_link *l, const struct node_message *m)
 {
-    (void)m;
-    sim_node_of(l)->sync++;
+    struct sim_node *node = sim_node_of(l);
+    struct masters_seen *seen = &node->sim->seen;
+    char why[1];
+    node->sync++;
+    if (l->masters->identity && !link_sites_trust(l, seen, m, why, sizeof why) &&
+        seen->branch.origin)
+        trace_warn(
+            "node",
+            "%s: master %s is not of the site that last led, so the node looks for that site",
+            l->name, link_address(l->link));
 }
 
 static void sim_on_message(struct master_link *l, const struct node_message *m)

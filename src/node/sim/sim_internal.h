@@ -6,6 +6,7 @@
 
 #include "base/rate_limit.h"
 #include "node/link/master_link.h"
+#include "node/link/masters_seen.h"
 #include "node/node.h"
 #include "node/pod/pod_allocation.h"
 #include "node/pod/reservation.h"
@@ -53,6 +54,7 @@ struct sim {
     struct reservation_result reserved;
     uv_loop_t loop;
     struct masters masters;
+    struct masters_seen seen;
     /* The ID of this process. The masters use it to reject other processes that have the same nodes. */
     char id[32];
     /* Deduplicates documents, so that the pods of one template share their body. */

@@ -50,6 +50,22 @@ static void an_operator_may_decide_for_them(void **state)
     assert_true(trusts(&seen, OTHER, 8, 0));
 }
 
+static void a_copy_that_was_restored_beside_the_leading_site_is_not_obeyed(void **state)
+{
+    (void)state;
+    const int64_t now_ms = 1800000000000;
+    const uint64_t earlier = (uint64_t)(now_ms - 5000) * 1000, later = (uint64_t)now_ms * 1000;
+    const struct masters_seen led = {
+        .cluster = OURS, .revision = 100, .branch = {7, 0, 1, {7}}, .led_ms = now_ms};
+    struct masters_seen seen = led;
+    assert_false(trusts(&seen, OURS, earlier, 0));
+    assert_true(trusts(&seen, OURS, earlier, 100));
+    seen = led;
+    assert_true(trusts(&seen, OURS, later, 0));
+    seen = led;
+    assert_true(trusts(&seen, OURS, 200, 0)); /* This leader has not read the list of sites yet. */
+}
+
 static void masters_of_earlier_releases_are_obeyed(void **state)
 {
     (void)state;
@@ -85,6 +101,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(masters_that_know_less_are_not_obeyed),
         cmocka_unit_test(an_operator_may_decide_for_them),
+        cmocka_unit_test(a_copy_that_was_restored_beside_the_leading_site_is_not_obeyed),
         cmocka_unit_test(masters_of_earlier_releases_are_obeyed),
         cmocka_unit_test(the_memory_survives_a_restart_and_damage_is_no_blank_one),
     };

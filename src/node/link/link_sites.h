@@ -1,0 +1,16 @@
+/* Keeps a node's link at the site that rightly leads the cluster (node/identity/site_search.h). */
+#ifndef LOGSHIP_NODE_LINK_LINK_SITES_H
+#define LOGSHIP_NODE_LINK_LINK_SITES_H
+
+#include "node/link/master_link.h"
+#include "node/link/masters_seen.h"
+
+/* Decides like masters_seen_trust. If the masters are on the wrong branch, the node then looks for the right ones. */
+bool link_sites_trust(struct master_link *l, struct masters_seen *seen,
+                      const struct node_message *welcome, char *why, size_t n);
+/* Records the end of a connection on which the node was welcomed. */
+void link_sites_note_loss(struct master_link *l, const struct error *why);
+/* Closes the connection and returns true if the node has found a site that it should move to. */
+bool link_sites_move(struct master_link *l);
+
+#endif
