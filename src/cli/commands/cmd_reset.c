@@ -234,7 +234,7 @@ static int reset_machine(const struct reset_cluster *c, struct reset_files *f, s
     if (!rc) rc = reset_files_delete(f, err);
     if (rc) return error_wrap(err, rc, "the reset is incomplete, and can be repeated");
     show_paths("These were kept:", &f->kept);
-    if (c->verdict == RESET_REFUSED)
+    if (c->verdict == RESET_REFUSED && !follower)
         print_line(stdout, "If the cluster lives on, run there: logship master remove %s", name);
     if (follower)
         print_line(stdout,

@@ -7,6 +7,7 @@
 #include "cli/machine/checks/network_probe.h"
 #include "cli/machine/master_setup.h"
 #include "cli/options/print.h"
+#include "history/sites/site_file.h"
 #include "master/join/join_rules.h"
 #include "net/http_client/http_client.h"
 #include "net/tls/key_list.h"
@@ -153,6 +154,64 @@ static bool choose_master(struct reset_cluster *c, const struct api_candidates *
     return best >= 2;
 }
 
+/* A master of a site that was replaced does not list this one, which must not be taken for a removal. It therefore
+ * stops being a candidate. */
+static void ask_about_sites(const struct reset_cluster *c, const struct site_view *own,
+                            struct port_probe *candidate, struct site_answers *heard)
+{
+    const struct session_call call = {.method = "GET", .path = "/logship/sites"};
+    mem_auto struct site_view *theirs = mem_new(struct site_view);
+    buf_auto struct buf answer = BUF_INIT;
+    struct error ignored;
+    const char *api = candidate->address;
+    if (candidate->failure || call_master(c, api, &call, &answer, &ignored) != 200) return;
+    struct mp sites = mp_read_buf(&answer);
+    site_view_read(mp_get(sites, "view"), theirs, NULL);
+    enum branch_relation relation = site_view_compare(own, theirs);
+    /* A master with an empty directory has no sites either, but serves no objects. */
+    const struct session_call read = {.method = "GET", .path = "/api/v1/namespaces/kube-system"};
+    if (relation == BRANCH_UNRELATED && call_master(c, api, &read, &answer, &ignored) == 200)
+        heard->restored = api;
+    if (relation == BRANCH_ANCESTOR || relation == BRANCH_SIBLING)
+        candidate->failure = "it is on another branch";
+    if (relation != BRANCH_SAME && relation != BRANCH_DESCENDANT) return;
+    bool follows = mp_bool(mp_get(sites, "follows"), false);
+    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+        if (!mp_bool(mp_get(it.value, "serves"), false)) continue;
+        if (follows && mp_bool(mp_get(it.value, "self"), false)) heard->copy = api;
+        if (follows || heard->is_superseded || !mp_is(mp_get(it.value, "role"), "leader")) continue;
+        heard->leading = api;
+        heard->is_superseded = relation == BRANCH_DESCENDANT;
+    }
+}
+
+/* Adds the masters of all sites to the candidates, probes them all, and asks them about the sites. */
+static struct site_answers ask_all_sites(const struct reset_cluster *c, struct api_candidates *list)
+{
+    mem_auto struct site_file *file = mem_new(struct site_file);
+    const struct site_view *v = &file->view;
+    const char *dir = master_setup_option(c->m, "--dir");
+    if (dir) site_file_load(dir, file, NULL);
+    mem_auto char *lost = site_loss_path(str_not_null(dir), &file->loss);
+    struct site_answers heard = {
+        .follows = file->follows, .has_copy = file->has_copy, .keeps_lost = files_exists(lost)};
+    for (unsigned i = 0; i < v->master_count; i++) {
+        candidate_add(list, str_of(v->masters[i].api));
+        heard.followers += strcmp(v->masters[i].site, site_view_branch(v)->site) != 0;
+    }
+    if (!c->tls) return heard;
+    bool is_restored[PORT_PROBES_MAX] = {0};
+    network_probe_ports(list->items, list->count);
+    for (size_t i = 0; v->origin && i < list->count; i++) {
+        ask_about_sites(c, v, &list->items[i], &heard);
+        is_restored[i] = heard.restored == list->items[i].address;
+    }
+    /* A restored copy has no say either while the original has a leader. */
+    for (size_t i = 0; heard.leading && i < list->count; i++)
+        if (is_restored[i]) list->items[i].failure = "it is a restored copy";
+    return heard;
+}
+
 static void assess_master(struct reset_cluster *c, struct api_candidates *list)
 {
     const struct machine *m = c->m;
@@ -171,10 +230,12 @@ static void assess_master(struct reset_cluster *c, struct api_candidates *list)
         if (strcmp(words->items[i], "--peer") == 0)
             option_list_add(&hosts, istr_get(address_host(words->items[i + 1])));
     view.hosts = hosts.items;
-    if (!master_setup_tls(m, &c->tls, &ignored)) {
-        network_probe_ports(list->items, list->count);
+    if (master_setup_tls(m, &c->tls, &ignored)) c->tls = NULL;
+    view.sites = ask_all_sites(c, list);
+    if (view.sites.follows)
+        c->api = view.sites.leading ? view.sites.leading : view.sites.restored;
+    else if (c->tls)
         view.is_from_other = choose_master(c, list, name, &members);
-    }
     view.masters = mp_read_buf(&members);
     c->verdict = reset_verdict_of(&view, &c->why);
     mem_free((void *)hosts.items);
@@ -214,7 +275,7 @@ void reset_cluster_assess(struct reset_cluster *c)
     c->verdict = RESET_NO_MEMBER;
     buf_clear(&c->why);
     candidates_of_node(c->m, &list);
-    if (c->m->master.exists && !master_setup_follows(c->m))
+    if (c->m->master.exists)
         assess_master(c, &list);
     else
         assess_node(c, &list);

@@ -31,11 +31,47 @@ static bool is_own_host(const struct membership_view *v, const char *address)
 
 static enum reset_verdict verdict_last(const struct membership_view *v, struct buf *why)
 {
+    if (v->sites.is_superseded) {
+        buf_printf(why,
+                   "the data of master %s, with any changes that %s lacked when its site took over",
+                   v->name, v->sites.leading);
+        return RESET_NO_MEMBER;
+    }
+    if (v->sites.copy) {
+        buf_printf(
+            why,
+            "THE LEADING SITE: %s is its only master. The follower %s has a copy, but nothing "
+            "can be changed until you run 'logship promote' there, and the newest changes may "
+            "be lost. To lose nothing, run 'logship switch' first",
+            v->name, v->sites.copy);
+        return RESET_LAST_VOTER;
+    }
     buf_printf(why,
-               "THE CLUSTER: %s is its only master, so this is the last copy of all objects, of "
+               "THE CLUSTER: %s is its only %s the last copy of all objects, of "
                "their history and of the cluster's keys",
-               v->name);
+               v->name,
+               v->sites.followers ? "voting master and no follower responds, so this may be"
+                                  : "master, so this is");
     return RESET_LAST;
+}
+
+/* Other followers are no excuse, because they may be further behind, and this one may be needed for their majority. */
+static enum reset_verdict verdict_of_follower(const struct site_answers *s, struct buf *why)
+{
+    if (!s->leading && !s->restored && (s->has_copy || s->keeps_lost)) {
+        buf_puts(why,
+                 "no master that has a leader responds, so this follower may hold the last copy "
+                 "of the cluster. Start the leading site, or restore the network to it. If it "
+                 "is lost, run 'logship promote'");
+        return RESET_REFUSED;
+    }
+    buf_puts(why, "this follower's copy of the cluster's data");
+    if (!s->leading && s->restored)
+        buf_printf(why, ", which may be newer than the backup from which %s was restored",
+                   s->restored);
+    if (s->keeps_lost)
+        buf_puts(why, ", and its copy of the changes that 'logship log --lost' lists");
+    return RESET_NO_MEMBER;
 }
 
 static enum reset_verdict verdict_without_response(const struct membership_view *v, struct buf *why)
@@ -96,6 +132,7 @@ static enum reset_verdict verdict_of_tally(const struct membership_view *v,
 enum reset_verdict reset_verdict_of(const struct membership_view *view, struct buf *why)
 {
     struct member_tally tally = {.own.type = MP_END};
+    if (view->sites.follows) return verdict_of_follower(&view->sites, why);
     if (mp_get(view->masters, "members").type != MP_ARRAY)
         return verdict_without_response(view, why);
     tally_members(view, &tally);
