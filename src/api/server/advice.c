@@ -178,8 +178,12 @@ static const char *const texts[ADVICE_COUNT] = {
     /* test_sites.Mishaps.test_followers_that_are_down_removed_and_cut_off */
     [ADVICE_PROMOTE] = "Start that site, or repair the network between the sites. If the site is "
                        "lost, 'logship promote' makes this one take over",
+    /* test_site_guards.Guards.test_the_last_copy_is_protected */
+    [ADVICE_PROMOTE_OTHER] = "If another site follows this one, do not restore: stop the masters "
+                             "here, and run 'logship promote' there",
     /* test_sites.Mishaps.test_two_sites_are_promoted */
-    [ADVICE_YIELD] = "Choose the site that is to go on, and run 'logship site yield' at the other",
+    [ADVICE_YIELD] =
+        "Choose the side that is to go on, and run 'logship site yield' on a machine of the other",
     /* test_status.Nodes.test_nodes_that_are_silent */
     [ADVICE_START_AGENT] =
         "Start its machine and its agent; if the agent runs, its log says why it does not reach "

@@ -84,7 +84,9 @@ static void put_down(const struct gate_status *s, const struct gate_member *m, b
 static void put_no_majority(const struct gate_status *s, unsigned up, unsigned voters,
                             unsigned unexplained, struct buf *lines)
 {
-    const struct advice restore = {.id = ADVICE_RESTORE_MAJORITY, .subject = s->data_dir},
+    const struct advice restore = {.id = ADVICE_RESTORE_MAJORITY,
+                                   .subject = s->data_dir,
+                                   .then = s->sites_json ? ADVICE(ADVICE_PROMOTE_OTHER) : NULL},
                         ask = {.id = ADVICE_ASK_ANOTHER_MASTER,
                                .then = s->revision ? &restore : NULL};
     unsigned majority = voters / 2 + 1;

@@ -173,6 +173,7 @@ static int move_master(struct machine *m, struct error *err)
     if (rc || others->count) return rc;
     printf("  this is the only master, so other nodes cannot ask for its address: 'logship join' "
            "on each again\n");
+    puts("  if another site follows this one, run 'logship follow' again on each of its masters");
     return move_announce(m, master_setup_api(m), err);
 }
 

@@ -1,12 +1,15 @@
 /* `logship switch` and `logship promote` change which site leads the cluster, and `logship site` manages the sites. */
 #include "cli/commands/commands.h"
 
+#include "cli/options/confirm.h"
 #include "cli/options/print.h"
 #include "cli/past/text/local_time.h"
 #include "cli/sites/site_access.h"
 #include "cli/sites/takeover.h"
 #include "cli/status/sites_text.h"
 #include "proto/scalar/time_zone.h"
+
+#include <unistd.h>
 
 static const char about_switch[] =
     "Make another site the leading one, without losing a change. The leading site commits a\n"
@@ -36,7 +39,7 @@ static const char about_site[] =
 struct site_args {
     struct access_options access;
     const char *to;
-    bool yes, dry_run;
+    bool yes, dry_run, force;
 };
 
 #define CONSENT_OPTIONS(w)                                                                         \
@@ -88,10 +91,52 @@ static int site_list(const struct access_options *access, struct error *err)
     return 0;
 }
 
+/* A cut-off site takes its successor for a dead follower. Once it has removed that site, nothing can fence it. */
+static int check_not_promoted(const struct access_options *access, const char *name,
+                              struct error *err)
+{
+    session_answer_auto struct session_answer own = {0}, other = {0};
+    struct error ignored;
+    int rc = sites_describe_at(access, (struct str){0}, &own, err);
+    if (rc) return rc;
+    struct mp sites = mp_read_buf(&own.packed);
+    for (struct mp_iter it = mp_items(mp_get(sites, "masters")); mp_iter_next(&it);) {
+        struct str api = site_master_api(it.value);
+        if ((!str_is(api, name) && !mp_is(mp_get(it.value, "site"), name)) ||
+            sites_describe_at(access, api, &other, &ignored))
+            continue;
+        struct mp theirs = mp_read_buf(&other.packed);
+        if (mp_i64(mp_path(theirs, "view.origin"), 0) == mp_i64(mp_path(sites, "view.origin"), 0) &&
+            mp_i64(mp_get(theirs, "generation"), 0) > mp_i64(mp_get(sites, "generation"), 0))
+            return error_set(
+                err, E_CONFLICT,
+                "%.*s says that site %.*s has taken over, so nothing was changed. Repair "
+                "the line between the sites, or stop the masters of this one. To split the "
+                "cluster for good, give --force",
+                STR_ARGS(api), STR_ARGS(mp_str(mp_get(theirs, "leading"))));
+    }
+    return 0;
+}
+
+static int confirm_removal(const struct access_options *access, const char *name, struct error *err)
+{
+    session_answer_auto struct session_answer a = {0};
+    int rc = sites_change_on_leader(access, "remove", name, true, &a, err);
+    if (rc) return rc;
+    print_line(stdout, "%s would stop copying the log, and could no longer take over.", name);
+    puts("If it is only cut off, first make sure that nobody has promoted it.");
+    if (confirm("Remove %s", name)) return 0;
+    return error_set(err, E_DENIED, "nothing was changed. --yes skips the question");
+}
+
+/* Only a terminal is asked, because scripts run this command without --yes. */
 static int site_remove(const struct site_args *w, const char *name, struct error *err)
 {
     session_answer_auto struct session_answer a = {0};
-    int rc = sites_change_on_leader(&w->access, "remove", name, w->dry_run, &a, err);
+    int rc = w->force ? 0 : check_not_promoted(&w->access, name, err);
+    if (!rc && consent_of(w) == TAKEOVER_ASKS && isatty(STDIN_FILENO))
+        rc = confirm_removal(&w->access, name, err);
+    if (!rc) rc = sites_change_on_leader(&w->access, "remove", name, w->dry_run, &a, err);
     if (rc) return rc;
     print_line(stdout, "%s %s removed.", name, w->dry_run ? "would be" : "was");
     if (!w->dry_run)
@@ -106,7 +151,12 @@ static int cmd_site(int argc, char **argv)
     struct site_args w = {0};
     struct error err = {0};
     int words = 0;
-    const struct option_row rows[] = {CONSENT_OPTIONS(w), ACCESS_OPTIONS(w.access)};
+    const struct option_row rows[] = {
+        CONSENT_OPTIONS(w),
+        {.name = "force",
+         OPTION_IN(w.force),
+         .help = "for remove: remove a site even if it has taken over"},
+        ACCESS_OPTIONS(w.access)};
     int rc = OPTIONS_PARSE("site", about_site, rows, argc, argv, &words);
     if (rc) return rc > 0 ? 0 : 2;
     struct str verb = str_of(words ? argv[1] : "list");

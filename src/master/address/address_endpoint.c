@@ -9,6 +9,7 @@
 #include "master/address/cluster_address.h"
 #include "master/endpoints/endpoints.h"
 #include "master/keys/keys_endpoint.h"
+#include "master/sites/sites.h"
 #include "proto/node/join_token.h"
 #include "proto/object/edit.h"
 #include "proto/record/record.h"
@@ -93,6 +94,12 @@ static int check_masters(const struct address_job *j, struct error *err)
                              "%.*s is the address of m%" PRIu64 ". Choose an unused address",
                              STR_ARGS(host), p->id);
     }
+    const struct site_view *v = sites_view(j->core->sites);
+    for (unsigned i = 0; j->wanted.floating && i < v->master_count; i++)
+        if (str_eq(host, address_host(v->masters[i].api)))
+            return error_set(err, E_INVALID,
+                             "%.*s is the address of a master of site %s. Choose an unused address",
+                             STR_ARGS(host), v->masters[i].site);
     return 0;
 }
 

@@ -143,6 +143,9 @@ uint64_t retention_job_limit_level(const struct retention_job *job, uint64_t kno
 static inline struct advice core_advice_for_lost_data(const struct core *core)
 {
     if (core->follows) return (struct advice){.id = ADVICE_FOLLOW_AGAIN};
+    static const struct advice promote = {.id = ADVICE_PROMOTE_OTHER};
+    if (core->members.voters <= 2 && sites_view(core->sites)->origin)
+        return (struct advice){.id = ADVICE_RESTORE_BACKUP, .then = &promote};
     enum advice_id replace = core->options.manages_keys ? ADVICE_JOIN_AGAIN : ADVICE_REPLACE_MASTER;
     return (struct advice){.id = core->members.voters > 2 ? replace : ADVICE_RESTORE_BACKUP,
                            .subject = core->options.name};

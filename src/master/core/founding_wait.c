@@ -17,7 +17,8 @@ static void joining_wait_tick(struct core *core)
      * started with --join. */
     const struct core_options *o = &core->options;
     const char *address = o->servers[quorum_slot_of(o->id, o->server_count) - 1].address;
-    const struct advice restore = {.id = ADVICE_RESTORE_BACKUP},
+    const struct advice restore = {.id = ADVICE_RESTORE_BACKUP,
+                                   .then = ADVICE(ADVICE_PROMOTE_OTHER)},
                         add = {.id = ADVICE_ADD_MASTER, .subject = address};
     health_problem_set(
         &core->health_problems, HEALTH_FOUNDING, HEALTH_NOT_SERVING | HEALTH_TRANSIENT,
