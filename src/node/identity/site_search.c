@@ -1,5 +1,7 @@
 #include "node/identity/site_search.h"
 
+#include "base/mem.h"
+
 static void search_add(struct search_addresses *list, struct mp address)
 {
     if (mp_str(address).n && list->count < COUNT_OF(list->at))
