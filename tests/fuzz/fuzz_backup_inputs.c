@@ -5,6 +5,7 @@
 #include "cli/backup/aws_profile.h"
 #include "history/archive/archive_names.h"
 #include "history/archive/schedule.h"
+#include "history/archive/shared_parts.h"
 #include "net/http_client/http_proxy.h"
 #include "net/s3/s3_retry.h"
 #include "net/s3/s3_xml.h"
@@ -32,6 +33,15 @@ static void read_name(struct str input)
     struct log_span span;
     if (backup_name_parse(text, &name)) assert(strcmp(name.text, text) == 0 && !strchr(text, '/'));
     if (log_span_parse(text, &span)) assert(span.first <= span.end.index);
+    if (shared_name_parse(input, &name, &span.first)) assert(str_starts(input, name.text));
+}
+
+static void read_shared_list(struct str input)
+{
+    shared_parts_auto struct shared_parts parts = {0};
+    if (shared_parts_parse(input, &parts, NULL)) assert(!parts.count);
+    for (size_t i = 0; i < parts.count; i++)
+        assert(shared_parts_find(&parts, parts.items[i].first) == &parts.items[i]);
 }
 
 /* No input decrypts, but every input survives encryption, and only under its own name. */
@@ -82,6 +92,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct str input = {(const char *)data, size};
     read_response(input);
     read_name(input);
+    read_shared_list(input);
     read_envelope(input);
     read_schedule(input);
     read_credentials(input);

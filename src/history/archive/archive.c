@@ -71,8 +71,7 @@ int archive_list(struct archive *a, const char *backup, const char *folder, stru
     return location_list(a->location, path, out, err);
 }
 
-static int archive_remove(struct archive *a, const char *folder, const char *file,
-                          struct error *err)
+int archive_remove(struct archive *a, const char *folder, const char *file, struct error *err)
 {
     mem_auto char *name = mem_printf("%s/%s", folder, file);
     int rc = archive_check_canceled(a, err);

@@ -41,6 +41,28 @@ bool backup_name_is_of(const struct backup_name *name, const char *cluster)
     return strncmp(name->cluster, cluster, ARCHIVE_CLUSTER_CHARS) == 0;
 }
 
+int backup_name_compare(const struct backup_name *a, const struct backup_name *b)
+{
+    if (a->revision != b->revision) return a->revision < b->revision ? -1 : 1;
+    return strcmp(a->text, b->text);
+}
+
+void shared_name_format(const struct backup_name *uploader, uint64_t first,
+                        char out[ARCHIVE_NAME_TEXT])
+{
+    snprintf(out, ARCHIVE_NAME_TEXT, "%.64s_%" PRIu64, uploader->text, first);
+}
+
+bool shared_name_parse(struct str text, struct backup_name *uploader, uint64_t *first)
+{
+    if (str_ends(text, ".tmp")) text.n -= strlen(".tmp");
+    mem_auto char *backup = mem_strndup(text.p, text.n);
+    char *separator = strrchr(backup, '_');
+    if (!separator) return false;
+    *separator = '\0';
+    return str_to_u64(str_of(separator + 1), first) && backup_name_parse(backup, uploader);
+}
+
 void log_span_format(const struct log_span *span, char out[ARCHIVE_NAME_TEXT])
 {
     snprintf(out, ARCHIVE_NAME_TEXT, "%020" PRIu64 "-%" PRIu64 "-%" PRIu64 "-%" PRIu64, span->first,

@@ -3,6 +3,8 @@
 #ifndef LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_NAMES_H
 #define LOGSHIP_HISTORY_ARCHIVE_ARCHIVE_NAMES_H
 
+#include "base/str.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -20,6 +22,14 @@ struct backup_name backup_name_make(int64_t time_ms, const char *cluster, uint64
 /* Returns false for any text that backup_name_make cannot produce. Such files belong to someone else. */
 bool backup_name_parse(const char *text, struct backup_name *out);
 bool backup_name_is_of(const struct backup_name *name, const char *cluster);
+/* Orders backups by revision, because a clock can be wrong, and then by time. */
+int backup_name_compare(const struct backup_name *a, const struct backup_name *b);
+
+/* A shared part is named BACKUP_FIRST, after the backup that uploaded it and its first entry. The parser also accepts
+ * the temporary file that an interrupted upload leaves in a directory. */
+void shared_name_format(const struct backup_name *uploader, uint64_t first,
+                        char out[ARCHIVE_NAME_TEXT]);
+bool shared_name_parse(struct str text, struct backup_name *uploader, uint64_t *first);
 
 /* A position in the log: an entry's index, and the revision and time of the last change up to that entry. */
 struct log_point {

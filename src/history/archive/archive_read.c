@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "history/archive/download.h"
+#include "history/archive/shared_parts.h"
 #include "proto/log/event.h"
 #include "raft/wire/wire.h"
 #include "store/log/record.h"
@@ -16,6 +17,7 @@ struct archive_reading {
     struct archive_limit limit;
     struct archive_sink *sink;
     struct download *download; /* The files that are read next, in order. */
+    struct shared_parts shared;
     struct archive_progress progress;
     bool has_description;
     bool only_scans; /* The entries are not passed on, and only `in_time` is updated. */
@@ -116,16 +118,29 @@ static int read_frame(struct archive_reading *r, struct str frame, struct error 
     return r->only_scans ? 0 : r->sink->frame(r->sink, frame, err);
 }
 
+/* The shared parts are numbered after the backup's own. */
+static int read_get_part(struct archive_reading *r, uint64_t number, struct buf *out,
+                         struct error *err)
+{
+    const uint64_t own = r->backup->manifest.parts;
+    const struct shared_part *part = number < own ? NULL : &r->shared.items[number - own];
+    if (!part || !known_parts_trust(r->archive->known, part))
+        return download_next(r->download, out, err);
+    if (known_parts_read(r->archive, part, out)) return 0;
+    int rc = archive_get(r->archive, SHARED_FOLDER, part->file, out, err);
+    return rc == E_NOTFOUND ? E_CORRUPT : rc;
+}
+
 static int read_part(struct archive_reading *r, uint64_t number, struct error *err)
 {
-    mem_auto char *file = mem_printf(ARCHIVE_PART, number);
     buf_auto struct buf part = BUF_INIT;
-    int rc = download_next(r->download, &part, err);
+    int rc = read_get_part(r, number, &part, err);
     for (size_t at = 0; !rc && at < part.len && !r->progress.reached_limit;) {
         uint32_t length = 0;
         if (part.len - at >= sizeof length) memcpy(&length, part.data + at, sizeof length);
         size_t size = sizeof length + (size_t)le32toh(length);
-        if (size > part.len - at) return error_set(err, E_CORRUPT, "%s ends within a frame", file);
+        if (size > part.len - at)
+            return error_set(err, E_CORRUPT, "part %" PRIu64 " ends within a frame", number);
         rc = read_frame(r, (struct str){part.data + at, size}, err);
         at += size;
     }
@@ -161,6 +176,9 @@ static void read_start(struct archive_reading *r, const struct log_files *files)
         mem_auto char *file = mem_printf(ARCHIVE_PART, i);
         download_add(r->download, r->backup->name.text, file);
     }
+    for (size_t i = 0; i < r->shared.count; i++)
+        if (!known_parts_trust(r->archive->known, &r->shared.items[i]))
+            download_add(r->download, SHARED_FOLDER, r->shared.items[i].file);
     for (size_t i = 0; i < files->count; i++) {
         mem_auto char *file = log_file_name(&files->spans[i]);
         download_add(r->download, r->backup->name.text, file);
@@ -169,10 +187,11 @@ static void read_start(struct archive_reading *r, const struct log_files *files)
 
 static int read_full_backup(struct archive_reading *r, bool only_scans, struct error *err)
 {
+    const uint64_t parts = r->backup->manifest.parts + r->shared.count;
     int rc = 0;
     r->only_scans = only_scans;
     r->has_description = false;
-    for (uint64_t i = 0; !rc && i < r->backup->manifest.parts && !r->progress.reached_limit; i++)
+    for (uint64_t i = 0; !rc && i < parts && !r->progress.reached_limit; i++)
         rc = read_part(r, i, err);
     return rc;
 }
@@ -226,11 +245,13 @@ int archive_read(struct archive *a, struct archived_backup *b, struct archive_li
         .progress.end = {0, b->manifest.first_revision, b->manifest.first_ms}};
     struct log_files files = {0};
     int rc = inventory_load_log(a, b, &files, err);
+    if (!rc) rc = shared_parts_get(a, b, &r.shared, err);
     if (!rc) rc = read_find_time(&r, &files, err);
     if (!rc) read_start(&r, &files);
     if (!rc) rc = read_full_backup(&r, false, err);
     if (!rc && !r.progress.reached_limit) rc = read_log(&r, &files, err);
     download_end(&r.download);
+    shared_parts_free(&r.shared);
     mem_free(files.spans);
     *out = r.progress;
     return rc;

@@ -12,18 +12,23 @@ const char *const backup_state_names[] = {[BACKUP_INCOMPLETE] = "Incomplete",
                                           [BACKUP_UNVERIFIED] = "Unverified",
                                           [BACKUP_VERIFIED] = "Verified"};
 
-/* The stored form of a manifest, in which `info` is the JSON text of an ordinary backup's description. */
+/* The stored form of a manifest, in which `info` is the JSON text of an ordinary backup's description. With shared
+ * parts, that text is in `sharing_info`, and `info` only names a newer format. Versions without shared parts then leave
+ * the backup alone as unreadable, instead of marking it as damaged. */
 struct stored_manifest {
     struct manifest m;
-    struct str info;
+    struct str info, sharing_info;
 };
-static const struct record_layout manifest_layout =
-    LAYOUT_MAP(stored_manifest, MEMBER(stored_manifest, info, "backup"),
-               MEMBER(stored_manifest, m.parts, "parts"), MEMBER(stored_manifest, m.bytes, "bytes"),
-               MEMBER(stored_manifest, m.schedule_id, "schedule"),
-               MEMBER(stored_manifest, m.restored_ms, "restored", .empty = RECORD_EMPTY_OMITTED),
-               MEMBER(stored_manifest, m.first_revision, "firstRevision"),
-               MEMBER(stored_manifest, m.first_ms, "firstTime"));
+static const struct record_layout manifest_layout = LAYOUT_MAP(
+    stored_manifest, MEMBER(stored_manifest, info, "backup"),
+    MEMBER(stored_manifest, m.parts, "parts"), MEMBER(stored_manifest, m.bytes, "bytes"),
+    MEMBER(stored_manifest, sharing_info, "sharingBackup", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(stored_manifest, m.shared_parts, "sharedParts", .optional = true),
+    MEMBER_BYTES(stored_manifest, m.shared_list, "sharedList", .optional = true),
+    MEMBER(stored_manifest, m.schedule_id, "schedule"),
+    MEMBER(stored_manifest, m.restored_ms, "restored", .empty = RECORD_EMPTY_OMITTED),
+    MEMBER(stored_manifest, m.first_revision, "firstRevision"),
+    MEMBER(stored_manifest, m.first_ms, "firstTime"));
 static const struct record_layout verification_layout = LAYOUT_MAP(
     verification, MEMBER(verification, time_ms, "time"), MEMBER(verification, problem, "problem"),
     MEMBER(verification, restored, "restored", .optional = true),
@@ -31,9 +36,14 @@ static const struct record_layout verification_layout = LAYOUT_MAP(
 
 int inventory_put_manifest(struct archive *a, const struct archived_backup *b, struct error *err)
 {
-    buf_auto struct buf info = BUF_INIT, content = BUF_INIT;
+    buf_auto struct buf info = BUF_INIT, newer = BUF_INIT, content = BUF_INIT;
     backup_info_write(&b->manifest.info, &info);
-    const struct stored_manifest stored = {b->manifest, buf_str(&info)};
+    struct stored_manifest stored = {.m = b->manifest, .info = buf_str(&info)};
+    if (b->manifest.shared_parts) {
+        stored.sharing_info = stored.info;
+        record_write_json(&newer, RECORD(FIELD_UINT("format", 2)));
+        stored.info = buf_str(&newer);
+    }
     record_write(&content, FIELD_STRUCT(NULL, &manifest_layout, &stored));
     return archive_put(a, b->name.text, "manifest", buf_str(&content), err);
 }
@@ -78,6 +88,7 @@ static int inventory_load_manifest(struct download *d, struct archived_backup *b
     struct stored_manifest stored = {0};
     int rc = download_next(d, &content, err);
     if (!rc) rc = inventory_read_record(&content, &manifest_layout, &stored, err);
+    if (stored.m.shared_parts) stored.info = stored.sharing_info;
     if (!rc) rc = backup_info_read(stored.info, &stored.m.info, err);
     b->has_manifest = !rc;
     b->manifest = stored.m;
@@ -146,8 +157,7 @@ static int inventory_load_backups(struct inventory *c, struct archive *a, struct
 static int inventory_order(const void *a, const void *b)
 {
     const struct archived_backup *x = a, *y = b;
-    if (x->name.revision != y->name.revision) return x->name.revision < y->name.revision ? -1 : 1;
-    return strcmp(x->name.text, y->name.text);
+    return backup_name_compare(&x->name, &y->name);
 }
 
 int inventory_load(struct inventory *c, struct archive *a, const char *cluster, struct error *err)

@@ -8,7 +8,9 @@
 
 struct manifest {
     struct backup_info info;
-    uint64_t parts, bytes; /* The number of parts, and their size before compression. */
+    /* The numbers of the backup's own and of its shared parts, and their total size before compression. */
+    uint64_t parts, shared_parts, bytes;
+    struct digest shared_list; /* The digest of the list of shared parts (shared_parts.h). */
     /* The ID of the schedule under which the backup was taken. Backups with the same ID are of one unbroken history,
      * because a restored cluster gets a new ID. */
     uint64_t schedule_id;

@@ -118,7 +118,7 @@ static void directory_stamp(void *ctx, struct str name)
     mem_auto char *path = mem_printf("%s/%s/%.*s", s->root, s->folder, STR_ARGS(name));
     struct stat st = {0};
     if (stat(path, &st) && errno == ENOENT) return;
-    const int64_t values[] = {st.st_size, st.st_mtim.tv_sec, st.st_mtim.tv_nsec};
+    const int64_t values[] = {st.st_size, st.st_mtim.tv_sec, st.st_mtim.tv_nsec, st.st_mode};
     s->each(s->ctx, name, digest_of(values, sizeof values).lane[0]);
 }
 

@@ -52,6 +52,9 @@ bool plan_backup_is_due(const struct inventory *c, const struct backup_schedule 
 {
     const struct archived_backup *last = plan_complete_before(c, NULL);
     if (!last || last->name.revision < wanted_revision) return true;
+    /* A later backup has lost its manifest, and a restore does not silently pass over it. */
+    for (const struct archived_backup *b = last + 1; b < c->backups + c->count; b++)
+        if (b->has_orphaned_log) return true;
     if ((plan_is_future(last->name.time_ms, now_ms) && revision > last->name.revision) ||
         plan_has_passed(s, last->name.time_ms, 1, now_ms))
         return true;

@@ -142,6 +142,11 @@ int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *e
     return rc;
 }
 
+uint64_t backup_reader_next_index(const struct backup_reader *r)
+{
+    return r->begun && !r->keyframe ? r->next : 0;
+}
+
 void backup_reader_close(struct backup_reader *r)
 {
     if (!r) return;

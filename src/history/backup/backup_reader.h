@@ -34,6 +34,8 @@ const struct keyframe_meta *backup_reader_start(const struct backup_reader *r);
 /* Appends the next frame to `out`. Keyframes and entries are split into frames of roughly 256 KiB. Returns E_NOTFOUND
  * after the last frame. */
 int backup_reader_next(struct backup_reader *r, struct buf *out, struct error *err);
+/* Returns the index of the next entry, or 0 while other frames remain before the entries. */
+uint64_t backup_reader_next_index(const struct backup_reader *r);
 void backup_reader_close(struct backup_reader *r);
 
 /* Appends one RECORDS frame, without its length, with about `bytes` of the entries from *next to `last`, and advances

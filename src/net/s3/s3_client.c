@@ -315,7 +315,7 @@ struct s3_listing {
 
 static uint64_t s3_stamp_of(struct str item)
 {
-    static const char *const fields[] = {"Size", "ETag", "LastModified"};
+    static const char *const fields[] = {"Size", "ETag", "LastModified", "StorageClass"};
     buf_auto struct buf text = BUF_INIT;
     for (size_t i = 0; i < COUNT_OF(fields); i++) s3_xml_text(item, fields[i], &text);
     return digest_of(text.data, text.len).lane[0];
