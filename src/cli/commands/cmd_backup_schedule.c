@@ -201,8 +201,14 @@ static int schedule_act(const struct schedule_action *action, struct session *s,
     http_put_escaped(str_of(name), "", &query);
     if (!action->done) return schedule_send(s, action->method, query.data, (struct str){0}, err);
     int rc = backups_call(s, action->method, query.data, (struct str){0}, &answer, err);
-    if (!rc) puts(action->done);
-    return rc;
+    if (rc) return rc;
+    puts(action->done);
+    const struct str holder = mp_str(mp_get(mp_read_buf(&answer.packed), "historyHeldBy"));
+    if (holder.n)
+        printf("some of its history stays, because the incomplete or unreadable backup %.*s might "
+               "need it\n",
+               STR_ARGS(holder));
+    return 0;
 }
 
 int cmd_backup_action(int argc, char **argv)

@@ -44,15 +44,18 @@ static void job_start_run(struct backup_job *job, struct core *core,
 {
     schedule_auto struct backup_schedule copy = {0};
     uint64_t promoted = last_promotion(sites_view(core->sites));
-    const struct backup_run_options options = {.store = core->store,
-                                               .gate = &core->gate.gate,
-                                               .scratch = job->scratch,
-                                               .backed_up = job->keys->options->backed_up,
-                                               .revision = job->revision > promoted ? job->revision
-                                                                                    : promoted,
-                                               .promoted_revision = promoted};
-    if (!schedule_read(buf_str(&job->schedule.bytes), &copy, NULL))
-        job->run = backup_run_start(&options, &copy, state);
+    struct backup_run_options options = {
+        .store = core->store,
+        .gate = &core->gate.gate,
+        .scratch = job->scratch,
+        .backed_up = job->keys->options->backed_up,
+        .revision = job->revision > promoted ? job->revision : promoted,
+        .promoted_revision = promoted,
+        .lineage = {site_view_path(sites_view(core->sites)), job->schedule.restored_ms}};
+    if (schedule_read(buf_str(&job->schedule.bytes), &copy, NULL)) return;
+    sites_put_evidence(core->sites, &options.site_view);
+    job->origin = options.lineage.path.origin;
+    job->run = backup_run_start(&options, &copy, state);
 }
 
 /* `logship keys retire seal` waits for this write. */
@@ -72,11 +75,16 @@ static void job_reencrypt(struct backup_job *job, struct core *core, struct obje
 static void job_put_run_problems(const struct backup_job *job, const struct backup_report *report,
                                  struct buf *lines)
 {
-    const struct error *failure =
-        report->keeper_failure.code ? &report->keeper_failure : &report->copier_failure;
+    const struct error *failure = report->keeper_failure.code   ? &report->keeper_failure
+                                  : report->copier_failure.code ? &report->copier_failure
+                                                                : &report->watcher_failure;
     if (failure->code)
         advice_put_problem(lines, ADVICE(ADVICE_REPAIR_BACKUPS), "backups to %.*s fail: %s",
                            STR_ARGS(job->schedule.location.url), failure->text);
+    if (report->lost.text[0])
+        advice_put_problem(lines, ADVICE(ADVICE_BACK_UP_NOW),
+                           "%s, the newest backup, cannot be restored and is being replaced: %s",
+                           report->lost.text, report->loss.text);
     if (report->damaged.text[0])
         advice_put_problem(lines, ADVICE(ADVICE_DELETE_BACKUP, .subject = report->damaged.text),
                            "the backup %s is damaged: %s", report->damaged.text,
@@ -88,9 +96,13 @@ static void job_run_schedule(struct backup_job *job, struct core *core, struct b
     struct backup_status *status = &core->members.own.backups;
     const struct backup_info state = backup_describe_core(core);
     char time[TIME_TEXT];
+    /* A cluster gets its origin with its first follower. Any later change of the branch restarts the master. */
+    if (job->origin != sites_view(core->sites)->origin) job_stop_run(job);
     if (!job->run) job_start_run(job, core, &state);
     if (!job->run) return;
     const struct backup_report report = backup_run_update(job->run, &state);
+    buf_auto struct buf successor = backup_run_take_successor_view(job->run);
+    sites_hear_evidence(core->sites, buf_str(&successor));
     if (report.knows_archive) {
         status->verified_ms = report.verified.time_ms;
         status->verified_revision = report.verified.revision;

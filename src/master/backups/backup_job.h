@@ -14,6 +14,7 @@ struct backup_job {
     struct backup_schedule schedule;
     struct error unreadable; /* The code is 0 unless the Secret cannot be read. */
     struct backup_run *run;  /* The run, or NULL if there is none. */
+    uint64_t origin;         /* The origin of the site view with which the run was started. */
     uint64_t
         reencrypt_ms; /* When to check next whether the schedule is encrypted with an old seal key. */
 };

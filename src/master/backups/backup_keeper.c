@@ -7,7 +7,8 @@
 #include "history/archive/archive_verify.h"
 #include "history/archive/key_bundle.h"
 #include "history/archive/plan.h"
-#include "history/archive/upload.h"
+#include "history/archive/shared_parts.h"
+#include "history/archive/shared_sweep.h"
 #include "master/backups/bundled_seal_keys.h"
 
 #include <stdio.h>
@@ -20,7 +21,7 @@ enum {
     KEEPER_BACKOFF_MAX_MS = 30 * 1000,
     /* An upload is abandoned after about five minutes of failures, because it keeps old files of the store open. */
     KEEPER_PART_ATTEMPTS = 16,
-    /* The archive is listed again this often, to notice backups that someone else has deleted. */
+    /* The archive is listed again this often, to notice changes within older backups. */
     KEEPER_RELOAD_MS = 3600 * 1000,
 };
 
@@ -28,8 +29,10 @@ struct keeper {
     struct backup_run *run;
     struct archive *archive;
     struct inventory inventory;
-    uint64_t reload_ms;     /* When the inventory must be loaded again. */
-    uint64_t look_again_ms; /* When to check whether the reported damaged backup still exists. */
+    uint64_t reload_ms; /* When the inventory must be loaded again. */
+    bool needs_sweep;   /* The backups have changed, so some shared parts may be unused. */
+    /* The last backup that the watcher has reported as lost, and the last such backup that was replaced. */
+    struct backup_name lost, replaced;
 };
 
 static uint64_t keeper_backoff_ms(unsigned failures)
@@ -52,6 +55,8 @@ static void keeper_publish(struct keeper *k)
     pthread_mutex_lock(&run->lock);
     run->report.knows_archive = true;
     run->report.verified = verified ? verified->name : none.name;
+    if (verified && backup_name_compare(&verified->name, &run->report.lost) > 0)
+        run->report.lost = none.name;
     run->report.damaged = damaged->name;
     memcpy(run->report.damage.text, damaged->verification.problem, sizeof run->report.damage.text);
     if (strcmp(run->current.name.text, current->name.text) != 0) run->copier_wakeups++;
@@ -60,23 +65,53 @@ static void keeper_publish(struct keeper *k)
     pthread_mutex_unlock(&run->lock);
 }
 
-static int keeper_load(struct keeper *k, const char *cluster, struct error *err)
+/* Drops the backups that are ahead of this master from the inventory, so that they are never continued or deleted.
+ * Returns E_CONFLICT if one is complete, because a new backup would sort before it. */
+static int keeper_drop_later(struct keeper *k, uint64_t revision, struct error *err)
 {
-    int rc = inventory_load(&k->inventory, k->archive, cluster, err);
-    if (rc) return error_wrap(err, rc, "cannot list the backups");
-    k->reload_ms = clock_now_ms() + KEEPER_RELOAD_MS;
-    keeper_publish(k);
-    return 0;
+    struct inventory *c = &k->inventory;
+    const struct archived_backup *later = NULL;
+    buf_auto struct buf view = BUF_INIT;
+    struct author author;
+    for (; c->count && c->backups[c->count - 1].name.revision > revision; c->count--)
+        if (!later && c->backups[c->count - 1].state != BACKUP_INCOMPLETE)
+            later = &c->backups[c->count - 1];
+    if (!later) return 0;
+    int rc = authorship_find(k->archive, later, &k->run->options.lineage, &author, &view, err);
+    return rc ? rc : authorship_explain(&author, later->name.text, err);
 }
 
-/* The advice for a damaged backup is to delete it, and the report should then end soon. */
-static bool keeper_damaged_is_gone(struct keeper *k)
+/* The mark tells later leaders about the loss. Failing to store it must not prevent the new backup. */
+static void keeper_mark_lost(struct keeper *k, const struct backup_report *report)
 {
-    const struct archived_backup *damaged = plan_newest(&k->inventory, BACKUP_DAMAGED);
-    buf_auto struct buf manifest = BUF_INIT;
-    if (!damaged || clock_now_ms() < k->look_again_ms) return false;
-    k->look_again_ms = clock_now_ms() + (uint64_t)k->run->schedule.log_interval_ms;
-    return archive_get(k->archive, damaged->name.text, "manifest", &manifest, NULL) == E_NOTFOUND;
+    struct archived_backup *b = inventory_find(&k->inventory, report->lost.text);
+    struct verification result = {.time_ms = backup_run_now_ms(k->run)};
+    if (report->lost.text[0]) k->lost = report->lost;
+    if (!b || !b->has_manifest || b->state == BACKUP_DAMAGED) return;
+    memcpy(result.problem, report->loss.text, sizeof result.problem);
+    (void)inventory_put_verification(k->archive, b, &result, NULL);
+}
+
+static int keeper_load(struct keeper *k, const char *cluster, struct error *err)
+{
+    struct backup_run *run = k->run;
+    struct digest names = {0};
+    int rc = inventory_load(&k->inventory, k->archive, cluster, err);
+    if (rc) return error_wrap(err, rc, "cannot list the backups");
+    for (size_t i = 0; i < k->inventory.count; i++)
+        backup_run_sum_name(&names, &k->inventory.backups[i].name);
+    pthread_mutex_lock(&run->lock);
+    const uint64_t revision = run->state.revision;
+    const struct backup_report report = run->report;
+    k->needs_sweep |= !digest_equal(&names, &run->names);
+    run->names = names;
+    run->is_stale = false;
+    pthread_mutex_unlock(&run->lock);
+    k->reload_ms = clock_now_ms() + KEEPER_RELOAD_MS;
+    rc = keeper_drop_later(k, revision, err);
+    keeper_mark_lost(k, &report);
+    keeper_publish(k);
+    return rc;
 }
 
 static bool keeper_retry_part(void *ctx, unsigned failures, const struct error *cause)
@@ -93,7 +128,8 @@ static bool keeper_retry_part(void *ctx, unsigned failures, const struct error *
 static uint64_t keeper_history_start(struct backup_run *run)
 {
     pthread_mutex_lock(&run->lock);
-    uint64_t copied = run->copied_revision ? run->copied_revision : run->current.end.revision;
+    uint64_t copied = run->copy.end.revision ? run->copy.end.revision : run->current.end.revision;
+    if (run->report.lost.text[0]) copied = run->report.lost.revision;
     pthread_mutex_unlock(&run->lock);
     return run->schedule.has_history ? 0 : copied ? copied : UINT64_MAX;
 }
@@ -106,19 +142,29 @@ static int64_t keeper_time_for_name(const struct keeper *k, uint64_t revision)
         const struct backup_name *name = &k->inventory.backups[i].name;
         if (name->revision == revision && name->time_ms >= time_ms) time_ms = name->time_ms + 1;
     }
-    return time_ms;
+    return k->lost.revision == revision && k->lost.time_ms >= time_ms ? k->lost.time_ms + 1
+                                                                      : time_ms;
+}
+
+/* The remains of failed attempts may be what fills the location. Failing to delete them must not prevent a backup, and
+ * is reported once they have expired. */
+static void keeper_delete_remains(struct keeper *k, const char *cluster)
+{
+    struct error ignored;
+    bool has_deleted = false;
+    for (size_t i = 0; i < k->inventory.count; i++) {
+        const struct archived_backup *b = &k->inventory.backups[i];
+        if (b->state == BACKUP_INCOMPLETE && !b->has_orphaned_log)
+            has_deleted |= !archive_delete(k->archive, b->name.text, &ignored);
+    }
+    if (has_deleted) (void)shared_sweep(k->archive, cluster, NULL, &ignored);
 }
 
 static int keeper_take(struct keeper *k, const struct backup_info *state, struct error *err)
 {
     struct backup_run *run = k->run;
     buf_auto struct buf bundle = BUF_INIT;
-    /* The remains of failed attempts may be what fills the location. Failing to delete them must not prevent a backup,
-     * and is reported once they have expired. */
-    for (size_t i = 0; i < k->inventory.count; i++)
-        if (k->inventory.backups[i].state == BACKUP_INCOMPLETE &&
-            !k->inventory.backups[i].has_orphaned_log)
-            (void)archive_delete(k->archive, k->inventory.backups[i].name.text, NULL);
+    keeper_delete_remains(k, state->cluster);
     /* A leader can fold an entry that only the other masters have written yet. */
     while (backup_run_last_entry(run) < state->index)
         if (!backup_run_pause(run, KEEPER_POLL_MS, NULL)) return E_CLOSED;
@@ -126,6 +172,8 @@ static int keeper_take(struct keeper *k, const struct backup_info *state, struct
     const struct upload_options options = {.store = run->options.store,
                                            .info = *state,
                                            .key_bundle = buf_str(&bundle),
+                                           .site_view = buf_str(&run->options.site_view),
+                                           .checked_since_ms = run->schedule.since_ms,
                                            .schedule_id = run->schedule.id,
                                            .restored_ms = run->schedule.restored_ms,
                                            .since = keeper_history_start(run),
@@ -134,15 +182,34 @@ static int keeper_take(struct keeper *k, const struct backup_info *state, struct
                                            .ctx = run};
     if (!rc) rc = upload_backup(k->archive, &options, err);
     if (rc) return error_wrap(err, rc, "cannot store a backup");
+    k->replaced = k->lost;
     backup_run_note(run, &run->report.keeper_failure, 0, NULL);
     return keeper_load(k, state->cluster, err);
+}
+
+/* A backup that was deleted during its verification is not damaged, and storing a result would recreate its folder. */
+static bool keeper_is_gone(struct keeper *k, const struct archived_backup *b)
+{
+    buf_auto struct buf manifest = BUF_INIT;
+    return archive_get(k->archive, b->name.text, "manifest", &manifest, NULL) == E_NOTFOUND;
 }
 
 static int keeper_verify(struct keeper *k, struct archived_backup *b, struct error *err)
 {
     struct verification result = {.time_ms = backup_run_now_ms(k->run)};
     const struct verify_options options = {k->run->options.scratch, bundled_seal_keys_check};
-    int rc = archive_verify(k->archive, b, &options, err);
+    struct known_parts known = {.store = k->run->options.store,
+                                .now_ms = result.time_ms,
+                                .since_ms = k->run->schedule.since_ms};
+    int rc = known_parts_load(&known, k->archive, &k->inventory, err);
+    k->archive->known = &known;
+    if (!rc) rc = archive_verify(k->archive, b, &options, err);
+    k->archive->known = NULL;
+    shared_parts_free(&known.parts);
+    if (keeper_is_gone(k, b)) {
+        k->reload_ms = 0;
+        return 0;
+    }
     result.restored = !rc;
     if (rc == E_CORRUPT) memcpy(result.problem, err->text, sizeof result.problem);
     if (!rc) trace_info("backup", "%s is verified", b->name.text);
@@ -168,26 +235,26 @@ static int keeper_prune(struct keeper *k, const char *cluster, struct error *err
     return rc ? rc : keeper_load(k, cluster, err);
 }
 
+static int keeper_sweep(struct keeper *k, const char *cluster, struct error *err)
+{
+    int rc = k->needs_sweep ? shared_sweep(k->archive, cluster, NULL, err) : 0;
+    k->needs_sweep = rc != 0;
+    return rc;
+}
+
 static int keeper_step(struct keeper *k, struct error *err)
 {
     struct backup_run *run = k->run;
     pthread_mutex_lock(&run->lock);
     const struct backup_info state = run->state;
     const struct backup_name dead_end = run->dead_end;
+    bool is_stale = run->is_stale || clock_now_ms() >= k->reload_ms;
     pthread_mutex_unlock(&run->lock);
-    bool is_stale = clock_now_ms() >= k->reload_ms || keeper_damaged_is_gone(k);
     int rc = is_stale ? keeper_load(k, state.cluster, err) : 0;
     if (rc) return rc;
-    /* A new backup would sort before such a one, and be taken over and over again. */
-    const struct archived_backup *last =
-        k->inventory.count ? &k->inventory.backups[k->inventory.count - 1] : NULL;
-    if (last && last->state != BACKUP_INCOMPLETE && last->name.revision > state.revision)
-        return error_set(err, E_CONFLICT,
-                         "%s was written by a restored copy of this cluster; stop that copy, and "
-                         "remove its backups with 'logship backup delete'",
-                         last->name.text);
     const struct archived_backup *current = plan_current(&k->inventory, &run->schedule);
     if ((current && strcmp(current->name.text, dead_end.text) == 0) ||
+        strcmp(k->lost.text, k->replaced.text) != 0 ||
         plan_backup_is_due(&k->inventory, &run->schedule, run->options.revision, state.revision,
                            backup_run_now_ms(run)))
         rc = keeper_take(k, &state, err);
@@ -197,6 +264,7 @@ static int keeper_step(struct keeper *k, struct error *err)
     /* Expired backups are deleted even after a failure, because they may be what fills the location. */
     struct error prune_err = {0};
     int pruned = keeper_prune(k, state.cluster, rc ? &prune_err : err);
+    if (!pruned) pruned = keeper_sweep(k, state.cluster, rc ? &prune_err : err);
     return rc ? rc : pruned;
 }
 

@@ -12,6 +12,8 @@ static void run_release(struct backup_run *run)
 {
     if (atomic_fetch_sub(&run->refs, 1) != 1) return;
     schedule_free(&run->schedule);
+    buf_free(&run->options.site_view);
+    buf_free(&run->successor_view);
     pthread_cond_destroy(&run->changed);
     pthread_mutex_destroy(&run->lock);
     mem_free(run);
@@ -37,6 +39,7 @@ void backup_run_note(struct backup_run *run, struct error *failure, int rc, cons
     if (rc) *failure = *err;
     failure->code = rc;
     if (failure == &run->report.copier_failure) run->copier_seen_ms = clock_now_ms();
+    if (failure == &run->report.watcher_failure) run->watcher_seen_ms = clock_now_ms();
     pthread_mutex_unlock(&run->lock);
 }
 
@@ -50,6 +53,12 @@ uint64_t backup_run_last_entry(const struct backup_run *run)
 int64_t backup_run_now_ms(const struct backup_run *run)
 {
     return gate_wall_ms(run->options.gate);
+}
+
+void backup_run_sum_name(struct digest *sum, const struct backup_name *name)
+{
+    const struct digest digest = digest_of(name->text, strlen(name->text));
+    digest_add(sum, &digest);
 }
 
 static void run_thread(struct backup_run *run, void (*body)(struct backup_run *, struct archive *))
@@ -80,6 +89,12 @@ static void *run_copier_thread(void *run)
     return NULL;
 }
 
+static void *run_watcher_thread(void *run)
+{
+    run_thread(run, location_watcher_run);
+    return NULL;
+}
+
 struct backup_run *backup_run_start(const struct backup_run_options *o, struct backup_schedule *s,
                                     const struct backup_info *state)
 {
@@ -88,12 +103,13 @@ struct backup_run *backup_run_start(const struct backup_run_options *o, struct b
     run->schedule = *s;
     *s = (struct backup_schedule){0};
     run->state = *state;
-    run->began_ms = run->copier_seen_ms = clock_now_ms();
-    run->refs = 3; /* The caller and each thread hold a reference. */
+    run->began_ms = run->watcher_seen_ms = run->copier_seen_ms = clock_now_ms();
+    run->refs = 4; /* The caller and each thread hold a reference. */
     pthread_mutex_init(&run->lock, NULL);
     pthread_cond_init(&run->changed, NULL);
     detached_thread_start(run_keeper_thread, run);
     detached_thread_start(run_copier_thread, run);
+    detached_thread_start(run_watcher_thread, run);
     return run;
 }
 
@@ -108,6 +124,9 @@ static void run_report_stalls(const struct backup_run *run, struct backup_report
     if (now_ms - run->copier_seen_ms > STALL_MS + (uint64_t)run->schedule.log_interval_ms)
         error_set(&report->copier_failure, E_TIMEOUT,
                   "the copy of the log is over a minute behind");
+    if (now_ms - run->watcher_seen_ms > 2 * (uint64_t)STALL_MS)
+        error_set(&report->watcher_failure, E_TIMEOUT,
+                  "the check that the backups still exist has not finished for two minutes");
 }
 
 struct backup_report backup_run_update(struct backup_run *run, const struct backup_info *state)
@@ -118,6 +137,15 @@ struct backup_report backup_run_update(struct backup_run *run, const struct back
     run_report_stalls(run, &report);
     pthread_mutex_unlock(&run->lock);
     return report;
+}
+
+struct buf backup_run_take_successor_view(struct backup_run *run)
+{
+    pthread_mutex_lock(&run->lock);
+    const struct buf view = run->successor_view;
+    run->successor_view = (struct buf){0};
+    pthread_mutex_unlock(&run->lock);
+    return view;
 }
 
 void backup_run_stop(struct backup_run *run)

@@ -2,6 +2,7 @@
 #ifndef LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_INTERNAL_H
 #define LOGSHIP_MASTER_BACKUPS_BACKUP_RUN_INTERNAL_H
 
+#include "history/archive/upload.h"
 #include "master/backups/backup_run.h"
 
 #include <pthread.h>
@@ -19,9 +20,12 @@ struct backup_run {
         current; /* The backup that the copier should extend. Its name is "" if there is none. */
     struct backup_name
         dead_end; /* A backup that the copier cannot extend, so that the keeper must take another. */
-    uint64_t copied_revision; /* The end of the copied log, or 0 until the copier has found it. */
-    /* The monotonic times at which the run began, and at which the copier last finished an attempt. */
-    uint64_t began_ms, copier_seen_ms;
+    struct log_copy copy; /* The end of the copied log, or zeros until the copier has found it. */
+    struct digest names;  /* The sum of the names of the backups that the keeper has last listed. */
+    bool is_stale; /* The watcher has seen a change, so the keeper must list the backups again. */
+    struct buf successor_view;
+    /* The monotonic times at which the run began, and at which the copier and the watcher last finished an attempt. */
+    uint64_t began_ms, copier_seen_ms, watcher_seen_ms;
     unsigned copier_wakeups; /* The keeper increments this to end the copier's pause. */
 };
 
@@ -34,9 +38,11 @@ void backup_run_note(struct backup_run *run, struct error *failure, int rc,
 /* Returns the last entry that is both committed and on this master's disk. */
 uint64_t backup_run_last_entry(const struct backup_run *run);
 int64_t backup_run_now_ms(const struct backup_run *run);
+void backup_run_sum_name(struct digest *sum, const struct backup_name *name);
 
-/* The bodies of the two threads. Each returns when the run is stopped. */
+/* The bodies of the three threads. Each returns when the run is stopped. */
 void backup_keeper_run(struct backup_run *run, struct archive *a);
 void log_copier_run(struct backup_run *run, struct archive *a);
+void location_watcher_run(struct backup_run *run, struct archive *a);
 
 #endif

@@ -5,13 +5,16 @@
 #include "api/server/core_access.h"
 #include "api/server/reply.h"
 #include "base/mem.h"
+#include "history/archive/authorship.h"
 #include "history/archive/listing.h"
 #include "history/archive/plan.h"
+#include "history/archive/shared_sweep.h"
 #include "history/backup/schedule_secret.h"
 #include "master/backups/detached_thread.h"
 #include "master/endpoints/endpoints.h"
 #include "master/keys/keyring.h"
 #include "master/keys/keys_endpoint.h"
+#include "master/sites/sites.h"
 
 #include <sodium.h>
 
@@ -45,6 +48,8 @@ struct backups_request {
         offered_key; /* For ACTION_RESUME, the key that the client has derived from its passphrase. */
     bool has_checked_key, is_paused;
     uint64_t revision; /* The cluster's revision. */
+    struct branch_path path;
+    bool all_sites_follow;
     struct command *command;
     struct buf json;
     struct error err;
@@ -70,6 +75,19 @@ static void backups_finish(struct backups_request *b)
 
 /* --- On a thread --- */
 
+/* Once all sites follow this one, a rival has yielded, and an unknown author is none of them. */
+static int backups_check_author(struct backups_request *b, struct archive *a,
+                                const struct archived_backup *later)
+{
+    const struct lineage own = {b->path, b->schedule.restored_ms};
+    buf_auto struct buf view = BUF_INIT;
+    struct author author;
+    int rc = authorship_find(a, later, &own, &author, &view, &b->err);
+    if (rc || author.kind == AUTHOR_RESTORED_COPY) return rc;
+    if (author.kind != AUTHOR_SUCCESSOR && b->all_sites_follow) return 0;
+    return authorship_explain(&author, later->name.text, &b->err);
+}
+
 static int backups_delete(struct backups_request *b, struct archive *a, const struct inventory *c)
 {
     const struct archived_backup *found = inventory_find(c, b->name);
@@ -79,13 +97,18 @@ static int backups_delete(struct backups_request *b, struct archive *a, const st
     bool is_last = found == &c->backups[c->count - 1] && found->state != BACKUP_DAMAGED;
     bool is_needed = is_last || found == plan_current(c, &b->schedule) ||
                      found == plan_newest(c, BACKUP_VERIFIED);
-    /* A backup that is ahead of the cluster is of a restored copy, and prevents further backups. */
+    /* A backup that is ahead of the cluster is not its own, and prevents further backups. */
     if (is_needed && found->name.revision <= b->revision + REVISIONS_AHEAD_MIN)
         return error_set(&b->err, E_CONFLICT,
                          "%s is still needed; take a newer backup with 'logship backup now' first",
                          b->name);
-    record_write_json(&b->json, RECORD(FIELD_TEXT("deleted", b->name)));
-    return archive_delete(a, b->name, &b->err);
+    struct backup_name held_by = {0};
+    int rc = found->name.revision > b->revision ? backups_check_author(b, a, found) : 0;
+    if (!rc) rc = archive_delete(a, b->name, &b->err);
+    if (!rc) rc = shared_sweep(a, b->edge->core->options.cluster, &held_by, &b->err);
+    record_write_json(&b->json, RECORD(FIELD_TEXT("deleted", b->name),
+                                       OMIT_EMPTY(FIELD_TEXT("historyHeldBy", held_by.text))));
+    return rc;
 }
 
 static int backups_list(struct backups_request *b, struct archive *a, struct inventory *c)
@@ -230,6 +253,8 @@ static void backups_on_core(struct gate_query *q, struct system *s)
     struct object *secret = schedule_secret_find(w);
     istr ns = istr_of(SCHEDULE_NAMESPACE);
     b->revision = w->revision;
+    b->path = site_view_path(sites_view(b->edge->core->sites));
+    b->all_sites_follow = sites_all_follow(b->edge->core->sites);
     b->is_paused = secret && schedule_secret_is_paused(secret);
     b->err.code = b->action == ACTION_SCHEDULE ? backups_check_versions(b->edge->core, &b->err)
                                                : backups_read_schedule(b, secret);

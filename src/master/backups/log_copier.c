@@ -39,7 +39,7 @@ static int copier_copy(struct copier *c, struct error *err)
     if (rc) return rc;
     pthread_mutex_lock(&run->lock);
     run->report.copied_ms = now_ms;
-    run->copied_revision = c->copy.end.revision;
+    run->copy = c->copy;
     pthread_mutex_unlock(&run->lock);
     return keys_rc;
 }

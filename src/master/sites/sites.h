@@ -122,6 +122,8 @@ void sites_put_evidence(const struct sites *s, struct buf *packed);
  * over, this master stops writing and follows that site. Returns the name of the site that leads according to the
  * evidence, or NULL unless that is another branch of this cluster's log. */
 istr sites_hear_evidence(struct sites *s, struct str packed);
+/* Returns whether this master votes, and has followers that all answer and are on its branch. */
+bool sites_all_follow(const struct sites *s);
 
 /* --- For the masters of other sites --- */
 
