@@ -1,12 +1,13 @@
 #include "history/archive/schedule.h"
 
-#include "proto/codec/base64.h"
-#include "proto/object/edit.h"
+#include "history/archive/private_secret.h"
 #include "proto/record/layout.h"
 
 #include <sodium.h>
 
-#define SCHEDULE_TYPE "logship.io/backup-schedule"
+static const struct private_secret schedule_secret = {.type = "logship.io/backup-schedule",
+                                                      .key = "schedule"};
+
 enum { LOG_INTERVAL_MIN_MS = 100, LOG_INTERVAL_MAX_MS = 3600 * 1000, SCHEDULE_KEEP_MAX = 10000 };
 #define SCHEDULE_AGE_MAX_S ((int64_t)100 * 366 * 24 * 3600)
 
@@ -74,68 +75,26 @@ int schedule_read(struct str bytes, struct backup_schedule *out, struct error *e
     return rc ? rc : schedule_check(out, err);
 }
 
-static struct envelope_key schedule_key(const unsigned char seal_key[SEAL_KEY_BYTES])
-{
-    struct envelope_key key = {0};
-    crypto_kdf_derive_from_key(key.bytes, sizeof key.bytes, 1, "schedule", seal_key);
-    return key;
-}
-
-/* Returns an encrypted copy of a Secret's body, with `plain` as its only value. */
-static struct doc *schedule_seal(struct mp body, struct str plain, const struct seal_keys *keys)
-{
-    const struct envelope_key key = schedule_key(keys->keys[0]);
-    buf_auto struct buf sealed = BUF_INIT, text = BUF_INIT, out = BUF_INIT;
-    envelope_seal(&key, SCHEDULE_TYPE, plain, &sealed);
-    base64_encode(buf_str(&sealed), &text);
-    record_write(&out, FIELD_EDIT(NULL, body, FIELD_MAP("data", FIELD_TEXT("schedule", &text))));
-    return seal_encrypt(keys, doc_from_buf(&out), NULL);
-}
-
 struct doc *schedule_to_secret(const struct backup_schedule *s, const struct seal_keys *keys)
 {
     buf_auto struct buf plain = BUF_INIT, body = BUF_INIT;
     schedule_write(s, &plain);
-    record_write(&body,
-                 RECORD(FIELD_MAP("metadata", FIELD_NONE), FIELD_TEXT("type", SCHEDULE_TYPE)));
-    return schedule_seal(mp_read_buf(&body), buf_str(&plain), keys);
-}
-
-/* Decrypts the value of a Secret that seal_decrypt has returned. Returns the position of the seal key that fits, or -1
- * if none does. */
-static int schedule_unseal(const struct object *opened, const struct seal_keys *keys,
-                           struct buf *plain)
-{
-    buf_auto struct buf sealed = BUF_INIT;
-    if (!opened || !base64_decode(mp_str(doc_path(opened->body, "data.schedule")), &sealed))
-        return -1;
-    for (unsigned i = 0; i < keys->count; i++) {
-        const struct envelope_key key = schedule_key(keys->keys[i]);
-        if (!envelope_open(&key, SCHEDULE_TYPE, buf_str(&sealed), plain, NULL)) return (int)i;
-    }
-    return -1;
+    record_write(&body, RECORD(FIELD_MAP("metadata", FIELD_NONE)));
+    return private_secret_seal(&schedule_secret, keys, mp_read_buf(&body), buf_str(&plain));
 }
 
 int schedule_from_secret(struct object *secret, const struct seal_keys *keys,
                          struct backup_schedule *out, struct error *err)
 {
     buf_auto struct buf plain = BUF_INIT;
-    struct object *opened = seal_decrypt(keys, secret, NULL);
-    int position = schedule_unseal(opened, keys, &plain);
-    if (opened) object_unref(opened);
     *out = (struct backup_schedule){0};
-    if (position >= 0) return schedule_read(buf_str(&plain), out, err);
+    if (private_secret_open(&schedule_secret, keys, secret, &plain) >= 0)
+        return schedule_read(buf_str(&plain), out, err);
     return error_set(err, E_CORRUPT,
                      "the Secret with the backup schedule was edited, or is of another cluster");
 }
 
 struct doc *schedule_reencrypt(struct object *secret, const struct seal_keys *keys)
 {
-    buf_auto struct buf plain = BUF_INIT;
-    struct object *opened = keys->count > 1 ? seal_decrypt(keys, secret, NULL) : NULL;
-    struct doc *body = schedule_unseal(opened, keys, &plain) > 0
-                           ? schedule_seal(doc_root(opened->body), buf_str(&plain), keys)
-                           : NULL;
-    if (opened) object_unref(opened);
-    return body;
+    return private_secret_reencrypt(&schedule_secret, keys, secret);
 }
