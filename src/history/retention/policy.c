@@ -101,6 +101,36 @@ int keep_policy_parse(const char *text, struct keep_policy *out, struct error *e
     return rc;
 }
 
+static const struct keep_rule *policy_find_rule(const struct keep_policy *p,
+                                                const struct kind *kind)
+{
+    for (unsigned i = 0; i < p->rule_count; i++)
+        if (p->rules[i].kind == kind) return &p->rules[i];
+    return NULL;
+}
+
+/* Under a size limit, a rule protects its changes at the cost of the others, so any change of such a rule counts. */
+static bool policy_keeps_less_of(const struct keep_policy *p, const struct keep_policy *other,
+                                 const struct kind *kind)
+{
+    const struct keep_rule *own = policy_find_rule(p, kind),
+                           *theirs = policy_find_rule(other, kind);
+    const int64_t own_ms = own ? own->age_ms : p->age_ms,
+                  their_ms = theirs ? theirs->age_ms : other->age_ms;
+    return own_ms < their_ms || (p->bytes && (own_ms != their_ms || !own != !theirs));
+}
+
+bool keep_policy_keeps_less(const struct keep_policy *p, const struct keep_policy *other)
+{
+    bool less =
+        p->age_ms < other->age_ms || (p->bytes && (!other->bytes || p->bytes < other->bytes));
+    for (unsigned i = 0; i < p->rule_count; i++)
+        less |= policy_keeps_less_of(p, other, p->rules[i].kind);
+    for (unsigned i = 0; i < other->rule_count; i++)
+        less |= policy_keeps_less_of(p, other, other->rules[i].kind);
+    return less;
+}
+
 const struct kept_rule *keep_policy_find_cut(const struct keep_policy *p, const struct past_drop *d,
                                              int64_t now_ms)
 {
