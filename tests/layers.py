@@ -183,8 +183,8 @@ FOLDERS = {
     ],
 
     "master": [
-        "settings",
         "members",
+        "settings",
         ".",
         "queries",
         "sites",
@@ -193,6 +193,7 @@ FOLDERS = {
         "nodes",
         "endpoints",
         "keys",
+        "cluster_settings",
         "site_endpoints",
         "address",
         "join",

@@ -58,6 +58,7 @@ const struct plain_path plain_paths[] = {
     {.path = "/logship/masters", .by_master = MASTER_MASTERS, .refuses_with_message = true},
     {.path = "/logship/keys", .by_master = MASTER_KEYS},
     {.path = "/logship/address", .by_master = MASTER_ADDRESS},
+    {.path = "/logship/settings", .by_master = MASTER_SETTINGS},
     {.path = "/logship/sites", .by_master = MASTER_SITES},
     {.path = "/logship/site-link", .by_master = MASTER_SITE_LINK, .streams = true},
     {.path = "/logship/join", .by_master = MASTER_JOIN, .open = true, .takes_body = true},

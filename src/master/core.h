@@ -219,6 +219,8 @@ struct core {
     struct scrub_job *scrub;
     struct erasure_job *erasure;
     struct retention_job *retention;
+    /* No drop may be planned, because some master may want to keep more (master/settings/settings_rules.h). */
+    bool holds_history;
     struct compression_job *compression;
     /* Whether an erasure, the retention job, compression or make_room is rewriting files. */
     bool rewrites_files;

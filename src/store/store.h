@@ -28,6 +28,7 @@
  *   ballast          Reserved space that is freed when the disk is full, so that writes in progress still fit.
  *                    It is reserved again when there is enough space.
  *   site             Whether the master votes or follows another site (history/sites/site_file.h).
+ *   settings         An encrypted copy of the cluster's settings (master/cluster_settings/settings_file.h).
  *   lost-N/          A backup with the changes that were lost when another site was promoted.
  *   backup           Exists only in a backup and describes its contents (history/backup/backup_info.h). A backup
  *                    can be read, but no master can run on it.

@@ -1,7 +1,7 @@
 /* Routes commands through the actors' mailboxes and decides them, on the leader. */
 #include "actors/admission/addresses/service_range.h"
 #include "actors/admission/quotas/quota.h"
-#include "actors/system/sites_secret.h"
+#include "actors/system/reserved_secrets.h"
 #include "actors/system/system_internal.h"
 #include "base/mem.h"
 #include "base/trace.h"
@@ -264,20 +264,19 @@ static bool system_has_room(struct system *s, const struct command *c)
     const struct object *o =
         c->op == COMMAND_UPDATE ? world_get(s->world, c->kind, c->ns, str_of(c->name)) : NULL;
     if (o && o->deleted_s) return true;
-    /* A handover to another site is a way out of a full disk. */
-    if (sites_secret_is_target(s->world, c)) return true;
+    /* A handover to another site and a shorter retention are ways out of a full disk. */
+    if (reserved_secret_of_command(s->world, c)) return true;
     return s->space == SYSTEM_SPACE_LOW && c->kind != kind_event &&
            (!request_id_is_given(&c->request) || command_is_vital(c));
 }
 
 void system_send(struct system *s, struct command *c)
 {
+    const struct reserved_secret *reserved = reserved_secret_of_command(s->world, c);
     if (strlen(c->name) > ACTOR_NAME_MAX) {
         command_refuse(c, 404, "NotFound", "no object has a name that is so long");
-    } else if (c->api_version && sites_secret_is_target(s->world, c)) {
-        command_refuse(c, 403, "Forbidden",
-                       "this Secret lists the cluster's sites, so only 'logship follow', 'switch', "
-                       "'promote' and 'site' change it");
+    } else if (reserved && c->api_version) {
+        command_refuse(c, 403, "Forbidden", reserved->refusal);
     } else if (c->dry_run) {
         system_route(s, c); /* A dry run writes nothing, so any master may decide it. */
     } else if (!s->leads) {

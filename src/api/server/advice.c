@@ -119,6 +119,17 @@ static const char *const texts[ADVICE_COUNT] = {
     [ADVICE_START_UNHEARD] = "Start {}, or replace it if it is lost",
     /* test_status.Masters.test_masters_that_differ_in_what_they_keep */
     [ADVICE_SAME_KEEP_PAST] = "Start all masters with the same option",
+    /* test_settings.Options.test_options_are_adopted_and_differences_are_named */
+    [ADVICE_AGREE_ON_SETTING] = "Set it for all with 'logship settings apply -f FILE', or start "
+                                "all masters with the same option",
+    /* test_settings.Options.test_up_with_a_file_and_a_change_that_needs_a_restart */
+    [ADVICE_RESTART_FOR_SETTINGS] = "Restart it, but only one master at a time",
+    /* test_settings.Installed.test_a_lockout_is_repaired_on_a_master */
+    [ADVICE_STOP_IGNORING_SETTINGS] =
+        "Once they are repaired, restart it without --ignore-cluster-settings",
+    /* test_settings.Changes.test_a_setting_that_cannot_take_effect_is_reported */
+    [ADVICE_CORRECT_SETTINGS] =
+        "Remove that cause, or correct them with 'logship settings apply -f FILE'",
     /* test_keep_past.KeepPast.test_a_wrong_name_of_a_custom_kind_drops_nothing */
     [ADVICE_CORRECT_RESOURCE] = "Write {} there",
     /* test_keep_past.KeepPast.test_a_wrong_name_of_a_custom_kind_drops_nothing */

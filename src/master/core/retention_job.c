@@ -213,7 +213,10 @@ static const char *who_differs(struct retention_job *job, unsigned *agreeing)
     *agreeing = 1;
     for (uint64_t slot = 1; slot <= core->members.count; slot++) {
         const struct member *p = members_get(&core->members, slot);
-        if (!p || (!p->up && !p->heard_ms)) continue;
+        /* A master that is down will take up changed settings, so core->holds_history speaks for it. */
+        bool follows_settings = p && !p->up && p->peer_status.settings[0] &&
+                                !keep_policy_same(p->peer_status.keep_past, job->policy.text);
+        if (!p || (!p->up && !p->heard_ms) || follows_settings) continue;
         if ((p->up && !p->known) || !keep_policy_same(p->peer_status.keep_past, job->policy.text))
             return core_member_name(core, slot);
         ++*agreeing;
@@ -254,7 +257,7 @@ static bool masters_agree(struct retention_job *job)
                            unheard);
     else
         health_problem_clear(&core->health_problems, HEALTH_KEEP_PAST_DIFFERS);
-    return !other && known && agreeing >= members_majority(&core->members);
+    return !other && !core->holds_history && known && agreeing >= members_majority(&core->members);
 }
 
 /* Returns the CRD that `key` names by its singular or short name instead of its plural, or NULL. */

@@ -30,7 +30,8 @@ struct endpoints {
     atomic_uint history_query_ms; /* The search time of a history query, or 0 for the default. */
     /* The state of the cluster's address on this master. Use it only on the core thread. */
     const struct cluster_address *address;
-    const struct lost_log *lost; /* It may be NULL. */
+    const struct lost_log *lost;       /* It may be NULL. */
+    struct cluster_settings *settings; /* Use it only on the core thread. */
 };
 /* Registers the handlers in the options of an API server. `e` must outlive that server. */
 void endpoints_attach(struct endpoints *e, struct api_options *options);

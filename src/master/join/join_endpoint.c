@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "base/rate_limit.h"
 #include "base/trace.h"
+#include "master/cluster_settings/cluster_settings.h"
 #include "master/endpoints/endpoints.h"
 #include "master/join/join_rules.h"
 #include "master/keys/key_transfer.h"
@@ -34,6 +35,7 @@ struct join_job {
     struct gate_query query;
     struct inbox_task task;
     struct keyring *keyring;
+    const struct cluster_settings *settings;
     struct request *request; /* The API request, which owns this job. */
     struct buf body;         /* The parsed request body, which `asked` points into. */
     struct csr *csr;
@@ -120,8 +122,7 @@ static int join_put_answer(struct join_job *j, struct error *err)
     if (!rc && gets_keys) rc = key_transfer_put(k, &keys, err);
     if (!rc && j->asked.follows) rc = put_view(k->core, &view, err);
     if (rc) return rc;
-    for (const char *const *word = k->options->shared; word && *word; word++)
-        record_list_add(&options, FIELD_TEXT(NULL, *word));
+    cluster_settings_put_inherited(j->settings, &options);
     if (j->plan.verb == MEMBER_REPLACE) add_first_lists(k, &options);
     record_write_json(
         &j->json,
@@ -444,6 +445,7 @@ void join_endpoint_serve(struct request *r)
         struct error err = {0};
         j->query = (struct gate_query){.on_core = join_decide_on_core, .done = join_decided};
         j->keyring = e->keyring;
+        j->settings = e->settings;
         j->request = request_ref(r);
         r->state = j;
         r->state_free = join_job_free;

@@ -3,6 +3,7 @@
 #include "base/trace.h"
 #include "history/archive/schedule.h"
 #include "history/backup/schedule_secret.h"
+#include "master/settings/stored_settings.h"
 #include "master/sites/sites.h"
 
 #include <openssl/evp.h>
@@ -162,7 +163,9 @@ size_t key_change_old_secrets(struct keyring *k, void (*each)(void *ctx, const s
     size_t count = 0;
     struct actor *a = k->seal.count > 1 ? world_first(k->core->world, kind_secret, NULL) : NULL;
     for (; a; a = world_next(a, NULL)) {
-        if (!a->object || !seal_uses_old_key(&k->seal, a->object)) continue;
+        /* Clients cannot write a reserved Secret, so the leader encrypts it again by itself. */
+        if (!a->object || reserved_secret_of(a->object) || !seal_uses_old_key(&k->seal, a->object))
+            continue;
         if (each) each(ctx, a->object);
         count++;
     }
@@ -173,6 +176,14 @@ static bool schedule_needs_old_key(struct keyring *k)
 {
     struct object *secret = schedule_secret_find(k->core->world);
     struct doc *body = secret ? schedule_reencrypt(secret, &k->seal) : NULL;
+    doc_unref(body);
+    return body != NULL;
+}
+
+static bool settings_need_old_key(struct keyring *k)
+{
+    struct object *secret = settings_secret_find(k->core->world);
+    struct doc *body = secret ? private_secret_reencrypt(&settings_secret, &k->seal, secret) : NULL;
     doc_unref(body);
     return body != NULL;
 }
@@ -192,6 +203,8 @@ int key_change_retire(struct keyring *k, enum key_kind kind, struct error *err)
     if (old) return error_set(err, E_BUSY, "%zu Secrets are still sealed with an old key", old);
     if (kind == KEYS_SEAL && schedule_needs_old_key(k))
         return error_set(err, E_BUSY, "the backup schedule is still encrypted with an old key");
+    if (kind == KEYS_SEAL && settings_need_old_key(k))
+        return error_set(err, E_BUSY, "the cluster's settings are still encrypted with an old key");
     const char *follower =
         sites_find_outdated_follower(k->core->sites, world_changed(k->core->world, kind_secret));
     if (follower)

@@ -15,7 +15,7 @@
 #include "proto/log/features.h"
 #include "proto/log/past_drop.h"
 
-enum { PEER_HOST_MAX = 72, PEER_ADDRESS_MAX = 264 };
+enum { PEER_HOST_MAX = 72, PEER_ADDRESS_MAX = 264, SETTINGS_REPORT_TEXT = 1664 };
 
 enum key_kind { KEYS_AUTHORITY, KEYS_ACCOUNT, KEYS_SEAL, KEY_KINDS };
 enum { PEER_KEYS_MAX = 8 };
@@ -64,6 +64,8 @@ struct peer_status {
     /* The address in that setting, whether it is a floating one, and whether the sender holds it now. */
     char cluster_address[PEER_ADDRESS_MAX];
     bool address_floats, holds_address;
+    /* The sender's options (master/settings/settings_report.h). */
+    char settings[SETTINGS_REPORT_TEXT];
 };
 
 /* Returns whether the version that the sender runs has the feature. */

@@ -10,6 +10,7 @@
 #include "base/trace.h"
 #include "master/address/address_endpoint.h"
 #include "master/backups/backups_endpoint.h"
+#include "master/cluster_settings/settings_endpoint.h"
 #include "master/endpoints/endpoints.h"
 #include "master/join/join_endpoint.h"
 #include "master/keys/keys_endpoint.h"
@@ -71,11 +72,13 @@ static int edge_open_api(struct edge *e)
     options.front_proxy = &e->m->front_proxy;
     options.webhook_failures = &e->m->extensions.failures;
     options.metrics = e->m->request_metrics;
-    e->endpoints = (struct endpoints){&e->m->core,         e->m->store,    e->m->past,  &e->loop,
-                                      &e->inbox,           options.gate,   &e->m->keys, &e->joining,
-                                      o->history_query_ms, &e->m->address, &e->m->lost};
+    e->endpoints =
+        (struct endpoints){&e->m->core,         e->m->store,    e->m->past,  &e->loop,
+                           &e->inbox,           options.gate,   &e->m->keys, &e->joining,
+                           o->history_query_ms, &e->m->address, &e->m->lost, &e->m->settings};
     endpoints_attach(&e->endpoints, &options);
     options.master_handlers[MASTER_SCHEDULED_BACKUPS] = backups_endpoint_serve;
+    options.master_handlers[MASTER_SETTINGS] = settings_endpoint_serve;
     options.master_handlers[MASTER_SITES] = sites_endpoint_serve;
     options.master_handlers[MASTER_SITE_LINK] = site_link_serve;
     if (o->manages_keys) {

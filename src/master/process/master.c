@@ -67,6 +67,7 @@ static void loop_check(uv_check_t *check)
 {
     struct master *m = container_of(check, struct master, check);
     if (core_turn(&m->core)) uv_async_send(&m->wake);
+    cluster_settings_turn(&m->settings);
     uint64_t ms = core_wake_in_ms(&m->core);
     if (!ms) {
         uv_timer_stop(&m->alarm);
@@ -76,24 +77,20 @@ static void loop_check(uv_check_t *check)
     uv_timer_start(&m->alarm, loop_alarm, ms, 0);
 }
 
-static void loop_options_changed(struct master *m)
-{
-    struct error err = {0};
-    if (settings_effects_change(m, &m->options.given, &err)) trace_warn("settings", "%s", err.text);
-}
-
 static void loop_heartbeat(uv_timer_t *timer)
 {
     ACTIVITY("job", "maintenance");
     struct master *m = container_of(timer, struct master, heartbeat);
     wipe_stack();
     watchdog_tick(m->watchdog);
+    cluster_settings_tick(&m->settings);
     core_tick(&m->core);
     keyring_tick(&m->keys);
     cluster_address_tick(&m->address);
     certificate_files_tick(&m->certificates, &m->core);
     master_audit_tick(m->audit, &m->core);
-    if (option_files_tick(&m->option_files, &m->core)) loop_options_changed(m);
+    if (option_files_tick(&m->option_files, &m->core))
+        cluster_settings_options_changed(&m->settings);
     extension_watch_tick(&m->extensions, &m->core);
     if (!m->core.stopping) reach_watch_tick(&m->reach, &m->core);
     if (!m->core.stopping) site_ports_tick(m->site_ports);
@@ -167,6 +164,24 @@ static void loop_open_handles(struct master *m)
 }
 
 /* --- Startup --- */
+
+static int loop_use_settings(struct cluster_settings *c, const struct settings *s,
+                             struct error *err)
+{
+    return settings_effects_change(container_of(c, struct master, settings), s, err);
+}
+
+static int loop_open_settings(struct master *m, struct error *err)
+{
+    int rc = option_files_open(&m->option_files, &m->options, err);
+    if (rc) return rc;
+    m->settings.options = &m->options;
+    m->settings.keys = &m->keys.seal;
+    m->settings.core = &m->core;
+    m->settings.put_into_effect = loop_use_settings;
+    cluster_settings_open(&m->settings);
+    return settings_effects_start(m, &m->settings.started, err);
+}
 
 static int loop_open_store(struct master *m, struct error *err)
 {
@@ -356,6 +371,7 @@ static int loop_open_core(struct master *m, struct error *err)
     rc = core_start(&m->core, err);
     m->keys.core = &m->core;
     m->keys.changed = loop_keys_changed;
+    if (!rc) cluster_settings_update(&m->settings);
     if (!rc) cluster_address_open(&m->address, &m->keys, m->loop);
     if (!rc) keyring_tick(&m->keys);
     return rc;
@@ -381,8 +397,7 @@ static int loop_open(struct master *m, struct error *err)
     int rc = keyring_open(&m->keys, &m->options, err);
     if (!rc) rc = loop_open_tls(m, err);
     if (!rc) rc = loop_open_extensions(m, err);
-    if (!rc) rc = option_files_open(&m->option_files, &m->options, err);
-    if (!rc) rc = settings_effects_start(m, &m->options.given, err);
+    if (!rc) rc = loop_open_settings(m, err);
     if (!rc) rc = loop_open_store(m, err);
     if (rc) return rc;
     rc = loop_open_core(m, err);

@@ -5,6 +5,7 @@
 
 #include "master/address/cluster_address.h"
 #include "master/backups/backup_job.h"
+#include "master/cluster_settings/cluster_settings.h"
 #include "master/core.h"
 #include "master/endpoints/endpoints.h"
 #include "master/keys/keyring.h"
@@ -54,6 +55,7 @@ struct master {
     struct extension_watch extensions;
     struct reach_watch reach;
     struct option_files option_files;
+    struct cluster_settings settings;
     struct settings_effects effects;
     struct directory_format directory_format;
     struct store *store;

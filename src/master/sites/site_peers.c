@@ -65,6 +65,15 @@ bool site_peer_shares_branch(const struct sites *s, const struct site_peer *p)
     return p->heard_ms && p->report.branch == site_view_branch(&s->file.view)->id;
 }
 
+void sites_each_settings_report(const struct sites *s, site_settings_fn *each, void *arg)
+{
+    for (unsigned i = 0; s && i < s->peer_count; i++) {
+        const struct site_peer *p = &s->peers[i];
+        if (s->core->follows || site_master_follows(&s->file.view, &p->at))
+            each(arg, &p->at, p->report.settings, site_peer_is_live(s, p));
+    }
+}
+
 const char *sites_leader_node_address(const struct sites *s)
 {
     for (unsigned i = 0; s && i < s->peer_count; i++) {
@@ -189,6 +198,7 @@ void sites_describe(struct sites *s, struct site_report *r)
         .loss = s->file.loss};
     site_fitness_describe(s, &r->fitness);
     memcpy(r->cluster, core->world->cluster, sizeof r->cluster);
+    memcpy(r->settings, own->settings, sizeof r->settings);
     memcpy(r->at.api, own->api_address, sizeof r->at.api);
     memcpy(r->at.node, own->node_address, sizeof r->at.node);
     snprintf(r->at.peer, sizeof r->at.peer, "%s",

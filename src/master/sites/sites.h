@@ -93,6 +93,10 @@ bool sites_allow_member_changes(const struct sites *s);
 void sites_await_revision(struct sites *s, uint64_t revision, quorum_read_fn *done, void *arg);
 /* Returns the address at which the leader of another site accepts nodes, or NULL if it is unknown. */
 const char *sites_leader_node_address(const struct sites *s);
+/* Calls `each` for every master outside this one's quorum, with its last settings report, or "" if it has sent none. */
+typedef void site_settings_fn(void *arg, const struct site_master *at, const char *report,
+                              bool is_live);
+void sites_each_settings_report(const struct sites *s, site_settings_fn *each, void *arg);
 /* Returns this master's view, which is empty if the cluster has only ever had one site. */
 const struct site_view *sites_view(const struct sites *s);
 /* Returns the name of this master's site, or "" if the view does not say. */

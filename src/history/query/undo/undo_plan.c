@@ -1,7 +1,7 @@
 /* The undo query plans how to revert a set of changes. For each object it returns the current version, the desired
  * version, and the fields that stay because others have changed them since (history/versions/revert.h). The query
  * changes nothing. Clients apply the plan with ordinary requests, under their own permissions. */
-#include "actors/system/sites_secret.h"
+#include "actors/system/reserved_secrets.h"
 #include "base/mem.h"
 #include "history/query/cause.h"
 #include "history/query/change_json.h"
@@ -250,9 +250,10 @@ static int decide(struct story *s)
     revert_finish(&s->revert, mp_read_buf(&s->now), &s->wanted, note_stay, s);
     if (s->erased && (s->existed || s->wanted.len)) s->reason = "old values of it were erased";
     if (s->rc || s->reason || is_as_wanted(s)) return s->rc;
-    if (sites_secret_is(s->state)) {
+    const struct reserved_secret *reserved = reserved_secret_of(s->state);
+    if (reserved) {
         s->on_purpose = true;
-        s->reason = "it lists the cluster's sites: use 'logship switch' or 'logship site'";
+        s->reason = reserved->undo_hint;
         return 0;
     }
     if (s->wanted.len)

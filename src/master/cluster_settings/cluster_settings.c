@@ -1,0 +1,261 @@
+#include "master/cluster_settings/cluster_settings.h"
+
+#include "actors/system/reserved_secrets.h"
+#include "base/mem.h"
+#include "base/trace.h"
+#include "master/cluster_settings/settings_peers.h"
+#include "master/cluster_settings/settings_problems.h"
+
+#include <inttypes.h>
+
+enum { SETTINGS_RETRY_MS = 1000 };
+
+/* --- This master's values --- */
+
+/* The removal of an option matters only while the cluster has a value that was adopted from it. */
+static void describe_options(struct cluster_settings *c)
+{
+    struct settings_report *r = &c->report;
+    uint64_t given = 0;
+    for (enum setting i = 0; i < SETTING_COUNT; i++) {
+        const char *text = c->options->given.of[i];
+        r->given[i] = text ? setting_digest(text) : 0;
+        if (text) given |= setting_bit(i);
+    }
+    r->revision = c->file.revision;
+    r->ignores_cluster = c->options->ignores_cluster_settings;
+    r->withdrawn = c->file.options & ~given & stored_settings_adopted(&c->file.stored);
+    c->is_unsaved |= c->file.options != (given | r->withdrawn);
+    c->file.options = given | r->withdrawn;
+}
+
+static void log_superseded_options(const struct cluster_settings *c)
+{
+    const uint64_t superseded = settings_superseded(&c->file.stored, &c->report);
+    for (enum setting i = 0; i < SETTING_COUNT; i++)
+        if (superseded & setting_bit(i))
+            trace_info("settings",
+                       "--%s has no effect, because 'logship settings apply' has superseded it",
+                       setting_rows[i].option);
+}
+
+/* An option can contradict a stored setting of its group. The master then takes that whole group from its options,
+ * which were checked at its start, so that the other settings still take effect. */
+static int find_usable_values(const struct cluster_settings *c, struct settings *out,
+                              struct error *err)
+{
+    const uint64_t overridden = settings_overridden(&c->file.stored, &c->report);
+    const int rc = settings_check(&c->merged, err);
+    unsigned groups = 0;
+    for (enum setting i = 0; rc && i < SETTING_COUNT; i++)
+        if (overridden & setting_bit(i) && setting_rows[i].group &&
+            !(setting_rows[i].traits & SETTING_MAY_DIFFER))
+            groups |= 1u << setting_rows[i].group;
+    for (enum setting i = 0; i < SETTING_COUNT; i++)
+        settings_set(out, i,
+                     groups & 1u << setting_rows[i].group ? c->options->given.of[i]
+                                                          : c->merged.of[i]);
+    if (c->held & setting_bit(SETTING_TERMINATED_POD_GC_THRESHOLD))
+        settings_set(out, SETTING_TERMINATED_POD_GC_THRESHOLD, "0");
+    return rc;
+}
+
+void cluster_settings_open(struct cluster_settings *c)
+{
+    struct error err = {0};
+    if (settings_file_read(c->options->dir, c->keys, &c->file, &err))
+        trace_warn("settings", "uses only its options until it has read the log: %s", err.text);
+    describe_options(c);
+    settings_merge(&c->file.stored, &c->report, &c->options->given, &c->merged);
+    log_superseded_options(c);
+    if (find_usable_values(c, &c->started, &err) && settings_check(&c->started, &err))
+        for (enum setting i = 0; i < SETTING_COUNT; i++)
+            settings_set(&c->started, i, c->options->given.of[i]);
+    c->needs_merge = true;
+}
+
+static void use_merged_values(struct cluster_settings *c)
+{
+    settings_auto struct settings usable = {0};
+    struct error err = {0};
+    c->failure.code = find_usable_values(c, &usable, &c->failure);
+    if ((!c->failure.code || !settings_check(&usable, &err)) &&
+        c->put_into_effect(c, &usable, &err))
+        c->failure = err;
+    c->report.has_failed = c->failure.code || c->unreadable.code;
+    c->report.needs_restart = 0;
+    for (enum setting i = 0; i < SETTING_COUNT; i++)
+        if (setting_rows[i].traits & SETTING_NEEDS_RESTART &&
+            strcmp(settings_get(&c->started, i), settings_get(&usable, i)) != 0)
+            c->report.needs_restart |= setting_bit(i);
+}
+
+/* --- The Secret --- */
+
+/* A voter starts from a keyframe, and must not go back to the settings of that time. A follower folds its whole log
+ * before it runs, so its revision is lower only if it has given up the entries that the copy came from. */
+static bool state_is_older_than_copy(const struct cluster_settings *c, const struct object *secret)
+{
+    const struct core *core = c->core;
+    return core->world->revision < c->file.revision && !system_leads(core->system) &&
+           !(core->follows && secret);
+}
+
+/* If the Secret cannot be read, the previous settings stay in effect. */
+static void read_secret(struct cluster_settings *c, bool retries)
+{
+    struct object *secret = settings_secret_find(c->core->world);
+    const uint64_t revision = secret ? secret->revision : 0;
+    if (state_is_older_than_copy(c, secret) ||
+        (c->unreadable.code ? !retries : revision == c->file.revision))
+        return;
+    buf_auto struct buf packed = BUF_INIT;
+    struct stored_settings stored = {0};
+    c->needs_merge = true;
+    c->unreadable.code = 0;
+    if (secret && private_secret_open(&settings_secret, c->keys, secret, &packed) < 0)
+        error_set(&c->unreadable, E_CORRUPT, "none of the seal keys decrypts them");
+    else if (secret)
+        stored_settings_read(buf_str(&packed), &stored, &c->unreadable);
+    if (c->unreadable.code) return;
+    if (stored.version != c->file.stored.version)
+        trace_info("settings", "uses version %" PRIu64 " of the cluster's settings",
+                   stored.version);
+    stored_settings_free(&c->file.stored);
+    c->file.stored = stored;
+    c->file.revision = revision;
+    c->is_unsaved = true;
+}
+
+static struct command *settings_secret_command(struct core *core, struct doc *body, istr user)
+{
+    const struct object *old = settings_secret_find(core->world);
+    struct command *command = command_new(old ? COMMAND_UPDATE : COMMAND_CREATE, kind_secret,
+                                          istr_of(SETTINGS_NAMESPACE), STR(SETTINGS_SECRET), user);
+    command->body = body;
+    command->revision = old ? old->revision : 0;
+    return command;
+}
+
+struct command *cluster_settings_command(struct cluster_settings *c,
+                                         const struct stored_settings *next, istr user)
+{
+    return settings_secret_command(c->core, stored_settings_to_secret(next, c->keys), user);
+}
+
+/* --- On the leader --- */
+
+static void leader_has_written(struct command *command, const struct result *r)
+{
+    struct cluster_settings *c = command->data;
+    c->is_writing = false;
+    c->needs_adoption = true;
+    c->unwritten.code = 0;
+    if (r->http < 400) return;
+    c->write_due_ms = core_now_ms(c->core) + SETTINGS_RETRY_MS;
+    if (result_calls_for_backoff(r) || str_is(str_of(r->reason), "AlreadyExists"))
+        error_set(&c->unwritten, E_CONFLICT, "%.390s", r->message);
+}
+
+/* Returns the body of the Secret if it must change, and NULL otherwise. */
+static struct doc *leader_adopt(struct cluster_settings *c)
+{
+    stored_settings_auto struct stored_settings next = {0};
+    struct error err = {0};
+    c->needs_adoption = false;
+    stored_settings_copy(&c->file.stored, &next);
+    settings_adopt(&next, &c->masters, &c->merged);
+    if (!stored_settings_equal(&next, &c->file.stored) && !settings_check(&next.values, &err))
+        return stored_settings_to_secret(&next, c->keys);
+    c->unwritten = err;
+    return NULL;
+}
+
+static void leader_update_secret(struct cluster_settings *c, bool checks_key)
+{
+    struct core *core = c->core;
+    if (c->is_writing || c->unreadable.code || core_now_ms(core) < c->write_due_ms ||
+        !world_get(core->world, kind_namespace, NULL, STR(SETTINGS_NAMESPACE)))
+        return;
+    struct object *secret = settings_secret_find(core->world);
+    struct doc *body = c->needs_adoption ? leader_adopt(c) : NULL;
+    /* `logship keys retire seal` waits for this write. */
+    if (!body && secret && checks_key)
+        body = private_secret_reencrypt(&settings_secret, c->keys, secret);
+    if (!body) return;
+    struct command *command = settings_secret_command(core, body, istr_of("system:apiserver"));
+    command->done = leader_has_written;
+    command->data = c;
+    c->is_writing = true;
+    system_send(core->system, command);
+}
+
+/* --- Turns and ticks --- */
+
+static void compare_with_masters(struct cluster_settings *c)
+{
+    const uint64_t held =
+        c->unreadable.code ? UINT64_MAX : settings_held(&c->file.stored, &c->masters);
+    if (held != c->held) {
+        c->needs_merge = true;
+        c->held_since_ms = core_now_ms(c->core);
+    }
+    c->held = held;
+    c->core->holds_history = held & setting_bit(SETTING_KEEP_PAST);
+    c->needs_adoption = true;
+    buf_clear(&c->differences);
+    settings_put_differences(&c->file.stored, &c->masters, &c->differences);
+}
+
+static void refresh_settings(struct cluster_settings *c)
+{
+    struct error err = {0};
+    if (c->needs_merge) {
+        describe_options(c);
+        settings_merge(&c->file.stored, &c->report, &c->options->given, &c->merged);
+    }
+    if (settings_peers_gather(c->core, &c->report, &c->masters) || c->needs_merge)
+        compare_with_masters(c);
+    if (!c->needs_merge) return;
+    c->needs_merge = false;
+    use_merged_values(c);
+    /* A failure is not reported here, because the checks of the disk report it. */
+    if (c->is_unsaved)
+        c->is_unsaved = settings_file_write(c->options->dir, c->keys, &c->file, &err);
+    c->masters.items[0].report = c->report;
+    settings_report_write(&c->report, c->core->members.own.settings);
+    members_changed(&c->core->members);
+}
+
+void cluster_settings_update(struct cluster_settings *c)
+{
+    read_secret(c, true);
+    refresh_settings(c);
+}
+
+void cluster_settings_turn(struct cluster_settings *c)
+{
+    const uint64_t changed = world_changed(c->core->world, kind_secret);
+    if (changed != c->secrets_revision) read_secret(c, true);
+    c->secrets_revision = changed;
+    if (c->needs_merge) refresh_settings(c);
+}
+
+void cluster_settings_tick(struct cluster_settings *c)
+{
+    buf_auto struct buf lines = BUF_INIT;
+    const bool retries = core_now_ms(c->core) >= c->retry_ms;
+    if (retries) c->retry_ms = core_now_ms(c->core) + SETTINGS_RETRY_MS;
+    c->needs_merge |= retries && (c->failure.code || c->is_unsaved);
+    read_secret(c, retries);
+    refresh_settings(c);
+    if (system_leads(c->core->system)) leader_update_secret(c, retries);
+    settings_put_problems(c, &lines);
+    health_problem_set_lines(&c->core->health_problems, HEALTH_SETTINGS, HEALTH_NOTICE,
+                             buf_str(&lines));
+}
+
+void cluster_settings_options_changed(struct cluster_settings *c)
+{
+    c->needs_merge = true;
+}

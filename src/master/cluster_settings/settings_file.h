@@ -1,0 +1,21 @@
+/* The file "settings" in a master's data directory. It has an encrypted copy of the stored settings, which the master
+ * needs before it has folded its log, and says which options the master has had. */
+#ifndef LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_FILE_H
+#define LOGSHIP_MASTER_CLUSTER_SETTINGS_SETTINGS_FILE_H
+
+#include "master/settings/stored_settings.h"
+
+struct settings_file {
+    uint64_t revision; /* The revision of the Secret, or 0 if there is none. */
+    struct stored_settings stored;
+    /* The options that the master has, or has had and whose removal is not adopted yet. */
+    uint64_t options;
+};
+
+/* Fills an empty `out`, which stays empty if there is no file. */
+int settings_file_read(const char *dir, const struct seal_keys *keys, struct settings_file *out,
+                       struct error *err);
+int settings_file_write(const char *dir, const struct seal_keys *keys,
+                        const struct settings_file *f, struct error *err);
+
+#endif
