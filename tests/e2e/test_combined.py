@@ -27,7 +27,7 @@ def check_features(installation: Installation, at_rest: bool) -> str:
     with concurrent.futures.ThreadPoolExecutor(len(installation.features)) as pool:
         names = {pool.submit(check, feature): type(feature).__name__ for feature in installation.features}
         finished = list(concurrent.futures.as_completed(names))
-    failures = [f"{names[future]}: {''.join(traceback.format_exception(error, chain=False))}"
+    failures = [f"{names[future]}: {''.join(traceback.format_exception(error, limit=-3, chain=False))}"
                 for future in finished if (error := future.exception())]
     assert not failures, "\n".join(failures)
     return names[finished[-1]]

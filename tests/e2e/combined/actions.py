@@ -104,7 +104,6 @@ def restore(i: Installation, to_revision: bool) -> None:
     last_kept = int(re.findall(r"restored all changes up to revision (\d+)", printed)[0])
     assert last_kept == copied if to_revision else last_kept >= copied, f"revision {copied} was copied:\n{printed}"
     i[Writes].lose_after(last_kept)
-    i.following.has_address = False
     i.add_followers(i.following.masters, "--leading-site", i.leading.name)
     await_problem("backup resume", i.voter, i.follower)
     i.voter.admin("backup", "resume", "--passphrase-file", backups.passphrase)

@@ -160,7 +160,7 @@ class FloatingAddress(Feature):
         def is_held() -> bool:
             holders = [master for site in i.sites for master in site.masters if master.has(site.floating_address)]
             assert len(holders) == 1 and holders[0] in i.leading.masters, [holder.name for holder in holders]
-            return responder(i.leading.floating_address, i.voter.tls()) == holders[0].get("/logship/status")["self"]
+            return responder(i.leading.floating_address, i.follower.tls()) == holders[0].get("/logship/status")["self"]
         eventually(is_held, every=2 * POLL_SECONDS)
 
 
@@ -388,7 +388,7 @@ class Backups(Feature):
 
 def first_key(file: pathlib.Path) -> str:
     """Returns the key that is in use."""
-    return file.read_text().partition("-----END")[0]
+    return file.read_text().split("PRIVATE KEY-----")[1]
 
 
 # The features are set up in this order. Retention comes early, so that compression begins during the other setups.
