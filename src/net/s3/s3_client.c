@@ -187,7 +187,7 @@ struct s3_operation {
     struct str body;
 };
 
-/* Each attempt is signed anew, because a signature expires. */
+/* Each attempt is signed again, because a signature expires. */
 static enum s3_outcome s3_attempt(struct s3_client *s, const struct s3_operation *op,
                                   unsigned silence_ms, struct buf *response, struct error *err)
 {
@@ -238,7 +238,7 @@ static int s3_call(struct s3_client *s, const struct s3_operation *op, struct bu
     struct s3_attempts attempts = {.patience_ms = s->patience.ms};
     struct error cause = {0};
     uint64_t began_ms = clock_now_ms();
-    /* A new connection usually cures a stall, so a client that has the time for one tries it early. */
+    /* A new connection usually fixes a stall, so a client that has the time for one tries it early. */
     unsigned silence_ms = s->patience.ms > S3_SILENCE_MS ? S3_SILENCE_MS / 2 : S3_SILENCE_MS;
     for (;; silence_ms = S3_SILENCE_MS) {
         enum s3_outcome outcome = s3_attempt(s, op, silence_ms, response, &cause);
