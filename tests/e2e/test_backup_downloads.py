@@ -9,6 +9,7 @@ import threading
 import unittest
 import unittest.mock
 
+from advice import advised, until_well
 from cluster import Cluster, eventually
 from s3_server import ACCESS_KEY, SECRET_KEY, Handler, S3Server
 from test_scheduled_backups import backups, create, logship, wait_until_copied
@@ -83,7 +84,7 @@ class Downloads(unittest.TestCase):
         self.s3.archived = {last}
         _, name, file = last.split("/", 2)
         self.assertRegex(self.fetch(check=False).stderr, f"(?s)resumes.*{name}.*{file}.*InvalidObjectState")
-        keys = {content: key for key, content in self.s3.objects.items()}
+        keys = {content: key for key, content in self.s3.objects.copy().items()}
         cached = {keys[path.read_bytes()]: path for path in (self.folder / "fetched.download").iterdir()}
         torn, swapped, *intact = sorted(cached)
         cached[swapped].write_bytes(cached[torn].read_bytes())
@@ -99,7 +100,7 @@ class Downloads(unittest.TestCase):
         self.schedule()
         logship(c, "backup", "now")
         old = backups(c)[0]["name"]
-        self.s3.archived = {key for key in list(self.s3.objects) if old in key}
+        self.s3.archived = {key for key in list(self.s3.objects) if f"prod/{old}/" in key}
         self.assertEqual([b["state"] for b in backups(c)], ["Unreadable", "Verified"])
         self.assertRegex(backups(c)[0]["problem"], "manifest: .*InvalidObjectState")
         logship(c, "backup", "now")
@@ -115,6 +116,29 @@ class Downloads(unittest.TestCase):
         self.s3.archived = {f"prod/{newest}/manifest"}
         self.assertRegex(self.fetch(to="older", check=False).stderr, f"{newest}.*manifest.*--backup NAME")
         self.fetch("--backup", older, to="older")
+
+    def test_the_leader_replaces_and_expires_unreadable_backups(self) -> None:
+        c = self.cluster
+        self.schedule("--keep", "2")
+        first = backups(c)[0]["name"]
+        self.s3.archived = set(self.s3.objects)
+        advised(c, "DELETE_BACKUP", f"{first} is unreadable: manifest")
+        eventually(lambda: [b["state"] for b in backups(c)] == ["Unreadable", "Verified"])
+        self.write()
+        self.fetch()
+        self.assert_fetched_everything()
+
+        # Lifecycle rules move only large objects, and an object that cannot be deleted keeps no other backup.
+        second = backups(c)[1]["name"]
+        self.s3.archived.add(f"prod/{second}/full/000000")
+        self.s3.intercept = lambda r, key: (r.command == "DELETE" and f"prod/{first}/" in key and
+                                            r.refuse(403, "AccessDenied"))
+        logship(c, "backup", "now")
+        advised(c, "DELETE_BACKUP", f"{second} is unreadable: full/000000")
+        logship(c, "backup", "now")
+        eventually(lambda: not any(f"prod/{second}/" in key for key in list(self.s3.objects)))
+        self.s3.intercept = lambda r, key: None
+        until_well(c)
 
     def test_mistakes_are_named(self) -> None:
         self.s3.intercept = lambda r, key: r.command == "DELETE" and r.refuse(403, "ObjectLockedByBucketPolicy")

@@ -27,6 +27,18 @@ struct archived_backup *plan_newest(const struct inventory *c, enum backup_state
     return NULL;
 }
 
+bool plan_is_faulty(const struct archived_backup *b)
+{
+    return b->state == BACKUP_DAMAGED || b->verification.is_unreadable;
+}
+
+struct archived_backup *plan_newest_faulty(const struct inventory *c)
+{
+    for (size_t i = c->count; i--;)
+        if (plan_is_faulty(&c->backups[i])) return &c->backups[i];
+    return NULL;
+}
+
 /* Returns the second at which the schedule will have been due this many times since `then_ms`. */
 static int64_t plan_due_s(const struct backup_schedule *s, int64_t then_ms, unsigned times)
 {
@@ -58,9 +70,9 @@ bool plan_backup_is_due(const struct inventory *c, const struct backup_schedule 
     if ((plan_is_future(last->name.time_ms, now_ms) && revision > last->name.revision) ||
         plan_has_passed(s, last->name.time_ms, 1, now_ms))
         return true;
-    /* A damaged backup is replaced at once. If its replacement is damaged too, a third would only fill the location. */
+    /* A faulty backup is replaced at once. If its replacement is faulty too, a third would only fill the location. */
     const struct archived_backup *before = plan_complete_before(c, last);
-    if (last->state == BACKUP_DAMAGED) return !before || before->state != BACKUP_DAMAGED;
+    if (plan_is_faulty(last)) return !before || !plan_is_faulty(before);
     return !plan_current(c, s);
 }
 
@@ -70,6 +82,9 @@ struct archived_backup *plan_verification(const struct inventory *c, int64_t now
     for (struct archived_backup *b = NULL; (b = plan_complete_before(c, b)); next = b) {
         int64_t last_ms = b->verification.time_ms;
         if (b->state == BACKUP_UNVERIFIED) return b;
+        if (b->state == BACKUP_UNREADABLE && b->has_manifest &&
+            (now_ms - last_ms >= PLAN_HOUR_MS || plan_is_future(last_ms, now_ms)))
+            return b;
         if (b->state != BACKUP_VERIFIED) continue;
         /* The log of a backup grows until the next backup is complete, and that one is then verified first. */
         int64_t finished_ms = next && next->state == BACKUP_VERIFIED ? next->name.time_ms : 0;

@@ -9,13 +9,17 @@
 struct archived_backup *plan_current(const struct inventory *c, const struct backup_schedule *s);
 /* Returns the newest backup in this state, or NULL. */
 struct archived_backup *plan_newest(const struct inventory *c, enum backup_state state);
+/* Returns whether the backup is damaged or has an unreadable file. Another passphrase is no fault. */
+bool plan_is_faulty(const struct archived_backup *b);
+/* Returns the newest such backup, or NULL. */
+struct archived_backup *plan_newest_faulty(const struct inventory *c);
 
 /* Returns whether to take a backup now. `wanted_revision` is the revision at which the schedule was last written, which
  * is how a backup is requested. `revision` is the cluster's current one. */
 bool plan_backup_is_due(const struct inventory *c, const struct backup_schedule *s,
                         uint64_t wanted_revision, uint64_t revision, int64_t now_ms);
 /* Returns the backup to verify now, or NULL. A backup is verified when it is new, daily while its log grows, when its
- * log is finished, and then weekly. */
+ * log is finished, and then weekly. One with an unreadable file is tried again every hour. */
 struct archived_backup *plan_verification(const struct inventory *c, int64_t now_ms);
 /* Returns how many of the oldest backups have expired. The newest verified backup and all later ones never do. */
 size_t plan_expired(const struct inventory *c, const struct backup_schedule *s, int64_t now_ms);

@@ -39,9 +39,7 @@ static int presence_check_shared(struct presence *p, struct archive *a,
         struct shared_part *part = &p->parts.items[i];
         if (part->listed_stamp && part->listed_stamp == part->stamp) continue;
         rc = archive_get(a, SHARED_FOLDER, part->file, &content, err);
-        if (rc)
-            return error_wrap(err, rc == E_NOTFOUND || rc == E_UNREADABLE ? E_CORRUPT : rc,
-                              SHARED_FOLDER);
+        if (rc) return error_wrap(err, rc == E_NOTFOUND ? E_CORRUPT : rc, SHARED_FOLDER);
         part->stamp = part->listed_stamp;
     }
     return rc;

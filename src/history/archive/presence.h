@@ -12,7 +12,7 @@ struct presence {
 };
 
 /* Returns E_CORRUPT if a file is missing, if the log ends before the entry `copied`, or if a shared part has changed
- * and cannot be read. Any other error says nothing about the backup. */
+ * and is damaged, and E_UNREADABLE if a file is refused. Any other error says nothing about the backup. */
 int presence_check(struct presence *p, struct archive *a, struct archived_backup *b,
                    uint64_t copied, struct error *err);
 

@@ -87,7 +87,8 @@ static void job_put_run_problems(const struct backup_job *job, const struct back
                            report->lost.text, report->loss.text);
     if (report->damaged.text[0])
         advice_put_problem(lines, ADVICE(ADVICE_DELETE_BACKUP, .subject = report->damaged.text),
-                           "the backup %s is damaged: %s", report->damaged.text,
+                           "the backup %s is %s: %s", report->damaged.text,
+                           report->damage.code == E_UNREADABLE ? "unreadable" : "damaged",
                            report->damage.text);
 }
 

@@ -23,6 +23,8 @@ enum {
     KEEPER_PART_ATTEMPTS = 16,
     /* The archive is listed again this often, to notice changes within older backups. */
     KEEPER_RELOAD_MS = 3600 * 1000,
+    /* An unreadable manifest may come back, so it is requested again sooner. */
+    KEEPER_RELOAD_UNREADABLE_MS = 60 * 1000,
 };
 
 struct keeper {
@@ -30,6 +32,7 @@ struct keeper {
     struct archive *archive;
     struct inventory inventory;
     uint64_t reload_ms; /* When the inventory must be loaded again. */
+    bool has_taken;     /* This run has stored a backup. */
     bool needs_sweep;   /* The backups have changed, so some shared parts may be unused. */
     /* The last backup that the watcher has reported as lost, and the last such backup that was replaced. */
     struct backup_name lost, replaced;
@@ -49,7 +52,7 @@ static void keeper_publish(struct keeper *k)
     struct backup_run *run = k->run;
     const struct archived_backup *current = plan_current(&k->inventory, &run->schedule),
                                  *verified = plan_newest(&k->inventory, BACKUP_VERIFIED),
-                                 *damaged = plan_newest(&k->inventory, BACKUP_DAMAGED);
+                                 *damaged = plan_newest_faulty(&k->inventory);
     if (!current) current = &none;
     if (!damaged) damaged = &none;
     pthread_mutex_lock(&run->lock);
@@ -58,6 +61,7 @@ static void keeper_publish(struct keeper *k)
     if (verified && backup_name_compare(&verified->name, &run->report.lost) > 0)
         run->report.lost = none.name;
     run->report.damaged = damaged->name;
+    run->report.damage.code = damaged->verification.is_unreadable ? E_UNREADABLE : E_CORRUPT;
     memcpy(run->report.damage.text, damaged->verification.problem, sizeof run->report.damage.text);
     if (strcmp(run->current.name.text, current->name.text) != 0) run->copier_wakeups++;
     run->current = *current;
@@ -87,7 +91,8 @@ static void keeper_mark_lost(struct keeper *k, const struct backup_report *repor
     struct archived_backup *b = inventory_find(&k->inventory, report->lost.text);
     struct verification result = {.time_ms = backup_run_now_ms(k->run)};
     if (report->lost.text[0]) k->lost = report->lost;
-    if (!b || !b->has_manifest || b->state == BACKUP_DAMAGED) return;
+    if (!b || !b->has_manifest || plan_is_faulty(b)) return;
+    result.is_unreadable = report->loss.code == E_UNREADABLE;
     memcpy(result.problem, report->loss.text, sizeof result.problem);
     (void)inventory_put_verification(k->archive, b, &result, NULL);
 }
@@ -107,7 +112,9 @@ static int keeper_load(struct keeper *k, const char *cluster, struct error *err)
     run->names = names;
     run->is_stale = false;
     pthread_mutex_unlock(&run->lock);
-    k->reload_ms = clock_now_ms() + KEEPER_RELOAD_MS;
+    const struct archived_backup *faulty = plan_newest_faulty(&k->inventory);
+    bool may_return = faulty && faulty->verification.is_unreadable && !faulty->has_manifest;
+    k->reload_ms = clock_now_ms() + (may_return ? KEEPER_RELOAD_UNREADABLE_MS : KEEPER_RELOAD_MS);
     rc = keeper_drop_later(k, revision, err);
     keeper_mark_lost(k, &report);
     keeper_publish(k);
@@ -183,6 +190,7 @@ static int keeper_take(struct keeper *k, const struct backup_info *state, struct
     if (!rc) rc = upload_backup(k->archive, &options, err);
     if (rc) return error_wrap(err, rc, "cannot store a backup");
     k->replaced = k->lost;
+    k->has_taken = true;
     backup_run_note(run, &run->report.keeper_failure, 0, NULL);
     return keeper_load(k, state->cluster, err);
 }
@@ -211,9 +219,11 @@ static int keeper_verify(struct keeper *k, struct archived_backup *b, struct err
         return 0;
     }
     result.restored = !rc;
-    if (rc == E_CORRUPT) memcpy(result.problem, err->text, sizeof result.problem);
+    result.is_unreadable = rc == E_UNREADABLE;
+    bool is_faulty = rc == E_CORRUPT || rc == E_UNREADABLE;
+    if (is_faulty) memcpy(result.problem, err->text, sizeof result.problem);
     if (!rc) trace_info("backup", "%s is verified", b->name.text);
-    if (!rc || rc == E_CORRUPT) rc = inventory_put_verification(k->archive, b, &result, err);
+    if (!rc || is_faulty) rc = inventory_put_verification(k->archive, b, &result, err);
     if (rc) return error_wrap(err, rc, "cannot verify %s", b->name.text);
     keeper_publish(k);
     return 0;
@@ -226,11 +236,17 @@ static int keeper_prune(struct keeper *k, const char *cluster, struct error *err
     /* The inventory may be an hour old, and the backups that are kept must still exist. */
     int rc = keeper_load(k, cluster, err);
     expired = plan_expired(&k->inventory, &k->run->schedule, backup_run_now_ms(k->run));
-    for (size_t i = 0; !rc && i < expired; i++) {
+    if (rc) return rc;
+    /* A backup that the location refuses to delete must not keep the later ones. */
+    for (size_t i = 0; (!rc || rc == E_DENIED || rc == E_UNREADABLE) && i < expired; i++) {
         const char *name = k->inventory.backups[i].name.text;
-        if ((rc = archive_delete(k->archive, name, err)))
-            return error_wrap(err, rc, "cannot delete the expired backup %s", name);
-        trace_info("backup", "%s has expired and is deleted", name);
+        struct error cause = {0};
+        int deleted = archive_delete(k->archive, name, &cause);
+        if (deleted)
+            rc = error_set(err, deleted, "cannot delete the expired backup %s: %s", name,
+                           cause.text);
+        else
+            trace_info("backup", "%s has expired and is deleted", name);
     }
     return rc ? rc : keeper_load(k, cluster, err);
 }
@@ -240,6 +256,13 @@ static int keeper_sweep(struct keeper *k, const char *cluster, struct error *err
     int rc = k->needs_sweep ? shared_sweep(k->archive, cluster, NULL, err) : 0;
     k->needs_sweep = rc != 0;
     return rc;
+}
+
+/* All earlier backups can be unreadable while a new one would not be, as after the loss of a KMS key. */
+static bool keeper_inherits_unreadable(const struct keeper *k)
+{
+    const struct inventory *c = &k->inventory;
+    return !k->has_taken && c->count && c->backups[c->count - 1].verification.is_unreadable;
 }
 
 static int keeper_step(struct keeper *k, struct error *err)
@@ -254,7 +277,7 @@ static int keeper_step(struct keeper *k, struct error *err)
     if (rc) return rc;
     const struct archived_backup *current = plan_current(&k->inventory, &run->schedule);
     if ((current && strcmp(current->name.text, dead_end.text) == 0) ||
-        strcmp(k->lost.text, k->replaced.text) != 0 ||
+        strcmp(k->lost.text, k->replaced.text) != 0 || keeper_inherits_unreadable(k) ||
         plan_backup_is_due(&k->inventory, &run->schedule, run->options.revision, state.revision,
                            backup_run_now_ms(run)))
         rc = keeper_take(k, &state, err);
@@ -264,8 +287,9 @@ static int keeper_step(struct keeper *k, struct error *err)
     /* Expired backups are deleted even after a failure, because they may be what fills the location. */
     struct error prune_err = {0};
     int pruned = keeper_prune(k, state.cluster, rc ? &prune_err : err);
-    if (!pruned) pruned = keeper_sweep(k, state.cluster, rc ? &prune_err : err);
-    return rc ? rc : pruned;
+    if (!rc) rc = pruned;
+    int swept = pruned == E_IO ? 0 : keeper_sweep(k, state.cluster, rc ? &prune_err : err);
+    return rc ? rc : swept;
 }
 
 void backup_keeper_run(struct backup_run *run, struct archive *a)

@@ -33,9 +33,9 @@ struct backup_run_options {
 struct backup_report {
     bool knows_archive; /* The archive has been listed, so the next three fields are valid. */
     struct backup_name verified,
-        damaged; /* The newest backup in each state. The text is "" if there is none. */
-    struct error damage;
-    int64_t copied_ms; /* The last time up to which the log is known to be copied, or 0. */
+        damaged;         /* The newest backup in each state. The text is "" if there is none. */
+    struct error damage; /* The code is E_UNREADABLE if `damaged` is only unreadable. */
+    int64_t copied_ms;   /* The last time up to which the log is known to be copied, or 0. */
     /* The backup that lost a file while it was the newest. The text is "" again once a later one is verified. */
     struct backup_name lost;
     struct error loss;

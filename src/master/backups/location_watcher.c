@@ -86,13 +86,14 @@ static int watcher_check_current(struct watcher *w, struct error *err)
     pthread_mutex_unlock(&run->lock);
     if (b.state != BACKUP_VERIFIED || is_reported) return 0;
     int rc = watcher_check_files(w, &b, copied, err);
-    if (rc != E_CORRUPT) return rc;
+    if (rc != E_CORRUPT && rc != E_UNREADABLE) return rc;
     pthread_mutex_lock(&run->lock);
     /* A backup that was replaced during the check may simply have expired. */
     bool is_current = strcmp(run->current.name.text, b.name.text) == 0;
     if (is_current) {
         run->report.lost = b.name;
         run->report.loss = *err;
+        run->report.loss.code = rc;
         run->is_stale = true;
     }
     pthread_mutex_unlock(&run->lock);

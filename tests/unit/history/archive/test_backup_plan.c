@@ -135,6 +135,20 @@ static void a_backup_is_due_when_the_last_one_cannot_be_continued(void **state)
     assert_false(plan_backup_is_due(c, &p->schedule, 1, p->taken + 1, p->now_ms));
 }
 
+static void an_unreadable_backup_is_replaced_once_and_tried_again(void **state)
+{
+    mem_auto struct play *p = play_new(1);
+    struct inventory *c = &p->inventory;
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        play_hour(p, false);
+        inventory_set_unreadable(&c->backups[i], &(struct error){0});
+        assert_int_equal(plan_backup_is_due(c, &p->schedule, 1, p->taken + 1, p->now_ms), i == 0);
+    }
+    assert_null(plan_verification(c, p->now_ms));
+    assert_ptr_equal(plan_verification(c, p->now_ms + HOUR_MS), &c->backups[1]);
+}
+
 static void a_jump_of_the_clock_expires_few_backups(void **state)
 {
     static const int64_t jumps_ms[] = {(int64_t)400 * DAY_S * 1000, -(int64_t)400 * DAY_S * 1000};
@@ -157,6 +171,7 @@ int main(void)
         cmocka_unit_test(faults_never_cost_a_backup_that_is_needed),
         cmocka_unit_test(a_healthy_schedule_takes_two_backups_a_day_and_none_is_too_old),
         cmocka_unit_test(a_backup_is_due_when_the_last_one_cannot_be_continued),
+        cmocka_unit_test(an_unreadable_backup_is_replaced_once_and_tried_again),
         cmocka_unit_test(a_jump_of_the_clock_expires_few_backups),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
