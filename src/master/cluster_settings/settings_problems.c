@@ -86,10 +86,10 @@ static void put_held_settings(const struct cluster_settings *c, struct buf *line
         advice_put_problem(lines, NULL, "nothing is removed by %s until %s is upgraded", names.data,
                            older->name);
     else
-        advice_put_problem(
-            lines, ADVICE(ADVICE_AGREE_ON_SETTING),
-            "nothing is removed by %s, because a master that is down may have another value",
-            names.data);
+        advice_put_problem(lines, ADVICE(ADVICE_AGREE_ON_SETTING),
+                           "nothing is removed by %s, because a master that is down or was removed "
+                           "may have had another value",
+                           names.data);
 }
 
 void settings_put_problems(const struct cluster_settings *c, struct buf *lines)

@@ -91,17 +91,17 @@ uint64_t settings_differing(const struct stored_settings *s, const struct settin
 }
 
 /* A site that is silent cannot object, so while one is, only a value on which all sites once agreed may destroy
- * anything. Within a single site, a majority is enough (master/core/retention_job.c). */
+ * anything. Removing the masters that objected, as after a promotion or by a restore, is no agreement either. Within a
+ * single site, a majority is enough (master/core/retention_job.c). */
 static uint64_t settings_disputed(const struct stored_settings *s,
                                   const struct settings_masters *all)
 {
-    if (!has_other_sites(all)) return 0;
+    const bool knows_all = all_have_reported(all);
     uint64_t found = settings_differing(s, all);
-    if (!all_have_reported(all)) {
-        found |= settings_overridden(s, &all->items[0].report);
-        for (enum setting i = 0; i < SETTING_COUNT; i++)
-            if (s->origins[i].is_disputed) found |= setting_bit(i);
-    }
+    if (!knows_all) found |= settings_overridden(s, &all->items[0].report);
+    if (!has_other_sites(all)) found = 0;
+    for (enum setting i = 0; i < SETTING_COUNT; i++)
+        if (s->origins[i].disputed_among > (knows_all ? all->count : 0)) found |= setting_bit(i);
     return found & destructive_settings();
 }
 
@@ -159,14 +159,18 @@ void settings_adopt(struct stored_settings *s, const struct settings_masters *al
                     const struct settings *own)
 {
     const uint64_t version = s->version + 1, disputed = settings_disputed(s, all);
-    const uint64_t agreed = settings_overridden(s, &all->items[0].report) &
+    const uint64_t agreed = settings_overridden(s, &all->items[0].report) & ~disputed &
                             ~with_their_groups(settings_differing(s, all));
     const bool knows_all = all_have_reported(all);
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
-        s->origins[i].is_disputed = disputed & setting_bit(i);
+        struct setting_origin *o = &s->origins[i];
+        if (!(disputed & setting_bit(i)))
+            o->disputed_among = 0;
+        else if (!o->disputed_among)
+            o->disputed_among = all->count;
         if (!knows_all) continue;
         if (agreed & setting_bit(i)) stored_change(s, i, own->of[i], false, version);
-        forget_removed_options(&s->origins[i], all, i);
+        forget_removed_options(o, all, i);
     }
 }
 
@@ -192,6 +196,6 @@ void settings_apply(struct stored_settings *s, const struct settings_masters *al
             origin_supersede(o, may_have_old ? setting_digest(old) : m->report.given[i]);
         }
         stored_change(s, i, document->of[i], true, version);
-        o->is_disputed = false;
+        o->disputed_among = 0;
     }
 }

@@ -31,7 +31,7 @@ static void stored_read_entry(struct mp entry, enum setting which, struct stored
     settings_set(&out->values, which, text);
     *o = (struct setting_origin){.version = (uint64_t)mp_i64(mp_get(entry, "version"), 0),
                                  .is_applied = mp_bool(mp_get(entry, "applied"), false),
-                                 .is_disputed = mp_bool(mp_get(entry, "disputed"), false)};
+                                 .disputed_among = (unsigned)mp_i64(mp_get(entry, "disputed"), 0)};
     for (struct mp_iter it = mp_items(mp_get(entry, "superseded"));
          o->superseded_count < SETTING_SUPERSEDED_MAX && mp_iter_next(&it);)
         o->superseded[o->superseded_count++] = (uint64_t)mp_i64(it.value, 0);
@@ -70,7 +70,7 @@ void stored_settings_write(const struct stored_settings *s, struct buf *packed)
             OMIT_EMPTY(RECORD(FIELD_IF(value, FIELD_BYTES("value", value, strlen(value))),
                               OMIT_EMPTY(FIELD_INT("version", o->version)),
                               OMIT_EMPTY(FIELD_BOOL("applied", o->is_applied)),
-                              OMIT_EMPTY(FIELD_BOOL("disputed", o->is_disputed)),
+                              OMIT_EMPTY(FIELD_UINT("disputed", o->disputed_among)),
                               OMIT_EMPTY(FIELD_LIST("superseded", &superseded)))));
     }
     record_write(packed, RECORD(FIELD_INT("version", s->version),

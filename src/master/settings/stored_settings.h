@@ -13,8 +13,9 @@ struct setting_origin {
     uint64_t version;
     /* An administrator has set or reset the value. Otherwise it was adopted from the masters' options. */
     bool is_applied;
-    /* Masters of a cluster with several sites have used different values, and have not been seen to agree since. */
-    bool is_disputed;
+    /* If masters of a cluster with several sites have used different values, and have not been seen to agree since,
+     * this is the number of masters at that time. Otherwise it is 0. */
+    unsigned disputed_among;
     /* The digests of the options that masters had when the value was applied. These options have no effect. */
     uint64_t superseded[SETTING_SUPERSEDED_MAX];
     unsigned superseded_count;

@@ -175,6 +175,9 @@ static void a_dispute_outlasts_the_site_that_raised_it(void **state)
     c->masters[REMOTE] = silent;
     rules_settle(c);
     assert_true(rules_hold_history(c));
+    c->all.count--; /* The silent site is removed. */
+    rules_settle(c);
+    assert_true(rules_hold_history(c));
     rules_apply(c, SETTING_KEEP_PAST, "8s");
     assert_false(rules_hold_history(c));
 }
