@@ -8,8 +8,6 @@
 
 #include <inttypes.h>
 
-enum { SETTINGS_RETRY_MS = 1000 };
-
 /* --- This master's values --- */
 
 /* The removal of an option matters only while the cluster has a value that was adopted from it. */
@@ -127,69 +125,6 @@ static void read_secret(struct cluster_settings *c, bool retries)
     c->is_unsaved = true;
 }
 
-static struct command *settings_secret_command(struct core *core, struct doc *body, istr user)
-{
-    const struct object *old = settings_secret_find(core->world);
-    struct command *command = command_new(old ? COMMAND_UPDATE : COMMAND_CREATE, kind_secret,
-                                          istr_of(SETTINGS_NAMESPACE), STR(SETTINGS_SECRET), user);
-    command->body = body;
-    command->revision = old ? old->revision : 0;
-    return command;
-}
-
-struct command *cluster_settings_command(struct cluster_settings *c,
-                                         const struct stored_settings *next, istr user)
-{
-    return settings_secret_command(c->core, stored_settings_to_secret(next, c->keys), user);
-}
-
-/* --- On the leader --- */
-
-static void leader_has_written(struct command *command, const struct result *r)
-{
-    struct cluster_settings *c = command->data;
-    c->is_writing = false;
-    c->needs_adoption = true;
-    c->unwritten.code = 0;
-    if (r->http < 400) return;
-    c->write_due_ms = core_now_ms(c->core) + SETTINGS_RETRY_MS;
-    if (result_calls_for_backoff(r) || str_is(str_of(r->reason), "AlreadyExists"))
-        error_set(&c->unwritten, E_CONFLICT, "%.390s", r->message);
-}
-
-/* Returns the body of the Secret if it must change, and NULL otherwise. */
-static struct doc *leader_adopt(struct cluster_settings *c)
-{
-    stored_settings_auto struct stored_settings next = {0};
-    struct error err = {0};
-    c->needs_adoption = false;
-    stored_settings_copy(&c->file.stored, &next);
-    settings_adopt(&next, &c->masters, &c->merged);
-    if (!stored_settings_equal(&next, &c->file.stored) && !settings_check(&next.values, &err))
-        return stored_settings_to_secret(&next, c->keys);
-    c->unwritten = err;
-    return NULL;
-}
-
-static void leader_update_secret(struct cluster_settings *c, bool checks_key)
-{
-    struct core *core = c->core;
-    if (c->is_writing || c->unreadable.code || core_now_ms(core) < c->write_due_ms ||
-        !world_get(core->world, kind_namespace, NULL, STR(SETTINGS_NAMESPACE)))
-        return;
-    struct object *secret = settings_secret_find(core->world);
-    struct doc *body = c->needs_adoption ? leader_adopt(c) : NULL;
-    /* `logship keys retire seal` waits for this write. */
-    if (!body && secret && checks_key)
-        body = private_secret_reencrypt(&settings_secret, c->keys, secret);
-    if (!body) return;
-    struct command *command = settings_secret_command(core, body, istr_of("system:apiserver"));
-    command->done = leader_has_written;
-    command->data = c;
-    c->is_writing = true;
-    system_send(core->system, command);
-}
-
 /* --- Turns and ticks --- */
 
 static void compare_with_masters(struct cluster_settings *c)
@@ -249,7 +184,7 @@ void cluster_settings_tick(struct cluster_settings *c)
     c->needs_merge |= retries && (c->failure.code || c->is_unsaved);
     read_secret(c, retries);
     refresh_settings(c);
-    if (system_leads(c->core->system)) leader_update_secret(c, retries);
+    cluster_settings_write(c, retries);
     settings_put_problems(c, &lines);
     health_problem_set_lines(&c->core->health_problems, HEALTH_SETTINGS, HEALTH_NOTICE,
                              buf_str(&lines));

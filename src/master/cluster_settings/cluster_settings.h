@@ -1,5 +1,5 @@
 /* Keeps a master in step with the cluster's settings (master/settings/settings_rules.h). It merges the stored settings
- * with the master's options, has the result put into effect, and compares it with the other masters. On the leader, it
+ * with the master's options, has the result put into effect, and compares it with the other masters. On a voter, it
  * also adopts the options on which all agree. Use it only on the core thread. */
 #ifndef LOGSHIP_MASTER_CLUSTER_SETTINGS_CLUSTER_SETTINGS_H
 #define LOGSHIP_MASTER_CLUSTER_SETTINGS_CLUSTER_SETTINGS_H
@@ -9,6 +9,8 @@
 #include "master/settings/settings_rules.h"
 
 struct record_list;
+
+enum { SETTINGS_RETRY_MS = 1000 };
 
 struct cluster_settings {
     /* The caller sets these four fields. `core` need not be open before the first turn. */
@@ -30,7 +32,7 @@ struct cluster_settings {
 
     uint64_t secrets_revision; /* When the Secrets had last changed at the previous turn. */
     uint64_t retry_ms, write_due_ms, held_since_ms;
-    bool needs_merge, needs_adoption, is_unsaved, is_writing;
+    bool needs_merge, needs_adoption, is_unsaved, is_writing, leads;
 };
 
 /* Reads the master's copy of the settings, and sets c->started. */
@@ -44,6 +46,8 @@ void cluster_settings_tick(struct cluster_settings *c);
 /* Reports that c->options->given has changed. */
 void cluster_settings_options_changed(struct cluster_settings *c);
 
+/* Starts the write that an adoption needs, or with `checks_key` a new seal key (settings_writes.c). */
+void cluster_settings_write(struct cluster_settings *c, bool checks_key);
 /* Returns the command that replaces the stored settings, unless somebody else changes them first. */
 struct command *cluster_settings_command(struct cluster_settings *c,
                                          const struct stored_settings *next, istr user);

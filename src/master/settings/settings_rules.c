@@ -78,16 +78,35 @@ static bool has_other_sites(const struct settings_masters *all)
     return false;
 }
 
-uint64_t settings_differing(const struct stored_settings *s, const struct settings_masters *all)
+/* A joining master gets logins, tokens and the audit log only from the cluster. It must not keep a revoked token valid
+ * by objecting when the masters that have those files change them. */
+static bool master_abstains(const struct stored_settings *s, const struct settings_report *r,
+                            enum setting which)
+{
+    const struct setting_row *row = &setting_rows[which];
+    return (row->traits & SETTING_IS_FILE || row->group == GROUP_LOGINS ||
+            row->group == GROUP_AUDIT_LOG) &&
+           stored_settings_adopted(s) & setting_bit(which) &&
+           setting_source(s, r, which) == SOURCE_CLUSTER;
+}
+
+static uint64_t find_differing(const struct stored_settings *s, const struct settings_masters *all,
+                               bool allows_abstention)
 {
     uint64_t found = 0;
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
         const uint64_t own = setting_digest_at(s, &all->items[0].report, i);
-        for (unsigned k = 1; k < all->count; k++)
-            if (all->items[k].has_report && setting_digest_at(s, &all->items[k].report, i) != own)
+        for (const struct settings_master *m = all->items + 1; m < all->items + all->count; m++)
+            if (m->has_report && setting_digest_at(s, &m->report, i) != own &&
+                !(allows_abstention && master_abstains(s, &m->report, i)))
                 found |= setting_bit(i);
     }
     return found;
+}
+
+uint64_t settings_differing(const struct stored_settings *s, const struct settings_masters *all)
+{
+    return find_differing(s, all, false);
 }
 
 /* A site that is silent cannot object, so while one is, only a value on which all sites once agreed may destroy
@@ -160,7 +179,7 @@ void settings_adopt(struct stored_settings *s, const struct settings_masters *al
 {
     const uint64_t version = s->version + 1, disputed = settings_disputed(s, all);
     const uint64_t agreed = settings_overridden(s, &all->items[0].report) & ~disputed &
-                            ~with_their_groups(settings_differing(s, all));
+                            ~with_their_groups(find_differing(s, all, true));
     const bool knows_all = all_have_reported(all);
     for (enum setting i = 0; i < SETTING_COUNT; i++) {
         struct setting_origin *o = &s->origins[i];

@@ -43,7 +43,7 @@ uint64_t settings_differing(const struct stored_settings *s, const struct settin
 /* Returns the settings that must not destroy anything now, because some master may want to keep more. */
 uint64_t settings_held(const struct stored_settings *s, const struct settings_masters *all);
 
-/* Makes the changes that the leader makes by itself: it adopts what all masters agree on, forgets superseded options
+/* Makes the changes that need no administrator: it adopts what all masters agree on, forgets superseded options
  * that no master has any more, and records disputes. `own` has this master's values. */
 void settings_adopt(struct stored_settings *s, const struct settings_masters *all,
                     const struct settings *own);

@@ -117,6 +117,18 @@ static void a_part_of_the_logins_is_not_adopted(void **state)
     assert_int_equal(stored_settings_adopted(&c->stored), setting_bit(SETTING_AUDIT_LOG_MAXAGE));
 }
 
+static void masters_without_a_file_follow_its_changes(void **state)
+{
+    struct rules_cluster *c = *state;
+    c->all.count = 2;
+    rules_restart(c, 0, 1, SETTING_TOKENS, "leaked,bob,1");
+    c->all.count = MASTERS;
+    rules_restart(c, 0, 0, SETTING_TOKENS, "fresh,bob,1");
+    assert_string_equal(rules_value(c, REMOTE, SETTING_TOKENS), "leaked,bob,1");
+    rules_restart(c, 1, 1, SETTING_TOKENS, "fresh,bob,1");
+    assert_string_equal(rules_value(c, REMOTE, SETTING_TOKENS), "fresh,bob,1");
+}
+
 static void the_later_decision_wins(void **state)
 {
     struct rules_cluster *c = *state;
@@ -233,6 +245,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RULES_TEST(an_option_is_adopted_only_when_all_sites_have_it),
         RULES_TEST(a_part_of_the_logins_is_not_adopted),
+        RULES_TEST(masters_without_a_file_follow_its_changes),
         RULES_TEST(the_later_decision_wins),
         RULES_TEST(a_document_resets_only_what_was_applied),
         RULES_TEST(a_master_that_was_down_follows_what_was_applied),
