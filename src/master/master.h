@@ -56,7 +56,8 @@ enum { MASTER_REMOVED = 1, MASTER_CHANGES_ROLE };
 /* Runs the master until SIGTERM, which lets running requests finish, or SIGINT, which does not. Returns only if the
  * master cannot start. The result is an error code, or MASTER_REMOVED if the cluster has removed this master, so that
  * it can never start again. It also returns, with MASTER_CHANGES_ROLE, when a site has taken over and the master must
- * start again as a voter or follower. Its threads still run then, so the caller must replace the process. */
+ * start again as a voter or follower, or when a new master must start again with the cluster's settings. Its threads
+ * still run then, so the caller must replace the process. */
 int master_run(const struct master_options *options, struct error *err);
 
 #endif

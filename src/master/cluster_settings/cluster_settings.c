@@ -70,6 +70,7 @@ void cluster_settings_open(struct cluster_settings *c)
         for (enum setting i = 0; i < SETTING_COUNT; i++)
             settings_set(&c->started, i, c->options->given.of[i]);
     c->needs_merge = true;
+    c->is_new = !c->file.revision;
 }
 
 static void use_merged_values(struct cluster_settings *c)
@@ -99,12 +100,48 @@ static bool state_is_older_than_copy(const struct cluster_settings *c, const str
            !(core->follows && secret);
 }
 
+/* A new master passes through all earlier settings as it folds the log, and must serve under none of them. It waits for
+ * the oldest settings that another master uses. */
+static bool awaits_first_settings(const struct cluster_settings *c)
+{
+    uint64_t oldest = 0;
+    for (unsigned i = 1; c->is_new && i < c->masters.count; i++) {
+        const uint64_t revision = c->masters.items[i].report.revision;
+        if (revision && (!oldest || revision < oldest)) oldest = revision;
+    }
+    return c->core->world->revision < oldest && !system_leads(c->core->system);
+}
+
+/* A master that joins gets its log from one that has the settings, if there are any. */
+static bool knows_first_settings(const struct cluster_settings *c)
+{
+    const struct core *core = c->core;
+    bool has_heard = false;
+    for (unsigned i = 1; i < c->masters.count; i++) has_heard |= c->masters.items[i].is_live;
+    if (c->file.revision || system_leads(core->system)) return true;
+    return has_heard && !awaits_first_settings(c) &&
+           (core->world->revision || !(core->options.joins || core->follows));
+}
+
+static void check_first_settings(struct cluster_settings *c)
+{
+    struct health_problems *problems = &c->core->health_problems;
+    c->wants_restart = c->file.revision && c->report.needs_restart && !c->is_unsaved;
+    if (c->wants_restart) trace_info("settings", "starts again with the cluster's settings");
+    c->is_new = !knows_first_settings(c);
+    if (awaits_first_settings(c) || c->wants_restart)
+        health_problem_set(problems, HEALTH_FIRST_SETTINGS, HEALTH_NOT_SERVING | HEALTH_TRANSIENT,
+                           NULL, "it waits for the cluster's settings, which come with the log");
+    else
+        health_problem_clear(problems, HEALTH_FIRST_SETTINGS);
+}
+
 /* If the Secret cannot be read, the previous settings stay in effect. */
 static void read_secret(struct cluster_settings *c, bool retries)
 {
     struct object *secret = settings_secret_find(c->core->world);
     const uint64_t revision = secret ? secret->revision : 0;
-    if (state_is_older_than_copy(c, secret) ||
+    if (state_is_older_than_copy(c, secret) || awaits_first_settings(c) ||
         (c->unreadable.code ? !retries : revision == c->file.revision))
         return;
     buf_auto struct buf packed = BUF_INIT;
@@ -162,18 +199,27 @@ static void refresh_settings(struct cluster_settings *c)
     members_changed(&c->core->members);
 }
 
+static void update_settings(struct cluster_settings *c, bool retries)
+{
+    /* What a new master may read depends on the latest reports of the others. */
+    if (c->is_new) refresh_settings(c);
+    read_secret(c, retries);
+    refresh_settings(c);
+    if (c->is_new) check_first_settings(c);
+}
+
 void cluster_settings_update(struct cluster_settings *c)
 {
-    read_secret(c, true);
-    refresh_settings(c);
+    update_settings(c, true);
 }
 
 void cluster_settings_turn(struct cluster_settings *c)
 {
-    const uint64_t changed = world_changed(c->core->world, kind_secret);
-    if (changed != c->secrets_revision) read_secret(c, true);
-    c->secrets_revision = changed;
-    if (c->needs_merge) refresh_settings(c);
+    struct world *w = c->core->world;
+    if (c->secrets_revision == world_changed(w, kind_secret)) return;
+    c->secrets_revision = world_changed(w, kind_secret);
+    const struct object *secret = settings_secret_find(w);
+    if (secret && secret->revision != c->file.revision) update_settings(c, false);
 }
 
 void cluster_settings_tick(struct cluster_settings *c)
@@ -182,15 +228,15 @@ void cluster_settings_tick(struct cluster_settings *c)
     const bool retries = core_now_ms(c->core) >= c->retry_ms;
     if (retries) c->retry_ms = core_now_ms(c->core) + SETTINGS_RETRY_MS;
     c->needs_merge |= retries && (c->failure.code || c->is_unsaved);
-    read_secret(c, retries);
-    refresh_settings(c);
+    update_settings(c, retries);
     cluster_settings_write(c, retries);
     settings_put_problems(c, &lines);
     health_problem_set_lines(&c->core->health_problems, HEALTH_SETTINGS, HEALTH_NOTICE,
                              buf_str(&lines));
 }
 
-void cluster_settings_options_changed(struct cluster_settings *c)
+void cluster_settings_reload(struct cluster_settings *c)
 {
     c->needs_merge = true;
+    c->is_unsaved |= c->file.revision || c->file.options;
 }

@@ -30,6 +30,11 @@ struct cluster_settings {
     /* The lines that name the differences between the masters. */
     struct buf differences;
 
+    /* The master has started without a copy of the settings, and does not know yet whether it lacks any. */
+    bool is_new;
+    /* The first settings that the master has read need a restart, which the caller must carry out. */
+    bool wants_restart;
+
     uint64_t secrets_revision; /* When the Secrets had last changed at the previous turn. */
     uint64_t retry_ms, write_due_ms, held_since_ms;
     bool needs_merge, needs_adoption, is_unsaved, is_writing, leads;
@@ -43,8 +48,8 @@ void cluster_settings_turn(struct cluster_settings *c);
 void cluster_settings_update(struct cluster_settings *c);
 /* Call this before each tick of the core. */
 void cluster_settings_tick(struct cluster_settings *c);
-/* Reports that c->options->given has changed. */
-void cluster_settings_options_changed(struct cluster_settings *c);
+/* Reports that c->options->given or c->keys has changed. */
+void cluster_settings_reload(struct cluster_settings *c);
 
 /* Starts the write that an adoption needs, or with `checks_key` a new seal key (settings_writes.c). */
 void cluster_settings_write(struct cluster_settings *c, bool checks_key);

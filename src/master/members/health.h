@@ -41,6 +41,7 @@ enum health_problem {
     HEALTH_KEEP_PAST_UNKNOWN, /* --keep-past names a custom resource that does not exist. */
     /* A master's port for clients or for nodes is unreachable from here. */
     HEALTH_MASTER_PORTS,
+    HEALTH_FIRST_SETTINGS,   /* This new master does not have the cluster's settings yet. */
     HEALTH_SETTINGS,         /* Settings differ between the masters, or are not in effect. */
     HEALTH_ADDRESS_SETTING,  /* This master cannot apply the API's address and names. */
     HEALTH_FLOATING_ADDRESS, /* This master cannot hold the floating address. */

@@ -84,13 +84,13 @@ static void loop_heartbeat(uv_timer_t *timer)
     wipe_stack();
     watchdog_tick(m->watchdog);
     cluster_settings_tick(&m->settings);
+    if (m->settings.wants_restart && master_begin_stop(m, 0)) m->changes_role = true;
     core_tick(&m->core);
     keyring_tick(&m->keys);
     cluster_address_tick(&m->address);
     certificate_files_tick(&m->certificates, &m->core);
     master_audit_tick(m->audit, &m->core);
-    if (option_files_tick(&m->option_files, &m->core))
-        cluster_settings_options_changed(&m->settings);
+    if (option_files_tick(&m->option_files, &m->core)) cluster_settings_reload(&m->settings);
     extension_watch_tick(&m->extensions, &m->core);
     if (!m->core.stopping) reach_watch_tick(&m->reach, &m->core);
     if (!m->core.stopping) site_ports_tick(m->site_ports);
@@ -240,6 +240,7 @@ static void loop_keys_changed(struct keyring *k)
     m->certificate_issuer.ca = csr_ca_of(&k->authority);
     buf_clear(&m->token_issuer.ca);
     key_list_put_certificates(&k->authority.trusted, &m->token_issuer.ca);
+    cluster_settings_reload(&m->settings);
     m->certificates.due_ms = 0;
     certificate_files_tick(&m->certificates, &m->core);
 }
@@ -401,6 +402,10 @@ static int loop_open(struct master *m, struct error *err)
     if (!rc) rc = loop_open_store(m, err);
     if (rc) return rc;
     rc = loop_open_core(m, err);
+    if (!rc && m->settings.wants_restart) {
+        committer_stop(m->disk);
+        return MASTER_CHANGES_ROLE;
+    }
     if (!rc) m->watchdog = watchdog_start(m->core.quorum, m->peer_tls);
     if (!rc) rc = loop_open_edges(m, err);
     if (rc) return rc;

@@ -13,7 +13,9 @@ enum setting_source setting_source(const struct stored_settings *s, const struct
                                    enum setting which)
 {
     const struct setting_origin *o = &s->origins[which];
-    if (r->ignores_cluster) return r->given[which] ? SOURCE_OPTION : SOURCE_DEFAULT;
+    /* Other ranges would give nodes and Services addresses that no repair takes back. */
+    if (r->ignores_cluster && setting_rows[which].group != GROUP_RANGES)
+        return r->given[which] ? SOURCE_OPTION : SOURCE_DEFAULT;
     if (r->given[which])
         return origin_supersedes(o, r->given[which]) ? SOURCE_CLUSTER : SOURCE_OPTION;
     return r->withdrawn & setting_bit(which) && !o->is_applied ? SOURCE_DEFAULT : SOURCE_CLUSTER;
