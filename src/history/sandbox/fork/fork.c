@@ -1,5 +1,6 @@
 #include "history/sandbox/fork/fork.h"
 
+#include "actors/system/reserved_secrets.h"
 #include "history/backup/backup_folder.h"
 #include "history/backup/backup_internal.h"
 #include "history/sandbox/fork/moved_times.h"
@@ -114,8 +115,13 @@ void fork_put_detachment(struct world *w, struct fork_times times, struct buf *o
     entry_begin(&entry);
     entry.format = w->format;
     entry_txn(&entry, &(struct txn){.user = STR("system:logship-fork")});
+    /* A fork has other keys, so it could not read the settings of its source. */
+    const struct object *settings = settings_secret_find(w);
     for (struct actor *a = world_first(w, kind_secret, NULL); a; a = world_next(a, NULL))
-        put_event(&entry, EVENT_UPDATED, a->object, secret_without_data(a->object));
+        if (a->object == settings)
+            put_event(&entry, EVENT_REMOVED, a->object, NULL);
+        else
+            put_event(&entry, EVENT_UPDATED, a->object, secret_without_data(a->object));
     for (struct actor *a = world_first(w, kind_node, NULL); a; a = world_next(a, NULL))
         put_event(&entry, EVENT_STATUS, a->object, node_without_machine(a->object));
     for (struct actor *a = world_first(w, kind_cronjob, NULL); a; a = world_next(a, NULL))
