@@ -214,4 +214,5 @@ class Forks(unittest.TestCase):
         fork = self.fork("--from", self.ship.dir)
         fork.create(config_map("unseen"), "payroll")
         self.assertEqual(fork.get(hooks)["items"], [])
+        self.assertFalse(fork.get("/logship/settings")["masters"][0]["failed"])
         self.assertEqual(len(server.requests("spy")), 1)

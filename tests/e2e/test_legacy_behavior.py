@@ -36,7 +36,7 @@ class LegacyBehavior(unittest.TestCase):
         """Returns the accounts that have one, after the controllers have seen everything."""
         self.cluster.wait_until_idle()
         return {secret["metadata"]["annotations"]["kubernetes.io/service-account.name"]
-                for secret in self.cluster.get("/api/v1/secrets")["items"]}
+                for secret in self.cluster.get("/api/v1/secrets")["items"] if secret["type"] != "logship.io/settings"}
 
     def create_account(self, name):
         self.cluster.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name}})

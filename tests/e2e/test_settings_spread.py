@@ -36,8 +36,10 @@ class Spread(unittest.TestCase):
         a.set_up("init", "--no-node", f"--master-arg=--tokens={tokens}")
         apply(a, "authorization: open")
         apply(a, "authorization: rbac")
-        b, c = JOIN
-        self.assertNotIn("may do everything", LOG)
+        b, c = self.machines.add("b"), self.machines.add("c")
+        for m in b, c:
+            m.set_up("join", a.token("--master"), "--no-node")
+        self.assertNotIn("may do everything", b.log("master"))
         self.assertIn("rbac", settings(b, "show", "--token", "leaked"))
         a.kill("master")
         eventually(lambda: apply(c, "keep-past: forever"))  # The master with the file no longer leads.
