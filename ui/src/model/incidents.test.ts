@@ -31,6 +31,7 @@ test("an incident has not ended if its object has another symptom instead", () =
   assert.ok(incident);
   const after = [symptom("web", "a", { to: at(12) }), symptom("web", "b", { minor: true }), symptom("db", "c")];
   assert.deepEqual(remaining(incident, after), [after[1]]);
+  assert.deepEqual(remaining(incident, [symptom("web", "b", { minor: true, reason: "set-back" })]), []);
 });
 
 test("only a hash in an http(s) repository becomes a link", () => {

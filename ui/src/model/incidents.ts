@@ -70,7 +70,9 @@ export function undoOf(s: Symptom): Undoable | undefined {
 /** Returns the ongoing symptoms of the incident's objects. An undo may turn one symptom into another. */
 export function remaining(incident: Incident, items: Symptom[]): Symptom[] {
   const objects = new Set(incident.symptoms.map(objectKey));
-  return items.filter((s) => !s.to && (objects.has(objectKey(s)) || incidentKey(s) === incident.key));
+  // The undo itself makes a workload run an older version again, which is not a symptom to wait for.
+  const follows = (s: Symptom) => objects.has(objectKey(s)) && s.reason !== "set-back";
+  return items.filter((s) => !s.to && (follows(s) || incidentKey(s) === incident.key));
 }
 
 export function objectOf(s: Symptom | Suspect, kinds: Kind[]): Selected | undefined {
