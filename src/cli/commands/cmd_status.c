@@ -1,7 +1,6 @@
 /* `logship status` reports whether the cluster is healthy, what is wrong, and how to fix it. */
 #include "cli/commands/commands.h"
 
-#include "base/files.h"
 #include "base/mem.h"
 #include "base/printable.h"
 #include "cli/past/text/local_time.h"
@@ -41,18 +40,12 @@ static int timeout_parse(const char *text, unsigned *out_ms, struct error *err)
 }
 
 /* Validates the combination of options, and finds the kubeconfig of a local cluster. */
-static int args_check(struct status_args *a, char **kubeconfig, struct error *err)
+static int args_check(struct status_args *a, struct error *err)
 {
     if (a->output && strcmp(a->output, "json") != 0)
         return error_set(err, E_INVALID, "--output can be json, not %s", a->output);
     if (timeout_parse(a->timeout ? a->timeout : "10s", &a->timeout_ms, err)) return E_INVALID;
-    if (!a->dir) return 0;
-    if (a->access.kubeconfig)
-        return error_set(err, E_INVALID, "--dir and --kubeconfig exclude each other");
-    *kubeconfig = mem_printf("%s/kubeconfig", a->dir);
-    a->access.kubeconfig = *kubeconfig;
-    if (files_exists(*kubeconfig)) return 0;
-    return error_set(err, E_NOTFOUND, "%s is not the directory of a local cluster", a->dir);
+    return access_use_local_cluster(&a->access, a->dir, err);
 }
 
 static void status_print(const struct status_args *a, const struct status_answer *answer,
@@ -90,8 +83,7 @@ static int cmd_status(int argc, char **argv)
     if (rc) return rc > 0 ? 0 : 2;
     struct error err = {0};
     struct status_answer answer;
-    mem_auto char *kubeconfig = NULL;
-    if (args_check(&a, &kubeconfig, &err)) {
+    if (args_check(&a, &err)) {
         cli_fail("status", &err);
         return 2;
     }
