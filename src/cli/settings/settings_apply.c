@@ -67,7 +67,7 @@ static int review(struct application *a, struct error *err)
                          "Check 'logship settings show', and try again");
     print_diff(a);
     if (!loss.n) return 0;
-    print_line(stdout, "This change drops history for good: %.*s", STR_ARGS(loss));
+    print_line(stdout, "This change drops history: %.*s", STR_ARGS(loss));
     if (a->consent != SETTINGS_ASK) return 0;
     if (!isatty(STDIN_FILENO))
         return error_set(err, E_DENIED,
