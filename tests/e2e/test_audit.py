@@ -8,9 +8,10 @@ import signal
 import subprocess
 import tempfile
 import threading
+import unittest
 
 from advice import advised, status
-from cluster import LOGSHIP, ClusterTest, config_map, eventually
+from cluster import LOGSHIP, Cluster, ClusterTest, config_map, eventually
 from webhook_server import WebhookServer, configuration, patch
 
 MAPS = "/api/v1/namespaces/default/configmaps"
@@ -37,6 +38,11 @@ class Webhook(http.server.ThreadingHTTPServer):
     def handle_error(self, *args):
         """A master that is killed resets its connection."""
 
+    def kubeconfig(self) -> dict[str, object]:
+        return {"apiVersion": "v1", "kind": "Config", "current-context": "audit",
+                "contexts": [{"name": "audit", "context": {"cluster": "audit"}}],
+                "clusters": [{"name": "audit", "cluster": {"server": f"http://127.0.0.1:{self.server_port}/audit"}}]}
+
     def ids(self):
         return {event["auditID"] for event in list(self.events)}
 
@@ -59,6 +65,47 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
+class Settings(unittest.TestCase):
+    """The audit log's destinations as cluster settings, which change while the master runs."""
+
+    def setUp(self) -> None:
+        self.cluster = Cluster("--nodes", "0", "--edges", "2", masters=1)
+        self.addCleanup(self.cluster.close)
+
+    def apply(self, document: dict[str, object]) -> None:
+        path = self.cluster.dir / "settings.json"
+        path.write_text(json.dumps({"audit-policy": POLICY, "audit-webhook-batch-max-wait": "10ms", **document}))
+        self.cluster.logship("settings", "apply", "--dir", self.cluster.dir, "-f", path)
+
+    def use_webhook(self, works: bool) -> Webhook:
+        webhook = Webhook()
+        webhook.works = works
+        self.addCleanup(webhook.server_close)
+        self.addCleanup(webhook.shutdown)
+        self.apply({"audit-webhook-config": webhook.kubeconfig()})
+        return webhook
+
+    def test_no_event_is_lost_when_the_destination_changes(self) -> None:
+        c = self.cluster
+        broken = self.use_webhook(works=False)
+        c.get(f"{MAPS}?labelSelector=first")
+        eventually(lambda: broken.refused)
+        working = self.use_webhook(works=True)
+        eventually(lambda: "=first" in str(working.events))
+        self.assertFalse((c.dir / "m1/audit.log").exists())
+        for name in "second", "third":
+            self.apply({"audit-log-path": f"audit/{name}.log"})
+            c.get(f"{MAPS}?labelSelector={name}")
+            eventually(lambda: f"={name}" in (c.dir / f"m1/audit/{name}.log").read_text())
+        self.apply({"audit-policy": None})
+        c.get(f"{MAPS}?labelSelector=unseen")
+        self.apply({})
+        c.get(f"{MAPS}?labelSelector=last")
+        eventually(lambda: "=last" in (c.dir / "m1/audit.log").read_text())
+        self.assertNotIn("=second", str(working.events))
+        self.assertFalse([path for path in c.dir.glob("m1/**/*.log") if "=unseen" in path.read_text()])
+
+
 class Audit(ClusterTest):
     nodes = 0
 
@@ -71,11 +118,7 @@ class Audit(ClusterTest):
         cls.addClassCleanup(cls.webhook.shutdown)
         cls.policy = cls.folder / "policy.yaml"
         cls.policy.write_text(POLICY)
-        (cls.folder / "webhook").write_text(json.dumps({
-            "apiVersion": "v1", "kind": "Config", "current-context": "audit",
-            "contexts": [{"name": "audit", "context": {"cluster": "audit"}}],
-            "clusters": [{"name": "audit", "cluster": {
-                "server": f"http://127.0.0.1:{cls.webhook.server_port}/audit"}}]}))
+        (cls.folder / "webhook").write_text(json.dumps(cls.webhook.kubeconfig()))
         cls.options = ["--nodes", "0", "--runtime", "sim", "--audit-policy-file", cls.policy,
                        "--audit-webhook-config-file", cls.folder / "webhook"]
         super().setUpClass()
