@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import advice
-from cluster import HERE, LOGSHIP, Cluster, eventually, exchange
+from cluster import HERE, LOGSHIP, Cluster, eventually, exchange, reserve_ports
 from identity_provider import Key, Provider
 from machines import Machine, Machines
 
@@ -216,6 +216,18 @@ class Options(unittest.TestCase):
         self.assertEqual(shown(c)["keep-past"], "1y")
         c.up("--keep-past", "")
         self.assertNotIn("keep-past", shown(c))
+
+    def test_a_fork_inherits_applied_settings_instead_of_superseded_options(self) -> None:
+        c = self.start("--authorization", "open")
+        apply(c, "authorization: rbac\nscoring-strategy: MostAllocated")
+        port, sockets = reserve_ports()
+        for reserved in sockets:
+            self.addCleanup(reserved.close)
+        self.addCleanup(c.logship, "down", "--dir", c.dir / "fork", check=False)
+        c.logship("fork", "--from", c.dir, "--dir", c.dir / "fork", "--api-port", port)
+        saved = (c.dir / "fork/cluster").read_text()
+        self.assertIn("scoring-strategy=MostAllocated", saved)
+        self.assertNotIn("open-access", saved)
 
     def test_removing_an_adopted_option_restores_the_default(self) -> None:
         c = self.start("--keep-past", "30d")

@@ -3,6 +3,8 @@
 #include "base/mem.h"
 #include "cli/cluster/cluster_status.h"
 #include "cli/settings/settings_start.h"
+#include "master/cluster_settings/settings_file.h"
+#include "master/keys/seal_key.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,7 +64,7 @@ static int forget_pending(struct cluster_dir *d, const struct settings_manifest 
     uint64_t outdated = d->settings.pending & settings_manifest_keys(applied);
     for (enum setting which = 0; which < SETTING_COUNT; which++)
         if (outdated & setting_bit(which))
-            passed_options_unset(&d->settings.kept, setting_rows[which].option);
+            passed_options_set(&d->settings.kept, setting_rows[which].option, NULL);
     d->settings.pending &= ~outdated;
     return outdated ? cluster_dir_save(d, err) : 0;
 }
@@ -147,4 +149,38 @@ int local_settings_note_applied(const struct access_options *access,
     int rc = cluster_dir_open(&d, dir, NULL, NULL) ? 0 : forget_pending(&d, f, err);
     mem_free(d.path);
     return rc;
+}
+
+static void read_newest_copy(const struct cluster_dir *d, struct stored_settings *out)
+{
+    mem_auto char *key = cluster_file(d, "seal.key");
+    struct seal_file seal;
+    if (seal_key_read(key, true, &seal, NULL)) return;
+    for (unsigned k = 1; k <= d->settings.masters; k++) {
+        mem_auto char *dir = cluster_file(d, "m%llu", cluster_master(d, k));
+        struct settings_file copy = {0};
+        if (!settings_file_read(dir, &seal.keys, &copy, NULL) &&
+            copy.stored.version > out->version) {
+            stored_settings_free(out);
+            *out = copy.stored;
+        } else {
+            stored_settings_free(&copy.stored);
+        }
+    }
+}
+
+void local_settings_into_options(struct cluster_dir *d)
+{
+    stored_settings_auto struct stored_settings stored = {0};
+    read_newest_copy(d, &stored);
+    for (enum setting which = 0; which < SETTING_COUNT; which++) {
+        if (!stored.origins[which].is_applied || setting_rows[which].traits & SETTING_IS_FILE)
+            continue;
+        const char *value =
+            settings_is_default(&stored.values, which) ? NULL : istr_of(stored.values.of[which]);
+        passed_options_set(&d->settings.kept, setting_rows[which].option, value);
+        if (which == SETTING_SERVICE_CLUSTER_IP_RANGE)
+            snprintf(d->settings.service_range, sizeof d->settings.service_range, "%s",
+                     str_not_null(value));
+    }
 }

@@ -29,5 +29,8 @@ int local_settings_apply(struct local_settings *s, struct cluster_dir *d, struct
 /* Tells the local cluster to which the kubeconfig belongs, if there is one, that a file has been applied. */
 int local_settings_note_applied(const struct access_options *access,
                                 const struct settings_manifest *f, struct error *err);
+/* Replaces the saved options in d->settings with the applied settings that supersede them, for a fork to inherit. The
+ * cluster need not run. If the masters' copies of the settings cannot be read, the options stay. */
+void local_settings_into_options(struct cluster_dir *d);
 
 #endif

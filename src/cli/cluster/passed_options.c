@@ -140,10 +140,10 @@ const char *passed_options_get(const struct passed_options *p, const char *name)
     return NULL;
 }
 
-void passed_options_unset(struct passed_options *p, const char *name)
+void passed_options_set(struct passed_options *p, const char *name, const char *value)
 {
     for (size_t i = 0; i < COUNT; i++)
-        if (strcmp(table[i].name, name) == 0) p->values[i] = NULL;
+        if (strcmp(table[i].name, name) == 0) p->values[i] = value;
 }
 
 void passed_options_put_args(const struct passed_options *p, struct arg_list *args)

@@ -30,7 +30,8 @@ struct option_rows *passed_options_rows(enum passing_verb verb);
 struct passed_options passed_options_given(void);
 /* Returns NULL if the option is not set. */
 const char *passed_options_get(const struct passed_options *p, const char *name);
-void passed_options_unset(struct passed_options *p, const char *name);
+/* Ignores an option that is not in the table. A NULL value removes the option. */
+void passed_options_set(struct passed_options *p, const char *name, const char *value);
 void passed_options_put_args(const struct passed_options *p, struct arg_list *args);
 
 /* Copies into `kept` those options in `given` that a cluster saves, and prints a note about each change unless

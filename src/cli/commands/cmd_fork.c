@@ -4,6 +4,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/real_host.h"
+#include "cli/cluster/local_settings.h"
 #include "cli/cluster/ports.h"
 #include "cli/commands/fork_source.h"
 #include "cli/commands/log_source.h"
@@ -75,6 +76,7 @@ static int fork_make_cluster(const struct fork_args *w, const struct capsule *ca
     struct cluster_dir original, planned = {.path = (char *)w->dir};
     struct cluster_settings *s = &planned.settings;
     if (w->wanted.from && cluster_dir_open(&original, w->wanted.from, NULL, NULL) == 0) {
+        local_settings_into_options(&original);
         s->kept = passed_options_of_fork(&original.settings.kept);
         memcpy(s->service_range, original.settings.service_range, sizeof s->service_range);
     }
