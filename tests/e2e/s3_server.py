@@ -23,6 +23,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.has_replied = True
         self.send_response(status)
         self.send_header("Content-Length", len(body))
+        if self.server.expiration:
+            self.send_header("X-Amz-Expiration", self.server.expiration)
         self.end_headers()
         self.wfile.write(body)
 
@@ -97,6 +99,7 @@ class S3Server(http.server.ThreadingHTTPServer):
     """The keys in `archived` are listed but not served, and `missing` is the response for an absent key.
     `intercept(request, key)` sees each request first, and may answer it."""
     request_queue_size = 128
+    expiration = None
 
     def __init__(self, test, folder, host="127.0.0.1"):
         super().__init__((host, 0), Handler)

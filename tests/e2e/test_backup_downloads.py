@@ -10,7 +10,7 @@ import unittest
 import unittest.mock
 
 from advice import advised, until_well
-from cluster import Cluster, eventually
+from cluster import Cluster, config_map, eventually
 from s3_server import ACCESS_KEY, SECRET_KEY, Handler, S3Server
 from test_scheduled_backups import backups, create, logship, wait_until_copied
 
@@ -139,6 +139,21 @@ class Downloads(unittest.TestCase):
         eventually(lambda: not any(f"prod/{second}/" in key for key in list(self.s3.objects)))
         self.s3.intercept = lambda r, key: None
         until_well(c)
+
+    def test_with_a_lifecycle_rule_a_backup_needs_no_older_object(self) -> None:
+        for name in "large-1", "large-2":
+            self.cluster.call("POST", "/api/v1/namespaces/default/configmaps", config_map(name, k=name * 100_000))
+        self.schedule()
+        older = list(self.s3.objects)
+        self.assertTrue(any("/history/" in key for key in older))
+        self.s3.expiration = 'expiry-date="Fri, 21 Dec 2035 00:00:00 GMT", rule-id="by-age"'
+        logship(self.cluster, "backup", "now")
+        self.write()
+        logship(self.cluster, "backup", "unschedule")
+        for key in older:
+            self.s3.objects.pop(key, None)
+        self.fetch()
+        self.assert_fetched_everything()
 
     def test_mistakes_are_named(self) -> None:
         self.s3.intercept = lambda r, key: r.command == "DELETE" and r.refuse(403, "ObjectLockedByBucketPolicy")

@@ -94,6 +94,11 @@ int location_put(struct location *l, const char *name, struct str bytes, struct 
     return s3_put(l->s3, key, bytes, err);
 }
 
+bool location_last_file_expires(const struct location *l)
+{
+    return l->s3 && s3_last_object_expires(l->s3);
+}
+
 int location_get(struct location *l, const char *name, struct buf *out, struct error *err)
 {
     if (!l->s3) return directory_get(l->url, name, out, err);

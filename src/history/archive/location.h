@@ -38,6 +38,8 @@ struct location *location_clone(const struct location *l, const atomic_bool *sto
 
 /* Stores the file atomically and durably. */
 int location_put(struct location *l, const char *name, struct str bytes, struct error *err);
+/* Returns whether the location will delete the file that was just stored once it is old, as far as it says so. */
+bool location_last_file_expires(const struct location *l);
 /* Replaces the contents of `out` with the file. Returns E_NOTFOUND or E_UNREADABLE only if the location itself is
  * reachable. */
 int location_get(struct location *l, const char *name, struct buf *out, struct error *err);

@@ -165,7 +165,11 @@ static int upload_files(struct upload *u, struct backup_reader *reader, struct e
     if (o->site_view.n)
         rc = archive_put(u->archive, u->backup->name.text, AUTHORSHIP_FILE, o->site_view, err);
     if (!rc) rc = upload_own_parts(u, reader, shares_log, err);
-    if (!rc && shares_log) rc = upload_shared_parts(u, first, err);
+    /* A rule that deletes files by age would delete old shared parts, and so break even the newest backup. */
+    if (!rc && shares_log)
+        rc = location_last_file_expires(u->archive->location)
+                 ? upload_own_parts(u, reader, false, err)
+                 : upload_shared_parts(u, first, err);
     if (rc) return rc;
     do {
         rc = upload_finish(u, err);

@@ -88,5 +88,7 @@ void http_fetcher_free(struct http_fetcher *fetcher); /* The argument may be NUL
 int http_fetcher_call(struct http_fetcher *fetcher, const char *method, const char *target,
                       const char *headers, const void *body, size_t n, unsigned timeout_ms,
                       struct buf *out, struct error *err);
+/* Returns the header lines of the last response, as http_call_headers does. They are valid until the next call. */
+struct str http_fetcher_headers(const struct http_fetcher *fetcher);
 
 #endif

@@ -11,20 +11,24 @@ struct http_fetcher {
     int loop_error;             /* The result of uv_loop_init. */
     struct http_client *client; /* The client, or NULL if the loop could not be initialized. */
     size_t body_max;
+    struct buf headers;
 };
 
 struct http_fetched {
     uv_loop_t *loop;
     int status;
-    struct buf *out;
+    struct buf *headers, *out;
     size_t room; /* The number of bytes that the body may still have. */
     struct error err;
 };
 
 static void fetch_on_status(struct http_call *c, int status, struct str content_type)
 {
+    struct http_fetched *f = http_call_data(c);
+    const struct str headers = http_call_headers(c);
     (void)content_type;
-    ((struct http_fetched *)http_call_data(c))->status = status;
+    f->status = status;
+    if (headers.n) buf_append(f->headers, headers.p, headers.n);
 }
 
 static void fetch_on_body(struct http_call *c, const void *bytes, size_t n)
@@ -77,6 +81,7 @@ void http_fetcher_free(struct http_fetcher *fetcher)
         uv_run(&fetcher->loop, UV_RUN_DEFAULT);
         int busy = uv_loop_close(&fetcher->loop);
         assert(busy == 0);
+        buf_free(&fetcher->headers);
     }
     mem_free(fetcher);
 }
@@ -87,14 +92,23 @@ int http_fetcher_call(struct http_fetcher *fetcher, const char *method, const ch
 {
     static const struct http_call_events events = {
         .status = fetch_on_status, .body = fetch_on_body, .done = fetch_on_done};
-    struct http_fetched f = {.loop = &fetcher->loop, .out = out, .room = fetcher->body_max};
+    struct http_fetched f = {.loop = &fetcher->loop,
+                             .headers = &fetcher->headers,
+                             .out = out,
+                             .room = fetcher->body_max};
     if (!fetcher->client)
         return error_set(err, E_IO, "event loop: %s", uv_strerror(fetcher->loop_error));
+    buf_clear(&fetcher->headers);
     /* libuv measures timeouts from the loop's cached time, which has not advanced since the last call. */
     uv_update_time(&fetcher->loop);
     http_call(fetcher->client, method, target, headers, body, n, timeout_ms, &events, &f);
     uv_run(&fetcher->loop, UV_RUN_DEFAULT);
     return f.err.code ? error_set(err, f.err.code, "%s", f.err.text) : f.status;
+}
+
+struct str http_fetcher_headers(const struct http_fetcher *fetcher)
+{
+    return buf_str(&fetcher->headers);
 }
 
 int http_fetch(const char *address, struct tls_config *tls, const char *method, const char *target,

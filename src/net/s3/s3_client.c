@@ -273,6 +273,11 @@ int s3_put(struct s3_client *s, const char *key, struct str bytes, struct error 
     return s3_call(s, &op, &response, err) ? s3_fail_as(E_IO, err) : 0;
 }
 
+bool s3_last_object_expires(const struct s3_client *s)
+{
+    return http_headers_find(http_fetcher_headers(s->fetcher), "x-amz-expiration").n > 0;
+}
+
 struct s3_search {
     const char *name;
     bool is_found;

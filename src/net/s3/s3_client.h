@@ -37,6 +37,8 @@ void s3_set_patience(struct s3_client *s, struct s3_patience patience);
 struct s3_client *s3_clone(const struct s3_client *s, const atomic_bool *stopped);
 
 int s3_put(struct s3_client *s, const char *key, struct str bytes, struct error *err);
+/* Returns whether the last response has announced that a lifecycle rule will delete its object. */
+bool s3_last_object_expires(const struct s3_client *s);
 /* Replaces the contents of `out` with the object. Returns E_NOTFOUND if the bucket exists but the object does not,
  * and E_DENIED if the server lists the object but refuses to return it. */
 int s3_get(struct s3_client *s, const char *key, struct buf *out, struct error *err);
