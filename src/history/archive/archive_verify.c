@@ -19,9 +19,11 @@ static int verify_restore(const char *fetched, const struct scratch_dir *scratch
     return rc == E_GONE ? error_wrap(err, E_CORRUPT, "it cannot be restored") : rc;
 }
 
-int archive_verify(struct archive *a, struct archived_backup *b, const struct verify_options *o,
-                   struct error *err)
+static int verify_in_scratch(struct archive *a, struct archived_backup *b,
+                             const struct verify_options *o, bool keeps_history, struct error *err)
 {
+    /* The rest of the space is for the overhead of the files, and for two copies of the state. */
+    enum { LOG_SHARE = 8 };
     scratch_dir_auto struct scratch_dir scratch = {0};
     rehearsal_auto struct rehearsal rehearsal = {0};
     buf_auto struct buf bundles = BUF_INIT;
@@ -29,10 +31,19 @@ int archive_verify(struct archive *a, struct archived_backup *b, const struct ve
     if (rc) return rc;
     scratch.canceled = a->canceled;
     mem_auto char *to = mem_printf("%s/fetched", scratch.path);
-    rc = scratch_dir_check_space(&scratch, b->manifest.bytes, err);
+    if (!keeps_history) scratch.log_max_bytes = scratch.keep_free_bytes / LOG_SHARE;
+    rc = scratch_dir_check_space(&scratch, keeps_history ? b->manifest.bytes : 0, err);
     if (!rc) rc = archive_fetch_to_verify(a, b, to, &scratch, err);
     /* New keys are stored before the entries that need them, so they are read after those. */
     if (!rc) rc = key_bundles_get(a, b->name.text, &bundles, NULL, err);
     if (!rc) rc = verify_restore(to, &scratch, &rehearsal, err);
     return rc ? rc : o->check_keys(mp_read_buf(&bundles), rehearsal.world, err);
+}
+
+/* Backups expire only after a verification, so a history that has outgrown the free space must not prevent one. */
+int archive_verify(struct archive *a, struct archived_backup *b, const struct verify_options *o,
+                   struct error *err)
+{
+    int rc = verify_in_scratch(a, b, o, true, err);
+    return rc == E_FULL ? verify_in_scratch(a, b, o, false, err) : rc;
 }

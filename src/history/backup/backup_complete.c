@@ -55,12 +55,27 @@ static int complete_check_expected(struct backup_writer *w, struct error *err)
     return error_set(err, E_CORRUPT, "its log does not lead to the state that the master had");
 }
 
-static int complete_fold(struct backup_writer *w, struct error *err)
+static int complete_fold(struct backup_writer *w, bool checks_expected, struct error *err)
 {
     int rc = replay_open_for(&w->replay, w->store, UINT64_MAX,
                              w->scratch ? w->scratch->canceled : NULL, err);
-    if (!rc && w->expected) rc = complete_check_expected(w, err);
+    if (!rc && checks_expected) rc = complete_check_expected(w, err);
     return rc ? rc : complete_fold_to(w, UINT64_MAX, err);
+}
+
+int backup_writer_drop_history(struct backup_writer *w, struct error *err)
+{
+    const struct log_bounds log = store_bounds(w->store);
+    bool checks_expected = w->expected && w->expected->index <= log.last_index;
+    store_committed_set(w->store, log.last_index);
+    int rc = complete_fold(w, checks_expected, err);
+    if (checks_expected) w->expected = NULL;
+    if (!rc) rc = backup_writer_save_state(w, err);
+    if (!rc) rc = keyframe_drop_before(w->store, replay_world(w->replay)->revision, err);
+    replay_close(w->replay);
+    w->replay = NULL;
+    w->log_bytes = 0;
+    return rc ? rc : store_reset(w->store, log.last_index, log.last_term, &log.chain, err);
 }
 
 int backup_writer_complete(struct backup_writer *w, struct error *err)
@@ -69,7 +84,7 @@ int backup_writer_complete(struct backup_writer *w, struct error *err)
     int rc = complete_check_log(w, err);
     if (rc) return rc;
     store_committed_set(w->store, w->info.index);
-    rc = complete_fold(w, err);
+    rc = complete_fold(w, w->expected != NULL, err);
     if (rc) return rc;
     const struct world *world = replay_world(w->replay);
     if (!digest_equal(&w->info.state, &unknown) &&

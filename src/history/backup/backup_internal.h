@@ -26,11 +26,14 @@ struct backup_writer {
     struct replay *replay;
     const struct scratch_dir *scratch;  /* See backup_writer_set_scratch. */
     const struct backup_info *expected; /* See backup_writer_expect. */
+    uint64_t log_bytes; /* The size of the entries that were added and not dropped. */
 };
 
 /* Verifies the received log and folds it, so that w->replay holds the final state, and fills in the rest of w->info.
  * Call it after the last frame. */
 int backup_writer_complete(struct backup_writer *w, struct error *err);
+/* Replaces the log so far, which must end with a command, by the state to which it leads. */
+int backup_writer_drop_history(struct backup_writer *w, struct error *err);
 /* Moves the backup in `dir` into a new writer, which is then as if it had received and completed that backup. */
 int backup_writer_take_over(struct backup_writer *w, const char *dir, struct error *err);
 /* Gives a directory its final name, after syncing it unless the writer is in a scratch directory. */

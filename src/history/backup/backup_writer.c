@@ -231,7 +231,11 @@ int backup_writer_add_records(struct backup_writer *w, const struct record *reco
     for (size_t i = 0; i < count; i++) bytes += sizeof *records + records[i].payload.n;
     int rc = writer_check_space(w, bytes, err);
     for (size_t i = 0; !rc && i < count; i++) rc = writer_note(w, &records[i], err);
-    return rc ? rc : store_append(w->store, records, count, err);
+    if (!rc) rc = store_append(w->store, records, count, err);
+    w->log_bytes += bytes;
+    uint64_t limit = w->scratch ? w->scratch->log_max_bytes : 0;
+    if (rc || !limit || w->log_bytes <= limit || records[count - 1].type != RAFT_COMMAND) return rc;
+    return backup_writer_drop_history(w, err);
 }
 
 int backup_writer_end_here(struct backup_writer *w, uint64_t last_master, struct error *err)

@@ -13,6 +13,8 @@ struct scratch_dir {
     char *path; /* The path, or NULL unless the directory is open. */
     int lock;
     uint64_t keep_free_bytes;
+    /* If this is not 0, a fetched log that outgrows it is folded and replaced by its state, as retention would do. */
+    uint64_t log_max_bytes;
     /* Once any thread sets this flag, work in the directory fails with E_CLOSED. The pointer may be NULL. */
     const atomic_bool *canceled;
 };

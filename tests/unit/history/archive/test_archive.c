@@ -7,6 +7,7 @@
 #include "history/archive/key_bundle.h"
 #include "history/archive/upload.h"
 #include "history/backup/backup_folder.h"
+#include "history/backup/rehearsal.h"
 #include "history/backup/schedule_secret.h"
 #include "history/backup/scratch_dir.h"
 #include "proto/record/record.h"
@@ -324,9 +325,46 @@ static void a_lack_of_space_is_not_damage(void **state)
     full.keep_free_bytes = UINT64_MAX;
     struct archived_backup *b = newest(&a);
     assert_int_equal(archive_fetch_to_verify(&a.archive, b, a.fetched, &full, &a.t->err), E_FULL);
-    b->manifest.bytes = UINT64_MAX;
-    assert_int_equal(verify(&a, b), E_FULL);
     scratch_dir_close(&full);
+    archive_test_close(&a);
+}
+
+static int restore_in_little_space(struct archive_test *a, struct archived_backup *b)
+{
+    scratch_dir_auto struct scratch_dir small = {0};
+    rehearsal_auto struct rehearsal r = {0};
+    struct backup_source from;
+    assert_ok(a->t, scratch_dir_open(&small, a->fetched, &a->t->err));
+    small.log_max_bytes = 1;
+    mem_auto char *to = mem_printf("%s/fetched", small.path);
+    int rc = archive_fetch_to_verify(&a->archive, b, to, &small, &a->t->err);
+    if (rc) return rc;
+    assert_ok(a->t, backup_source_open(&from, to, &a->t->err));
+    assert_int_equal(store_bounds(from.store).first_index, b->end.index + 1);
+    backup_source_close(&from);
+    assert_ok(a->t, backup_source_take(&from, to, &a->t->err));
+    assert_ok(a->t, rehearsal_run(&from, &small, &r, &a->t->err));
+    backup_source_close(&from);
+    const struct digest state = state_at(a->t, a->revision, false);
+    assert_true(digest_equal(&r.restored.info.state, &state));
+    return 0;
+}
+
+static void a_history_that_does_not_fit_is_verified(void **state)
+{
+    struct archive_test a;
+    archive_test_open(&a, *state);
+    take_backup(&a, true);
+    struct archived_backup *b = newest(&a);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_ok(a.t, restore_in_little_space(&a, b));
+        write_entries(&a, 2);
+        copy_log(&a, &a.copy);
+    }
+    b->manifest.bytes = UINT64_MAX;
+    assert_ok(a.t, verify(&a, b));
+    b->manifest.info.state.lane[0]++;
+    assert_int_equal(restore_in_little_space(&a, b), E_CORRUPT);
     archive_test_close(&a);
 }
 
@@ -356,6 +394,7 @@ int main(void)
         story(a_lost_manifest_does_not_lead_to_an_older_state),
         story(verification_restores_and_leaves_nothing_behind),
         story(a_lack_of_space_is_not_damage),
+        story(a_history_that_does_not_fit_is_verified),
         story(a_backup_that_an_older_version_only_read_is_unverified),
         story(damage_to_any_file_is_found),
         story(a_backup_of_another_history_is_not_continued),
