@@ -155,6 +155,22 @@ class Downloads(unittest.TestCase):
         self.fetch()
         self.assert_fetched_everything()
 
+    def test_a_listing_that_lags_is_not_damage(self) -> None:
+        self.schedule()
+        self.write()
+        self.write()
+        listings = []
+
+        def lag(request: Handler, key: str) -> None:
+            if request.path.endswith("%2Flog%2F"):
+                listings.append(request.path)
+                if len(listings) == 1:
+                    request.reply(200, b"<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>")
+
+        self.s3.intercept = lag
+        eventually(lambda: len(listings) > 1)
+        self.assertEqual([b["state"] for b in backups(self.cluster)], ["Verified"])
+
     def test_mistakes_are_named(self) -> None:
         self.s3.intercept = lambda r, key: r.command == "DELETE" and r.refuse(403, "ObjectLockedByBucketPolicy")
         self.assertIn("it forbids deleting", self.schedule(check=False).stderr)

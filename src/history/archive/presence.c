@@ -4,6 +4,7 @@
 #include "history/archive/archive_read.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 
 static int presence_require(const struct name_list *names, const char *file, struct error *err)
 {
@@ -45,15 +46,29 @@ static int presence_check_shared(struct presence *p, struct archive *a,
     return rc;
 }
 
+/* The listings of some S3 servers lag, and the last log file may be only a moment old. */
+static int presence_list_log(struct presence *p, struct archive *a, struct archived_backup *b,
+                             uint64_t copied, struct error *err)
+{
+    enum { LAST_PAUSE_S = 8 };
+    for (unsigned pause_s = 1;; pause_s *= 2) {
+        struct log_files log = {0};
+        int rc = archive_check_canceled(a, err);
+        if (!rc) rc = inventory_load_log(a, b, &log, err);
+        mem_free(log.spans);
+        p->files = log.count + p->parts.count;
+        if (rc || b->end.index >= copied || pause_s > LAST_PAUSE_S || !location_is_s3(a->location))
+            return rc;
+        sleep(pause_s);
+    }
+}
+
 int presence_check(struct presence *p, struct archive *a, struct archived_backup *b,
                    uint64_t copied, struct error *err)
 {
-    struct log_files log = {0};
     int rc = presence_check_own(a, b, err);
     if (!rc) rc = presence_check_shared(p, a, b, err);
-    if (!rc) rc = inventory_load_log(a, b, &log, err);
-    mem_free(log.spans);
-    p->files = log.count + p->parts.count;
+    if (!rc) rc = presence_list_log(p, a, b, copied, err);
     /* The copier fills a gap beyond `copied`, because it continues from the end of the unbroken log. */
     if (rc || b->end.index >= copied) return rc;
     return error_set(err, E_CORRUPT, "the log file after entry %" PRIu64 " is missing",
