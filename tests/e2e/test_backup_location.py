@@ -72,6 +72,7 @@ class Location(unittest.TestCase):
     def test_the_backups_of_a_promoted_site_stop_the_old_one(self) -> None:
         a, b, before = self.east, self.west, self.shared()
         add_site(a, [b], "west")
+        eventually(lambda: a.get("/logship/sites")["view"]["masters"][1].get("key"))
         await_equal_digests([a, b])
         a.kill()
         b.admin("promote", "--yes")
@@ -92,6 +93,25 @@ class Location(unittest.TestCase):
         b.start("master")
         await_equal_digests([a, b])
         eventually(lambda: promoted in backups(b))
+
+    def test_the_backups_of_a_removed_site_do_not_stop_the_leading_one(self) -> None:
+        a, b = self.east, self.west
+        add_site(a, [b], "west")
+        b.kill()
+        a.admin("site", "remove", "west")
+        a.kill()
+        b.start("master")
+        eventually(lambda: b.get(CONFIG_MAPS))
+        b.admin("promote", "--yes")
+        eventually(lambda: backups(b)[1])
+        b.run("reset", "--yes", *b.dirs)
+        a.start("master")
+        advised(a, "REPAIR_BACKUPS", "written by site west")
+        add_site(a, [b], "west")
+        a.kill()  # A master reads the location as soon as it leads.
+        a.start("master")
+        advised(a, "REPAIR_BACKUPS", "written by site west")
+        self.assertEqual(a.call("POST", CONFIG_MAPS, config_map("still-leading"))[0], 201)
 
 
 if __name__ == "__main__":

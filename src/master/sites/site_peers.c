@@ -265,12 +265,11 @@ void sites_put_evidence(const struct sites *s, struct buf *packed)
     if (v->origin) record_write(packed, FIELD_STRUCT(NULL, &site_view_layout, v));
 }
 
-static bool lists_a_leading_master(struct sites *s, const struct site_view *other)
+/* A backup outlasts its writer, whose address may belong to a new follower by now. Only the key tells them apart. */
+static bool lists_a_founder(const struct sites *s, const struct site_view *other)
 {
-    for (unsigned i = 0; i < other->master_count; i++)
-        if (strcmp(other->masters[i].site, site_view_branch(other)->site) == 0 &&
-            site_peer_find(s, other->masters[i].api))
-            return true;
+    for (const struct site_peer *p = s->peers; p < s->peers + s->peer_count; p++)
+        if (p->at.key && site_view_find_founder(other, p->at.key)) return true;
     return false;
 }
 
@@ -282,7 +281,7 @@ istr sites_hear_evidence(struct sites *s, struct str packed)
     if (site_view_read(encoded, view, NULL)) return NULL;
     enum branch_relation relation = site_view_compare(&s->file.view, view);
     if (relation == BRANCH_UNRELATED || (relation == BRANCH_SAME && !s->is_leaving)) return NULL;
-    if (relation == BRANCH_DESCENDANT && lists_a_leading_master(s, view)) hear_view(s, encoded);
+    if (relation == BRANCH_DESCENDANT && lists_a_founder(s, view)) hear_view(s, encoded);
     return istr_of(site_view_branch(view)->site);
 }
 
