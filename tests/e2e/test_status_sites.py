@@ -45,3 +45,14 @@ class Sites(unittest.TestCase):
         advised(a, "STOP_ONE_COPY", f"two leaders: {b.address}:6443")
         a.kill()
         eventually(lambda: "two leaders" not in str(b.get("/logship/status")["concerns"]))
+
+    def test_a_follower_advises_a_promotion_instead_of_a_restore(self) -> None:
+        machines = Machines()
+        self.addCleanup(machines.close)
+        a, lost, b = machines.add("a"), machines.add("lost"), machines.add("b")
+        create_leading_site([a])
+        lost.set_up("join", a.token("--master"), "--no-node")
+        add_site(a, [b], "west")
+        lost.kill()
+        eventually(lambda: self.assertRegex("\n".join(b.get("/logship/status")["concerns"]),
+                                            "reports: there is no leader.*do not restore") or True)

@@ -266,6 +266,7 @@ void core_gate_put_voter_problems(struct core *core, struct buf *lines)
 {
     struct gate_status status;
     core_gate_quorum(core, &status);
+    status.sites_json = "{}"; /* The advice depends only on whether there are other sites. */
     cluster_health_put(&status, lines);
     gate_status_free(&status);
 }
