@@ -270,6 +270,21 @@ class Mishaps(SitesTest):
         undo = "past", "undo", "--since", "1h", "-n", "kube-system", "--dry-run"
         eventually(lambda: "it lists the cluster's sites" in b.admin(*undo, check=False).stdout)
 
+    def test_a_node_accepts_a_restore_in_the_place_of_its_leader(self):
+        (a,), (b,), node = self.site("a", 1), self.site("b", 1), self.machines.add("node")
+        create_leading_site([a])
+        add_site(a, [b], "west")
+        node.set_up("join", a.token())
+        a.admin("backup", "--to", self.machines.dir / "backup")
+        b.kill()
+        # The paused node notices the end of its leader well after the restore has begun, as with a large backup.
+        os.kill(node.pid("node"), signal.SIGSTOP)
+        a.set_up("init", "--no-node", "--restore", self.machines.dir / "backup")
+        time.sleep(1)
+        os.kill(node.pid("node"), signal.SIGCONT)
+        run_pod(a, "restored")
+        self.assertNotIn("not of the site that last led", node.log("node"))
+
     def test_a_restored_cluster_leaves_the_followers_alone(self):
         (a,), (b,), (copy,) = self.site("a", 1), self.site("b", 1), self.site("copy", 1)
         create_leading_site([a])

@@ -11,7 +11,8 @@ bool link_sites_trust(struct master_link *l, struct masters_seen *seen,
     branch_path_parse(welcome->branch, &offered);
     struct site_search *search = m->identity ? node_identity_lock_search(m->identity) : NULL;
     if (search && !seen->branch.origin) seen->branch = search->obeyed;
-    if (m->is_trusted) seen->led_ms = m->led_ms;
+    /* A leader keeps running during a restore on its own machine, but the restored master then replaces it. */
+    if (m->is_trusted) seen->led_ms = m->led_at == istr_of(link_address(l->link)) ? 0 : m->led_ms;
     m->is_trusted = masters_seen_trust(seen, l->name, welcome, why, n);
     if (!search) return m->is_trusted;
     site_search_note_welcome(search, &seen->branch,
@@ -28,6 +29,7 @@ void link_sites_note_loss(struct master_link *l, const struct error *why)
     uint64_t silent_ms = uv_now(m->loop) - l->heard_ms;
     if (why->code == E_CLOSED && silent_ms <= l->heartbeat_ms) silent_ms = 0;
     m->led_ms = clock_wall_ms() - (int64_t)silent_ms;
+    m->led_at = istr_of(link_address(l->link));
     if (!m->identity) return;
     node_identity_lock_search(m->identity)->is_connected = false;
     node_identity_unlock_search(m->identity);

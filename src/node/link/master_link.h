@@ -46,8 +46,9 @@ struct masters {
     struct master_path path;
     struct list tunnel_dials; /* The connections that are being opened for tunnels. */
     bool is_trusted;          /* The node has accepted the last welcome message. */
-    int64_t
-        led_ms; /* The wall time until which the last leader that was lost is known to have run. */
+    /* The address of the last leader that was lost, and the wall time until which it is known to have run. */
+    istr led_at;
+    int64_t led_ms;
 };
 /* The addresses and credentials for connecting to the masters, as in struct node_options. All strings are borrowed. */
 struct masters_access {
