@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 
-enum { APPLY_RETRY_MS = 1000 };
+enum { APPLY_RETRY_MS = 1000, NODES_PER_SLOWDOWN = 500 };
 
 static istr secret_name_of_site(const struct core *core, const char *site)
 {
@@ -183,9 +183,11 @@ static void publish_sites(struct keyring *keyring)
         if (sites_master_is_out_of_touch(core->sites, m))
             record_list_add(&silent, FIELD_TEXT(NULL, m->api));
     }
-    record_write_json(&json,
-                      RECORD(FIELD_TEXT("branch", &branch), FIELD_LIST("addresses", &addresses),
-                             FIELD_LIST("silent", &silent)));
+    record_write_json(
+        &json,
+        RECORD(FIELD_TEXT("branch", &branch), FIELD_LIST("addresses", &addresses),
+               FIELD_LIST("silent", &silent), FIELD_BOOL("follows", core->follows),
+               FIELD_UINT("slowdown", world_count(core->world, kind_node) / NODES_PER_SLOWDOWN)));
     keyring_publish_sites(keyring, buf_str(&json));
 }
 

@@ -8,6 +8,7 @@
 #include "proto/node/join_token.h"
 #include "proto/record/record.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <uv.h>
 
@@ -17,7 +18,6 @@ enum {
     IDENTITY_PAUSE_MS = 500,
     IDENTITY_PAUSE_MAX_MS = 16 * 1000,
     IDENTITY_PERIOD_MS = 3600 * 1000,
-    IDENTITY_SEARCH_MS = 3000,
 };
 
 struct node_identity {
@@ -97,13 +97,26 @@ static void identity_note_answer(struct node_identity *i, const char *address, s
     node_identity_unlock_search(i);
 }
 
-static int identity_ask(struct node_identity *i, const char *address, struct error *err)
+static bool identity_prefers_voter(struct node_identity *i, struct mp answer)
+{
+    bool prefers = site_search_prefers_voter(node_identity_lock_search(i), answer);
+    node_identity_unlock_search(i);
+    return prefers;
+}
+
+/* Unless `skipped` is NULL, the answer of a follower may be ignored, and its address is then stored there. */
+static int identity_ask(struct node_identity *i, const char *address, istr *skipped,
+                        struct error *err)
 {
     buf_auto struct buf answer = BUF_INIT;
     struct tls_config *tls = NULL;
     int rc = tls_config_client(&tls, i->files.ca, err);
     if (!rc)
         rc = join_call(address, tls, JOIN_PATH, (struct str){0}, IDENTITY_CALL_MS, &answer, err);
+    if (!rc && skipped && identity_prefers_voter(i, mp_read_buf(&answer))) {
+        *skipped = istr_of(address);
+        rc = E_BUSY;
+    }
     if (!rc) rc = join_save_ca(mp_read_buf(&answer), i->files.ca, err);
     if (!rc) rc = join_save_masters(mp_read_buf(&answer), NULL, i->files.masters, err);
     if (!rc) identity_note_answer(i, address, mp_read_buf(&answer));
@@ -116,6 +129,7 @@ static int identity_round(struct node_identity *i)
 {
     struct known_masters masters;
     struct error err = {0};
+    istr follower = NULL;
     int rc = E_CLOSED;
     uv_mutex_lock(&i->lock);
     i->woken = false;
@@ -123,9 +137,10 @@ static int identity_round(struct node_identity *i)
     for (unsigned tries = 0;
          identity_load_masters(i, &masters) && rc && tries < masters.shared_count + masters.count;
          tries++) {
-        rc = identity_ask(i, api_address_at(&masters, i->turn), &err);
+        rc = identity_ask(i, api_address_at(&masters, i->turn), &follower, &err);
         if (rc) i->turn++;
     }
+    if (rc && follower) rc = identity_ask(i, follower, NULL, &err);
     struct error unusable = {0};
     if (tls_config_refresh(i->tls, &unusable) < 0) err = unusable, rc = E_INVALID;
     /* Unreachable or busy masters are not reported here, because the master link already reports connection
@@ -167,7 +182,7 @@ static bool identity_poll(struct node_identity *i, const char *address)
     if (rc) return false;
     bool is_wanted = site_search_wants(node_identity_lock_search(i), mp_read_buf(&answer));
     node_identity_unlock_search(i);
-    return is_wanted && !identity_ask(i, address, &err);
+    return is_wanted && !identity_ask(i, address, NULL, &err);
 }
 
 /* Polls the search's addresses once. Returns false if there are none. */
@@ -186,7 +201,10 @@ static bool identity_rest(struct node_identity *i)
 {
     uint64_t end_ms = clock_now_ms() + IDENTITY_PERIOD_MS;
     for (bool is_first = true; i->has_sites && (identity_search(i) || is_first); is_first = false) {
-        if (!identity_wait(i, IDENTITY_SEARCH_MS, true)) return false;
+        unsigned pause_ms = site_search_pause_ms(node_identity_lock_search(i));
+        node_identity_unlock_search(i);
+        if (!identity_wait(i, pause_ms * 3 / 4 + randombytes_uniform(pause_ms / 2), true))
+            return false;
         if (identity_is_interrupted(i) || clock_now_ms() >= end_ms ||
             (is_first && identity_round(i)))
             return true;

@@ -2,6 +2,8 @@
 
 #include "base/mem.h"
 
+enum { SEARCH_PAUSE_MS = 3000, SEARCH_SLOWDOWN_MAX = 100 };
+
 static void search_add(struct search_addresses *list, struct mp address)
 {
     if (mp_str(address).n && list->count < COUNT_OF(list->at))
@@ -19,6 +21,11 @@ static struct branch_path search_branch(struct mp answer)
     struct branch_path branch = {0};
     branch_path_parse(mp_str(mp_path(answer, "sites.branch")), &branch);
     return branch;
+}
+
+static bool is_from_follower(struct mp answer)
+{
+    return mp_bool(mp_path(answer, "sites.follows"), false);
 }
 
 /* A node without any leader takes whatever it learns, because a restored cluster may be all that is left. */
@@ -39,8 +46,11 @@ void site_search_note_welcome(struct site_search *s, const struct branch_path *o
 void site_search_note_answer(struct site_search *s, const char *address, struct mp answer)
 {
     const struct branch_path branch = search_branch(answer);
+    uint64_t slowdown = (uint64_t)mp_i64(mp_path(answer, "sites.slowdown"), s->slowdown);
+    s->slowdown = slowdown < SEARCH_SLOWDOWN_MAX ? (unsigned)slowdown : SEARCH_SLOWDOWN_MAX;
     /* A welcome from before the cluster's first follower names no branch. */
-    if (!s->obeyed.origin && s->is_connected && !s->is_refusing && !branch.generation)
+    if (!s->obeyed.origin && s->is_connected && !s->is_refusing && !branch.generation &&
+        !is_from_follower(answer))
         s->obeyed = branch;
     enum branch_relation relation = branch_path_compare(&s->obeyed, &branch);
     s->is_misinformed = relation != BRANCH_SAME && relation != BRANCH_DESCENDANT;
@@ -49,7 +59,18 @@ void site_search_note_answer(struct site_search *s, const char *address, struct 
     search_replace(&s->home, mp_path(answer, "sites.addresses"));
     for (struct mp_iter it = mp_items(mp_get(answer, "masters")); mp_iter_next(&it);)
         search_add(&s->home, mp_get(it.value, "api"));
-    if (relation == BRANCH_DESCENDANT || s->is_refusing) s->found = istr_of(address);
+    if (relation == BRANCH_DESCENDANT || (s->is_refusing && !is_from_follower(answer)))
+        s->found = istr_of(address);
+}
+
+bool site_search_prefers_voter(const struct site_search *s, struct mp answer)
+{
+    return s->is_connected && !s->is_refusing && is_from_follower(answer);
+}
+
+unsigned site_search_pause_ms(const struct site_search *s)
+{
+    return SEARCH_PAUSE_MS * (1 + s->slowdown);
 }
 
 const struct search_addresses *site_search_targets(const struct site_search *s)
@@ -61,5 +82,6 @@ bool site_search_wants(const struct site_search *s, struct mp answer)
 {
     const struct branch_path branch = search_branch(answer);
     enum branch_relation relation = branch_path_compare(&s->obeyed, &branch);
-    return relation == BRANCH_DESCENDANT || (relation == BRANCH_SAME && search_is_astray(s));
+    return relation == BRANCH_DESCENDANT ||
+           (relation == BRANCH_SAME && search_is_astray(s) && !is_from_follower(answer));
 }

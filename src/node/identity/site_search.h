@@ -3,7 +3,8 @@
  * This code does no I/O.
  *
  * A master's public information has the field `sites`, with its `branch`, the `addresses` of all sites, and the
- * `silent` addresses of which it has no news. Nodes poll only those, so healthy sites are not polled. */
+ * `silent` addresses of which it has no news. Nodes poll only those, so healthy sites are not polled. The field
+ * also says whether the master `follows`, and has a `slowdown` for the polls, which grows with the number of nodes. */
 #ifndef LOGSHIP_NODE_IDENTITY_SITE_SEARCH_H
 #define LOGSHIP_NODE_IDENTITY_SITE_SEARCH_H
 
@@ -24,6 +25,7 @@ struct site_search {
     bool is_misinformed;
     /* The silent addresses in the last answer, and all addresses in the last one that came from the right branch. */
     struct search_addresses silent, home;
+    unsigned slowdown;
     istr found; /* The API address of a master to whose site the node should move, or NULL. */
 };
 
@@ -32,6 +34,10 @@ void site_search_note_welcome(struct site_search *s, const struct branch_path *o
                               bool is_refusing);
 /* Records the public information from which the node has updated its files. */
 void site_search_note_answer(struct site_search *s, const char *address, struct mp answer);
+/* Returns whether the node should rather ask a voter. A follower may not know that it was removed or left behind. */
+bool site_search_prefers_voter(const struct site_search *s, struct mp answer);
+/* Returns the mean pause between polls, each of which costs a master a TLS handshake. */
+unsigned site_search_pause_ms(const struct site_search *s);
 /* Returns the API addresses to poll. */
 const struct search_addresses *site_search_targets(const struct site_search *s);
 /* Returns whether the node should update its files from this answer to a poll. */
