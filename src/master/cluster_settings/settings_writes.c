@@ -32,8 +32,8 @@ static void settings_written(struct command *command, const struct result *r)
         error_set(&c->unwritten, E_CONFLICT, "%.390s", r->message);
 }
 
-/* Returns the body of the Secret if it must change, and NULL otherwise. Reports hold only digests, so a master that does
- * not lead writes a value that the leader may lack. */
+/* Returns the body of the Secret if it must change, and NULL otherwise. Reports hold only digests, so a master that
+ * does not lead writes a value that the leader may lack. */
 static struct doc *adopt_options(struct cluster_settings *c)
 {
     const struct stored_settings *stored = &c->file.stored;
