@@ -224,7 +224,7 @@ static bool up_passed_are_valid(const struct up_args *w)
     if (!cluster_dir_open(&existing, w->dir, NULL, &err)) merged = existing.settings.kept;
     mem_free(existing.path);
     /* Running masters keep their last valid policy, so the saved file must not keep nodes from being added. */
-    passed_options_unset(&merged, "audit-policy-file");
+    passed_options_set(&merged, "audit-policy-file", NULL);
     passed_options_save(&merged, &w->passed, true);
     return setting_args_check("up", up_option_value, &merged);
 }
