@@ -34,7 +34,7 @@ class Writes(Feature):
 
     def before_action(self) -> None:
         i = self.installation
-        self.writers = SiteWriters(i.leading.masters + i.following.masters, count=1, pause=0.1, prefix=f"s{i.step}-")
+        self.writers = SiteWriters(i.leading.masters + i.following.masters, count=1, pause=0.2, prefix=f"s{i.step}-")
         i.test.addCleanup(self.writers.stop)
         self.writers.await_writes(1)
 
@@ -67,7 +67,7 @@ class Sites(Feature):
     """All masters have the same state, only one site accepts writes, and the status says so at both."""
 
     def settings(self) -> Document:
-        return {"election-ms": 3000}  # A busy machine should cause few elections.
+        return {"election-ms": 3000, "heartbeat-ms": 300}  # A busy machine should cause few elections.
 
     def check(self) -> None:
         i = self.installation
@@ -243,8 +243,8 @@ class ClusterSet(Feature):
 class Retention(Feature):
     """Every master drops the history beyond the limit, and no other. The limit is a size, because an age would make the
     result depend on the machine's speed. The log is filled with ballast in pieces of a little less than 1 MiB."""
-    SMALL_MIB, LARGE_MIB = 13, 900
-    MARGIN = 5  # History is dropped in steps, so this many pieces on each side of the limit may be kept or dropped.
+    SMALL_MIB, LARGE_MIB = 10, 900
+    MARGIN = 4  # History is dropped in steps, so this many pieces on each side of the limit may be kept or dropped.
     limit = SMALL_MIB
 
     def settings(self) -> Document:
@@ -268,7 +268,7 @@ class Retention(Feature):
             self.must_keep = self.ballast[-self.limit + self.MARGIN]
 
     def before_action(self) -> None:
-        self.add_ballast(1)
+        self.add_ballast(self.installation.chance.randrange(2))
 
     def change(self) -> None:
         self.limit = self.LARGE_MIB if self.limit == self.SMALL_MIB else self.SMALL_MIB
@@ -281,6 +281,7 @@ class Retention(Feature):
                        equals=(master.name, path, status))
         for master in self.installation.masters:
             await_status(master, self.must_drop, 410)
+        for master in self.installation.voter, self.installation.follower:  # Each answer takes a replay.
             await_status(master, self.must_keep, 200)
         # With this much ballast, a master that still went by the small limit would drop too much.
         missing = self.SMALL_MIB + self.MARGIN - sum(revision >= self.must_keep for revision in self.ballast)

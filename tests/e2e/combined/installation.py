@@ -2,6 +2,7 @@
 import contextlib
 import dataclasses
 import functools
+import http.client
 import pathlib
 import random
 import unittest
@@ -11,7 +12,8 @@ from typing import Any, TypeVar
 import yaml
 
 import advice
-from cluster import LOGSHIP, eventually
+from cluster import LOGSHIP, eventually, exchange
+from connections import Connections
 from hosts import NETWORKS, ROUTER
 from lan_machines import Lan, LanMachine
 from machines import join_lines, tls_of
@@ -32,6 +34,8 @@ class Host(LanMachine):
         lan.hosts.add(name, network)
         super().__init__(lan, name)
         lan.all.append(self)
+        self.connections = Connections()
+        installation.test.addCleanup(self.connections.close)
         self.program, self.local = installation.program, self.config.parent / "local"
         self.local.mkdir(parents=True)
         self.prefix += ["unshare", "--mount", "sh", "-ec", 'mount -n --bind "$0" "$1"; shift; exec "$@"',
@@ -41,7 +45,13 @@ class Host(LanMachine):
         return cached_tls(self.kubeconfig.read_text(), self.scratch)
 
     def call(self, method: str, path: str, body: Any = None, tls: Any = None, token: str | None = None) -> Any:
-        return super().call(method, path, body, tls or self.tls(), token)
+        """Reuses connections for the administrator's reads, because the checks poll."""
+        if tls or token or method != "GET":
+            return super().call(method, path, body, tls or self.tls(), token)
+        tls = self.tls()
+        connect = functools.partial(http.client.HTTPSConnection, self.address, 6443, context=tls, timeout=30)
+        with self.connections.borrow(tls, connect) as connection:
+            return exchange(connection, method, path)
 
     def put(self, collection: str, name: str, **fields: Any) -> int:
         """Creates or patches an object, also during an election, and returns its revision."""
