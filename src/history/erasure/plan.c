@@ -9,11 +9,12 @@
 #include "history/replay/replay.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/timefmt.h"
+#include "store/keyframe/keyframe.h"
 
 #include <inttypes.h>
 #include <time.h>
 
-enum { BODY_MAX = 4 << 20, PLAN_MS = 120 * 1000, WAIT_MS = 10 * 1000 };
+enum { BODY_MAX = 4 << 20, PLAN_MS = 120 * 1000, PLAN_ATTEMPTS = 8, WAIT_MS = 10 * 1000 };
 
 /* The state of a pass over the object's events. They are folded twice: as the log has them (`now`), and as it will have
  * them after the erasure (`then`). */
@@ -410,7 +411,7 @@ static int plan_run(struct erasure_walk *w, struct error *err)
     return rc ? rc : plan_body(w, err);
 }
 
-int erasure_plan(struct erasure_plan *p, struct past_log *log)
+static int plan_attempt(struct erasure_plan *p, struct past_log *log)
 {
     char time[TIME_TEXT];
     time_format_s(p->now_ms / 1000, time);
@@ -418,9 +419,9 @@ int erasure_plan(struct erasure_plan *p, struct past_log *log)
         .plan = p,
         .log = log,
         .erasure = {.by = p->by, .time = str_of(time), .after = p->after, .fields = p->fields}};
-    log->end_ms = clock_now_ms() + PLAN_MS;
+    p->documents = 0;
+    buf_clear(&p->versions);
     int rc = plan_run(&w, &p->err);
-    log->end_ms = 0;
     object_unref(w.present);
     object_unref(w.first);
     object_unref(w.now);
@@ -430,6 +431,24 @@ int erasure_plan(struct erasure_plan *p, struct past_log *log)
     buf_free(&w.marks);
     buf_free(&w.others);
     doc_index_free(&w.named);
+    return rc;
+}
+
+static bool plan_is_overtaken(const struct past_log *log)
+{
+    struct keyframe_place base;
+    struct error ignored;
+    return !keyframe_find_base(log->store, &base, &ignored) && base.revision != log->base_revision;
+}
+
+/* Retention can drop the start of the log while it is being read. The plan then begins again at the new start. */
+int erasure_plan(struct erasure_plan *p, struct past_log *log)
+{
+    int rc, attempts = 0;
+    log->end_ms = clock_now_ms() + PLAN_MS;
+    do rc = plan_attempt(p, log);
+    while (rc && ++attempts < PLAN_ATTEMPTS && plan_is_overtaken(log));
+    log->end_ms = 0;
     return rc;
 }
 
