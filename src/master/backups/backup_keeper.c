@@ -21,6 +21,9 @@ enum {
     KEEPER_BACKOFF_MAX_MS = 30 * 1000,
     /* An upload is abandoned after about five minutes of failures, because it keeps old files of the store open. */
     KEEPER_PART_ATTEMPTS = 16,
+    /* Retention can drop entries that an upload has yet to read. That is no fault of the location, and the next attempt
+     * begins later in the log, so it is reported only after this many failures in a row. */
+    KEEPER_OVERTAKEN_ATTEMPTS = 4,
     /* The archive is listed again this often, to notice changes within older backups. */
     KEEPER_RELOAD_MS = 3600 * 1000,
     /* An unreadable manifest may come back, so it is requested again sooner. */
@@ -303,8 +306,9 @@ void backup_keeper_run(struct backup_run *run, struct archive *a)
         struct error err = {0};
         uint64_t began_ms = clock_now_ms();
         int rc = keeper_step(&k, &err);
-        backup_run_note(run, &run->report.keeper_failure, rc, &err);
         failures = rc ? failures + 1 : 0;
+        if (rc != E_GONE || failures >= KEEPER_OVERTAKEN_ATTEMPTS)
+            backup_run_note(run, &run->report.keeper_failure, rc, &err);
         if (rc) k.reload_ms = 0;
         /* Long work that keeps failing takes at most half of the time. */
         pause_ms = keeper_backoff_ms(failures) + (failures > 1 ? clock_now_ms() - began_ms : 0);
