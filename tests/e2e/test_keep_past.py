@@ -1,14 +1,17 @@
 """`--keep-past`: the log fits its age and size on all masters, and what is gone is said to be not kept."""
+import concurrent.futures
 import json
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
+import threading
 import unittest
 
 from advice import advised, until_well
 from cluster import QUICK_ELECTIONS, Cluster, config_map, eventually
+from s3_server import ACCESS_KEY, SECRET_KEY, S3Server
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases"
@@ -436,6 +439,47 @@ class KeepPast(unittest.TestCase):
         self.assertEqual(c.call("GET", path)[0], 200)
         self.fill(4)
         eventually(lambda: c.call("GET", path)[0] == 410)
+
+    def drop_everything_so_far(self):
+        """Writes more than a limit of 2 MiB keeps, and waits until the earlier entries are gone."""
+        first = min(self.write("PATCH", MAPS + "/large", {"data": {"v": os.urandom(100_000).hex()}}) for _ in range(15))
+        eventually(lambda: self.cluster.call("GET", f"/logship/at/{first}{MAPS}/large")[0], equals=410)
+
+    def test_a_drop_does_not_fail_an_erasure(self):
+        c, done = self.start("--keep-past", "size=2Mi", masters=1), threading.Event()
+        c.create(config_map("large"))
+        self.drop_everything_so_far()
+
+        def plan_erasures():
+            while not done.is_set():
+                status, said = c.call("POST", "/logship/past/erase?resource=cm&namespace=default&name=large"
+                                              "&dryRun=true")
+                self.assertEqual(status, 200, said)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            planning = pool.submit(plan_erasures)
+            try:
+                for _ in range(3):
+                    self.drop_everything_so_far()
+            finally:
+                done.set()
+        planning.result()
+
+    def test_a_drop_does_not_fail_a_scheduled_backup(self):
+        c = self.start("--keep-past", "size=2Mi", masters=1)
+        c.create(config_map("large"))
+        self.drop_everything_so_far()
+        s3, parts, secrets = S3Server(self, self.folder), [], self.folder / "secrets"
+        secrets.write_text(f"[default]\naws_access_key_id={ACCESS_KEY}\naws_secret_access_key={SECRET_KEY}\n")
+
+        def drop_during_first_part(request, key):
+            if request.command == "PUT" and "/full/" in key and not parts:
+                parts.append(key)
+                self.drop_everything_so_far()
+        s3.intercept = drop_during_first_part
+        c.logship("backup", "schedule", "--kubeconfig", c.kubeconfig, "--to", "s3://backups/a", *s3.options,
+                  "--s3-credentials", secrets, "--passphrase-file", secrets)
+        self.assertTrue(parts)
+        self.assertNotIn("cannot store a backup", c.process_log("m1"))
 
     def test_ages(self):
         c = self.start("--keep-past", "leases=1s", masters=1)
