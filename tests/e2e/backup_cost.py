@@ -15,7 +15,7 @@ SECRETS = "/api/v1/namespaces/default/secrets"
 
 class Cost(unittest.TestCase):
     def setUp(self) -> None:
-        s3_server.PAGE = 1000
+        s3_server.S3Server.page_size = 1000
         os.environ.update(AWS_ACCESS_KEY_ID=s3_server.ACCESS_KEY, AWS_SECRET_ACCESS_KEY=s3_server.SECRET_KEY)
         self.cluster = Cluster("--nodes", "0", masters=1)
         self.addCleanup(self.cluster.close)

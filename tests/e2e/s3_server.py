@@ -9,7 +9,6 @@ import urllib.parse
 from xml.sax.saxutils import escape
 
 ACCESS_KEY, SECRET_KEY, BUCKET = "logship-test", "secret/of+the=test", "backups"
-PAGE = 3
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -48,15 +47,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
         return key.hex() == signature
 
     def list_page(self, query):
-        prefix, after = query["prefix"], query.get("continuation-token", "")
+        prefix, after, size = query["prefix"], query.get("continuation-token", ""), self.server.page_size
         names = sorted({prefix + re.match("[^/]*/?", key[len(prefix):])[0] for key in list(self.server.objects)
                         if key.startswith(prefix)})
         names = [name for name in names if name > after]
         page = [f"<CommonPrefixes><Prefix>{escape(name)}</Prefix></CommonPrefixes>" if name.endswith("/") else
-                f"<Contents><Key>{escape(name)}</Key></Contents>" for name in names[:PAGE]]
-        more = f"<IsTruncated>{str(len(names) > PAGE).lower()}</IsTruncated>"
-        if len(names) > PAGE:
-            more += f"<NextContinuationToken>{escape(names[PAGE - 1])}</NextContinuationToken>"
+                f"<Contents><Key>{escape(name)}</Key></Contents>" for name in names[:size]]
+        more = f"<IsTruncated>{str(len(names) > size).lower()}</IsTruncated>"
+        if len(names) > size:
+            more += f"<NextContinuationToken>{escape(names[size - 1])}</NextContinuationToken>"
         self.reply(200, f"<ListBucketResult><Prefix>{escape(prefix)}</Prefix>{more}{''.join(page)}"
                         "</ListBucketResult>".encode())
 
@@ -100,6 +99,7 @@ class S3Server(http.server.ThreadingHTTPServer):
     `intercept(request, key)` sees each request first, and may answer it."""
     request_queue_size = 128
     expiration = None
+    page_size = 3
 
     def __init__(self, test, folder, host="127.0.0.1"):
         super().__init__((host, 0), Handler)

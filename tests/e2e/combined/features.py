@@ -337,6 +337,7 @@ class Backups(Feature):
     def set_up(self) -> None:
         i = self.installation
         self.s3 = S3Server(i.test, i.dir, i.own_address)
+        self.s3.page_size = 1000
         self.passphrase, self.credentials = i.dir / "passphrase", i.dir / "credentials"
         self.passphrase.write_text("a long enough passphrase")
         self.credentials.write_text(f"[default]\naws_access_key_id={ACCESS_KEY}\naws_secret_access_key={SECRET_KEY}\n")
