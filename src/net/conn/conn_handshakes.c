@@ -15,6 +15,9 @@ enum {
     HANDSHAKE_CPU_US = 5000,
     HANDSHAKE_OVERLOAD_MS =
         500, /* The listener is overloaded if a client has waited for this long. */
+    /* Under overload, every so many turns go to the oldest client. Otherwise a few clients that keep connecting would
+     * starve it, although the queue does not grow. */
+    HANDSHAKE_OLDEST_EVERY = 8,
     HANDSHAKE_WAIT_MS = 30 * 1000,
     HANDSHAKE_HELD_MAX =
         8 * 1024, /* Reading stops when a waiting client has sent this many bytes. */
@@ -22,7 +25,7 @@ enum {
 
 struct handshakes {
     uv_idle_t idle;
-    unsigned refs, timeout_ms;
+    unsigned refs, timeout_ms, overloaded_turns;
     struct list started, fresh; /* The connections whose input is waiting in `held`. */
 };
 
@@ -69,8 +72,9 @@ static struct conn *handshakes_next(struct handshakes *q)
     if (list_empty(&q->fresh)) return NULL;
     struct conn *oldest = container_of(q->fresh.next, struct conn, queued);
     uint64_t waited_ms = uv_now(q->idle.loop) + HANDSHAKE_WAIT_MS - oldest->deadline;
-    return waited_ms < HANDSHAKE_OVERLOAD_MS ? oldest
-                                             : container_of(q->fresh.prev, struct conn, queued);
+    if (waited_ms < HANDSHAKE_OVERLOAD_MS || ++q->overloaded_turns % HANDSHAKE_OLDEST_EVERY == 0)
+        return oldest;
+    return container_of(q->fresh.prev, struct conn, queued);
 }
 
 static bool handshake_client_has_left(const struct conn *c)
@@ -107,7 +111,7 @@ static void handshakes_on_idle(uv_idle_t *idle)
     struct handshakes *q = container_of(idle, struct handshakes, idle);
     /* The handle stays active after the last step, so that the loop does not block before the owners' check handles
      * have seen the data that followed a handshake. */
-    if (!handshakes_next(q)) uv_idle_stop(idle);
+    if (list_empty(&q->started) && list_empty(&q->fresh)) uv_idle_stop(idle);
     uint64_t end_us = handshakes_cpu_us() + HANDSHAKE_CPU_US;
     struct conn *c;
     for (unsigned i = 0; i < HANDSHAKE_STEPS && (c = handshakes_next(q)); i++) {

@@ -62,12 +62,16 @@ static void crowd_close(struct crowd *s)
     tls_config_free(s->tls);
 }
 
+static bool crowd_has_answered(const struct crowd *s, unsigned client)
+{
+    char byte;
+    return recv(s->clients[client], &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 1;
+}
+
 static unsigned crowd_answered(const struct crowd *s, unsigned first)
 {
     unsigned count = 0;
-    char byte;
-    for (unsigned i = first; i < CLIENTS; i++)
-        count += recv(s->clients[i], &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 1;
+    for (unsigned i = first; i < CLIENTS; i++) count += crowd_has_answered(s, i);
     return count;
 }
 
@@ -103,9 +107,14 @@ static void under_overload_the_newest_client_goes_first(void **state)
     /* From version 1.45 on, libuv accepts one connection per iteration, so no queue forms here. */
     if (uv_version() < 0x012d00) {
         while (!crowd_answered(&s, 0)) uv_run(&s.loop, UV_RUN_NOWAIT);
+        unsigned oldest = 0;
+        while (crowd_has_answered(&s, oldest)) oldest++;
         usleep(600 * 1000);
         uv_run(&s.loop, UV_RUN_NOWAIT);
         assert_int_equal(crowd_answered(&s, CLIENTS - 1), 1);
+        assert_in_range(crowd_answered(&s, 0), 2, CLIENTS - 1);
+        /* The oldest client does not have to wait until nobody else does. */
+        while (!crowd_has_answered(&s, oldest)) uv_run(&s.loop, UV_RUN_NOWAIT);
         assert_in_range(crowd_answered(&s, 0), 2, CLIENTS - 1);
     }
     crowd_close(&s);
