@@ -1,5 +1,6 @@
 #include "cli/past/compare/comparable.h"
 
+#include "actors/system/reserved_secrets.h"
 #include "base/mem.h"
 #include "cli/past/ask/catalog.h"
 
@@ -53,6 +54,7 @@ static const struct {
     {.resource = "secrets", .type = "helm.sh/release.*"},
     {.resource = "secrets", .type = "kubernetes.io/service-account-token"},
     {.resource = "secrets", .type = "bootstrap.kubernetes.io/token"},
+    {.resource = "secrets", .type = SETTINGS_SECRET_TYPE},
     {.resource = "endpoints"},
     {.resource = "services", .name = "kubernetes"},
     {.resource = "endpointslices.*", .label = "kubernetes.io/service-name", .value = "kubernetes"},

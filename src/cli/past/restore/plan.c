@@ -1,5 +1,6 @@
 #include "cli/past/restore/plan.h"
 
+#include "actors/system/reserved_secrets.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "cli/past/restore/body.h"
@@ -129,6 +130,9 @@ static const char *maker_of(struct restore_plan *p, const struct map *services,
         return "every namespace gets it";
     if (strcmp(key, "leases.coordination.k8s.io") == 0) return "its holder renews it";
     if (is_own_token(i->past)) return "its account gets a new one";
+    if (mp_is(mp_get(i->past, "type"), SETTINGS_SECRET_TYPE) ||
+        mp_is(mp_get(i->past, "type"), SITES_SECRET_TYPE))
+        return "only the masters write it";
     return NULL;
 }
 
