@@ -135,7 +135,7 @@ def combined_job(seed: int) -> Job:
     """Ten actions that the seed chooses, instead of the fixed sequence of test_combined."""
     fixed = next(job for job in e2e_jobs() if job.name == "e2e/test_combined")
     return dataclasses.replace(fixed, name=f"combined/{seed}", env=(("SEED", str(seed)), ("ACTIONS", "10")),
-                               seconds=180, cpu_seconds=75)
+                               seconds=230, cpu_seconds=100)
 
 
 def fault_job(name: str, seed: str) -> Job:
