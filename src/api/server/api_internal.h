@@ -30,7 +30,7 @@ struct api {
     struct auth *auth;
     struct oidc *oidc; /* This is NULL if options.oidc is, or if the instance has stopped. */
     struct authorizer *authorizer; /* If this is NULL, every client is allowed everything. */
-    /* The authorizer after RBAC was turned off. Running requests may still refer to it. */
+    /* The authorizer is kept here while RBAC is turned off, because running requests may still refer to it. */
     struct authorizer *unused_authorizer;
     struct watch_hub *watches;
     struct network_feed *network; /* The network streams of nodes. */

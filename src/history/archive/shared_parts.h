@@ -70,7 +70,7 @@ int known_parts_load(struct known_parts *known, struct archive *a, const struct 
 /* Returns whether the part's file was intact within the last 30 days, and is still listed unchanged. `known` may be
  * NULL. */
 bool known_parts_trust(const struct known_parts *known, const struct shared_part *part);
-/* Reads a part from the store of a->known instead of the location. Returns false unless the bytes are the same. */
+/* Rebuilds a part from this master's own log to save a download. Returns false if it differs from the uploaded one. */
 bool known_parts_read(const struct archive *a, const struct shared_part *part, struct buf *out);
 
 #endif

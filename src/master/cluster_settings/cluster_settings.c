@@ -91,8 +91,8 @@ static void use_merged_values(struct cluster_settings *c)
 
 /* --- The Secret --- */
 
-/* A voter starts from a keyframe, and must not go back to the settings of that time. A follower folds its whole log
- * before it runs, so its revision is lower only if it has given up the entries that the copy came from. */
+/* Returns whether the settings file is newer than the state, as on a voter that has only loaded a keyframe so far. A
+ * follower folds its whole log at startup, so a lower revision there means that it has discarded entries. */
 static bool state_is_older_than_copy(const struct cluster_settings *c, const struct object *secret)
 {
     const struct core *core = c->core;

@@ -11,7 +11,7 @@
 /* Probes may have failed just before a port was opened, so a port is reported only after it has been open this long. */
 enum { PORT_SETTLED_MS = 4000 };
 
-/* The health problems that a follower lives with, but that would stop it after a change of its role. If `phrase` is
+/* These health problems do not stop a follower, but would keep it from working as a voter. If `phrase` is
  * set, only a problem that contains it counts. */
 static const struct {
     enum health_problem problem;
