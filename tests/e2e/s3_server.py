@@ -50,6 +50,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         prefix, after, size = query["prefix"], query.get("continuation-token", ""), self.server.page_size
         names = sorted({prefix + re.match("[^/]*/?", key[len(prefix):])[0] for key in list(self.server.objects)
                         if key.startswith(prefix)})
+        if self.server.lists_empty_folders:
+            names = sorted({*names, *(prefix + folder[0] for key in list(self.server.deleted) if key.startswith(prefix)
+                                      and (folder := re.match("[^/]*/", key[len(prefix):])))})
         names = [name for name in names if name > after]
         page = [f"<CommonPrefixes><Prefix>{escape(name)}</Prefix></CommonPrefixes>" if name.endswith("/") else
                 f"<Contents><Key>{escape(name)}</Key></Contents>" for name in names[:size]]
@@ -80,6 +83,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             objects[key] = body
             self.reply(200)
         elif self.command == "DELETE":
+            self.server.deleted.append(key)
             objects.pop(key, None)
             self.reply(204)
         elif not key:
@@ -100,10 +104,11 @@ class S3Server(http.server.ThreadingHTTPServer):
     request_queue_size = 128
     expiration = None
     page_size = 3
+    lists_empty_folders = False  # MinIO does so in a versioned bucket.
 
     def __init__(self, test, folder, host="127.0.0.1"):
         super().__init__((host, 0), Handler)
-        self.objects, self.stops_at, self.is_stopped = {}, None, False
+        self.objects, self.deleted, self.stops_at, self.is_stopped = {}, [], None, False
         self.archived, self.missing, self.intercept = set(), (404, "NoSuchKey"), lambda request, key: None
         self.options = ["--s3-endpoint", f"http://{host}:{self.server_port}"]
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()

@@ -3,6 +3,7 @@ import collections
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import threading
@@ -170,6 +171,57 @@ class Downloads(unittest.TestCase):
         self.s3.intercept = lag
         eventually(lambda: len(listings) > 1)
         self.assertEqual([b["state"] for b in backups(self.cluster)], ["Verified"])
+
+    def store_two_backups(self) -> list[dict[str, bytes]]:
+        """Returns the objects of each backup. Both have a log, and the cluster no longer uses the bucket."""
+        self.schedule()
+        self.write()
+        logship(self.cluster, "backup", "now")
+        self.write()
+        names = [b["name"] for b in backups(self.cluster)]
+        logship(self.cluster, "backup", "unschedule")
+        objects = self.s3.objects.copy()
+        self.s3 = S3Server(self, self.folder)
+        self.s3.objects.update(objects)
+        self.location = (self.location[0], *self.s3.options, *self.location[3:])
+        return [{key: objects[key] for key in objects if key.startswith(f"prod/{name}/")} for name in names]
+
+    def test_a_backup_is_completed_during_the_fetch(self) -> None:
+        _, newer = self.store_two_backups()
+        del self.s3.objects[next(key for key in newer if key.endswith("/manifest"))]
+        self.s3.intercept = lambda r, key: r.path.endswith("%2Flog%2F") and self.s3.objects.update(newer)
+        self.fetch()
+        self.assert_fetched_everything()
+
+    def test_a_backup_expires_during_the_fetch(self) -> None:
+        older, newer = self.store_two_backups()
+        both = self.s3.objects
+        for folder in "full", "log":
+            def replace(request: Handler, key: str, folder: str = folder) -> None:
+                if f"/{folder}/" in key:
+                    self.s3.objects.update(newer)
+                    for expired in older:
+                        self.s3.objects.pop(expired, None)
+
+            self.s3.objects, self.s3.intercept = {key: both[key] for key in both.keys() - newer.keys()}, replace
+            self.fetch()
+            self.assert_fetched_everything()
+            shutil.rmtree(self.folder / "fetched")
+
+    def test_the_empty_folders_of_a_versioned_bucket_are_not_backups(self) -> None:
+        c = self.cluster
+        self.s3.lists_empty_folders = True
+        self.schedule("--keep", "2")
+        first = backups(c)[0]["name"]
+        logship(c, "backup", "now")
+        second = backups(c)[1]["name"]
+        self.s3.archived = {f"prod/{second}/full/000000"}
+        logship(c, "backup", "now")
+        advised(c, "DELETE_BACKUP", f"{second} is unreadable")
+        eventually(lambda: first not in [b["name"] for b in backups(c)])
+        logship(c, "backup", "delete", second)
+        until_well(c)
+        eventually(lambda: [b["state"] for b in c.get("/logship/backups")["backups"]], equals=["Verified"])
 
     def test_mistakes_are_named(self) -> None:
         self.s3.intercept = lambda r, key: r.command == "DELETE" and r.refuse(403, "ObjectLockedByBucketPolicy")

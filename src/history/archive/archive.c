@@ -6,6 +6,8 @@
 #include <sodium.h>
 #include <unistd.h>
 
+static const char *const subfolders[] = {"full", "log", "keys"};
+
 int archive_check_canceled(const struct archive *a, struct error *err)
 {
     if (!a->canceled || !atomic_load(a->canceled)) return 0;
@@ -71,6 +73,29 @@ int archive_list(struct archive *a, const char *backup, const char *folder, stru
     return location_list(a->location, path, out, err);
 }
 
+bool archive_lacks_manifest(struct archive *a, const char *backup)
+{
+    buf_auto struct buf manifest = BUF_INIT;
+    return archive_get(a, backup, "manifest", &manifest, NULL) == E_NOTFOUND;
+}
+
+bool archive_has_no_files(struct archive *a, const char *backup)
+{
+    name_list_auto struct name_list entries = {0};
+    struct error ignored;
+    if (location_list(a->location, backup, &entries, &ignored)) return false;
+    for (size_t i = 0; i < entries.count; i++) {
+        name_list_auto struct name_list files = {0};
+        bool is_folder = false;
+        for (size_t k = 0; k < COUNT_OF(subfolders); k++)
+            is_folder |= strcmp(entries.items[i], subfolders[k]) == 0;
+        if (!is_folder || archive_list(a, backup, entries.items[i], &files, &ignored) ||
+            files.count)
+            return false;
+    }
+    return true;
+}
+
 int archive_remove(struct archive *a, const char *folder, const char *file, struct error *err)
 {
     mem_auto char *name = mem_printf("%s/%s", folder, file);
@@ -89,10 +114,9 @@ static int archive_empty_folder(struct archive *a, const char *folder, struct er
 
 int archive_delete(struct archive *a, const char *backup, struct error *err)
 {
-    static const char *const folders[] = {"full", "log", "keys"};
     int rc = archive_remove(a, backup, "manifest", err);
-    for (size_t i = 0; !rc && i < COUNT_OF(folders); i++) {
-        mem_auto char *folder = mem_printf("%s/%s", backup, folders[i]);
+    for (size_t i = 0; !rc && i < COUNT_OF(subfolders); i++) {
+        mem_auto char *folder = mem_printf("%s/%s", backup, subfolders[i]);
         rc = archive_empty_folder(a, folder, err);
     }
     return rc ? rc : archive_empty_folder(a, backup, err);

@@ -50,6 +50,9 @@ int archive_decrypt(struct archive *a, const char *backup, const char *file, str
 /* Lists one of a backup's folders, such as "log". */
 int archive_list(struct archive *a, const char *backup, const char *folder, struct name_list *out,
                  struct error *err);
+/* These two functions return false if the location does not answer. */
+bool archive_lacks_manifest(struct archive *a, const char *backup);
+bool archive_has_no_files(struct archive *a, const char *backup);
 int archive_remove(struct archive *a, const char *folder, const char *file, struct error *err);
 /* Deletes a backup, except for its shared parts (shared_sweep.h). If it is interrupted, the remains count as an
  * incomplete backup. */

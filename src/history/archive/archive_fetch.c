@@ -243,8 +243,8 @@ static int fetch_backup(struct archive *a, const struct inventory *c, struct arc
     return rc;
 }
 
-int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch_result *out,
-                  struct error *err)
+static int fetch_attempt(struct archive *a, const struct fetch_options *o, struct fetch_result *out,
+                         struct error *err)
 {
     inventory_auto struct inventory c = {0};
     struct archived_backup *b = NULL;
@@ -256,4 +256,24 @@ int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch
     if (rc) return error_wrap(err, rc, "%s", location_url(a->location));
     rc = fetch_backup(a, &c, b, o, out, err);
     return rc ? error_wrap(err, rc, "backup %s", b->name.text) : 0;
+}
+
+/* While the cluster is running, the chosen backup can expire during the download, which then fails or lacks the log. A
+ * deletion begins with the manifest, so a backup that still has one afterwards was read whole. */
+int archive_fetch(struct archive *a, const struct fetch_options *o, struct fetch_result *out,
+                  struct error *err)
+{
+    enum { ATTEMPTS = 3 };
+    for (unsigned attempt = 0; attempt < ATTEMPTS; attempt++) {
+        int rc = fetch_attempt(a, o, out, err);
+        if ((rc && rc != E_CORRUPT) || !out->backup.text[0] ||
+            !archive_lacks_manifest(a, out->backup.text))
+            return rc;
+        buf_free(&out->bundles);
+        if (!rc && (rc = folder_discard(o->to, err))) return rc;
+    }
+    return error_set(err, E_BUSY,
+                     "%d backups in a row expired while they were downloaded; keep them longer "
+                     "with 'logship backup schedule --keep'",
+                     ATTEMPTS);
 }

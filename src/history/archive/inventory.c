@@ -82,12 +82,11 @@ static int inventory_read_record(const struct buf *content, const struct record_
     return error_set(err, E_CORRUPT, "the description of the backup is damaged");
 }
 
-static int inventory_load_manifest(struct download *d, struct archived_backup *b, struct error *err)
+static int inventory_read_manifest(const struct buf *content, struct archived_backup *b,
+                                   struct error *err)
 {
-    buf_auto struct buf content = BUF_INIT;
     struct stored_manifest stored = {0};
-    int rc = download_next(d, &content, err);
-    if (!rc) rc = inventory_read_record(&content, &manifest_layout, &stored, err);
+    int rc = inventory_read_record(content, &manifest_layout, &stored, err);
     if (stored.m.shared_parts) stored.info = stored.sharing_info;
     if (!rc) rc = backup_info_read(stored.info, &stored.m.info, err);
     b->has_manifest = !rc;
@@ -103,19 +102,27 @@ static bool inventory_error_is_of_file(int rc)
            rc == E_INVALID;
 }
 
-/* Sets the state of a backup whose manifest could not be loaded because of `rc` and *err. */
-static int inventory_explain_manifest(struct archive *a, struct archived_backup *b, int rc,
-                                      struct error *err)
+/* A log is copied only into a complete backup. A manifest that was missing before the log was listed may have been
+ * stored in between, so it counts as lost only if it is still missing afterwards. */
+static int inventory_confirm_missing(struct archive *a, struct archived_backup *b,
+                                     struct buf *manifest, struct error *err)
 {
     name_list_auto struct name_list log = {0};
+    int rc = archive_list(a, b->name.text, "log", &log, err);
+    if (rc || !log.count) return rc ? rc : E_NOTFOUND;
+    rc = archive_get(a, b->name.text, "manifest", manifest, err);
+    b->has_orphaned_log = rc == E_NOTFOUND;
+    return rc;
+}
+
+/* Sets the state of a backup whose manifest could not be loaded because of `rc` and *err. */
+static void inventory_explain_manifest(struct archived_backup *b, int rc, const struct error *err)
+{
     snprintf(b->verification.problem, sizeof b->verification.problem, "%s", err->text);
     b->state = rc == E_NOTFOUND ? BACKUP_INCOMPLETE
                : rc == E_DENIED ? BACKUP_UNREADABLE
                                 : BACKUP_DAMAGED;
-    if (rc == E_NOTFOUND) rc = archive_list(a, b->name.text, "log", &log, err);
     if (rc == E_UNREADABLE || rc == E_IO) inventory_set_unreadable(b, err);
-    b->has_orphaned_log = log.count > 0;
-    return rc;
 }
 
 /* Takes the backup's two files from the download. */
@@ -124,11 +131,13 @@ static int inventory_load_backup(struct archive *a, struct download *d, struct a
 {
     buf_auto struct buf content = BUF_INIT;
     struct verification verification = {0};
-    int rc = inventory_load_manifest(d, b, err);
+    int rc = download_next(d, &content, err);
+    if (rc == E_NOTFOUND) rc = inventory_confirm_missing(a, b, &content, err);
+    if (!rc) rc = inventory_read_manifest(&content, b, err);
     if (rc) {
-        (void)download_next(d, &content,
-                            NULL); /* Without a manifest, a verification means nothing. */
-        rc = inventory_explain_manifest(a, b, rc, err);
+        /* Without a manifest, a verification means nothing. */
+        (void)download_next(d, &content, NULL);
+        inventory_explain_manifest(b, rc, err);
     } else {
         rc = download_next(d, &content, err);
         if (!rc) rc = inventory_read_record(&content, &verification_layout, &verification, err);
@@ -154,6 +163,24 @@ static int inventory_load_backups(struct inventory *c, struct archive *a, struct
     return 0;
 }
 
+/* In a versioned bucket, MinIO lists the folder of a deleted backup for as long as old versions of its objects exist.
+ * An empty folder in a directory stays in the inventory, because it can be deleted. */
+static void inventory_drop_deleted(struct inventory *c, struct archive *a)
+{
+    size_t kept = 0;
+    for (const struct archived_backup *b = c->backups; b < c->backups + c->count; b++)
+        if (b->state != BACKUP_INCOMPLETE || b->has_orphaned_log || !location_is_s3(a->location) ||
+            !archive_has_no_files(a, b->name.text))
+            c->backups[kept++] = *b;
+    c->count = kept;
+}
+
+void inventory_sum_name(struct digest *sum, const struct backup_name *name)
+{
+    const struct digest digest = digest_of(name->text, strlen(name->text));
+    digest_add(sum, &digest);
+}
+
 static int inventory_order(const void *a, const void *b)
 {
     const struct archived_backup *x = a, *y = b;
@@ -164,14 +191,16 @@ int inventory_load(struct inventory *c, struct archive *a, const char *cluster, 
 {
     name_list_auto struct name_list names = {0};
     int rc = location_list(a->location, "", &names, err);
-    struct inventory loaded = {mem_zalloc((names.count + 1) * sizeof *loaded.backups), 0};
+    struct inventory loaded = {.backups = mem_zalloc((names.count + 1) * sizeof *loaded.backups)};
     for (size_t i = 0; !rc && i < names.count; i++) {
         struct archived_backup *b = &loaded.backups[loaded.count];
         if (!backup_name_parse(names.items[i], &b->name)) continue;
         if (cluster && !backup_name_is_of(&b->name, cluster)) continue;
+        inventory_sum_name(&loaded.listed, &b->name);
         loaded.count++;
     }
     if (!rc) rc = inventory_load_backups(&loaded, a, err);
+    if (!rc) inventory_drop_deleted(&loaded, a);
     qsort(loaded.backups, loaded.count, sizeof *loaded.backups, inventory_order);
     inventory_free(rc ? &loaded : c);
     if (!rc) *c = loaded;

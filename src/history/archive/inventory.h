@@ -53,7 +53,10 @@ struct archived_backup {
 struct inventory {
     struct archived_backup *backups;
     size_t count;
+    struct digest
+        listed; /* The sum of the names that were listed, including those of empty folders. */
 };
+void inventory_sum_name(struct digest *sum, const struct backup_name *name);
 /* Replaces the inventory with the backups of this cluster, or with all backups if `cluster` is NULL. A backup that
  * cannot be read gets a state that says so, and is not an error. */
 int inventory_load(struct inventory *c, struct archive *a, const char *cluster, struct error *err);

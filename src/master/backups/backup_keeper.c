@@ -103,16 +103,15 @@ static void keeper_mark_lost(struct keeper *k, const struct backup_report *repor
 static int keeper_load(struct keeper *k, const char *cluster, struct error *err)
 {
     struct backup_run *run = k->run;
-    struct digest names = {0};
+    const size_t count_before = k->inventory.count;
     int rc = inventory_load(&k->inventory, k->archive, cluster, err);
     if (rc) return error_wrap(err, rc, "cannot list the backups");
-    for (size_t i = 0; i < k->inventory.count; i++)
-        backup_run_sum_name(&names, &k->inventory.backups[i].name);
     pthread_mutex_lock(&run->lock);
     const uint64_t revision = run->state.revision;
     const struct backup_report report = run->report;
-    k->needs_sweep |= !digest_equal(&names, &run->names);
-    run->names = names;
+    k->needs_sweep |=
+        k->inventory.count < count_before || !digest_equal(&k->inventory.listed, &run->names);
+    run->names = k->inventory.listed;
     run->is_stale = false;
     pthread_mutex_unlock(&run->lock);
     const struct archived_backup *faulty = plan_newest_faulty(&k->inventory);
@@ -198,13 +197,6 @@ static int keeper_take(struct keeper *k, const struct backup_info *state, struct
     return keeper_load(k, state->cluster, err);
 }
 
-/* A backup that was deleted during its verification is not damaged, and storing a result would recreate its folder. */
-static bool keeper_is_gone(struct keeper *k, const struct archived_backup *b)
-{
-    buf_auto struct buf manifest = BUF_INIT;
-    return archive_get(k->archive, b->name.text, "manifest", &manifest, NULL) == E_NOTFOUND;
-}
-
 static int keeper_verify(struct keeper *k, struct archived_backup *b, struct error *err)
 {
     struct verification result = {.time_ms = backup_run_now_ms(k->run)};
@@ -217,7 +209,8 @@ static int keeper_verify(struct keeper *k, struct archived_backup *b, struct err
     if (!rc) rc = archive_verify(k->archive, b, &options, err);
     k->archive->known = NULL;
     shared_parts_free(&known.parts);
-    if (keeper_is_gone(k, b)) {
+    /* A backup that was deleted meanwhile is not damaged, and storing a result would recreate its folder. */
+    if (archive_lacks_manifest(k->archive, b->name.text)) {
         k->reload_ms = 0;
         return 0;
     }

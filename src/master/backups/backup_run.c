@@ -55,12 +55,6 @@ int64_t backup_run_now_ms(const struct backup_run *run)
     return gate_wall_ms(run->options.gate);
 }
 
-void backup_run_sum_name(struct digest *sum, const struct backup_name *name)
-{
-    const struct digest digest = digest_of(name->text, strlen(name->text));
-    digest_add(sum, &digest);
-}
-
 static void run_thread(struct backup_run *run, void (*body)(struct backup_run *, struct archive *))
 {
     enum { RETRY_MS = 10 * 1000 };

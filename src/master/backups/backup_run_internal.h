@@ -38,7 +38,6 @@ void backup_run_note(struct backup_run *run, struct error *failure, int rc,
 /* Returns the last entry that is both committed and on this master's disk. */
 uint64_t backup_run_last_entry(const struct backup_run *run);
 int64_t backup_run_now_ms(const struct backup_run *run);
-void backup_run_sum_name(struct digest *sum, const struct backup_name *name);
 
 /* The bodies of the three threads. Each returns when the run is stopped. */
 void backup_keeper_run(struct backup_run *run, struct archive *a);

@@ -24,13 +24,12 @@ static int watcher_check_later_backup(struct watcher *w, const struct backup_nam
                                       struct error *err)
 {
     struct backup_run *run = w->run;
-    buf_auto struct buf view = BUF_INIT, manifest = BUF_INIT;
+    buf_auto struct buf view = BUF_INIT;
     struct author author;
     int rc = authorship_find(w->archive, &(struct archived_backup){.name = *name},
                              &run->options.lineage, &author, &view, err);
     if (rc) return rc;
-    bool is_complete =
-        archive_get(w->archive, name->text, "manifest", &manifest, err) != E_NOTFOUND;
+    bool is_complete = !archive_lacks_manifest(w->archive, name->text);
     pthread_mutex_lock(&run->lock);
     if (author.kind == AUTHOR_SUCCESSOR) {
         buf_clear(&run->successor_view);
@@ -49,16 +48,20 @@ static int watcher_check_names(struct watcher *w, struct error *err)
     pthread_mutex_lock(&run->lock);
     const struct backup_info state = run->state;
     const struct digest known = run->names;
+    const struct backup_name damaged = run->report.damaged;
     pthread_mutex_unlock(&run->lock);
     int rc = location_list(w->archive->location, "", &names, err);
     for (size_t i = 0; !rc && i < names.count; i++) {
         struct backup_name name;
         if (!backup_name_parse(names.items[i], &name) || !backup_name_is_of(&name, state.cluster))
             continue;
-        backup_run_sum_name(&listed, &name);
+        inventory_sum_name(&listed, &name);
         if (name.revision > state.revision) rc = watcher_check_later_backup(w, &name, err);
     }
+    /* A versioned bucket can go on listing a deleted backup, whose damage must no longer be reported. */
+    bool is_deleted = !rc && damaged.text[0] && archive_lacks_manifest(w->archive, damaged.text);
     pthread_mutex_lock(&run->lock);
+    run->is_stale |= is_deleted;
     run->is_stale |= !rc && digest_equal(&known, &run->names) && !digest_equal(&known, &listed);
     pthread_mutex_unlock(&run->lock);
     return rc;
