@@ -297,7 +297,7 @@ static int init_restore(struct init_args *w, struct error *err)
            when);
     printf("  keep earlier masters stopped until they join again: a majority of them would be a "
            "second cluster\n");
-    if (restored.paused_backups) puts("  " RESTORE_PAUSED_NOTE);
+    restore_print_notes(&restored);
     m->no_node = m->no_node || (m->master.exists && !m->node.exists);
     if (options_file_get(&m->node.options, "--address"))
         options_file_set(&m->node.options, "--address", m->address);

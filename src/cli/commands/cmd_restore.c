@@ -138,7 +138,7 @@ static void restore_say(const char *source, const struct backup_source *from,
     printf("restored cluster %s from %s\n"
            "  it has all changes up to revision %" PRIu64 " of %s, and goes on after %" PRIu64 "\n",
            r->info.cluster, source, r->info.revision, time, r->revision);
-    if (r->paused_backups) puts("  " RESTORE_PAUSED_NOTE);
+    restore_print_notes(r);
     if (from->is_backup) return;
     if (from->masters * 2 > r->masters)
         printf("  if the files of these %u masters are of one moment, no acknowledged change is "

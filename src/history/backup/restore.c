@@ -1,5 +1,6 @@
 #include "history/backup/restore.h"
 
+#include "actors/system/reserved_secrets.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "history/backup/backup_folder.h"
@@ -172,6 +173,7 @@ static int restore_found_quorum(struct restore *r, struct error *err)
     if (!rc) rc = restore_skip_revisions(r, err);
     if (!rc) rc = restore_pause_backups(r, err);
     if (!rc) rc = restore_forget_sites(r, err);
+    r->result.has_settings = settings_secret_find(replay_world(w->replay)) != NULL;
     r->result.state = replay_world(w->replay)->digest;
     return rc ? rc : backup_writer_save_state(w, err);
 }
@@ -303,6 +305,16 @@ int restore_masters(const struct backup_source *from, const struct restore_optio
     }
     if (!rc) *out = r.result;
     return rc;
+}
+
+void restore_print_notes(const struct restore_result *result)
+{
+    if (result->paused_backups)
+        puts("  scheduled backups are paused; unless this is a rehearsal, run 'logship backup "
+             "resume'");
+    if (result->has_settings)
+        puts("  the cluster's settings are also those of that time; check them with 'logship "
+             "settings show'");
 }
 
 void restore_check_clock(const struct restore_result *result, int64_t now_ms)

@@ -32,6 +32,7 @@ struct restore_result {
     uint64_t revision;       /* The new cluster continues after this revision. */
     struct digest state;     /* The digest of the state with which the new masters start. */
     bool paused_backups;     /* The cluster has scheduled backups. */
+    bool has_settings;       /* The cluster stores settings. */
     unsigned masters;
     uint64_t ids[STORE_PEERS_MAX]; /* The IDs of the new masters, indexed by member slot - 1. */
 };
@@ -59,8 +60,8 @@ int restore_masters(const struct backup_source *from, const struct restore_optio
                     struct restore_result *out, struct error *err);
 /* Returns an object whose current content was erased, or NULL. No cluster can continue from a state that has one. */
 const struct object *restore_find_erased(struct world *w);
-#define RESTORE_PAUSED_NOTE                                                                        \
-    "scheduled backups are paused; unless this is a rehearsal, run 'logship backup resume'"
+/* Prints what the administrator should check after the restore. */
+void restore_print_notes(const struct restore_result *result);
 /* Warns on stderr if the clock is behind the last restored change, in which case revisions may repeat. */
 void restore_check_clock(const struct restore_result *result, int64_t now_ms);
 

@@ -101,6 +101,7 @@ def restore(i: Installation, to_revision: bool) -> None:
     eventually(lambda: not any(master.has(i.leading.floating_address) for master in i.leading.masters), every=0.5)
     printed = i.create_leading_site("--restore", backups.URL, *backups.options(backups.s3),
                                     *(["--at", copied] if to_revision else []))
+    assert "logship settings show" in printed, printed
     last_kept = int(re.findall(r"restored all changes up to revision (\d+)", printed)[0])
     assert last_kept == copied if to_revision else last_kept >= copied, f"revision {copied} was copied:\n{printed}"
     i[Writes].lose_after(last_kept)
