@@ -9,9 +9,9 @@ from job import Counts, Kind, Result
 SLOWEST = 20
 OUTPUT_LINES = 150
 CAUSE = re.compile(r"^(?:[\w.]*(?:Error|Exception|Expired)\b|\[ +(?:ERROR|LINE) +\]"
-                   r"|SUMMARY: |\S+ (?:runtime )?error: ).*", re.MULTILINE)
+                   r"|SUMMARY: |\S+ (?:runtime )?error: |logship [a-z -]+: ).*", re.MULTILINE)
 TEST_FRAME = re.compile(r'^  File "[^"]*/(test_\w+\.py)", line (\d+), in test_\w+$', re.MULTILINE)
-CAUSE_LINES, CAUSE_WIDTH = 3, 500
+CAUSE_LINES, CAUSE_WIDTH = 4, 500
 RECORDED_FROM_SECONDS = 3.0
 
 

@@ -55,11 +55,13 @@ class Output(unittest.TestCase):
 
     def test_the_summary_repeats_why_a_test_failed(self):
         output = ('Traceback (most recent call last):\n  File "/e2e/test_join.py", line 7, in test_bad\n'
-                  '  File "/e2e/cluster.py", line 9, in eventually\nAssertionError: 1 != 2\n[  FAILED  ] bad\n')
+                  '  File "/e2e/cluster.py", line 9, in eventually\nAssertionError: 1 != 2\n'
+                  'logship backup fetch: no manifest\n[  FAILED  ] bad\n')
         results = [Result(Job("a", ()), Counts(failed=["bad"]), seconds=1, output=output),
                    Result(Job("b", ()), Counts(1), seconds=1, output="OSError: intended\n")]
         self.assertEqual(report.summary(results, 7).splitlines()[:-1],
-                         ["FAILED a: bad", "    at test_join.py:7", "    AssertionError: 1 != 2"])
+                         ["FAILED a: bad", "    at test_join.py:7", "    AssertionError: 1 != 2",
+                          "    logship backup fetch: no manifest"])
 
 
 class PythonTests(unittest.TestCase):
