@@ -54,12 +54,12 @@ enum health_problem {
     HEALTH_NO_BACKUP,  /* Backups are scheduled, but no verified one is known yet. */
     HEALTH_OTHER_COPY, /* A master leads another copy of this cluster. */
     HEALTH_WEBHOOKS,   /* Webhooks, aggregated APIs or members of the cluster set are failing. */
-    /* The authentication configuration is invalid, or the keys of an issuer cannot be fetched. */
-    HEALTH_AUTHENTICATION,
-    HEALTH_BACKUPS,   /* Scheduled backups fail, are damaged, too old or paused. */
-    HEALTH_COPY,      /* This follower of another site cannot copy the log. */
-    HEALTH_SITE_KEYS, /* This follower has other keys than the leading site. */
-    HEALTH_ELECTIONS, /* The leader keeps changing. */
+    HEALTH_AUTHENTICATION, /* The authentication configuration has changed and cannot be used. */
+    HEALTH_ISSUERS,        /* The keys of a token issuer cannot be fetched. */
+    HEALTH_BACKUPS,        /* Scheduled backups fail, are damaged, too old or paused. */
+    HEALTH_COPY,           /* This follower of another site cannot copy the log. */
+    HEALTH_SITE_KEYS,      /* This follower has other keys than the leading site. */
+    HEALTH_ELECTIONS,      /* The leader keeps changing. */
     HEALTH_COUNT
 };
 

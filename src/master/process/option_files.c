@@ -42,7 +42,7 @@ static bool reload_option_file(struct master_options *o, enum setting which, str
 
 bool option_files_tick(struct option_files *f, struct core *core)
 {
-    buf_auto struct buf logins = BUF_INIT, policy = BUF_INIT;
+    buf_auto struct buf logins = BUF_INIT, issuers = BUF_INIT, policy = BUF_INIT;
     if (core_now_ms(core) < f->due_ms) return false;
     f->due_ms = core_now_ms(core) + OPTION_FILES_CHECK_MS;
     bool changed =
@@ -58,7 +58,9 @@ bool option_files_tick(struct option_files *f, struct core *core)
                            "its audit policy has changed and cannot be used, so it goes on with "
                            "the one before: %s",
                            f->wrong_policy.text);
-    oidc_shared_put_problems(f->options->api.oidc, &logins);
+    oidc_shared_put_problems(f->options->api.oidc, &issuers);
+    health_problem_set_lines(&core->health_problems, HEALTH_ISSUERS, HEALTH_NOTICE,
+                             buf_str(&issuers));
     health_problem_set_lines(&core->health_problems, HEALTH_AUTHENTICATION, HEALTH_NOTICE,
                              buf_str(&logins));
     health_problem_set_lines(&core->health_problems, HEALTH_AUDIT_POLICY, HEALTH_NOTICE,

@@ -11,11 +11,10 @@
 /* Probes may have failed just before a port was opened, so a port is reported only after it has been open this long. */
 enum { PORT_SETTLED_MS = 4000 };
 
-/* These health problems do not stop a follower, but would keep it from working as a voter. If `phrase` is
- * set, only a problem that contains it counts. */
+/* These health problems do not stop a follower, but would keep it from working as a voter. */
 static const struct {
     enum health_problem problem;
-    const char *phrase, *obstacle;
+    const char *obstacle;
 } obstacles[] = {
     {.problem = HEALTH_FILES_GONE, .obstacle = "its data directory is gone"},
     {.problem = HEALTH_DAMAGE, .obstacle = "its data is damaged"},
@@ -23,9 +22,7 @@ static const struct {
     {.problem = HEALTH_KEY_FILES, .obstacle = "it lacks a key file"},
     {.problem = HEALTH_CERTIFICATE_FILES, .obstacle = "its certificate files are invalid"},
     {.problem = HEALTH_AUDIT_POLICY, .obstacle = "its audit policy is invalid"},
-    {.problem = HEALTH_AUTHENTICATION,
-     .phrase = "cannot be used",
-     .obstacle = "its authentication configuration is invalid"},
+    {.problem = HEALTH_AUTHENTICATION, .obstacle = "its authentication configuration is invalid"},
 };
 
 static const char *own_obstacle(const struct sites *s)
@@ -33,10 +30,8 @@ static const char *own_obstacle(const struct sites *s)
     if (s->core->disk_check.level >= DISK_LOW && store_usage(s->core->store).low)
         return DISK_OBSTACLE;
     if (s->is_unsaved) return "it cannot write to its data directory";
-    for (size_t i = 0; i < COUNT_OF(obstacles); i++) {
-        const char *text = s->core->health_problems.of[obstacles[i].problem].text;
-        if (text && strstr(text, str_not_null(obstacles[i].phrase))) return obstacles[i].obstacle;
-    }
+    for (size_t i = 0; i < COUNT_OF(obstacles); i++)
+        if (s->core->health_problems.of[obstacles[i].problem].text) return obstacles[i].obstacle;
     return NULL;
 }
 
