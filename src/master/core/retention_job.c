@@ -106,10 +106,20 @@ static void job_submit(struct retention_job *job, void (*work)(struct bulk_job *
     bulk->submit(bulk, &job->bulk);
 }
 
+static void job_set_running(struct retention_job *job, bool running)
+{
+    job->running = running;
+    if (running)
+        health_work_begin(&job->core->health_problems, HEALTH_WORK_RETENTION,
+                          core_now_ms(job->core));
+    else
+        health_work_end(&job->core->health_problems, HEALTH_WORK_RETENTION);
+}
+
 static void job_end(struct retention_job *job)
 {
     struct core *core = job->core;
-    job->running = false;
+    job_set_running(job, false);
     job->due_ms = core_now_ms(core) + (job->status ? RETRY_MS : LOOK_MS);
     const struct advice advice =
         job->status == E_CORRUPT
@@ -196,7 +206,8 @@ static void drop_begin(struct retention_job *job)
     }
     job->drop.decided = w->drop.revision;
     if (w->erasures.len) buf_append(&job->erasures, w->erasures.data, w->erasures.len);
-    job->running = core->rewrites_files = true;
+    job_set_running(job, true);
+    core->rewrites_files = true;
     job->roll = (struct disk_job){.type = DISK_CALL, .call = drop_roll, .done = drop_rolled};
     core->options.disk->submit(core->options.disk, &job->roll);
 }
@@ -345,7 +356,7 @@ static void plan_end(struct retention_job *job, bool recorded)
     /* If an earlier drop still lacks disk space, job_end is skipped, so that its health problem stays and the drop is
      * retried. */
     if (job->input.stuck)
-        job->running = false;
+        job_set_running(job, false);
     else
         job_end(job);
 }
@@ -402,7 +413,7 @@ static void plan_done(struct bulk_job *bulk, int ran)
 static void plan_begin(struct retention_job *job)
 {
     struct core *core = job->core;
-    job->running = true;
+    job_set_running(job, true);
     job->began_ms = core_now_ms(core);
     job->last_drop = core->world->drop.revision;
     job->input =
