@@ -50,13 +50,13 @@ class Stalls(unittest.TestCase):
             yield thread
 
     def crawl_until_logged(self, master: str, thread: int, pattern: str) -> None:
-        """Delays the thread's system calls. It handles all closed connections in one turn, with calls for each."""
-        known = len(self.cluster.process_log(master))
-
-        def logged() -> bool:
+        """Delays the thread's system calls. It handles all closed connections in one turn, with six stops for each.
+        The pace is constant, because the growing pauses of `eventually` would turn a busy thread into a hanging one."""
+        known, deadline = len(self.cluster.process_log(master)), time.monotonic() + 20
+        while not re.search(pattern, self.cluster.process_log(master)[known:]):
+            self.assertLess(time.monotonic(), deadline, f"{master} has not logged {pattern}")
             ptrace(PTRACE_SYSCALL, thread)
-            return bool(re.search(pattern, self.cluster.process_log(master)[known:]))
-        eventually(logged, 20, every=0.02)
+            time.sleep(0.01)
 
     def wait_for_successor(self, master: str) -> None:
         eventually(lambda: any(self.cluster.status(k).get("leads") for k in (1, 2, 3) if f"m{k}" != master), 10)
