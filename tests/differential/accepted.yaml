@@ -18,6 +18,11 @@
     - {scenario: legacy-behavior, step: GET /apis/batch, path: "body.preferredVersion.*"}
     - {scenario: legacy-behavior, step: GET /apis/policy/v1, path: "*.singularName"}
 
+- what: Template in a new ControllerRevision
+  group: kept from 1.20
+  kubernetes: Has no `creationTimestamp`
+  logship: "Has `creationTimestamp: null`"
+
 - what: Requests for Endpoints
   group: kept from 1.20
   kubernetes: Deprecation `Warning`

@@ -32,14 +32,14 @@ static bool is_missing(const struct field *f, struct mp v)
 }
 
 /* Appends the zero value of a field that is written even when it is missing. */
-static void put_zero(const struct field *f, struct buf *out)
+static void put_zero(const struct field *f, enum plain_form form, struct buf *out)
 {
     bool number = f->scalar == SCALAR_INT32 || f->scalar == SCALAR_INT64 ||
                   f->scalar == SCALAR_DOUBLE || f->scalar == SCALAR_INT_OR_STRING;
     if (f->shape == SHAPE_LIST || f->shape == SHAPE_MAP || f->scalar == SCALAR_TIME)
         mp_put_nil(out);
     else if (f->type)
-        schema_plain(f->type, (struct mp){0}, out);
+        schema_plain(f->type, (struct mp){0}, form, out);
     else if (f->scalar == SCALAR_BOOL)
         mp_put_bool(out, false);
     else if (number)
@@ -48,10 +48,10 @@ static void put_zero(const struct field *f, struct buf *out)
         mp_put_z(out, "");
 }
 
-static void put_element(const struct field *f, struct mp v, struct buf *out)
+static void put_element(const struct field *f, struct mp v, enum plain_form form, struct buf *out)
 {
     if (f->type)
-        schema_plain(f->type, v, out);
+        schema_plain(f->type, v, form, out);
     else
         mp_put(out, v);
 }
@@ -66,7 +66,7 @@ static int by_key(const void *left, const void *right)
     return str_cmp(((const struct pair *)left)->key, ((const struct pair *)right)->key);
 }
 
-static void put_map(const struct field *f, struct mp map, struct buf *out)
+static void put_map(const struct field *f, struct mp map, enum plain_form form, struct buf *out)
 {
     mem_auto struct pair *pairs = mem_alloc(map.count * sizeof *pairs);
     uint32_t n = 0;
@@ -76,30 +76,29 @@ static void put_map(const struct field *f, struct mp map, struct buf *out)
     mp_put_map(out, n);
     for (uint32_t i = 0; i < n; i++) {
         mp_put_str(out, pairs[i].key);
-        put_element(f, pairs[i].value, out);
+        put_element(f, pairs[i].value, form, out);
     }
 }
 
-static void put_value(const struct field *f, struct mp v, struct buf *out)
+static void put_value(const struct field *f, struct mp v, enum plain_form form, struct buf *out)
 {
     if (f->shape == SHAPE_MAP && v.type == MP_MAP) {
-        put_map(f, v, out);
+        put_map(f, v, form, out);
     } else if (f->shape == SHAPE_LIST && v.type == MP_ARRAY) {
         mp_put_array(out, v.count);
-        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);) put_element(f, it.value, out);
+        for (struct mp_iter it = mp_items(v); mp_iter_next(&it);)
+            put_element(f, it.value, form, out);
     } else {
-        put_element(f, v, out);
+        put_element(f, v, form, out);
     }
 }
 
-/* Until 1.33, Kubernetes wrote a missing creationTimestamp as null. Stored ControllerRevisions have that form, and
- * their names are derived from it. */
-static bool is_always_written(const struct field *f)
+static bool is_always_written(const struct field *f, enum plain_form form)
 {
-    return f->always_present || strcmp(f->name, "creationTimestamp") == 0;
+    return f->always_present || (form == PLAIN_LEGACY && strcmp(f->name, "creationTimestamp") == 0);
 }
 
-void schema_plain(const struct type *type, struct mp doc, struct buf *out)
+void schema_plain(const struct type *type, struct mp doc, enum plain_form form, struct buf *out)
 {
     uint32_t pairs = 0;
     size_t mark = mp_begin(out);
@@ -107,12 +106,12 @@ void schema_plain(const struct type *type, struct mp doc, struct buf *out)
         const struct field *f = &type->fields[i];
         struct mp v = mp_get(doc, f->name);
         bool missing = is_missing(f, v);
-        if (missing && !is_always_written(f)) continue;
+        if (missing && !is_always_written(f, form)) continue;
         mp_put_z(out, f->name);
         if (missing)
-            put_zero(f, out);
+            put_zero(f, form, out);
         else
-            put_value(f, v, out);
+            put_value(f, v, form, out);
         pairs++;
     }
     mp_end_map(out, mark, pairs);

@@ -3,7 +3,6 @@
 #include "kube/defaults/defaults.h"
 #include "proto/object/object_fields.h"
 #include "proto/scalar/names.h"
-#include "proto/schema/schema_plain.h"
 #include "proto/schema/schema_tables.h"
 
 /* A pod name consists of at most this many characters of the owner's name, a dash and five random characters. That
@@ -125,12 +124,12 @@ static void put_with_defaults(struct mp template, struct buf *out)
     buf_auto struct buf whole = BUF_INIT, complete = BUF_INIT;
     record_write(&whole, RECORD(FIELD_MAP("spec", FIELD_VALUE("template", template))));
     defaults_apply(kind_replicaset, mp_read_buf(&whole), &complete);
-    pod_template_plain(mp_path(mp_read_buf(&complete), "spec.template"), out);
+    pod_template_plain(mp_path(mp_read_buf(&complete), "spec.template"), PLAIN_CURRENT, out);
 }
 
-void pod_template_plain(struct mp template, struct buf *out)
+void pod_template_plain(struct mp template, enum plain_form form, struct buf *out)
 {
-    schema_plain(type_by_name("core.v1.PodTemplateSpec"), template, out);
+    schema_plain(type_by_name("core.v1.PodTemplateSpec"), template, form, out);
 }
 
 static bool buf_same(const struct buf *a, const struct buf *b)
@@ -145,8 +144,8 @@ bool pod_template_same(struct mp a, struct mp b)
         mp_same(mp_get(a, "spec"), mp_get(b, "spec")))
         return true;
     buf_auto struct buf one = BUF_INIT, two = BUF_INIT, whole = BUF_INIT, other = BUF_INIT;
-    pod_template_plain(a, &one);
-    pod_template_plain(b, &two);
+    pod_template_plain(a, PLAIN_CURRENT, &one);
+    pod_template_plain(b, PLAIN_CURRENT, &two);
     if (buf_same(&one, &two)) return true;
     put_with_defaults(a, &whole);
     put_with_defaults(b, &other);

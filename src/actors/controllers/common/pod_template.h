@@ -3,6 +3,7 @@
 #define LOGSHIP_ACTORS_CONTROLLERS_COMMON_POD_TEMPLATE_H
 
 #include "proto/object/object.h"
+#include "proto/schema/schema_plain.h"
 
 /* Returns the body of a new pod. It has the template's labels, annotations, finalizers and spec, and the pod defaults.
  * The owner is its controller, and the owner's name is the prefix in metadata.generateName.
@@ -18,7 +19,7 @@ bool pod_template_same(struct mp a, struct mp b);
  * The label `ignored` is left out of the comparison, unless it is NULL. */
 bool pod_template_differs(struct mp a, struct mp b, const char *ignored);
 /* Appends the template in the normalized form in which Kubernetes serializes it (proto/schema/schema_plain.h). */
-void pod_template_plain(struct mp template, struct buf *out);
+void pod_template_plain(struct mp template, enum plain_form form, struct buf *out);
 
 /* pod_template_hash computes a name suffix from the owner's template and its status.collisionCount. This constant is
  * the size of the buffer for it. */

@@ -4,6 +4,7 @@
 #include "actors/controllers/common/object_body.h"
 #include "actors/controllers/common/pod_template.h"
 #include "actors/controllers/common/work_batch.h"
+#include "actors/objects/world/legacy.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
@@ -89,7 +90,7 @@ static void revisions_list(struct revisions *r, const struct dependents *d,
 {
     r->all = dependents_list(d, owner);
     size_t count = r->all.count;
-    pod_template_plain(doc_path(owner->body, "spec.template"), &r->template);
+    pod_template_plain(doc_path(owner->body, "spec.template"), PLAIN_CURRENT, &r->template);
     r->same = mem_zalloc(count + 1);
     mem_auto struct numbered_revision *sorted = mem_alloc((count + 1) * sizeof *sorted);
     for (size_t i = 0; i < count; i++)
@@ -105,16 +106,18 @@ static void revisions_list(struct revisions *r, const struct dependents *d,
 
 /* --- new revisions --- */
 
-/* Builds a revision whose `data` is a strategic merge patch for the owner. The Kubernetes DaemonSet controller compares
- * that patch as text, so the format must match exactly. The owner's annotations are copied because they hold
- * kubernetes.io/change-cause. */
-static struct doc *revision_body(const struct object *owner, const char *hash, int64_t number)
+/* Builds a revision whose `data` is a strategic merge patch for the owner. Clients such as kubectl compare that patch
+ * as text, so its form follows the legacy behavior setting. The form affects neither the hash nor which template the
+ * revision matches here. The owner's annotations are copied because they hold kubernetes.io/change-cause. */
+static struct doc *revision_body(struct world *w, const struct object *owner, const char *hash,
+                                 int64_t number)
 {
     bool of_daemons = owner->id->kind == kind_daemonset;
     const char *label = of_daemons ? REVISION_LABEL : "controller.kubernetes.io/hash";
     struct mp template = doc_path(owner->body, "spec.template");
     buf_auto struct buf plain = BUF_INIT;
-    pod_template_plain(template, &plain);
+    bool is_legacy = legacy_behavior_is_enabled(legacy_holder(w));
+    pod_template_plain(template, is_legacy ? PLAIN_LEGACY : PLAIN_CURRENT, &plain);
     return RECORD_DOC(
         FIELD_MAP(
             "metadata",
@@ -138,7 +141,7 @@ static void revision_create(struct work_item *item, const struct object *owner, 
     snprintf(name, sizeof name, "%.*s-%s", NAME_MAX_LEN, owner->id->name, hash);
     if (!world_get(w, kind_controllerrevision, item->ns, str_of(name))) {
         work_item_send(item, work_item_create(item, kind_controllerrevision, item->ns, str_of(name),
-                                              revision_body(owner, hash, number)));
+                                              revision_body(w, owner, hash, number)));
         return;
     }
     int64_t collisions = mp_i64(status_path(owner->status, "collisionCount"), 0);

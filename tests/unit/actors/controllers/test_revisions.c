@@ -232,6 +232,46 @@ static void templates_are_compared_by_what_they_mean(void **state)
     doc_unref(plain);
 }
 
+static void set_legacy_behavior(struct fixture *s, bool enabled)
+{
+    mem_auto char *labels =
+        mem_printf("{'logship.io/legacy-behavior':'%s'}", enabled ? "enabled" : "disabled");
+    assert_int_equal(fixture_edit(s, kind_namespace, "kube-system", "metadata.labels", labels).http,
+                     200);
+}
+
+static bool has_legacy_form(struct fixture *s, const char *name)
+{
+    const struct object *revision = fixture_get(s, kind_controllerrevision, name);
+    assert_non_null(revision);
+    return doc_path(revision->body, "data.spec.template.metadata.creationTimestamp").type == MP_NIL;
+}
+
+static void legacy_behavior_changes_only_the_form_of_new_revisions(void **state)
+{
+    (void)state;
+    for (int legacy = 0; legacy < 2; legacy++) {
+        struct fixture *s = fixture_open(&controller_times_default);
+        fixture_create_node(s, "n1");
+        set_legacy_behavior(s, legacy);
+        create_set(s, "");
+        fixture_run(s, 500);
+        struct uid pod = fixture_get(s, kind_pod, "web-0")->id->uid;
+        mem_auto char *name =
+            mem_strdup(world_first(s->world, kind_controllerrevision, NULL)->name);
+        set_legacy_behavior(s, !legacy);
+        fixture_fail_over(s);
+        fixture_run(s, 500);
+        assert_revisions(s, "1:one");
+        assert_int_equal(has_legacy_form(s, name), legacy);
+        fixture_delete(s, kind_controllerrevision, name);
+        fixture_run(s, 500);
+        assert_int_equal(has_legacy_form(s, name), !legacy);
+        assert_true(uid_equal(&pod, &fixture_get(s, kind_pod, "web-0")->id->uid));
+        fixture_close(s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +282,7 @@ int main(void)
         cmocka_unit_test(a_deleted_revision_is_made_again),
         cmocka_unit_test(another_name_is_found_if_one_is_taken),
         cmocka_unit_test(templates_are_compared_by_what_they_mean),
+        cmocka_unit_test(legacy_behavior_changes_only_the_form_of_new_revisions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
