@@ -4,6 +4,7 @@
 #include "actors/admission/quotas/quota_scope.h"
 #include "actors/objects/command/decision.h"
 #include "base/mem.h"
+#include "proto/object/object_fields.h"
 #include "proto/object/pod.h"
 #include "proto/object/pod_resize.h"
 #include "proto/scalar/quantity.h"
@@ -77,12 +78,18 @@ void quota_put_amount(struct buf *out, quota_sum milli, struct str like)
     quantity_format_like((int64_t)milli, like, out);
 }
 
+struct doc *quota_body_with_status(const struct object *o, struct doc *body)
+{
+    if (o->id->kind != kind_pvc || !status_doc(o->status)) return doc_ref(body);
+    return edit_field(body, FIELD_VALUE("status", doc_root(status_doc(o->status))));
+}
+
 /* Returns a new reference to the body that counts against quotas. For a pod that is being resized, it has the resources
  * that the pod actually holds. */
 static struct doc *counted_body(const struct object *o)
 {
     bool resized = o->id->kind == kind_pod && resize_may_have_occurred(o);
-    return resized ? resize_held_body(o, o->body) : doc_ref(o->body);
+    return resized ? resize_held_body(o, o->body) : quota_body_with_status(o, o->body);
 }
 
 static void quota_use(struct quota *q, const struct object *o, int sign)
@@ -273,6 +280,7 @@ static void quota_update(struct quotas *all, struct object *o)
 static bool same_use(const struct object *before, const struct object *after)
 {
     if (!before || !after || before->body != after->body) return false;
+    if (before->id->kind == kind_pvc) return status_is(before->status, after->status);
     if (before->id->kind != kind_pod) return true;
     struct doc *held = counted_body(before), *holds = counted_body(after);
     bool same = held == holds && pod_is_finished(before) == pod_is_finished(after);

@@ -116,6 +116,9 @@ struct quota *quotas_find(const struct quotas *q, istr ns, struct str name);
 void quota_namespace_release(struct quota_namespace *qn);
 /* Appends the amount as a quantity, with the same style of suffix as `like`. */
 void quota_put_amount(struct buf *out, quota_sum milli, struct str like);
+/* Returns a new reference to `body`, which is the current or next body of `o`. A PersistentVolumeClaim also gets its
+ * status, because its volume may still have another class or size than its spec requests. */
+struct doc *quota_body_with_status(const struct object *o, struct doc *body);
 /* Sets each entry's `amount` to the usage of an object with this body, assuming that the object has not finished. */
 void quota_measure(struct quota *q, const struct kind *kind, const struct doc *body);
 

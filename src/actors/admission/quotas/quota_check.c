@@ -145,11 +145,11 @@ bool quotas_allow_update(const struct quotas *all, const struct actor *a, struct
                          struct decision *out)
 {
     const struct object *o = a->object;
-    if (a->kind != kind_pod || !quotas_namespace(all, a->ns))
-        return quotas_allow(all, a, doc_root(o->body), after, out);
-    struct doc *held = resize_held_body(o, o->body), *will_hold = resize_held_body(o, after);
-    bool allowed = quotas_allow(all, a, doc_root(held), will_hold, out);
-    doc_unref(held);
-    doc_unref(will_hold);
-    return allowed;
+    if (!quotas_namespace(all, a->ns)) return true;
+    bool is_pod = a->kind == kind_pod;
+    doc_auto struct doc *held =
+        is_pod ? resize_held_body(o, o->body) : quota_body_with_status(o, o->body);
+    doc_auto struct doc *will_hold =
+        is_pod ? resize_held_body(o, after) : quota_body_with_status(o, after);
+    return quotas_allow(all, a, doc_root(held), will_hold, out);
 }

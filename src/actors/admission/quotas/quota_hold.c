@@ -34,8 +34,8 @@ void quotas_hold(struct quotas *all, struct command *c, struct doc *after)
     if (!qn || (c->op != COMMAND_CREATE && !grows)) return;
     struct quota_hold *hold = mem_new(struct quota_hold);
     *hold = (struct quota_hold){.ns = qn, .command = c, .kind = c->kind};
-    hold->after = doc_ref(after);
-    if (grows) hold->before = doc_ref(c->actor->object->body);
+    hold->after = grows ? quota_body_with_status(c->actor->object, after) : doc_ref(after);
+    if (grows) hold->before = quota_body_with_status(c->actor->object, c->actor->object->body);
     list_push(&qn->holds, &hold->link);
     c->quota_hold = hold;
     list_each(it, &qn->quotas) hold_apply(container_of(it, struct quota, link), hold, 1);

@@ -148,11 +148,13 @@ static bool is_of_class(struct mp claim, struct str class)
 
 static int64_t amount_of_claim(const struct measure *m, struct mp body)
 {
-    int64_t milli = 0;
+    int64_t requested = 0, allocated = 0;
     if (!is_of_class(body, m->what)) return 0;
     if (m->of == MEASURE_CLAIMS) return ONE;
-    quantity_milli(mp_str(mp_path(body, "spec.resources.requests.storage")), &milli);
-    return milli;
+    quantity_milli(mp_str(mp_path(body, "spec.resources.requests.storage")), &requested);
+    /* A request can be lowered while the volume is already growing to the earlier size. */
+    quantity_milli(mp_str(mp_path(body, "status.allocatedResources.storage")), &allocated);
+    return allocated > requested ? allocated : requested;
 }
 
 int64_t measure_exempt(const struct measure *m, struct mp body)

@@ -1,6 +1,7 @@
 #include "actors/admission/quotas/quota_scope.h"
 
 #include "actors/objects/command/decision.h"
+#include "base/mem.h"
 #include "proto/object/pod.h"
 
 bool scope_is_restricted(struct mp quota)
@@ -49,23 +50,39 @@ static bool takes_pod(struct mp pod, struct str scope, struct mp requirement)
     return str_is(scope, "NotBestEffort") && !best_effort;
 }
 
+/* While its volume is being modified, a claim counts for every class that it names. */
+static bool takes_claim(struct mp claim, struct mp requirement)
+{
+    static const char *const paths[] = {
+        "spec.volumeAttributesClassName", "status.currentVolumeAttributesClassName",
+        "status.modifyVolumeStatus.targetVolumeAttributesClassName"};
+    bool has_class = false;
+    for (size_t i = 0; i < COUNT_OF(paths); i++) {
+        struct mp name = mp_path(claim, paths[i]);
+        if (!mp_str(name).n) continue;
+        if (takes_class(name, requirement)) return true;
+        has_class = true;
+    }
+    return !has_class && takes_class((struct mp){0}, requirement);
+}
+
 /* Returns whether the object matches one scope. `requirement` is the expression from spec.scopeSelector, or MP_END for
  * an entry of spec.scopes. */
-static bool takes(const struct kind *kind, struct mp spec, struct str scope, struct mp requirement)
+static bool takes(const struct kind *kind, struct mp body, struct str scope, struct mp requirement)
 {
-    if (kind == kind_pod) return takes_pod(spec, scope, requirement);
+    if (kind == kind_pod) return takes_pod(mp_get(body, "spec"), scope, requirement);
     return kind == kind_pvc && str_is(scope, "VolumeAttributesClass") &&
-           takes_class(mp_get(spec, "volumeAttributesClassName"), requirement);
+           takes_claim(body, requirement);
 }
 
 bool scope_matches(struct mp quota, const struct kind *kind, struct mp body)
 {
     if (!scope_is_restricted(quota)) return true;
-    struct mp spec = mp_get(body, "spec"), none = {0};
+    struct mp none = {0};
     for (struct mp_iter it = mp_items(mp_get(quota, "scopes")); mp_iter_next(&it);)
-        if (!takes(kind, spec, mp_str(it.value), none)) return false;
+        if (!takes(kind, body, mp_str(it.value), none)) return false;
     struct mp selector = mp_path(quota, "scopeSelector.matchExpressions");
     for (struct mp_iter it = mp_items(selector); mp_iter_next(&it);)
-        if (!takes(kind, spec, mp_str(mp_get(it.value, "scopeName")), it.value)) return false;
+        if (!takes(kind, body, mp_str(mp_get(it.value, "scopeName")), it.value)) return false;
     return true;
 }

@@ -322,6 +322,43 @@ static void an_update_that_moves_a_pod_into_a_scope_needs_room(void **state)
     fixture_close(s);
 }
 
+#define FAST_CLAIM(name)                                                                           \
+    "{'metadata':{'name':'" name                                                                   \
+    "'},'spec':{'volumeAttributesClassName':'fast','resources':{'requests':{'storage':'1'}}}}"
+
+static void a_claim_counts_with_the_class_and_size_in_its_status(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    const char *class = "spec.volumeAttributesClassName";
+    fixture_create(s, kind_quota,
+                   "{'metadata':{'name':'q'},'spec':{'hard':{'requests.storage':'3'},"
+                   "'scopeSelector':{'matchExpressions':[{'scopeName':'VolumeAttributesClass',"
+                   "'operator':'In','values':['fast']}]}}}");
+    fixture_create(s, kind_pv,
+                   "{'metadata':{'name':'v'},'spec':{'volumeAttributesClassName':'fast',"
+                   "'capacity':{'storage':'1'},'claimRef':{'namespace':'default','name':'a'}}}");
+    fixture_create(s, kind_pvc, FAST_CLAIM("a"));
+    assert_used(s, "q", "requests.storage", "1");
+    fixture_set_status(s, kind_pvc, "a",
+                       "{'phase':'Bound','currentVolumeAttributesClassName':'fast',"
+                       "'allocatedResources':{'storage':'3'}}");
+    assert_int_equal(fixture_edit(s, kind_pvc, "a", class, "'slow'").http, 200);
+    assert_used(s, "q", "requests.storage", "3");
+    assert_int_equal(fixture_try_create(s, kind_pvc, FAST_CLAIM("b")).http, 403);
+    /* Returning to the current class needs no more quota. */
+    assert_int_equal(fixture_edit(s, kind_pvc, "a", class, "'fast'").http, 200);
+    assert_int_equal(fixture_edit(s, kind_pvc, "a", class, "'slow'").http, 200);
+    fixture_set_status(
+        s, kind_pvc, "a",
+        "{'phase':'Bound','modifyVolumeStatus':{'targetVolumeAttributesClassName':'fast'}}");
+    assert_used(s, "q", "requests.storage", "1");
+    fixture_set_status(s, kind_pvc, "a",
+                       "{'phase':'Bound','currentVolumeAttributesClassName':'slow'}");
+    assert_used(s, "q", "requests.storage", "0");
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -338,6 +375,7 @@ int main(void)
         cmocka_unit_test(finished_pods_do_not_count),
         cmocka_unit_test(a_changed_quota_counts_again),
         cmocka_unit_test(an_update_that_moves_a_pod_into_a_scope_needs_room),
+        cmocka_unit_test(a_claim_counts_with_the_class_and_size_in_its_status),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
