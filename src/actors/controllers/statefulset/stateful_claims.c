@@ -95,11 +95,22 @@ bool stateful_claims_prepare(struct stateful_set *s, int64_t ordinal)
 
 /* --- owners --- */
 
-/* Makes `owner`, which is the set, the pod or NULL, the only one of the two that owns the claim. */
+static bool reference_names(struct mp reference, const struct object *o)
+{
+    return mp_is(mp_get(reference, "kind"), o->id->kind->kind) &&
+           mp_is(mp_get(reference, "name"), o->id->name);
+}
+
+/* Makes `owner`, which is the set, the pod or NULL, the only one of the two that owns the claim. As in
+ * Kubernetes, neither of them owns a claim that has another controller. */
 static void own_claim(struct stateful_set *s, const struct object *claim, const struct object *pod,
                       const struct object *owner)
 {
     const struct object *const both[] = {s->object, pod};
+    struct mp controller = body_controller(claim->body);
+    if (controller.type != MP_END && !reference_names(controller, s->object) &&
+        !reference_names(controller, pod))
+        owner = NULL;
     struct doc *body = doc_ref(claim->body);
     for (unsigned i = 0; i < 2; i++) {
         if (both[i] == owner || !body_has_owner(claim->body, both[i])) continue;
@@ -107,8 +118,8 @@ static void own_claim(struct stateful_set *s, const struct object *claim, const 
         doc_unref(body);
         body = less;
     }
-    /* A claim that has another controller is not taken over. */
-    if (owner && !body_has_owner(claim->body, owner) && body_controller(body).type == MP_END) {
+    /* A claim that an earlier set or pod of the same name controls is not taken over. */
+    if (owner && body_controller(body).type == MP_END) {
         struct doc *more = body_with_controller(body, owner);
         doc_unref(body);
         body = more;

@@ -94,6 +94,40 @@ static void claims_can_go_with_their_set(void **state)
     fixture_close(s);
 }
 
+/* Gives the first claim a plain reference to its set, followed by `more`, and returns what the controller makes of that. */
+static struct mp owners_after_edit(struct fixture *s, const char *more)
+{
+    char uid[UID_TEXT];
+    uid_text(&fixture_get(s, kind_statefulset, "web")->id->uid, uid);
+    mem_auto char *owners = mem_printf(
+        "[{'apiVersion':'apps/v1','kind':'StatefulSet','name':'web','uid':'%s'}%s]", uid, more);
+    assert_int_equal(
+        fixture_edit(s, kind_pvc, "data-web-0", "metadata.ownerReferences", owners).http, 200);
+    /* As in Kubernetes, a change of the claim alone does not queue the set. */
+    edit(s, "spec.revisionHistoryLimit", *more ? "4" : "5");
+    fixture_run(s, 200);
+    return doc_path(fixture_get(s, kind_pvc, "data-web-0")->body, "metadata.ownerReferences");
+}
+
+static void a_set_owns_a_claim_only_as_its_controller(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with(1, CLAIMS RETENTION("Retain", "Delete"));
+    fixture_run(s, 1000);
+    struct mp owners = owners_after_edit(s, "");
+    assert_int_equal(owners.count, 1);
+    assert_true(mp_bool(mp_get(mp_at(owners, 0), "controller"), false));
+    char uid[UID_TEXT];
+    fixture_create(s, kind_configmap, "{'metadata':{'name':'web'}}");
+    uid_text(&fixture_get(s, kind_configmap, "web")->id->uid, uid);
+    mem_auto char *other = mem_printf(
+        ",{'apiVersion':'v1','kind':'ConfigMap','name':'web','uid':'%s','controller':true}", uid);
+    owners = owners_after_edit(s, other);
+    assert_int_equal(owners.count, 1);
+    assert_true(mp_is(mp_get(mp_at(owners, 0), "kind"), "ConfigMap"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -101,6 +135,7 @@ int main(void)
         cmocka_unit_test(a_deleted_claim_is_made_again_after_its_pod),
         cmocka_unit_test(claims_can_go_with_their_pods),
         cmocka_unit_test(claims_can_go_with_their_set),
+        cmocka_unit_test(a_set_owns_a_claim_only_as_its_controller),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
