@@ -86,7 +86,7 @@ class KubectlCurrent(Fields, ClusterTest):
             return (status["containerStatuses"][0]["resources"]["requests"]["cpu"],
                     [c["reason"] for c in status["conditions"] if c["type"] == "PodResizePending"])
 
-        self.assertIn("Node didn't have enough allocatable resources: cpu", resize("1M", check=False).stderr)
+        self.assertIn("node didn't have enough allocatable resources: cpu", resize("1M", check=False).stderr)
         resize(whole)
         eventually(state, equals=("1m", ["Deferred"]))
         for pod in self.cluster.get("/api/v1/pods")["items"]:

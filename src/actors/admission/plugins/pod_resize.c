@@ -92,7 +92,7 @@ static bool node_is_large_enough(struct admission_request *r, const struct objec
                        (long long)(allocatable / unit));
     }
     if (!lacking.len) return true;
-    decision_forbidden(r->out, r->actor, "Node didn't have enough allocatable resources: %s",
+    decision_forbidden(r->out, r->actor, "node didn't have enough allocatable resources: %s",
                        lacking.data);
     r->out->result.cause = (struct result_cause){.reason = "NodeCapacity", .field = ""};
     return false;

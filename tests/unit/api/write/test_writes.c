@@ -238,7 +238,7 @@ static void a_resize_must_suit_the_node_of_a_kubelet(void **state)
     create_pod_on_node(*state, "v1.34.3");
     struct mp doc = resize_cpu(*state, "3");
     assert_refused(doc, 403, "Forbidden",
-                   "pods \"p\" is forbidden: Node didn't have enough allocatable resources: cpu, "
+                   "pods \"p\" is forbidden: node didn't have enough allocatable resources: cpu, "
                    "requested: 3000, allocatable: 2000");
     assert_text(mp_at(mp_path(doc, "details.causes"), 0), "reason", "NodeCapacity");
     assert_int_equal(number_at(resize_cpu(*state, "2"), "metadata.generation"), 2);
