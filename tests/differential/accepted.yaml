@@ -12,11 +12,10 @@
 
 - what: Non-aggregated discovery
   group: kept from 1.20
-  kubernetes: Prefers `autoscaling/v2` and `v1` of `batch`, `discovery.k8s.io` and `policy`; has singular names
-  logship: Prefers the versions of 1.20; built-in kinds have no singular names
+  kubernetes: Prefers `autoscaling/v2` and `v1` of `batch`, `discovery.k8s.io` and `policy`
+  logship: Prefers the versions of 1.20
   seen:
     - {scenario: legacy-behavior, step: GET /apis/batch, path: "body.preferredVersion.*"}
-    - {scenario: legacy-behavior, step: GET /apis/policy/v1, path: "*.singularName"}
 
 - what: Template in a new ControllerRevision
   group: kept from 1.20

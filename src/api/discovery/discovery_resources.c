@@ -70,9 +70,7 @@ static bool subresource_at(const struct kind *k, unsigned i, struct subresource 
     return true;
 }
 
-/* With legacy behavior, only custom resources have a singularName in this format. */
-static void add_resource(struct record_list *resources, const struct discovery *d,
-                         const struct kind *k)
+static void add_resource(struct record_list *resources, const struct kind *k)
 {
     enum { HASH_SHOWN = 8 };
     unsigned char hash[crypto_hash_sha256_BYTES];
@@ -82,8 +80,7 @@ static void add_resource(struct record_list *resources, const struct discovery *
     bool stored = storage_hash(k, hash);
     record_list_add_json(
         resources,
-        RECORD(FIELD_TEXT("name", k->resource),
-               FIELD_TEXT("singularName", k->custom || !d->has_legacy_behavior ? k->singular : ""),
+        RECORD(FIELD_TEXT("name", k->resource), FIELD_TEXT("singularName", k->singular),
                FIELD_BOOL("namespaced", k->namespaced), FIELD_TEXT("kind", k->kind),
                FIELD_LIST("verbs", &verbs), OMIT_EMPTY(FIELD_LIST("shortNames", &short_names)),
                OMIT_EMPTY(FIELD_LIST("categories", &categories)),
@@ -109,14 +106,14 @@ void discovery_put_resources(const struct discovery *d, struct str group, struct
     mem_auto char *name =
         mem_printf("%.*s%s%.*s", STR_ARGS(group), group.n ? "/" : "", STR_ARGS(version));
     if (!group.n)
-        record_list_add_json(
-            &resources, RECORD(FIELD_TEXT("name", "bindings"),
-                               FIELD_TEXT("singularName", d->has_legacy_behavior ? "" : "binding"),
-                               FIELD_BOOL("namespaced", true), FIELD_TEXT("kind", "Binding"),
-                               FIELD_ARRAY("verbs", FIELD_TEXT(NULL, "create"))));
+        record_list_add_json(&resources,
+                             RECORD(FIELD_TEXT("name", "bindings"),
+                                    FIELD_TEXT("singularName", "binding"),
+                                    FIELD_BOOL("namespaced", true), FIELD_TEXT("kind", "Binding"),
+                                    FIELD_ARRAY("verbs", FIELD_TEXT(NULL, "create"))));
     size_t count;
     const struct kind_version *const *kinds = discovery_find_kinds(d, group, version, &count);
-    for (size_t i = 0; i < count; i++) add_resource(&resources, d, kinds[i]->kind);
+    for (size_t i = 0; i < count; i++) add_resource(&resources, kinds[i]->kind);
     record_write_json(json, RECORD(FIELD_TEXT("kind", "APIResourceList"),
                                    FIELD_TEXT("apiVersion", "v1"), FIELD_TEXT("groupVersion", name),
                                    FIELD_LIST("resources", &resources)));

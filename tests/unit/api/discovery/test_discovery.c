@@ -119,7 +119,7 @@ static void resources_have_names_verbs_and_categories(void **state)
     assert_text(doc, "groupVersion", "v1");
     struct mp pods = find(mp_get(doc, "resources"), "name", "pods");
     assert_text(pods, "kind", "Pod");
-    assert_text(pods, "singularName", "");
+    assert_text(pods, "singularName", "pod");
     assert_true(holds(mp_get(pods, "shortNames"), "po"));
     assert_true(holds(mp_get(pods, "categories"), "all"));
     assert_true(holds(mp_get(pods, "verbs"), "watch"));
