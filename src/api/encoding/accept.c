@@ -99,6 +99,7 @@ static bool accept_choose(struct str accept, struct str include_object, bool tak
     if (!found && !last.protobuf) return false;
     if (!found) form = last;
     form.yaml = yaml;
+    form.prefers_protobuf = last.protobuf;
     if (form.kind == FORM_TABLE && str_is(include_object, "None")) form.include = INCLUDE_NONE;
     if (form.kind == FORM_TABLE && str_is(include_object, "Object")) form.include = INCLUDE_OBJECT;
     *out = form;

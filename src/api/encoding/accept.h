@@ -16,6 +16,8 @@ struct form {
     bool pretty; /* The JSON is indented. */
     /* The response is protobuf, which is chosen only if the client accepts nothing else. */
     bool protobuf;
+    /* The client lists protobuf first. This affects only lists, so form_id ignores it. */
+    bool prefers_protobuf;
     bool without_legacy; /* A Table omits the columns that Kubernetes has removed. */
 };
 enum { FORMS = 36 };

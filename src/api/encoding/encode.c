@@ -194,6 +194,19 @@ static void encode_bare(const struct encoder *e, const struct object *o, struct 
         render_object(o, e->version, true, json);
 }
 
+/* In protobuf, the items of a list have no kind and apiVersion. A client that asked for protobuf must decode the same
+ * items from JSON, or they would differ from the objects that it gets and watches. */
+static void encode_partial_item(const struct encoder *e, const struct object *o, struct buf *json)
+{
+    if (!e->form.prefers_protobuf) {
+        encode_partial(e, o, json);
+        return;
+    }
+    buf_puts(json, "{\"metadata\":");
+    render_metadata(o, json);
+    buf_putc(json, '}');
+}
+
 static int encode_item(const struct encoder *e, struct table *t, struct object *o, struct buf *json,
                        struct error *err)
 {
@@ -202,7 +215,7 @@ static int encode_item(const struct encoder *e, struct table *t, struct object *
     if (e->form.kind == FORM_OBJECT)
         encode_bare(e, open, json);
     else if (e->form.kind == FORM_PARTIAL)
-        encode_partial(e, open, json);
+        encode_partial_item(e, open, json);
     else
         encode_row(e, t, open, json);
     object_unref(open);

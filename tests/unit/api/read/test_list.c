@@ -275,6 +275,13 @@ static void tables_have_cells_and_the_requested_part_of_the_object(void **state)
         list_as(c, "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io", CONFIGMAPS);
     assert_text(doc, "kind", "PartialObjectMetadataList");
     assert_text(mp_at(mp_get(doc, "items"), 0), "kind", "PartialObjectMetadata");
+    doc = list_as(c,
+                  "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;v=v1;"
+                  "g=meta.k8s.io,application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io",
+                  CONFIGMAPS);
+    assert_text(doc, "kind", "PartialObjectMetadataList");
+    assert_int_equal(mp_at(mp_get(doc, "items"), 0).count, 1);
+    assert_text(mp_at(mp_get(doc, "items"), 0), "metadata.namespace", "default");
 }
 
 static void a_long_list_is_streamed(void **state)
