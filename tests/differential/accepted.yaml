@@ -148,6 +148,11 @@
   logship: Reads show the last heartbeat; watches do not
   reason: Heartbeats are not in the log
 
+- what: Creating an object that exists
+  group: deliberate
+  logship: Gets 409 before validating admission
+  reason: The request fails either way
+
 - what: A missing ServiceAccount or PriorityClass
   group: deliberate
   logship: Reported after validation

@@ -42,7 +42,8 @@ struct creation {
     bool may_keep_spec; /* The spec is not in the cache, and nothing so far prevents adding it. */
     struct causes errors;
     unsigned tries;
-    bool generates; /* The name is generated from metadata.generateName. */
+    bool generates;   /* The name is generated from metadata.generateName. */
+    bool has_version; /* The object has a resourceVersion, so it must not be stored. */
     char name[256];
 };
 
@@ -268,6 +269,12 @@ static void create_remember(struct request *r, const struct object_parts *parts)
     equal_pods_keep(r->api->equal_pods, &pod, &made);
 }
 
+static void create_refuse_version(struct request *r, struct mp doc)
+{
+    (void)doc;
+    reply_error(r, 400, NULL, "resourceVersion should not be set on objects to be created");
+}
+
 static void create_try(struct request *r)
 {
     struct creation *c = r->state;
@@ -282,6 +289,13 @@ static void create_try(struct request *r)
         !node_restriction_check(r, (struct mp){0}, create_read(&whole)) ||
         !signer_check_new(r, create_read(&whole)))
         return;
+    if (c->has_version) {
+        /* Kubernetes notices the version only when it stores the object, so a denial by admission comes first. */
+        const struct admit a = {RULE_CREATE, create_name(c), create_read(&whole),
+                                .freshness = FRESH_LINEARIZABLE};
+        admit_request(r, &a, REVIEW_VALIDATE, create_refuse_version);
+        return;
+    }
     if (object_split(r->route.kind, create_read(&whole), &parts, &err)) {
         reply_error(r, 400, NULL, "%s", err.text);
         return;
@@ -376,10 +390,9 @@ static void create_parse(struct request *r)
     uint64_t version = 0;
     /* A PUT may carry the resourceVersion of a deleted object. */
     bool stores = !r->route.name.p && !c->options.dry_run;
-    if (stores && str_to_u64(mp_str(mp_path(doc, "metadata.resourceVersion")), &version) && version)
-        reply_error(r, 400, NULL, "resourceVersion should not be set on objects to be created");
-    else
-        create_decoded(r);
+    c->has_version =
+        stores && str_to_u64(mp_str(mp_path(doc, "metadata.resourceVersion")), &version) && version;
+    create_decoded(r);
 }
 
 static void create_begin(struct request *r)
