@@ -27,6 +27,7 @@
 #include "api/watch/handlers.h"
 #include "api/write/handlers.h"
 #include "base/mem.h"
+#include "proto/scalar/duration.h"
 
 typedef request_handler handler;
 
@@ -238,11 +239,28 @@ static void dispatch_aggregated(struct request *r)
     if (!(s && !s->available && dispatch_refresh(r))) serve_aggregated(r);
 }
 
+/* If the `timeout` parameter is not a duration, rejects the request and returns true. Long-running requests ignore the
+ * parameter, which may be meant for a proxy's backend. */
+static bool dispatch_refuses_timeout(struct request *r)
+{
+    if (legacy_setting_is_enabled(r->api)) return false;
+    struct str timeout = http_param(r->x, "timeout");
+    if (!timeout.n || r->route.connect.n || (r->route.sub && r->route.sub->streams) ||
+        r->route.aggregated || request_watches(r))
+        return false;
+    struct error err = {0};
+    int64_t ns;
+    if (!duration_parse(timeout, &ns, &err)) return false;
+    reply_error(r, 400, NULL, "invalid timeout specified in the request URL - %s", err.text);
+    return true;
+}
+
 void dispatch_serve(struct request *r)
 {
     ACTIVITY_OF(request_activity(r));
     const struct plain_path *plain = r->plain;
     bool acceptable = dispatch_choose_form(r);
+    if (dispatch_refuses_timeout(r)) return;
     /* Some responses are not subject to content negotiation. Logs are plain text, connections may carry anything, and
      * OpenAPI documents have their own media types. */
     bool negotiated = r->route.type == ROUTE_RESOURCE && !r->route.connect.n &&
@@ -367,7 +385,7 @@ static void dispatch(struct request *r)
 {
     if (dispatch_is_open(r)) {
         dispatch_audit(r, NULL, true);
-        plain_path_handler(r->api, r->plain)(r);
+        if (!dispatch_refuses_timeout(r)) plain_path_handler(r->api, r->plain)(r);
         return;
     }
     struct str token = auth_bearer_token(http_header(r->x, "Authorization"));

@@ -22,6 +22,11 @@
   kubernetes: Has no `creationTimestamp`
   logship: "Has `creationTimestamp: null`"
 
+- what: A `timeout` parameter that is not a duration
+  group: kept from 1.20
+  kubernetes: Rejected with 400
+  logship: Ignored
+
 - what: Requests for Endpoints
   group: kept from 1.20
   kubernetes: Deprecation `Warning`
