@@ -98,6 +98,8 @@ struct readiness {
     struct gate_query query;
     struct request *request;
     bool bootstrapped;
+    /* The UIDs of the FlowSchema and the priority level "exempt", or empty strings. */
+    char schema[UID_TEXT], level[UID_TEXT];
 };
 
 /* `health_problem` says why this master is not serving, and is NULL if it is serving. */
@@ -134,9 +136,21 @@ static void health_done(struct gate_query *a, int status)
 {
     struct readiness *h = container_of(a, struct readiness, query);
     struct request *r = h->request;
+    /* Clients look for these headers at /livez/ping, and throttle themselves if the server has no flow control. */
+    if (r->x && *h->schema && *h->level)
+        buf_printf(
+            &r->headers,
+            "X-Kubernetes-PF-FlowSchema-UID: %s\r\nX-Kubernetes-PF-PriorityLevel-UID: %s\r\n",
+            h->schema, h->level);
     if (r->x) health_answer(r, status == 0, h->bootstrapped, NULL);
     mem_free(h);
     request_unref(r);
+}
+
+static void health_find_exempt(struct world *w, const struct kind *kind, char uid[UID_TEXT])
+{
+    const struct object *o = world_get(w, kind, NULL, STR("exempt"));
+    if (o) uid_text(&o->id->uid, uid);
 }
 
 /* Runs on the core thread. */
@@ -144,6 +158,8 @@ static void health_on_core(struct gate_query *a, struct system *s)
 {
     struct readiness *h = container_of(a, struct readiness, query);
     struct str name = STR("default");
+    health_find_exempt(system_world(s), kind_flowschema, h->schema);
+    health_find_exempt(system_world(s), kind_flowlevel, h->level);
     h->bootstrapped = world_get(system_world(s), kind_namespace, NULL, name) &&
                       (system_get_options(s)->accounts_are_external ||
                        world_get(system_world(s), kind_serviceaccount, istr_get(name), name));

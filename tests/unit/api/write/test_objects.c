@@ -269,6 +269,20 @@ static void each_check_has_a_path_of_its_own(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, local_setup, local_teardown)
 
+static void a_ping_announces_flow_control(void **state)
+{
+    struct local_cluster *c = *state;
+    local_create(c, kind_flowschema, NULL, "exempt", doc_empty(), NULL);
+    local_create(c, kind_flowlevel, NULL, "exempt", doc_empty(), NULL);
+    struct mp schema =
+        request(c, "GET", "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/exempt", NULL);
+    mem_auto char *header = mem_printf("X-Kubernetes-PF-FlowSchema-UID: %.*s",
+                                       STR_ARGS(mp_str(mp_path(schema, "metadata.uid"))));
+    request(c, "GET", "/livez/ping", NULL);
+    assert_non_null(strcasestr(last_response->headers.data, header));
+    assert_non_null(strcasestr(last_response->headers.data, "X-Kubernetes-PF-PriorityLevel-UID"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,6 +303,7 @@ int main(void)
         TEST(a_master_is_ready_when_the_first_objects_exist),
         TEST(each_check_has_a_path_of_its_own),
         TEST(checks_are_listed_on_request),
+        TEST(a_ping_announces_flow_control),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
