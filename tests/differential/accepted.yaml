@@ -120,6 +120,11 @@
     delays the rest by a minute
   reason: The finalizer's owner may be waiting for another object's deletion
 
+- what: Removing the last finalizer of a terminating namespace that has content
+  group: deliberate
+  logship: Gets 409, which names the objects; remove their finalizers instead
+  reason: Kubernetes leaves them behind, and they reappear in a new namespace of that name
+
 - what: An object that violates a newer rule
   group: deliberate
   logship: Its metadata can change, even if the rule is at the root or cannot be evaluated

@@ -54,6 +54,35 @@ static bool list_empty_at(const struct doc *body, const char *path)
     return list.type != MP_ARRAY || list.count == 0;
 }
 
+/* Appends the first few objects of the namespace, each with its first finalizer. */
+static void put_content(struct world *w, istr ns, struct buf *out)
+{
+    enum { TEXT_ENOUGH = 400 };
+    for (unsigned i = 0; i < kind_count(); i++) {
+        if (!kind_at(i)->namespaced) continue;
+        for (struct actor *a = world_first(w, kind_at(i), ns); a; a = world_next(a, ns)) {
+            if (out->len >= TEXT_ENOUGH) {
+                buf_puts(out, " and more");
+                return;
+            }
+            struct str finalizer =
+                mp_str(mp_at(doc_path(a->object->body, "metadata.finalizers"), 0));
+            buf_printf(out, "%s%s/%s", out->len ? ", " : "", a->kind->key, a->name);
+            if (finalizer.n) buf_printf(out, " (finalizer %.*s)", STR_ARGS(finalizer));
+        }
+    }
+}
+
+static void refuse_not_empty(struct world *w, const struct actor *a, struct decision *out)
+{
+    buf_auto struct buf content = BUF_INIT;
+    put_content(w, istr_get(actor_name(a)), &content);
+    decision_conflict(out, a,
+                      "the namespace still contains %s; if an object is stuck, remove its "
+                      "metadata.finalizers, or delete a pod with --force",
+                      content.len ? content.data : "an object that is being written");
+}
+
 /* Removes a deleted namespace when it loses its last finalizer, but only if it is empty. Objects whose namespace is
  * gone could be neither seen nor deleted. */
 static void decide_body(struct world *w, const struct actor *a, struct doc *body,
@@ -62,10 +91,7 @@ static void decide_body(struct world *w, const struct actor *a, struct doc *body
     bool last = a->object->deleted_s && list_empty_at(body, "spec.finalizers") &&
                 list_empty_at(body, "metadata.finalizers");
     if (last && !world_namespace_empty(w, istr_get(actor_name(a)))) {
-        decision_conflict(
-            out, a,
-            "The system is ensuring all content is removed from this namespace.  Upon "
-            "completion, this namespace will automatically be purged by the system.");
+        refuse_not_empty(w, a, out);
         doc_unref(body);
         return;
     }

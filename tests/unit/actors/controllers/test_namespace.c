@@ -180,7 +180,9 @@ static void a_namespace_waits_for_finalizers_in_it(void **state)
     struct command *c = fixture_command(COMMAND_UPDATE, kind_namespace,
                                         "{'metadata':{'name':'shop'},'spec':{'finalizers':[]}}");
     c->merges_finalizers = true;
-    assert_int_equal(fixture_send(s, c).http, 409);
+    struct outcome refused = fixture_send(s, c);
+    assert_int_equal(refused.http, 409);
+    assert_non_null(strstr(refused.message, "still contains configmaps/m (finalizer a.b/c); if"));
     c = fixture_command(COMMAND_UPDATE, kind_configmap,
                         "{'metadata':{'name':'m','namespace':'shop'}}");
     assert_int_equal(fixture_send(s, c).http, 200);
