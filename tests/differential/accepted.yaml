@@ -325,6 +325,11 @@
   seen:
     - {scenario: every-kind, step: "* customresourcedefinitions: delete", path: "body.metadata.generation"}
 
+- what: "`observedGeneration` in a `DisruptionTarget` condition that a controller sets"
+  group: deliberate
+  logship: Missing
+  reason: The pod is deleted in the same write
+
 - what: Finalizers of VolumeAttributesClasses and ServiceCIDRs
   group: deliberate
   logship: Not added

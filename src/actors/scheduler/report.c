@@ -1,14 +1,15 @@
 /* Reports why pods fit on no node, with a FailedScheduling event and the PodScheduled condition.
  *
  * The message is built once for each group of pods. A pod's last message is stored in its condition, and the pod is
- * reported again only if the reasons in it have been wrong for some time (rewrite_due_ms). The overall rate of reports
- * is limited so that they do not delay scheduling. */
+ * reported again only if its spec has changed, or the reasons have been wrong for some time (rewrite_due_ms). The
+ * overall rate of reports is limited so that they do not delay scheduling. */
 #include "actors/scheduler/scheduler_internal.h"
 
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/controller.h"
 #include "actors/scheduler/ranking/explain.h"
 #include "proto/object/condition.h"
+#include "proto/object/unschedulable.h"
 
 enum {
     AGAIN_MS = 10000, /* The minimum time between two messages for the same group. */
@@ -106,8 +107,7 @@ static bool pod_report(struct scheduler *s, struct pending *p, uint64_t now_ms)
     struct actor *a = world_by_uid(system_world(s->system), &p->uid);
     if (!a || !a->object) return false;
     struct mp condition = status_condition(a->object->status, "PodScheduled");
-    if (mp_is(mp_get(condition, "status"), "False") &&
-        mp_is(mp_get(condition, "reason"), "Unschedulable")) {
+    if (unschedulable_is_current(a->object)) {
         uint64_t due_ms = rewrite_due_ms(s, p, mp_str(mp_get(condition, "message")));
         if (due_ms > now_ms) {
             if (due_ms < p->group->recheck_ms) p->group->recheck_ms = due_ms;

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "proto/codec/json.h"
 #include "proto/object/doc_split.h"
+#include "proto/object/unschedulable.h"
 #include "proto/scalar/timefmt.h"
 
 /* The cached JSON of one document. For a body, `metadata` has the fields that follow the object's own metadata fields,
@@ -216,7 +217,11 @@ void render_object(const struct object *o, const struct kind_version *version, b
     buf_append(json, body->rest.data, body->rest.len);
     if (o->status.form) {
         buf_puts(json, ",\"status\":");
-        put_status(o->status, fragment_of(o->status.form, true, &own), json);
+        doc_auto struct doc *shown = unschedulable_shown_status(o);
+        if (shown)
+            json_write(doc_root(shown), json);
+        else
+            put_status(o->status, fragment_of(o->status.form, true, &own), json);
     }
     buf_putc(json, '}');
     fragment_free(&own);

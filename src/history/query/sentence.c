@@ -5,6 +5,7 @@
 #include "history/versions/text_lines.h"
 #include "kube/apply/difference.h"
 #include "proto/codec/json.h"
+#include "proto/object/unschedulable.h"
 
 /* --- who --- */
 
@@ -182,13 +183,28 @@ static bool put_failure(const struct object *o, struct buf *out)
     return false;
 }
 
+/* Describes a status that reports the pod as unschedulable, unless the previous status had the same report. */
+static bool put_unschedulable(const struct described_change *c, struct buf *out)
+{
+    struct mp now = unschedulable_condition(c->after->status);
+    struct mp old = c->before ? unschedulable_condition(c->before->status) : (struct mp){0};
+    struct str message = mp_str(mp_get(now, "message"));
+    if (!message.n || (str_eq(message, mp_str(mp_get(old, "message"))) &&
+                       mp_i64(mp_get(now, "observedGeneration"), 1) ==
+                           mp_i64(mp_get(old, "observedGeneration"), 1)))
+        return false;
+    buf_printf(out, " fits on no node: %.*s", STR_ARGS(message));
+    return true;
+}
+
 static void put_status(const struct described_change *c, struct buf *out)
 {
     const struct event *e = &c->event->event;
     const struct object *before = c->before, *after = c->after;
     struct str was = before ? mp_str(status_path(before->status, "phase")) : (struct str){0};
     struct str is = after ? mp_str(status_path(after->status, "phase")) : (struct str){0};
-    if (e->kind == kind_pod && after && put_waiting(after, out)) return;
+    if (e->kind == kind_pod && after && (put_waiting(after, out) || put_unschedulable(c, out)))
+        return;
     if (put_failure(after, out)) return;
     if (is.n && !str_eq(was, is)) {
         buf_printf(out, " became %.*s, says ", STR_ARGS(is));

@@ -1,6 +1,7 @@
 /* Splits the Kubernetes form of an object into its stored parts, and reassembles it from them. */
 #include "base/mem.h"
 #include "proto/object/object.h"
+#include "proto/object/unschedulable.h"
 #include "proto/scalar/timefmt.h"
 
 #include <assert.h>
@@ -299,5 +300,9 @@ void object_put_doc(const struct object *o, const struct kind_version *version, 
     if (spec_missing) form_put_bound_spec(spec, o->node, out);
     if (!status_apart) return;
     mp_put_z(out, "status");
-    status_fill(o->status, doc_root(o->status.form), out);
+    doc_auto struct doc *shown = unschedulable_shown_status(o);
+    if (shown)
+        mp_put(out, doc_root(shown));
+    else
+        status_fill(o->status, doc_root(o->status.form), out);
 }

@@ -1,6 +1,7 @@
 /* Decides commands for pods. A pod is bound to a node once, deleted with a grace period, and removed when its node
  * confirms that the containers are gone. */
 #include "proto/object/pod.h"
+#include "actors/objects/fold/fold.h"
 #include "actors/objects/kinds/kinds_internal.h"
 #include "actors/objects/kinds/pod_topology.h"
 #include "base/mem.h"
@@ -8,6 +9,7 @@
 #include "proto/object/condition.h"
 #include "proto/object/edit.h"
 #include "proto/object/object_fields.h"
+#include "proto/object/unschedulable.h"
 
 #include <stdio.h>
 
@@ -57,7 +59,7 @@ static void decide_bind(struct world *w, const struct actor *a, const struct com
     }
 }
 
-static void decide_unschedulable(const struct actor *a, const struct command *c,
+static void decide_unschedulable(const struct actor *a, const struct command *c, int64_t now_ms,
                                  struct decision *out)
 {
     const struct object *pod = a->object;
@@ -66,13 +68,20 @@ static void decide_unschedulable(const struct actor *a, const struct command *c,
         return;
     }
     struct mp old = status_condition(pod->status, "PodScheduled");
-    if (mp_is(mp_get(old, "status"), "False") && mp_is(mp_get(old, "reason"), "Unschedulable") &&
+    if (unschedulable_is_current(pod) &&
         str_eq(mp_str(mp_get(old, "message")), str_of(c->condition.message)) &&
         str_eq(mp_str(status_path(pod->status, "nominatedNodeName")), istr_str(c->node)))
         return;
     struct event *e = decision_event(out, a, EVENT_UNSCHEDULABLE);
     e->condition.message = str_of(c->condition.message);
     e->node = istr_str(c->node);
+    if (object_generation(pod) <= 1) return;
+    /* The event cannot hold a generation, so its outcome is written as a status instead. */
+    struct object *next = fold_event(pod, e, now_ms);
+    out->count--;
+    decision_event(out, a, EVENT_STATUS)->status =
+        unschedulable_with_generation(next->status, object_generation(pod));
+    object_unref(next);
 }
 
 /* Copies the condition of this type from the pod's current status if the new status lacks it. A node's report replaces
@@ -169,7 +178,7 @@ void pod_decide(struct world *w, const struct actor *a, const struct command *c,
         decide_bind(w, a, c, out);
         break;
     case COMMAND_UNSCHEDULABLE:
-        decide_unschedulable(a, c, out);
+        decide_unschedulable(a, c, now_ms, out);
         break;
     case COMMAND_CONFIRM_GONE:
         decide_confirm_gone(a, c, now_ms, out);

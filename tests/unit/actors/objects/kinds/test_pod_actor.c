@@ -300,6 +300,32 @@ static void a_label_by_which_the_owner_selects_is_not_replaced(void **state)
     fixture_close(s);
 }
 
+static void an_unschedulable_pod_shows_the_observed_generation(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(&controller_times_default);
+    fixture_create(s, kind_pod, "{'metadata':{'name':'x'},'spec':{}}");
+    for (int generation = 1; generation <= 2; generation++) {
+        uint64_t before = s->world->revision;
+        for (int i = 0; i < 2; i++) {
+            struct command *c = fixture_command_on(COMMAND_UNSCHEDULABLE, kind_pod, "x");
+            c->condition.message = mem_strdup("full");
+            assert_int_equal(fixture_send(s, c).http, 200);
+        }
+        assert_int_equal(s->world->revision - before, 1);
+        fixture_edit(s, kind_pod, "x", "spec.activeDeadlineSeconds", generation == 1 ? "9" : "8");
+        const struct object *pod = fixture_get(s, kind_pod, "x");
+        buf_auto struct buf whole = BUF_INIT;
+        object_put_doc(pod, NULL, &whole);
+        struct mp shown = mp_at(mp_path(mp_read_buf(&whole), "status.conditions"), 0);
+        assert_int_equal(mp_i64(mp_get(shown, "observedGeneration"), 0), generation);
+        /* An Unschedulable event must fold to the same state as in older versions. */
+        struct mp stored = status_condition(pod->status, "PodScheduled");
+        assert_int_equal(mp_get(stored, "observedGeneration").type == MP_END, generation == 1);
+    }
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -317,6 +343,7 @@ int main(void)
         cmocka_unit_test(a_pods_own_tolerations_are_kept),
         cmocka_unit_test(a_pod_gets_the_zone_and_the_region_of_its_node),
         cmocka_unit_test(a_label_by_which_the_owner_selects_is_not_replaced),
+        cmocka_unit_test(an_unschedulable_pod_shows_the_observed_generation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
