@@ -93,6 +93,20 @@ bool default_service_links(const struct default_scope *at, struct mp given, stru
     return true;
 }
 
+/* A negative grace period becomes one second in a Pod. A template keeps it, because a change would start a rollout. */
+default_fn default_grace_period;
+bool default_grace_period(const struct default_scope *at, struct mp given, struct buf *out)
+{
+    enum { DEFAULT_S = 30 };
+    if (given.type == MP_END)
+        mp_put_int(out, DEFAULT_S);
+    else if (mp_i64(given, 0) < 0 && is_in_pod(at))
+        mp_put_int(out, 1);
+    else
+        mp_put(out, given);
+    return true;
+}
+
 /* serviceAccount is the deprecated name of serviceAccountName. Both fields get the same value, and serviceAccountName
  * wins if both are set. */
 default_fn default_service_account;

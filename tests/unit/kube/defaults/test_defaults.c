@@ -342,6 +342,17 @@ static int setup(void **state)
     return 0;
 }
 
+static void a_negative_grace_period_becomes_one_only_in_pods(void **state)
+{
+#define GRACE "terminationGracePeriodSeconds"
+    (void)state;
+    assert_defaulted_at("pods", "{'spec':{'" GRACE "':-5}}", "spec." GRACE, "1");
+    assert_defaulted_at("pods", "{'spec':{'" GRACE "':0}}", "spec." GRACE, "0");
+    assert_defaulted_at("podtemplates", "{'template':{'spec':{'" GRACE "':-5}}}",
+                        "template.spec." GRACE, "-5");
+#undef GRACE
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -365,6 +376,7 @@ int main(void)
         cmocka_unit_test(workloads_get_their_strategies),
         cmocka_unit_test(templates_always_have_metadata),
         cmocka_unit_test(policies_limits_and_claims_are_completed),
+        cmocka_unit_test(a_negative_grace_period_becomes_one_only_in_pods),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }
