@@ -8,8 +8,7 @@
 #include "proto/node/local_path.h"
 #include "proto/object/object_fields.h"
 
-#define CLASS_NAME "local-path"
-#define MADE       "logship.io/local-path-class"
+#define MADE "logship.io/local-path-class"
 
 /* The class is marked as the default only if the cluster has no default StorageClass yet. */
 static struct doc *class_body(struct world *w)
@@ -26,9 +25,9 @@ static void default_class_reconcile(struct reconciler *r, struct work_item *item
 {
     const struct object *ns = world_get(r->world, kind_namespace, NULL, work_item_name(item));
     if (!ns || ns->deleted_s || object_annotation(ns, MADE).n) return;
-    if (!world_get(r->world, kind_storageclass, NULL, STR(CLASS_NAME))) {
-        work_item_send(item, work_item_create(item, kind_storageclass, NULL, STR(CLASS_NAME),
-                                              class_body(r->world)));
+    if (!world_get(r->world, kind_storageclass, NULL, STR(STORAGE_CLASS_BUILT_IN))) {
+        work_item_send(item, work_item_create(item, kind_storageclass, NULL,
+                                              STR(STORAGE_CLASS_BUILT_IN), class_body(r->world)));
         return;
     }
     struct command *update = command_on_version(COMMAND_UPDATE, ns, r->queue.user, item->cause);

@@ -1,5 +1,5 @@
 /* The DefaultIngressClass admission plugin. An Ingress that names no class gets the default IngressClass, or the newest
- * one if several are marked as default. */
+ * one if several are marked as default. Classes are visited in name order, so the lowest name wins a tie. */
 #include "actors/admission/plugins/plugin.h"
 #include "proto/record/record.h"
 
@@ -23,7 +23,7 @@ bool admit_ingress_class(struct admission_request *r)
     for (struct actor *a = world_first(r->world, kind_ingressclass, NULL); a;
          a = world_next(a, NULL))
         if (is_default_class(a->object) &&
-            (!newest || a->object->id->created_revision > newest->id->created_revision))
+            (!newest || a->object->id->created_s > newest->id->created_s))
             newest = a->object;
     if (newest) admission_set_field(r, FIELD_TEXT("spec.ingressClassName", object_name(newest)));
     return true;

@@ -56,13 +56,21 @@ static bool is_default(const struct object *class)
                   "true");
 }
 
+/* The newest default class wins, and then the lowest name. The built-in class loses a tie, because a script can create
+ * its own class in the second in which the cluster starts. */
+static bool takes_precedence(const struct object *a, const struct object *b)
+{
+    if (a->id->created_s != b->id->created_s) return a->id->created_s > b->id->created_s;
+    if (str_is(object_name(a), STORAGE_CLASS_BUILT_IN)) return false;
+    return str_is(object_name(b), STORAGE_CLASS_BUILT_IN) ||
+           str_cmp(object_name(a), object_name(b)) < 0;
+}
+
 struct object *storage_class_default(struct world *w)
 {
     struct object *best = NULL;
     for (struct actor *a = world_first(w, kind_storageclass, NULL); a; a = world_next(a, NULL))
-        if (is_default(a->object) &&
-            (!best || a->object->id->created_revision > best->id->created_revision))
-            best = a->object;
+        if (is_default(a->object) && (!best || takes_precedence(a->object, best))) best = a->object;
     return best;
 }
 

@@ -5,6 +5,8 @@
 
 #include "actors/objects/world/world.h"
 
+#define STORAGE_CLASS_BUILT_IN "local-path"
+
 /* Annotations that are set on PersistentVolumeClaims and PersistentVolumes. */
 #define BIND_COMPLETED      "pv.kubernetes.io/bind-completed"
 #define BOUND_BY_CONTROLLER "pv.kubernetes.io/bound-by-controller"

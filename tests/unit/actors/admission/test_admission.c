@@ -260,7 +260,11 @@ static void an_ingress_gets_the_default_class(void **state)
     assert_text(at(s, kind_ingress, "a", "spec.ingressClassName"), "one");
     assert_text(at(s, kind_ingress, "b", "spec.ingressClassName"), "other");
     assert_int_equal(at(s, kind_ingress, "c", "spec.ingressClassName").type, MP_END);
+    fixture_advance(s, 1000);
+    /* Of equally new classes, the one with the lowest name wins. */
+    fixture_create(s, kind_ingressclass, CLASS("y"));
     fixture_create(s, kind_ingressclass, CLASS("two"));
+    fixture_create(s, kind_ingressclass, CLASS("z"));
     fixture_create(s, kind_ingress, "{'metadata':{'name':'d'},'spec':{}}");
     assert_text(at(s, kind_ingress, "d", "spec.ingressClassName"), "two");
     fixture_close(s);
@@ -403,6 +407,23 @@ static void a_namespace_enforces_pod_security(void **state)
     fixture_close(s);
 }
 
+static void the_lowest_name_wins_among_the_newest_default_storage_classes(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"a", "y", "x", "z", "local-path"};
+    struct fixture *s = fixture_open(NULL);
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        mem_auto char *text = mem_printf("{'metadata':{'name':'%s','annotations':{"
+                                         "'storageclass.kubernetes.io/is-default-class':'true'}}}",
+                                         names[i]);
+        fixture_create(s, kind_storageclass, text);
+        if (!i) fixture_advance(s, 1000);
+    }
+    fixture_create(s, kind_pvc, "{'metadata':{'name':'c'},'spec':{}}");
+    assert_text(at(s, kind_pvc, "c", "spec.storageClassName"), "x");
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -423,6 +444,7 @@ int main(void)
         cmocka_unit_test(what_no_node_can_do_is_refused),
         cmocka_unit_test(a_namespace_enforces_pod_security),
         cmocka_unit_test(pods_of_one_template_share_the_admitted_body),
+        cmocka_unit_test(the_lowest_name_wins_among_the_newest_default_storage_classes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
