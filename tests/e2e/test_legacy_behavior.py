@@ -27,6 +27,9 @@ class LegacyBehavior(unittest.TestCase):
                    == code)
         self.assertEqual("/apis/batch/v1beta1/cronjobs" in self.cluster.get("/openapi/v2")["paths"], enabled)
         self.assertEqual("apis/batch/v1beta1" in self.cluster.get("/openapi/v3")["paths"], enabled)
+        for path in "/version", ACCOUNTS:
+            self.assertEqual(self.cluster.call("GET", path + "?timeout=30")[0], 200 if enabled else 400)
+            self.assertEqual(self.cluster.call("GET", path + "?timeout=1m30s")[0], 200)
         table = self.cluster.call("GET", ACCOUNTS, headers=TABLE)[1]
         self.assertEqual([column["name"] for column in table["columnDefinitions"]],
                          ["Name", "Secrets", "Age"] if enabled else ["Name", "Age"])

@@ -58,6 +58,11 @@ class Policies(ClusterTest):
             self.assertEqual(refusal["message"],
                              'configmaps "b" is forbidden: ValidatingAdmissionPolicy \'sizes\' with binding \'sizes\' '
                              "denied request: 4 is too large")
+        for text, message in ("abcd", "4 is too large"), ("abc", "resourceVersion should not be set"):
+            copy = config_map("a", text=text)
+            copy["metadata"]["resourceVersion"] = "1"
+            refusal = self.cluster.call("POST", f"/api/v1/namespaces/{self.ns}/configmaps", copy)[1]
+            self.assertIn(message, refusal["message"])
         patched = self.cluster.kubectl("-n", self.ns, "patch", "cm", "a", "-p", '{"data":{"text":"abcd"}}', check=False)
         self.assertIn("denied request: 4 is too large", patched.stderr)
         code, refusal = self.cluster.call("PATCH", f"/api/v1/namespaces/{self.ns}/configmaps/a",
