@@ -290,7 +290,8 @@ static void chaos(uint64_t seed)
     c->world.matches = mem_zalloc(REF_MATCHES * sizeof *c->world.matches);
     follower_open(&c->follower, c->sched.fixture);
     c->follower.pods_a_step = 3;
-    for (unsigned i = 0; i < STEPS; i++) {
+    /* Immediate placement is rare while other pods wait, so some seeds need more steps to cover it. */
+    for (unsigned i = 0; i < STEPS * (c->sched.scheduler->at_once.count ? 1u : 4u); i++) {
         step(c);
         if (i % 10 == 0 && !follower_is_behind(&c->follower))
             audit(c->follower.scheduler, c->follower.world);
