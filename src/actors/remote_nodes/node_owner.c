@@ -16,16 +16,22 @@ void node_agent_set(struct node_agent *a, struct str id, struct str boot, struct
     copy(a->address, sizeof a->address, address);
 }
 
+static struct str internal_ip(struct mp addresses)
+{
+    for (struct mp_iter it = mp_items(addresses); mp_iter_next(&it);)
+        if (mp_is(mp_get(it.value, "type"), "InternalIP"))
+            return mp_str(mp_get(it.value, "address"));
+    return (struct str){0};
+}
+
 /* The agent's ID is stored in systemUUID. Older and simulated agents repeat machineID there, which means that they have
  * no ID. */
 void node_agent_recorded(const struct object *node, struct node_agent *out)
 {
     struct mp info = status_path(node->status, "nodeInfo");
-    struct str id = mp_str(mp_get(info, "systemUUID")), address = {0};
+    struct str id = mp_str(mp_get(info, "systemUUID"));
     if (str_eq(id, mp_str(mp_get(info, "machineID")))) id = (struct str){0};
-    for (struct mp_iter it = mp_items(status_path(node->status, "addresses")); mp_iter_next(&it);)
-        if (mp_is(mp_get(it.value, "type"), "InternalIP"))
-            address = mp_str(mp_get(it.value, "address"));
+    struct str address = internal_ip(status_path(node->status, "addresses"));
     node_agent_set(out, id, mp_str(mp_get(info, "bootID")), address);
 }
 
@@ -53,7 +59,15 @@ static bool counts_as_alive(const struct object *node)
     return ready.type == MP_MAP && !mp_is(mp_get(ready, "status"), "Unknown");
 }
 
-enum node_claim node_claim(const struct node_agent *new, const struct node_claimed *by)
+/* The reported address is compared, because the connection may come through NAT or from a loopback address. */
+static bool reports_address_of(const struct doc *status, const struct node_agent *recorded)
+{
+    return *recorded->address &&
+           str_is(internal_ip(doc_path(status, "addresses")), recorded->address);
+}
+
+enum node_claim node_claim(const struct node_agent *new, const struct doc *status,
+                           const struct node_claimed *by)
 {
     struct node_agent recorded = {{0}, {0}, {0}};
     const struct node_agent *owner = by->connected;
@@ -69,6 +83,7 @@ enum node_claim node_claim(const struct node_agent *new, const struct node_claim
             alive && *new->id && (by->contested || !node_agents_share_host(new, owner));
         return may_be_copy ? CLAIM_MAYBE_REBOOTED : CLAIM_GRANTED;
     }
+    if (same_id && !by->connected && reports_address_of(status, &recorded)) return CLAIM_GRANTED;
     if (!same_id || !*new->id || !*owner->id) return CLAIM_REFUSED;
     if (alive) return CLAIM_MAYBE_REBOOTED;
     return by->connected || by->left ? CLAIM_GRANTED : CLAIM_REFUSED;

@@ -3,8 +3,9 @@
  *
  * An agent is identified by the ID of its directory and the boot ID of its machine. After a restart, it has the same
  * two IDs. After a reboot, it has a new boot ID, and its old connection may appear alive for a while. The Node's status
- * records the last owner, so a new leader knows the owner too. A clone of a running machine has the same two IDs, and
- * can be detected only because the owner's connection is still alive (remotes_rival.c). */
+ * records the last owner, so a new leader knows the owner too, and tells its reboot from a clone by the Node's address.
+ * A clone of a running machine has the same two IDs, and can be detected only because the owner's connection is still
+ * alive (remotes_rival.c). */
 #ifndef LOGSHIP_ACTORS_REMOTE_NODES_NODE_OWNER_H
 #define LOGSHIP_ACTORS_REMOTE_NODES_NODE_OWNER_H
 
@@ -42,6 +43,8 @@ struct node_claimed {
     bool left; /* This leader has seen the last connection of the recorded agent close. */
     const struct object *node; /* The Node object, or NULL if there is none. */
 };
-enum node_claim node_claim(const struct node_agent *new, const struct node_claimed *by);
+/* `status` is the Node status in the new agent's hello, or NULL. */
+enum node_claim node_claim(const struct node_agent *new, const struct doc *status,
+                           const struct node_claimed *by);
 
 #endif

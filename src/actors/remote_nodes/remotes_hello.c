@@ -65,11 +65,16 @@ static void hello_refuse_claim(struct remotes *r, const struct remote *remote,
     struct remote_message *m = remotes_queue(e, report->link, NODE_MESSAGE_REFUSE);
     m->closes = true;
     m->retry_ms = claim == CLAIM_MAYBE_REBOOTED ? REBOOTED_RETRY_MS : r->options.heartbeat_ms / 2;
-    m->text = mem_printf(
-        "another agent runs the node %s: it %s %s. Give this agent another --name; or, to move the "
-        "node here, stop the other one and wait until the node is NotReady",
-        remote->name, remote->edge ? "is connected from" : "was connected lately, from",
-        owner.address[0] ? owner.address : "an unknown address");
+    bool may_be_owner = report->agent && *owner.id && strcmp(report->agent->id, owner.id) == 0 &&
+                        !rival_is_proven(remote);
+    const char *advice =
+        may_be_owner ? "If that was this machine before a restart, no action is needed, and this "
+                       "agent will take over; a copy of a machine needs another --name"
+                     : "Give this agent another --name; or, to move the node here, stop the other "
+                       "one and wait until the node is NotReady";
+    m->text = mem_printf("another agent runs the node %s: it %s %s. %s", remote->name,
+                         remote->edge ? "is connected from" : "was connected lately, from",
+                         owner.address[0] ? owner.address : "an unknown address", advice);
 }
 
 /* Returns whether this agent may run the node. If not, it is rejected, and the current owner continues undisturbed. */
@@ -85,8 +90,9 @@ static bool hello_claims(struct remotes *r, struct remote *remote, struct remote
         .node = world_get(r->world, kind_node, NULL, istr_str(remote->name)),
     };
     const struct node_agent *agent = report->agent ? report->agent : &unknown;
-    enum node_claim claim =
-        rival_must_wait(r, remote, agent, now_ms) ? CLAIM_REFUSED : node_claim(agent, &by);
+    enum node_claim claim = rival_must_wait(r, remote, agent, now_ms)
+                                ? CLAIM_REFUSED
+                                : node_claim(agent, report->status, &by);
     if (claim == CLAIM_GRANTED) return true;
     if (claim == CLAIM_MAYBE_REBOOTED) rival_record_hello(r, remote, agent, now_ms);
     if (rival_is_proven(remote)) claim = CLAIM_REFUSED;

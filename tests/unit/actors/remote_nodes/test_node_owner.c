@@ -9,9 +9,9 @@ static void joins_from(struct remotes_fixture *p, uint64_t link, const char *id,
     struct remote_report hello = report(NODE_MESSAGE_HELLO, link, "n1");
     mem_auto char *status =
         mem_printf("{'conditions':[{'type':'Ready','status':'True'}],'addresses':[{'type':"
-                   "'InternalIP','address':'10.0.0.1'}],'nodeInfo':{'machineID':'m','systemUUID':"
+                   "'InternalIP','address':'10.0.0.%d'}],'nodeInfo':{'machineID':'m','systemUUID':"
                    "'%s','bootID':'%s'}}",
-                   id, boot);
+                   host, id, boot);
     mem_auto char *address = mem_printf("host-%d:%d", host, 40000 + (int)link);
     hello.body = fixture_doc("{'spec':{}}");
     hello.status = fixture_doc(status);
@@ -259,6 +259,48 @@ static void a_welcome_says_what_the_masters_know(void **state)
     remotes_fixture_close(&p);
 }
 
+/* The Node of a simulated agent records the machine's ID "m" instead of the agent's. */
+static void a_new_leader_knows_a_rebooted_machine_by_its_address(void **state)
+{
+    (void)state;
+    static const char *const recorded[] = {"a", "m"};
+    for (size_t i = 0; i < COUNT_OF(recorded); i++) {
+        struct remotes_fixture p;
+        remotes_fixture_open(&p);
+        joins_from(&p, 1, recorded[i], "before", 1);
+        system_lead(p.s->system, false);
+        system_lead(p.s->system, true);
+        joins_from(&p, 2, "a", "clone", 2);
+        expect_refused(&p, 2, "10.0.0.1");
+        joins_from(&p, 3, "a", "after", 1);
+        expect(&p.e, 3, 0, NODE_MESSAGE_WELCOME);
+        remotes_fixture_close(&p);
+    }
+}
+
+static void the_same_address_does_not_admit_another_directory(void **state)
+{
+    (void)state;
+    struct remotes_fixture p;
+    remotes_fixture_open(&p);
+    joins_from(&p, 1, "a", "before", 1);
+    says(&p, report(REPORT_CLOSED, 1, "n1"));
+    joins_from(&p, 2, "b", "after", 1);
+    expect_refused(&p, 2, "Give this agent another --name");
+    remotes_fixture_close(&p);
+}
+
+static void a_machine_that_may_have_rebooted_is_told_to_wait(void **state)
+{
+    (void)state;
+    struct remotes_fixture p;
+    remotes_fixture_open(&p);
+    joins_from(&p, 1, "a", "before", 1);
+    joins_from(&p, 2, "a", "after", 1);
+    expect_refused(&p, 2, "no action is needed");
+    remotes_fixture_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -274,6 +316,9 @@ int main(void)
         cmocka_unit_test(a_node_that_fell_silent_may_move_to_another_agent),
         cmocka_unit_test(an_upgraded_agent_is_known_by_its_machine),
         cmocka_unit_test(a_welcome_says_what_the_masters_know),
+        cmocka_unit_test(a_new_leader_knows_a_rebooted_machine_by_its_address),
+        cmocka_unit_test(the_same_address_does_not_admit_another_directory),
+        cmocka_unit_test(a_machine_that_may_have_rebooted_is_told_to_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
