@@ -3,6 +3,7 @@ import datetime
 import fcntl
 import os
 import pathlib
+import signal
 import subprocess
 import tempfile
 import time
@@ -11,6 +12,7 @@ import unittest
 from advice import advised, until_well
 from cluster import LOGSHIP, QUICK_ELECTIONS, Cluster, config_map, eventually
 from fake_clock import FAKETIME, wall_clock_ahead
+from machines import Machines
 
 AN_HOUR_AHEAD = wall_clock_ahead("+3600")
 
@@ -159,6 +161,21 @@ class TwoAgents(Story):
         eventually(lambda: second(f"another agent runs the node {node}", "connected from 127.0.0.1:", "--name"))
         self.assertNotIn("lost", (c.dir / "logs/sim.log").read_text())
         self.assertEqual([n["status"]["conditions"][-1]["status"] for n in c.get("/api/v1/nodes")["items"]], ["True"])
+
+    def test_a_simulated_node_replaces_its_connection_from_before_a_power_loss(self) -> None:
+        machines = Machines()
+        self.addCleanup(machines.close)
+        m = machines.add("a")
+        m.set_up("init")
+        eventually(lambda: m.get("/api/v1/nodes/a")["status"]["conditions"])
+        old = m.pid("node")
+        self.addCleanup(os.kill, old, signal.SIGKILL)
+        os.kill(old, signal.SIGSTOP)  # Its connection stays open, as after a power loss.
+        m.start("node")
+        pods, spec = "/api/v1/namespaces/default/pods", {"nodeName": "a", "containers": [{"name": "c", "image": "i"}]}
+        self.assertEqual(m.call("POST", pods, {"metadata": {"name": "p"}, "spec": spec})[0], 201)
+        eventually(lambda: "another agent" in m.log("node") or m.get(f"{pods}/p")["status"]["phase"] == "Running")
+        self.assertNotIn("Give this agent another --name", m.log("node"))
 
     def test_a_second_agent_in_the_same_directory_does_not_start(self):
         with tempfile.TemporaryDirectory() as folder, open(f"{folder}/agent.lock", "w") as lock:

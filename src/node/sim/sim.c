@@ -2,6 +2,7 @@
 #include "node/sim/sim_internal.h"
 
 #include "base/clock.h"
+#include "base/digest.h"
 #include "base/trace.h"
 #include "node/link/flags_check.h"
 #include "node/link/link_sites.h"
@@ -274,13 +275,25 @@ static int sim_reserve(struct sim *sim, struct error *err)
                                      &sim->reserved, err);
 }
 
+/* The node of a machine that has joined keeps its ID across restarts, like a real agent. Otherwise the connection from
+ * before a power loss would count as another agent's. */
+static void sim_identify(struct sim *sim)
+{
+    const char *file = sim->options.certificate_file;
+    if (file)
+        snprintf(sim->id, sizeof sim->id, "joined-%llx",
+                 (unsigned long long)digest_of(file, strlen(file)).lane[0]);
+    else
+        snprintf(sim->id, sizeof sim->id, "process-%ld", (long)getpid());
+}
+
 int simnodes_run(const struct simnodes_options *options, struct error *err)
 {
     int checked = simnodes_flags_check(options, err);
     if (checked) return checked;
     struct sim *sim = mem_new(struct sim);
     sim->options = *options;
-    snprintf(sim->id, sizeof sim->id, "process-%ld", (long)getpid());
+    sim_identify(sim);
     sim->event_rate = rate_limit_full(EVENTS_PER_S, EVENTS_BURST);
     int rc = sim_prepare(sim, err);
     if (!rc) rc = sim_reserve(sim, err);
