@@ -21,7 +21,7 @@ struct doc *daemon_pod_body(const struct daemon_turn *t, istr *node)
 
 /* The pod gets a node affinity term that only this node matches. The term can replace the template's terms, because the
  * node is known to match those. */
-struct command *daemon_pod_create(const struct daemon_turn *t, const struct doc *body,
+struct command *daemon_pod_create(const struct daemon_turn *t, const struct doc *body, istr node,
                                   const struct daemon_node *n)
 {
     char name[80];
@@ -34,6 +34,7 @@ struct command *daemon_pod_create(const struct daemon_turn *t, const struct doc 
     body_generate_name(t->controller->reconciler.system,
                        mp_str(doc_path(body, "metadata.generateName")), name, sizeof name);
     struct command *c = work_item_create(t->item, kind_pod, t->item->ns, str_of(name), placed);
+    c->node = node;
     c->generates_name = true;
     return c;
 }

@@ -56,8 +56,7 @@ static void create_missing(struct daemon_turn *t)
     {
         if (!t->commands_left || t->now_ms < s->next_create_ms) break;
         struct daemon_node *n = container_of(it, struct daemon_node, link);
-        struct command *c = daemon_pod_create(t, body, n);
-        c->node = node;
+        struct command *c = daemon_pod_create(t, body, node, n);
         t->commands_left = s->failures ? 0 : t->commands_left - 1;
         t->item->cause = n->cause > cause ? n->cause : cause;
         work_item_send(t->item, c);
@@ -89,13 +88,13 @@ static const struct object *old_pod(const struct daemon_node *n)
 static int64_t roll_nodes(struct daemon_turn *t, struct list *nodes, bool creates, int64_t left)
 {
     if (left <= 0 || list_empty(nodes)) return left;
-    istr node;
+    istr node = NULL;
     struct doc *body = creates ? daemon_pod_body(t, &node) : NULL;
     list_each(it, nodes)
     {
         if (!left || !t->commands_left) break;
         struct daemon_node *n = container_of(it, struct daemon_node, link);
-        work_item_send(t->item, creates ? daemon_pod_create(t, body, n)
+        work_item_send(t->item, creates ? daemon_pod_create(t, body, node, n)
                                         : command_on(COMMAND_DELETE, old_pod(n),
                                                      t->item->queue->user, t->item->cause));
         t->commands_left--;

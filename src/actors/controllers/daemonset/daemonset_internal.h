@@ -132,9 +132,9 @@ struct daemon_turn {
 bool daemon_look(struct daemon_turn *t);
 
 /* daemon_pod_body returns the body that all new pods of the set share, and daemon_pod_create returns the command that
- * creates such a pod for one node (daemon_pod.c). */
+ * creates such a pod for one node (daemon_pod.c). `node` is the template's nodeName, or NULL. */
 struct doc *daemon_pod_body(const struct daemon_turn *t, istr *node);
-struct command *daemon_pod_create(const struct daemon_turn *t, const struct doc *body,
+struct command *daemon_pod_create(const struct daemon_turn *t, const struct doc *body, istr node,
                                   const struct daemon_node *n);
 
 #endif

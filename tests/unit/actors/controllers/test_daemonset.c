@@ -427,6 +427,23 @@ static void heartbeats_cost_nothing(void **state)
     sched_close(&p);
 }
 
+/* No scheduler has this name, so only nodeName can place the pods. */
+static void surge_pods_keep_the_node_name_of_the_template(void **state)
+{
+    (void)state;
+    struct sched_fixture p = sched_open();
+    create_nodes(&p, 0, 2);
+    create_set(p.fixture,
+               "'updateStrategy':{'type':'RollingUpdate','rollingUpdate':"
+               "{'maxUnavailable':0,'maxSurge':1}},",
+               "'nodeName':'n1','schedulerName':'absent',");
+    run(&p, 300);
+    set_image(&p, "two");
+    run(&p, 2000);
+    assert_pods(&p, "n1:two");
+    sched_close(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -443,6 +460,7 @@ int main(void)
         cmocka_unit_test(refused_pods_are_tried_again),
         cmocka_unit_test(a_new_leader_continues_a_rollout),
         cmocka_unit_test(heartbeats_cost_nothing),
+        cmocka_unit_test(surge_pods_keep_the_node_name_of_the_template),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
