@@ -115,35 +115,52 @@ static void look_back(struct allocation *n)
     }
 }
 
-bool allocation_admit_ports(struct allocation *n)
+/* Load balancers probe spec.healthCheckNodePort to find the nodes that run pods of the Service. */
+static bool needs_health_port(const struct allocation *n)
 {
-    struct mp ports = mp_get(n->spec, "ports"), type = mp_get(n->spec, "type");
-    bool balanced = mp_is(type, "LoadBalancer");
-    if ((!balanced && !mp_is(type, "NodePort")) || ports.type != MP_ARRAY) return true;
-    look_back(n);
-    bool all = !balanced || mp_bool(mp_get(n->spec, "allocateLoadBalancerNodePorts"), true);
-    return admit_asked_ports(n, ports) && (!all || admit_missing_ports(n, ports));
+    return mp_is(mp_get(n->spec, "type"), "LoadBalancer") &&
+           mp_is(mp_get(n->spec, "externalTrafficPolicy"), "Local");
 }
 
-/* Allocates spec.healthCheckNodePort, which load balancers probe to find the nodes that run pods of the Service. */
-bool allocation_admit_health_port(struct allocation *n)
+static int64_t health_port_of(struct mp spec)
 {
-    bool needed = mp_is(mp_get(n->spec, "type"), "LoadBalancer") &&
-                  mp_is(mp_get(n->spec, "externalTrafficPolicy"), "Local");
-    int64_t requested = mp_i64(mp_get(n->spec, "healthCheckNodePort"), 0);
-    if (!needed || (requested && requested == mp_i64(mp_get(n->old, "healthCheckNodePort"), 0)))
-        return true;
-    if (!requested) {
-        n->health = any_port(n);
-        return n->health ||
-               allocation_refuse(n, "failed to allocate a HealthCheck NodePort 0: range is full");
-    }
+    return mp_i64(mp_get(spec, "healthCheckNodePort"), 0);
+}
+
+static bool admit_asked_health_port(struct allocation *n)
+{
+    int64_t requested = health_port_of(n->spec);
+    if (!needs_health_port(n) || !requested || requested == health_port_of(n->old)) return true;
     const char *wrong = port_is_wrong(n, requested);
-    if (!wrong) return true;
+    if (!wrong) {
+        take_port(n, service_port_index(requested));
+        return true;
+    }
     char text[200];
     snprintf(text, sizeof text, "failed to allocate requested HealthCheck NodePort %lld: %s",
              (long long)requested, wrong);
     return allocation_refuse(n, text);
+}
+
+/* All requested ports are taken first, so that no automatic choice collides with one. */
+bool allocation_admit_ports(struct allocation *n)
+{
+    struct mp ports = mp_get(n->spec, "ports"), type = mp_get(n->spec, "type");
+    bool balanced = mp_is(type, "LoadBalancer");
+    if (!balanced && !mp_is(type, "NodePort")) return true;
+    if (ports.type != MP_ARRAY) return admit_asked_health_port(n);
+    look_back(n);
+    bool all = !balanced || mp_bool(mp_get(n->spec, "allocateLoadBalancerNodePorts"), true);
+    return admit_asked_ports(n, ports) && admit_asked_health_port(n) &&
+           (!all || admit_missing_ports(n, ports));
+}
+
+bool allocation_admit_health_port(struct allocation *n)
+{
+    if (!needs_health_port(n) || health_port_of(n->spec)) return true;
+    n->health = any_port(n);
+    return n->health ||
+           allocation_refuse(n, "failed to allocate a HealthCheck NodePort 0: range is full");
 }
 
 void allocation_cleanup(struct allocation *n)

@@ -312,6 +312,24 @@ static void a_keyframe_keeps_the_allocations(void **state)
     fixture_close(s);
 }
 
+/* Both clusters make the same automatic choice, so the first shows which port to request from the second. */
+static void an_automatic_port_avoids_the_requested_port_for_health(void **state)
+{
+    (void)state;
+    int requested = 0;
+    for (int i = 0; i < 2; i++) {
+        struct fixture *s = fixture_open(NULL);
+        mem_auto char *text =
+            mem_printf(SERVICE("a", "'type':'LoadBalancer','healthCheckNodePort':%d,"
+                                    "'externalTrafficPolicy':'Local'," PORTS),
+                       requested);
+        fixture_create(s, kind_service, text);
+        assert_int_not_equal(port_of(s, "a", 0), requested);
+        requested = (int)port_of(s, "a", 0);
+        fixture_close(s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -328,6 +346,7 @@ int main(void)
         cmocka_unit_test(malformed_services_crash_nothing),
         cmocka_unit_test(a_service_without_an_address_gets_one_with_its_next_update),
         cmocka_unit_test(a_keyframe_keeps_the_allocations),
+        cmocka_unit_test(an_automatic_port_avoids_the_requested_port_for_health),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
