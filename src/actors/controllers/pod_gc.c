@@ -1,14 +1,19 @@
 /* Deletes finished pods while there are more than --terminated-pod-gc-threshold. As in Kubernetes, evicted pods go
  * first and then the oldest, and pods that only a finalizer keeps still count. Kubernetes' controller of this name also
- * removes the pods of lost nodes, which node_lifecycle/ does here. */
+ * removes the pods of lost nodes, which node_lifecycle/ does here.
+ *
+ * A pod that is deleted before it has a node, and that a finalizer keeps, is marked as failed. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/ident_set.h"
+#include "actors/controllers/common/pod_failure.h"
 #include "actors/controllers/common/reconciler.h"
 #include "base/hash.h"
 #include "base/work.h"
 #include "proto/object/pod.h"
 
 enum { PASS_EVERY_MS = 20000 };
+/* Most finalizers are removed at once, and an immediate status update would conflict with that write. */
+enum { FAIL_AFTER_S = 10 };
 
 struct finished_pod {
     struct tree_node node;
@@ -25,6 +30,7 @@ struct pod_gc {
     struct tree_node *next;
     size_t passed;
     uint64_t next_pass_ms;
+    size_t stranded; /* The number of pods for which is_stranded holds. */
 };
 
 static struct pod_gc *pod_gc_of(struct reconciler *r)
@@ -63,17 +69,37 @@ static void finished_remove(struct pod_gc *c, struct tree_node *node)
     mem_free(container_of(node, struct finished_pod, node));
 }
 
-/* The queue has a single item, which stands for all pods. */
+/* One item, which has no namespace, stands for all finished pods. */
 static void pod_gc_enqueue(struct reconciler *r)
 {
     struct pod_gc *c = pod_gc_of(r);
     if (c->pods.count > c->threshold) work_queue_add(&r->queue, kind_pod, NULL, STR("finished"), 0);
 }
 
+/* Returns whether the pod is being deleted and has no node that could report its end. */
+static bool is_stranded(const struct object *pod)
+{
+    return pod && pod->deleted_s && !pod->node && !pod_is_finished(pod);
+}
+
+static void queue_if_stranded(struct work_queue *q, const struct object *pod, uint64_t cause)
+{
+    if (is_stranded(pod)) work_queue_add(q, kind_pod, pod->id->ns, object_name(pod), cause);
+}
+
+static void pod_gc_add_all(struct reconciler *r)
+{
+    pod_gc_enqueue(r);
+    if (pod_gc_of(r)->stranded) work_queue_scan(&r->queue, kind_pod, NULL, queue_if_stranded, 0);
+}
+
 static void pod_gc_changed(struct reconciler *r, const struct change *change)
 {
     struct pod_gc *c = pod_gc_of(r);
     if (change_object(change)->id->kind != kind_pod) return;
+    c->stranded += is_stranded(change->after);
+    c->stranded -= is_stranded(change->before);
+    queue_if_stranded(&r->queue, change->after, change->revision);
     struct finished_pod was = finished_of(change->before), is = finished_of(change->after);
     if (was.id == is.id && was.is_evicted == is.is_evicted) return;
     if (was.id) {
@@ -96,7 +122,7 @@ static void delete_pod(struct work_item *item, const struct object *pod)
     work_item_send(item, command);
 }
 
-static void pod_gc_reconcile(struct reconciler *r, struct work_item *item)
+static void delete_surplus(struct reconciler *r, struct work_item *item)
 {
     struct pod_gc *c = pod_gc_of(r);
     if (!c->next && r->queue.now_ms >= c->next_pass_ms) {
@@ -115,9 +141,27 @@ static void pod_gc_reconcile(struct reconciler *r, struct work_item *item)
     if (c->pods.count > c->threshold) work_item_poll_at(item, c->next_pass_ms);
 }
 
+static void fail_stranded(struct reconciler *r, struct work_item *item)
+{
+    const struct object *pod = world_get(r->world, kind_pod, item->ns, work_item_name(item));
+    if (!is_stranded(pod)) return;
+    int64_t left_s = pod->deleted_s + FAIL_AFTER_S - controller_wall_s(r->system);
+    /* A longer wait means that the clock has been set back. */
+    if (left_s > 0 && left_s <= FAIL_AFTER_S)
+        work_item_requeue_at(item, r->queue.now_ms + (uint64_t)left_s * 1000);
+    else
+        pod_mark_failed(item, pod);
+}
+
+static void pod_gc_reconcile(struct reconciler *r, struct work_item *item)
+{
+    (item->ns ? fail_stranded : delete_surplus)(r, item);
+}
+
 static void pod_gc_clear(struct reconciler *r)
 {
     struct pod_gc *c = pod_gc_of(r);
+    c->stranded = 0;
     while (c->pods.count) finished_remove(c, tree_first(&c->pods));
 }
 
@@ -155,6 +199,6 @@ static const struct reconciler_type pod_gc_type = {
     .free = pod_gc_clear,
     .changed = pod_gc_changed,
     .restored = pod_gc_clear,
-    .add_all = pod_gc_enqueue,
+    .add_all = pod_gc_add_all,
     .reconcile = pod_gc_reconcile};
 const struct controller pod_gc_controller = {.duties = {"podgc"}, .reconciler = &pod_gc_type};

@@ -1,5 +1,6 @@
 /* Removes pods from nodes that are unhealthy or do not exist. */
 #include "actors/controllers/common/commands.h"
+#include "actors/controllers/common/pod_failure.h"
 #include "actors/controllers/common/pods.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle_internal.h"
 #include "actors/objects/volumes/drivers.h"
@@ -89,6 +90,18 @@ void node_evict_pods(struct watched_node *n)
     }
 }
 
+/* Force-deletes the pod. If its finalizers keep it, the next call marks it as failed. */
+static void abandon_one(struct watched_node *n, const struct object *pod, const char *message)
+{
+    if (pod->deleted_s && !pod->grace_s) {
+        pod_mark_failed(n->item, pod);
+        return;
+    }
+    struct command *c = delete_command(n, pod, "DeletionByPodGC", message);
+    c->grace_s = 0;
+    work_item_send(n->item, c);
+}
+
 /* The pods are deleted without a grace period, because no agent will confirm their termination and their volumes are
  * needed elsewhere. */
 void node_abandon_pods(struct watched_node *n)
@@ -99,16 +112,9 @@ void node_abandon_pods(struct watched_node *n)
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
     for (size_t i = 0; i < count && !batch_is_full(n); i++) {
-        /* A pod that is already force-deleted is skipped, because only its finalizers keep it. A pod that is not being
-         * deleted is skipped if it tolerates the taint. */
-        bool stays = pods[i]->deleted_s
-                         ? !pods[i]->grace_s
-                         : taints_tolerated(doc_path(pods[i]->body, "spec.tolerations"), taint);
-        if (stays) continue;
-        struct command *c =
-            delete_command(n, pods[i], "DeletionByPodGC", "PodGC: node is out of service");
-        c->grace_s = 0;
-        work_item_send(n->item, c);
+        if (pods[i]->deleted_s ||
+            !taints_tolerated(doc_path(pods[i]->body, "spec.tolerations"), taint))
+            abandon_one(n, pods[i], "PodGC: node is out of service");
     }
 }
 
@@ -122,12 +128,6 @@ void node_delete_pods(struct watched_node *n)
     }
     size_t count;
     mem_auto struct object **pods = node_pods(n, &count);
-    for (size_t i = 0; i < count && !batch_is_full(n); i++) {
-        /* A pod that is already force-deleted is skipped, because only its finalizers keep it. */
-        if (pods[i]->deleted_s && !pods[i]->grace_s) continue;
-        struct command *c =
-            delete_command(n, pods[i], "DeletionByPodGC", "PodGC: node no longer exists");
-        c->grace_s = 0;
-        work_item_send(n->item, c);
-    }
+    for (size_t i = 0; i < count && !batch_is_full(n); i++)
+        abandon_one(n, pods[i], "PodGC: node no longer exists");
 }

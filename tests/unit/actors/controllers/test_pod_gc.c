@@ -115,6 +115,56 @@ static void the_threshold_changes_while_the_controller_runs(void **state)
     fixture_close(s);
 }
 
+static void add_kept_pod(struct fixture *s, const char *name, const char *node)
+{
+    struct command *c = fixture_command_on(COMMAND_CREATE, kind_pod, name);
+    c->body = fixture_doc("{'metadata':{'finalizers':['a.b/c']}}");
+    c->node = node ? istr_of(node) : NULL;
+    assert_int_equal(fixture_send(s, c).http, 201);
+}
+
+static bool has_phase(struct fixture *s, const char *name, const char *phase)
+{
+    return mp_is(status_path(fixture_get(s, kind_pod, name)->status, "phase"), phase);
+}
+
+static void a_pod_that_is_deleted_before_it_has_a_node_fails(void **state)
+{
+    (void)state;
+    for (int fails_over = 0; fails_over < 2; fails_over++) {
+        struct fixture *s = open_with_threshold(0);
+        add_kept_pod(s, "deleted", NULL);
+        add_kept_pod(s, "waiting", NULL);
+        add_kept_pod(s, "done", NULL);
+        fixture_set_status(s, kind_pod, "done", succeeded);
+        fixture_delete(s, kind_pod, "deleted");
+        fixture_delete(s, kind_pod, "done");
+        fixture_settle(s);
+        assert_true(has_phase(s, "deleted", "Pending"));
+        if (fails_over) fixture_fail_over(s);
+        next_pass(s);
+        assert_true(has_phase(s, "deleted", "Failed"));
+        assert_true(has_phase(s, "waiting", "Pending"));
+        assert_true(has_phase(s, "done", "Succeeded"));
+        fixture_close(s);
+    }
+}
+
+static void a_pod_fails_if_its_node_is_gone_or_out_of_service(void **state)
+{
+    (void)state;
+    struct fixture *s = open_with_threshold(0);
+    fixture_create(s, kind_node,
+                   "{'metadata':{'name':'off'},'spec':{'taints':[{'key':"
+                   "'node.kubernetes.io/out-of-service','effect':'NoExecute'}]}}");
+    add_kept_pod(s, "a", "gone");
+    add_kept_pod(s, "b", "off");
+    fixture_advance(s, controller_times_default.gone_node_ms + 5000);
+    assert_true(has_phase(s, "a", "Failed"));
+    assert_true(has_phase(s, "b", "Failed"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -122,6 +172,8 @@ int main(void)
         cmocka_unit_test(evicted_pods_go_first_and_then_the_oldest),
         cmocka_unit_test(no_pod_is_deleted_in_place_of_one_with_a_finalizer),
         cmocka_unit_test(a_pass_does_not_read_the_pods_that_stay),
+        cmocka_unit_test(a_pod_that_is_deleted_before_it_has_a_node_fails),
+        cmocka_unit_test(a_pod_fails_if_its_node_is_gone_or_out_of_service),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
