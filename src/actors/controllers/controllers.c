@@ -4,6 +4,7 @@
 #include "actors/controllers/common/reconciler.h"
 #include "actors/controllers/common/refusal_events.h"
 #include "actors/controllers/common/selection.h"
+#include "actors/controllers/endpoints/orphaned_endpoints.h"
 #include "actors/controllers/gradual_stop.h"
 #include "actors/controllers/node_lifecycle/node_lifecycle.h"
 #include "base/mem.h"
@@ -91,6 +92,7 @@ struct controllers {
     struct subscriber *started[CONTROLLER_COUNT];
     struct subscriber *node_lifecycle, *bootstrap;
     struct refusal_events *refusal_events;
+    struct orphaned_endpoints *orphans; /* This reference keeps the set while no controller runs. */
     uint32_t masters_gone;
 };
 
@@ -110,6 +112,7 @@ struct controllers *controllers_new(struct system *s, const struct controller_ti
 {
     struct controllers *c = mem_new(struct controllers);
     c->system = s;
+    c->orphans = orphaned_endpoints_ref(system_world(s));
     c->times = times ? *times : controller_times_default;
     c->selection = selection ? mem_strdup(selection) : NULL;
     return c;
@@ -201,6 +204,7 @@ void controllers_free(struct controllers *c)
 {
     if (!c) return;
     controllers_stop(c);
+    orphaned_endpoints_unref(c->orphans);
     mem_free(c->selection);
     mem_free(c);
 }

@@ -2,6 +2,7 @@
  * as EndpointSlices. */
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/endpoints/endpoints_internal.h"
+#include "actors/controllers/endpoints/orphaned_endpoints.h"
 
 static struct endpoints_controller *controller_of(struct reconciler *r)
 {
@@ -13,33 +14,8 @@ static bool has_controllers_label(const struct object *endpoints)
     return mp_is(mp_get(object_labels(endpoints), ENDPOINTS_MANAGER_LABEL), ENDPOINTS_MANAGER);
 }
 
-/* Remembers the Endpoints of a deleted Service for deletion. Endpoints have no owner reference, so the garbage
- * collector does not delete them. They are remembered until they change, because they may lack the controller's label,
- * or a new Service without a selector may reuse the name. */
-static void orphan_remember(struct reconciler *r, const struct object *service)
-{
-    struct map *orphans = &controller_of(r)->orphans;
-    struct object *o = world_get(r->world, kind_endpoints, service->id->ns, object_name(service));
-    if (!o || map_get(orphans, &o->id->uid, sizeof o->id->uid)) return;
-    map_put(orphans, &o->id->uid, sizeof o->id->uid, object_ref(o));
-}
-
-static void orphan_forget(struct endpoints_controller *c, const struct object *endpoints)
-{
-    if (endpoints)
-        object_unref(map_del(&c->orphans, &endpoints->id->uid, sizeof endpoints->id->uid));
-}
-
-static void orphans_clear(struct endpoints_controller *c)
-{
-    struct object *o;
-    for (size_t i = 0; (o = map_next(&c->orphans, &i));) object_unref(o);
-    map_free(&c->orphans);
-    c->orphans = (struct map){0};
-}
-
 /* Deletes the Endpoints of a deleted Service. Orphans that are not in `orphans` are recognized by the controller's
- * label. These were left behind by a previous leader, or were created after their Service was deleted. */
+ * label. These were loaded from a keyframe, or were created after their Service was deleted. */
 static void orphan_delete(struct reconciler *r, struct work_item *item, bool has_service)
 {
     const struct object *o = world_get(r->world, kind_endpoints, item->ns, work_item_name(item));
@@ -47,7 +23,7 @@ static void orphan_delete(struct reconciler *r, struct work_item *item, bool has
     /* Endpoints that a user wrote are kept if the Service has been recreated in the meantime. Applying an unchanged
      * manifest writes nothing, so the controller cannot tell whether the user still wants them. */
     if (has_service && !has_controllers_label(o) && !endpoints_are_of_controller(o)) return;
-    if (map_get(&controller_of(r)->orphans, &o->id->uid, sizeof o->id->uid) ||
+    if (orphaned_endpoints_has(controller_of(r)->orphans, o) ||
         (!has_service && has_controllers_label(o)))
         work_item_send(item, command_on_version(COMMAND_DELETE, o, r->queue.user, item->cause));
 }
@@ -61,7 +37,6 @@ static void endpoints_reconcile(struct reconciler *r, struct work_item *item)
         orphan_delete(r, item, o != NULL);
         return;
     }
-    orphan_forget(c, world_get(r->world, kind_endpoints, item->ns, work_item_name(item)));
     service_write(s, item);
 }
 
@@ -82,12 +57,9 @@ static void endpoints_changed(struct reconciler *r, const struct change *change)
         services_node_changed(c, change);
     } else if (kind == kind_endpointslice) {
         services_slice_changed(c, change);
-    } else if (kind == kind_endpoints) {
-        orphan_forget(c, change->before);
     } else if (kind == kind_service) {
         services_service_changed(c, change);
         if (!change->after) {
-            orphan_remember(r, change->before);
             work_queue_add(&r->queue, kind_service, change->before->id->ns,
                            object_name(change->before), change->revision);
         }
@@ -98,7 +70,12 @@ static void endpoints_changed(struct reconciler *r, const struct change *change)
 static void endpoints_clear(struct reconciler *r)
 {
     services_clear(controller_of(r));
-    orphans_clear(controller_of(r));
+}
+
+static void endpoints_free(struct reconciler *r)
+{
+    endpoints_clear(r);
+    orphaned_endpoints_unref(controller_of(r)->orphans);
 }
 
 static void queue_if_orphan(struct work_queue *q, const struct object *o, uint64_t cause)
@@ -119,6 +96,7 @@ static void endpoints_init(struct reconciler *r, const struct controller_times *
     struct endpoints_controller *c = controller_of(r);
     r->queue.pause_ms = times->endpoints_every_ms;
     list_init(&c->retired);
+    c->orphans = orphaned_endpoints_ref(r->world);
     pod_finder_init(&c->finder, r->world, &r->subscriber);
     c->slices_user = istr_of("system:serviceaccount:kube-system:endpointslice-controller");
 }
@@ -130,7 +108,7 @@ static const struct reconciler_type endpoints_type = {
     .takes = "services endpointslices.discovery.k8s.io pods",
     .respects_budget = true,
     .init = endpoints_init,
-    .free = endpoints_clear,
+    .free = endpoints_free,
     .changed = endpoints_changed,
     .restored = endpoints_clear,
     .turn = endpoints_turn,

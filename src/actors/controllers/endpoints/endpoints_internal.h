@@ -81,8 +81,7 @@ struct endpoints_controller {
     struct selector_index index;
     struct list_index pods_by_node; /* Every struct service_pod, by the name of its node. */
     struct pod_finder finder;
-    /* Maps a UID to a counted reference, for each Endpoints object whose Service was deleted. */
-    struct map orphans;
+    struct orphaned_endpoints *orphans;
     /* The log time of the change that is being handled, or 0 outside of a change. */
     int64_t change_ms;
 };

@@ -437,6 +437,24 @@ static void a_ready_node_is_shown_to_webhooks_without_a_taint(void **state)
     fixture_close(s);
 }
 
+/* A follower runs no controllers while it folds the deletion. */
+static void a_new_leader_deletes_a_users_endpoints_of_a_deleted_service(void **state)
+{
+    (void)state;
+    struct fixture *s = fixture_open(NULL);
+    fixture_create(s, kind_service, service_without_selector);
+    fixture_create(s, kind_endpoints, "{'metadata':{'name':'web'}}");
+    fixture_create(s, kind_endpoints, "{'metadata':{'name':'alone'}}");
+    fixture_advance(s, 2000);
+    controllers_stop(s->controllers);
+    fixture_delete(s, kind_service, "web");
+    fixture_fail_over(s);
+    fixture_advance(s, 2000);
+    assert_false(fixture_has(s, kind_endpoints, "web"));
+    assert_true(fixture_has(s, kind_endpoints, "alone"));
+    fixture_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -461,6 +479,7 @@ int main(void)
         cmocka_unit_test(endpoints_with_a_finalizer_are_deleted_once),
         cmocka_unit_test(a_refused_status_does_not_delay_a_rollout_that_recreates),
         cmocka_unit_test(a_ready_node_is_shown_to_webhooks_without_a_taint),
+        cmocka_unit_test(a_new_leader_deletes_a_users_endpoints_of_a_deleted_service),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
