@@ -236,7 +236,8 @@ static void stale_disk_save_done(struct disk_job *job, int status)
 {
     struct saving *n = container_of(job, struct saving, job);
     struct quorum *q = n->q;
-    (void)status; /* The next save writes all of the evidence again. */
+    /* After a failure, nothing counts as saved, so the save is repeated even if nothing new is observed. */
+    if (status) q->stale_disk.saved = (struct stale_disk_evidence){0};
     dispatch_begin(q);
     dispatch_job_done(q);
     q->stale_disk.saving = false;

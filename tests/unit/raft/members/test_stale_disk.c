@@ -224,6 +224,28 @@ static void damaged_hellos_are_refused(void **state)
     cluster_close(&c);
 }
 
+/* The cluster is idle after the failure, so no new observation causes another save. */
+static void a_failed_save_is_repeated(void **state)
+{
+    struct cluster c;
+    struct stale_disk_evidence before, after;
+    (void)state;
+    stale_open(&c, 1);
+    cluster_run(&c, 3000);
+    struct master *m = cluster_elect(&c, 5000);
+    mem_auto char *file = mem_printf("%s/past", m->dir), *aside = mem_printf("%s/aside", c.root);
+    assert_int_equal(store_stale_disk_get(m->store, &before, NULL), 0);
+    assert_int_equal(rename(file, aside), 0);
+    assert_int_equal(symlink(c.root, file), 0); /* A directory cannot be opened for writing. */
+    cluster_commit(&c, 5, 10000);
+    cluster_run(&c, 3000);
+    assert_int_equal(rename(aside, file), 0);
+    cluster_run(&c, 3000);
+    assert_int_equal(store_stale_disk_get(m->store, &after, NULL), 0);
+    assert_true(after.peers[0].index >= before.peers[0].index + 5);
+    cluster_close(&c);
+}
+
 int main(void)
 {
     trace_level = TRACE_ERROR + 1;
@@ -236,6 +258,7 @@ int main(void)
         cmocka_unit_test(evidence_survives_a_restart_of_the_peer),
         cmocka_unit_test(a_lost_disk_with_more_starts_than_were_seen_is_detected),
         cmocka_unit_test(damaged_hellos_are_refused),
+        cmocka_unit_test(a_failed_save_is_repeated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
