@@ -161,6 +161,18 @@ static bool keyframe_is_superseded(const char *path, uint64_t index)
            keyframe_file_check(path, &err) == 0;
 }
 
+/* Renames the file only if `path` still names the file `old`, or still names none if `old` is negative. */
+static int keyframe_replace(struct store *s, const char *temporary, const char *path, int old,
+                            bool *is_renamed, struct error *err)
+{
+    pthread_mutex_lock(&s->lock);
+    bool unchanged = old < 0 ? access(path, F_OK) != 0 : store_file_is_at(old, path);
+    int rc = unchanged && rename(temporary, path) ? files_errno(err, "rename to", path) : 0;
+    pthread_mutex_unlock(&s->lock);
+    *is_renamed = unchanged && !rc;
+    return rc;
+}
+
 int keyframe_publish(struct store *s, const char *temporary, const struct keyframe_meta *meta,
                      struct error *err)
 {
@@ -171,11 +183,15 @@ int keyframe_publish(struct store *s, const char *temporary, const struct keyfra
         if (fd >= 0) close(fd);
         if (rc) return rc;
     }
-    pthread_mutex_lock(&s->lock);
-    bool superseded = keyframe_is_superseded(path, meta->index);
-    int failed = !superseded && rename(temporary, path) ? files_errno(err, "rename to", path) : 0;
-    pthread_mutex_unlock(&s->lock);
-    if (superseded) unlink(temporary);
-    if (superseded || failed) return failed;
+    for (bool is_renamed = false; !is_renamed;) {
+        int old = open(path, O_PATH | O_CLOEXEC);
+        if (old < 0 && errno != ENOENT) return files_errno(err, "open", path);
+        /* This check can read the whole file, so it must not hold the lock that the core thread needs. */
+        bool superseded = old >= 0 && keyframe_is_superseded(path, meta->index);
+        int rc = superseded ? 0 : keyframe_replace(s, temporary, path, old, &is_renamed, err);
+        if (old >= 0) close(old);
+        if (superseded) unlink(temporary);
+        if (superseded || rc) return rc;
+    }
     return s->no_sync ? 0 : files_sync_dir(s->keyframe_dir, err);
 }

@@ -1,5 +1,7 @@
 #include "store/scratch.h"
 
+#include "store/keyframe/keyframe_internal.h"
+
 #include <sys/resource.h>
 
 static void no_report(void *ctx, bool damage, const char *line)
@@ -256,6 +258,22 @@ static void pruning_keeps_the_newest_and_one_per_stretch(void **state)
     assert_int_equal(scratch_count(t, "keyframes", ".mdb"), 1);
 }
 
+/* The check reads the whole file. This test holds the lock, so it deadlocks if the check needs it. */
+static void the_later_keyframe_is_checked_without_the_lock(void **state)
+{
+    struct scratch *t = *state;
+    struct keyframe_meta meta = meta_make(40, 6);
+    scratch_open(t);
+    keyframe_write(t, 40, 7, 10);
+    mem_auto char *temporary = keyframe_temporary(t->store);
+    assert_int_equal(close(creat(temporary, 0600)), 0);
+    pthread_mutex_lock(&t->store->lock);
+    int rc = keyframe_publish(t->store, temporary, &meta, &t->err);
+    pthread_mutex_unlock(&t->store->lock);
+    assert_ok(t, rc);
+    assert_int_equal(scratch_count(t, "keyframes", ""), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -268,6 +286,7 @@ int main(void)
         story(a_damaged_keyframe_is_skipped_and_reported),
         story(a_keyframe_of_another_log_is_noticed),
         story(pruning_keeps_the_newest_and_one_per_stretch),
+        story(the_later_keyframe_is_checked_without_the_lock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
