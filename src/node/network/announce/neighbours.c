@@ -69,13 +69,16 @@ void neighbours_stop(struct ip ip, const char *interface, const char *device)
     proxy_change(ip, interface, device, false, &err);
 }
 
-/* Flushing the routes is enough, because the kernel does not answer for an address without its route. */
+/* Flushing the routes is enough, because the kernel does not answer for an address without its route. The
+ * routes of cluster IPs have the same device and protocol, but never the kernel's default metric. */
 void neighbours_stop_all(const char *device)
 {
     static const char *const families[] = {"-4", "-6"};
+    static const char *const default_metrics[] = {"0", "1024"};
     mem_auto char *protocol = mem_printf("%d", PROXY_ROUTE_PROTOCOL);
     for (unsigned i = 0; i < 2; i++)
-        (void)exec_run(EXEC("ip", families[i], "route", "flush", "dev", device, "proto", protocol),
+        (void)exec_run(EXEC("ip", families[i], "route", "flush", "dev", device, "proto", protocol,
+                            "metric", default_metrics[i]),
                        NULL, NULL, NULL);
 }
 
