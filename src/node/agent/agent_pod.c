@@ -6,6 +6,7 @@
 #include "base/trace.h"
 #include "node/csi/csi.h"
 #include "node/host/paths.h"
+#include "node/host/seconds.h"
 
 #include <stdio.h>
 
@@ -263,10 +264,9 @@ void agent_pod_free(struct agent_pod *p)
     uv_close((uv_handle_t *)&p->wake, pod_on_closed);
 }
 
-static void pod_stop(struct agent_pod *p, uint64_t grace_ms)
+static void pod_stop(struct agent_pod *p, unsigned grace_ms)
 {
-    unsigned grace = grace_ms < UINT32_MAX ? (unsigned)grace_ms : UINT32_MAX;
-    if (pod_worker_stop(&p->worker, grace, agent_now_ms(p->agent))) agent_job_interrupt(p);
+    if (pod_worker_stop(&p->worker, grace_ms, agent_now_ms(p->agent))) agent_job_interrupt(p);
 }
 
 /* Returns whether the pod's labels or annotations changed, which the files in its volumes can contain. */
@@ -335,7 +335,7 @@ void agent_pod_on_desired_state(struct agent *a, const struct node_message *m)
     pod_update(p, m);
     if (m->deleted_s != 0) {
         p->deletion_requested = true;
-        pod_stop(p, m->grace_s > 0 ? (uint64_t)m->grace_s * 1000 : 0);
+        pod_stop(p, seconds_to_ms(m->grace_s));
     }
     struct mp phase = mp_get(doc_root(p->master_status), "phase");
     bool failed_by_others =

@@ -31,7 +31,7 @@ int dial_wait(const struct patience *p, int fd, short events, int most_ms, short
     if (p->end_ms && now >= p->end_ms) return error_set(err, E_TIMEOUT, "no answer in time");
     uint64_t left = p->end_ms ? p->end_ms - now : UINT64_MAX;
     if (most_ms >= 0 && (uint64_t)most_ms < left) left = (uint64_t)most_ms;
-    int n = poll(fds, 2, left > INT_MAX ? -1 : (int)left);
+    int n = poll(fds, 2, left > INT_MAX ? INT_MAX : (int)left);
     if (n < 0 && errno != EINTR) return error_set(err, E_IO, "poll: %s", strerror(errno));
     if (n > 0 && fds[1].revents) return error_set(err, E_GONE, "the call was cancelled");
     *ready = n > 0 ? fds[0].revents : 0;

@@ -1,5 +1,7 @@
 #include "node/pod/pod_probe.h"
 
+#include "node/host/seconds.h"
+
 #include <string.h>
 
 enum { ERROR_RETRY_MS = 1000 };
@@ -23,7 +25,7 @@ void container_probes_init(struct container_probes *p, struct mp container)
         p->probes[i] = (struct probe){
             .present = true,
             .period_ms = 1000 * field_at_least_one(spec, "periodSeconds", 10),
-            .delay_ms = delay > 0 && delay < 1000000 ? (unsigned)delay * 1000 : 0,
+            .delay_ms = seconds_to_ms(delay),
             .success = field_at_least_one(spec, "successThreshold", 1),
             .failure = field_at_least_one(spec, "failureThreshold", 3),
             .grace_s = mp_i64(mp_get(spec, "terminationGracePeriodSeconds"), -1),

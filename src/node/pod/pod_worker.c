@@ -1,6 +1,7 @@
 #include "node/pod/pod_worker.h"
 
 #include "base/mem.h"
+#include "node/host/seconds.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +31,7 @@ void pod_worker_init(struct pod_worker *w, struct mp spec)
                 : mp_is(policy, "OnFailure") ? RESTART_ON_FAILURE
                                              : RESTART_ALWAYS;
     int64_t grace_s = mp_i64(mp_get(spec, "terminationGracePeriodSeconds"), 30);
-    w->spec_grace_ms = grace_s < 0 ? 0 : grace_s > 1000000 ? 1000000000 : (unsigned)grace_s * 1000;
+    w->spec_grace_ms = seconds_to_ms(grace_s);
     for (struct mp_iter it = mp_items(mp_get(spec, "initContainers")); mp_iter_next(&it);) {
         bool stays = mp_is(mp_get(it.value, "restartPolicy"), "Always");
         worker_add_container(w, it.value, stays ? CONTAINER_SIDECAR : CONTAINER_INIT);
@@ -296,7 +297,7 @@ static bool worker_mark_wanted_end(struct pod_worker *w, struct pod_step *s)
         if (!c->must_end || c->state != CONTAINER_RUNNING) continue;
         c->ending = true;
         *s = step(STEP_STOP, i, 0);
-        s->grace_ms = c->end_grace_s < 0 ? w->spec_grace_ms : (unsigned)c->end_grace_s * 1000;
+        s->grace_ms = c->end_grace_s < 0 ? w->spec_grace_ms : seconds_to_ms(c->end_grace_s);
         return true;
     }
     return false;

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "node/cri/grpc.h"
+#include "node/host/seconds.h"
 #include "node/probes/probe_http.h"
 #include "proto/schema/kubernetes_version.h"
 
@@ -312,8 +313,7 @@ static enum probe_result run_sleep(const struct probe_call *call, struct mp acti
 {
     int64_t seconds = mp_i64(mp_get(action, "seconds"), 0);
     struct patience patience = patience_of(call->timeout_ms, call->cancel);
-    struct patience asleep =
-        patience_of(seconds > 0 && seconds < 86400 ? (unsigned)seconds * 1000 : 1, call->cancel);
+    struct patience asleep = patience_of(seconds > 0 ? seconds_to_ms(seconds) : 1, call->cancel);
     struct error err = {0};
     short ready;
     if (patience.end_ms && patience.end_ms < asleep.end_ms) asleep.end_ms = patience.end_ms;

@@ -110,6 +110,15 @@ static void only_readiness_matters_while_the_pod_ends(void **state)
     assert_int_equal(container_probes_next(&p, true, 1000, &wake), PROBE_KINDS);
 }
 
+static void a_very_long_delay_stays_long(void **state)
+{
+    (void)state;
+    struct container_probes p;
+    uint64_t wake = 0;
+    probes_open(&p, "{\"livenessProbe\":{\"initialDelaySeconds\":4294968}}", 1000);
+    assert_int_equal(container_probes_next(&p, false, 1000000000, &wake), PROBE_KINDS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -119,6 +128,7 @@ int main(void)
         cmocka_unit_test(probe_that_could_not_run_says_nothing),
         cmocka_unit_test(result_of_an_earlier_run_does_not_count),
         cmocka_unit_test(only_readiness_matters_while_the_pod_ends),
+        cmocka_unit_test(a_very_long_delay_stays_long),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 
 #include "node/grpc_server.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "net/tls/pki.h"
 #include "node/host/paths.h"
@@ -352,6 +353,15 @@ static void redirects_lead_to_urls(void **state)
     probe_url_free(&from);
 }
 
+static void a_long_sleep_lasts_until_the_timeout(void **state)
+{
+    (void)state;
+    struct buf buf_auto text = BUF_INIT;
+    uint64_t began_ms = clock_now_ms();
+    assert_int_equal(run("{\"sleep\":{\"seconds\":86400}}", 1, true, &text), PROBE_GOOD);
+    assert_true(clock_now_ms() - began_ms >= 300);
+}
+
 int main(void)
 {
     signal(SIGPIPE, SIG_IGN); /* as the program does */
@@ -368,6 +378,7 @@ int main(void)
         cmocka_unit_test(grpc_servers_say_how_they_are),
         cmocka_unit_test(hooks_can_sleep),
         cmocka_unit_test(redirects_lead_to_urls),
+        cmocka_unit_test(a_long_sleep_lasts_until_the_timeout),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
