@@ -5,6 +5,7 @@
 #include "api/auth/history_access.h"
 #include "api/discovery/openapi_cache.h"
 #include "api/read/snapshot.h"
+#include "api/server/catch_up.h"
 #include "api/server/core_access.h"
 #include "api/server/definitions_load.h"
 #include "api/server/queue.h"
@@ -235,6 +236,11 @@ static void past_open(struct request *r)
     gate->past(gate, &o->query);
 }
 
+static void past_authorized(struct request *r)
+{
+    request_catch_up(r, past_open);
+}
+
 /* Returns the namespace in a path such as /apis/apps/v1/namespaces/NS/deployments. *discovery is set if the path only
  * describes the API. */
 static struct str namespace_in_path(struct str path, bool *discovery)
@@ -255,7 +261,7 @@ void past_enter(struct request *r)
     struct str ns = namespace_in_path(path, &discovery);
     if (str_is(path, "/logship/overview")) ns = http_param(r->x, "namespace");
     if (!discovery || !str_is(http_method(r->x), "GET") || !authorize_path_is_denied(r)) {
-        history_authorize(r, ns, past_open);
+        history_authorize(r, ns, past_authorized);
         return;
     }
     /* kubectl reads discovery before the objects of a namespace. The CRDs of an earlier state are the history of the

@@ -1,14 +1,26 @@
 #include "master/endpoints/endpoints.h"
 
+#include "api/server/catch_up.h"
 #include "base/mem.h"
+
+static void history_serve(struct request *r)
+{
+    static request_handler *const readers[MASTER_HANDLERS] = {
+        [MASTER_LOG] = log_endpoint_serve,
+        [MASTER_TIMELINE] = timeline_endpoint_serve,
+        [MASTER_QUESTION] = past_endpoint_serve,
+        [MASTER_CAPSULE] = capsule_endpoint_serve,
+    };
+    request_catch_up(r, readers[r->plain->by_master]);
+}
 
 void endpoints_attach(struct endpoints *e, struct api_options *options)
 {
     static request_handler *const handlers[MASTER_HANDLERS] = {
-        [MASTER_LOG] = log_endpoint_serve,           [MASTER_BACKUP] = backup_endpoint_serve,
-        [MASTER_HEAD] = head_endpoint_serve,         [MASTER_MASTERS] = masters_endpoint_serve,
-        [MASTER_TIMELINE] = timeline_endpoint_serve, [MASTER_ERASE] = erase_endpoint_serve,
-        [MASTER_QUESTION] = past_endpoint_serve,     [MASTER_CAPSULE] = capsule_endpoint_serve,
+        [MASTER_LOG] = history_serve,          [MASTER_BACKUP] = backup_endpoint_serve,
+        [MASTER_HEAD] = head_endpoint_serve,   [MASTER_MASTERS] = masters_endpoint_serve,
+        [MASTER_TIMELINE] = history_serve,     [MASTER_ERASE] = erase_endpoint_serve,
+        [MASTER_QUESTION] = history_serve,     [MASTER_CAPSULE] = history_serve,
         [MASTER_RELAY] = relay_endpoint_serve,
     };
     memcpy(options->master_handlers, handlers, sizeof handlers);

@@ -1,4 +1,4 @@
-/* Clients that ask for the past and leave: the work ends, and every state that was opened is given back. */
+/* A read of the past waits for acknowledged writes. If its client leaves, the work ends and its state is released. */
 #include "api/local_http.h"
 
 #define PAST CONFIGMAPS "?resourceVersionMatch=Exact&resourceVersion="
@@ -104,6 +104,44 @@ static void a_list_of_an_old_revision_ends_with_its_client(void **state)
     listing->done(listing, E_CLOSED);
 }
 
+static void (*plain_query)(struct gate *g, struct gate_query *q);
+static struct gate_query *confirming;
+
+static void hold_confirmation(struct gate *g, struct gate_query *q)
+{
+    if (q->freshness == FRESH_LINEARIZABLE)
+        confirming = q;
+    else
+        plain_query(g, q);
+}
+
+static void history_waits_for_acknowledged_writes_only_if_there_is_a_leader(void **state)
+{
+    static const struct {
+        bool leaderless;
+        int status;
+    } cases[] = {{.status = 0}, {.status = E_TIMEOUT}, {.leaderless = true}};
+    struct local_cluster *c = *state;
+    create_configmaps(c, 1);
+    plain_query = c->gate.query;
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        confirming = NULL;
+        c->gate.query = hold_confirmation;
+        c->leaderless = cases[i].leaderless;
+        struct response *a = request_begin(c, "GET", "/logship/at/5" CONFIGMAPS, NULL, STR(""));
+        while (!confirming && !opening) uv_run(&c->loop, UV_RUN_ONCE);
+        c->gate.query = plain_query;
+        c->leaderless = false;
+        assert_int_equal(opening != NULL, cases[i].leaderless);
+        if (confirming) confirming->done(confirming, cases[i].status);
+        turn_until(c, &opening);
+        answer_opening(c);
+        response_wait(c, a);
+        assert_int_equal(a->status, 200);
+        response_free(c, a);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -113,6 +151,8 @@ int main(void)
                                         local_teardown),
         cmocka_unit_test_setup_teardown(a_list_of_an_old_revision_ends_with_its_client, setup,
                                         local_teardown),
+        cmocka_unit_test_setup_teardown(
+            history_waits_for_acknowledged_writes_only_if_there_is_a_leader, setup, local_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
