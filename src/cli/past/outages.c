@@ -171,10 +171,13 @@ static int outages_work(void *ctx, const struct site *s, struct error *err)
     struct mp root = mp_read_buf(&answer.packed);
     put_all_outages(root, &all);
     bool any = mp_get(mp_read_buf(&all), "items").count;
+    const char *unfinished = unfinished_search_text(root);
     if (any && s)
         site_reply(&all);
     else if (any)
         outages_show(w, mp_read_buf(&all));
+    else if (unfinished)
+        fputs(unfinished, stderr);
     else if (!service->name)
         fputs(mp_i64(mp_get(root, "hidden"), 0) ? "No Service that you may see lost endpoints.\n"
                                                 : "No Service lost endpoints.\n",

@@ -25,7 +25,10 @@ static void what_broke_show(const struct past_cli *p, struct mp answer, bool of_
     struct mp items = mp_get(answer, "items");
     put_symptoms(p->zone, items, of_all, &g);
     grid_write(&g, output_has_colors(), &text);
-    if (!items.count)
+    const char *unfinished = unfinished_search_text(answer);
+    if (!items.count && unfinished)
+        buf_puts(&text, unfinished);
+    else if (!items.count)
         buf_printf(&text,
                    "No symptoms found%s. If you know of a problem, name its object: %s past "
                    "what-broke TYPE/NAME\n",

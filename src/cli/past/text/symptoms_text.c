@@ -261,6 +261,12 @@ void put_symptoms(const struct time_zone *zone, struct mp symptoms, bool with_na
     }
 }
 
+const char *unfinished_search_text(struct mp answer)
+{
+    if (!mp_bool(mp_get(answer, "incomplete"), false)) return NULL;
+    return "The result is unknown: the search reached its limit before it found anything.\n";
+}
+
 void mention_limits(const struct time_zone *zone, struct mp answer, const char *things)
 {
     buf_auto struct buf time = BUF_INIT;

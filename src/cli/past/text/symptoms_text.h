@@ -12,6 +12,8 @@ void put_symptoms(const struct time_zone *zone, struct mp symptoms, bool with_na
                   struct grid *out);
 /* Appends the time of the change relative to the start of the symptom, such as "16 s before". */
 void put_time_before(struct mp symptom, struct mp change, struct buf *out);
+/* Returns the line to print for a response without items if the search ended early, and NULL if it was complete. */
+const char *unfinished_search_text(struct mp answer);
 /* Prints to stderr what the response omits. `things` is the plural noun for its items, such as "outages". */
 void mention_limits(const struct time_zone *zone, struct mp answer, const char *things);
 

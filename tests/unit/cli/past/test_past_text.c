@@ -201,6 +201,16 @@ static void recreated_objects_are_told_apart(void **state)
     grid_free(&g);
 }
 
+static void an_unfinished_search_is_not_good_news(void **state)
+{
+    (void)state;
+    static const char json[] = "[{\"items\":[],\"incomplete\":true},{\"items\":[]}]";
+    buf_auto struct buf packed = BUF_INIT;
+    assert_int_equal(json_parse(json, strlen(json), &packed, NULL), 0);
+    assert_non_null(unfinished_search_text(mp_at(mp_read_buf(&packed), 0)));
+    assert_null(unfinished_search_text(mp_at(mp_read_buf(&packed), 1)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +222,7 @@ int main(void)
         cmocka_unit_test(times_in_sentences_are_those_of_the_user),
         cmocka_unit_test(objects_are_named_as_for_kubectl),
         cmocka_unit_test(recreated_objects_are_told_apart),
+        cmocka_unit_test(an_unfinished_search_is_not_good_news),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
