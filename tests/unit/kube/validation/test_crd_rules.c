@@ -250,6 +250,14 @@ static void established_names_and_stored_versions_are_kept(void **state)
                   "and removes v1 from status.storedVersions\n");
 }
 
+#define EXPENSIVE "{'rule':'self.t.all(a, self.t.all(b, a != b))'}"
+
+static void an_unchanged_schema_is_exempt_from_the_cost_limit(void **state)
+{
+    (void)state;
+    assert_causes(WITH_RULES(EXPENSIVE), WITH_RULES(EXPENSIVE), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -264,6 +272,7 @@ int main(void)
         cmocka_unit_test(rules_are_compiled_before_they_are_stored),
         cmocka_unit_test(stored_rules_may_use_more_than_new_ones),
         cmocka_unit_test(established_names_and_stored_versions_are_kept),
+        cmocka_unit_test(an_unchanged_schema_is_exempt_from_the_cost_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
