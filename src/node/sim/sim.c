@@ -114,6 +114,9 @@ static void sim_on_welcome(struct master_link *l, const struct node_message *m)
     struct masters_seen *seen = &node->sim->seen;
     char why[1];
     node->sync++;
+    /* One process can simulate thousands of nodes, so only the first one logs its connections. */
+    if (node == node->sim->nodes)
+        trace_info("node", "%s joined through %s", l->name, link_address(l->link));
     if (l->masters->identity && !link_sites_trust(l, seen, m, why, sizeof why) &&
         seen->branch.origin)
         trace_warn(
