@@ -170,3 +170,20 @@ class WhatBroke(unittest.TestCase):
             done = self.past("what-broke", *args, check=False)
             self.assertNotEqual(done.returncode, 0, args)
             self.assertIn(said, done.stderr)
+
+
+class BusyCluster(unittest.TestCase):
+    def test_workloads_on_other_nodes_do_not_crowd_out_the_cause(self):
+        c = Cluster("--nodes", "0", "--sim-nodes", "2", "--runtime", "sim", *PATIENT_QUERIES, masters=1)
+        self.addCleanup(c.close)
+        c.wait_for_nodes(2)
+        shop, neighbor, busy = (Stage(c, name) for name in ("shop", "neighbor", "busy"))
+        shop.serve("web", 1, node=1, container=shop.share_of(1, 30))
+        neighbor.deploy("frank", "hog", 1, node=1, container=shop.share_of(1, 60))
+        neighbor.wait_ready("hog", 1)
+        for number in range(50):
+            busy.deploy("ivan", f"app-{number}", 1)
+        shop.patch("setup", "Deployment", "web", spec={"replicas": 2})
+        shop.wait_pods("web", 1, "PodScheduled", "False")
+        out = c.logship("past", "what-broke", "deploy/web", "-n", "shop", "--kubeconfig", c.kubeconfig).stdout
+        self.assertRegex(out, f"^Likely cause: Deployment hog was created {BY} frank")

@@ -1,6 +1,8 @@
 /* Finds out which changes a symptom depends on, by undoing them in forks. */
 #include "history/diagnosis/causes/analysis.h"
 
+#include "kube/selector/affinity.h"
+
 enum { SUSPECTS_MAX = 48, GROUP_SIZE = 8, RESERVE_MS = SECOND_MS };
 /* With these words, the scheduler says that other pods are in the way. */
 #define CONTENTION_WORDS "Insufficient|Too many|ports|anti-affinity|pod affinity"
@@ -53,8 +55,39 @@ static void add_candidate(struct experiment *e, struct object_change *c, uint64_
         e->suspects[e->count++] = c;
 }
 
-/* The number of experiments is limited, so the subject's own changes come first. Those in other namespaces and those
- * after the onset come last. */
+/* Returns whether the workload has a pod on a node that the failing pod may use. */
+static bool shares_nodes(const struct experiment *e, struct timeline *workload)
+{
+    struct window *w = e->window;
+    const struct mp spec = object_field(e->analysis->symptom->pod, "spec");
+    window_index_namespace(w, workload->ns);
+    for (struct timeline *t = timeline_workload(w, workload)->first_pod; t; t = t->next_pod) {
+        const struct object *pod = timeline_at(w, t, e->plan.revision);
+        if (!pod || !pod->node) continue;
+        const struct object *node =
+            timeline_at(w, window_timeline(w, kind_node, ALL_NAMESPACES, istr_str(pod->node)),
+                        e->plan.revision);
+        if (node && affinity_matches_node_selector(mp_get(spec, "nodeSelector"), node) &&
+            affinity_allows(mp_path(spec, "affinity.nodeAffinity"), node))
+            return true;
+    }
+    return false;
+}
+
+enum candidate_pass { PASS_NEARBY, PASS_SAME_NODES, PASS_ELSEWHERE, PASS_AFTER_ONSET, PASS_COUNT };
+
+static bool is_in_pass(const struct experiment *e, const struct user_change *u,
+                       enum candidate_pass pass)
+{
+    if (u->event->revision > e->analysis->onset) return pass == PASS_AFTER_ONSET;
+    if (!u->of->ns.n || str_eq(u->of->ns, e->analysis->symptom->subject->ns))
+        return pass == PASS_NEARBY;
+    if (pass != PASS_SAME_NODES) return pass == PASS_ELSEWHERE;
+    return e->plan.with_all_pods && kind_has_pods(u->of->kind) &&
+           !window_is_late(e->window, RESERVE_MS) && shares_nodes(e, u->of);
+}
+
+/* The number of experiments is limited, so the subject's own changes come first, and the others in passes. */
 static void collect_candidates(struct experiment *e, uint64_t good)
 {
     struct analysis *a = e->analysis;
@@ -68,13 +101,10 @@ static void collect_candidates(struct experiment *e, uint64_t good)
         if (e->plan.with_all_pods && s->reason == SYMPTOM_NODE && s->subject->kind == kind_node)
             add_candidate(e, timeline_change(w, s->subject, s->from.revision), good,
                           SUSPECTS_MAX / 2);
-    for (int pass = 0; pass < 3; pass++)
-        analysis_each_change(u, a, good) {
-            bool is_elsewhere = u->of->ns.n && !str_eq(u->of->ns, subject->ns);
-            if (e->count < SUSPECTS_MAX &&
-                pass == (u->event->revision > a->onset ? 2 : is_elsewhere))
+    for (enum candidate_pass pass = 0; pass < PASS_COUNT; pass++)
+        analysis_each_change(u, a, good)
+            if (e->count < SUSPECTS_MAX && is_in_pass(e, u, pass))
                 add_candidate(e, timeline_change(w, u->of, u->event->revision), good, SUSPECTS_MAX);
-        }
 }
 
 static bool scales_subject(const struct experiment *e, const struct object_change *c)
