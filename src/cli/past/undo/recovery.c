@@ -163,6 +163,20 @@ static bool check_state(struct awaited_object *awaited, struct past_cli *p)
 
 /* The undo is itself a change, and can be reported as a symptom, such as a port that a Service no longer has. If the
  * state shows that the object works, only the symptoms from before the undo count. */
+void undo_recovery_read_diagnosis(struct awaited_object *awaited, struct mp diagnosis, bool works)
+{
+    for (struct mp_iter it = mp_items(mp_get(diagnosis, "items")); mp_iter_next(&it);) {
+        if (!is_ongoing(it.value) || mp_bool(mp_get(it.value, "minor"), false)) continue;
+        mem_auto char *reason = mem_printf(" %.*s ", STR_ARGS(mp_str(mp_get(it.value, "reason"))));
+        if (works && (!awaited->reasons.len || !strstr(awaited->reasons.data, reason))) continue;
+        buf_printf(&awaited->problem, "%s%.*s", awaited->problem.len ? "; " : "",
+                   STR_ARGS(mp_str(mp_get(it.value, "text"))));
+        return;
+    }
+    if (!works && !awaited->problem.len && mp_bool(mp_get(diagnosis, "incomplete"), false))
+        buf_puts(&awaited->problem, "it could not be checked: the search reached its limit");
+}
+
 static void check_symptoms(struct awaited_object *awaited, struct past_cli *p, bool works)
 {
     session_answer_auto struct session_answer answer = {0};
@@ -175,15 +189,7 @@ static void check_symptoms(struct awaited_object *awaited, struct past_cli *p, b
     if (past_cli_ask(p, target.data, &answer, &err) && answer.status != 404 && answer.status != 403)
         buf_printf(&awaited->problem, "%sit could not be checked: %s",
                    awaited->problem.len ? "; " : "", err.text);
-    for (struct mp_iter it = mp_items(mp_get(mp_read_buf(&answer.packed), "items"));
-         mp_iter_next(&it);) {
-        if (!is_ongoing(it.value) || mp_bool(mp_get(it.value, "minor"), false)) continue;
-        mem_auto char *reason = mem_printf(" %.*s ", STR_ARGS(mp_str(mp_get(it.value, "reason"))));
-        if (works && (!awaited->reasons.len || !strstr(awaited->reasons.data, reason))) continue;
-        buf_printf(&awaited->problem, "%s%.*s", awaited->problem.len ? "; " : "",
-                   STR_ARGS(mp_str(mp_get(it.value, "text"))));
-        return;
-    }
+    undo_recovery_read_diagnosis(awaited, mp_read_buf(&answer.packed), works);
 }
 
 static bool has_recovered(const struct awaited_object *awaited)
