@@ -100,8 +100,9 @@ void haproxy_config_write(const struct network_self *self, const char *dir,
         "  hard-stop-after 24h\n"
         "  mworker-max-reloads 100\n"
         "  tune.bufsize 65536\n" /* The headers of a request or response must fit. */
-        "  user nobody\n"
-        "  group nogroup\n"
+        /* These are the IDs of the unprivileged user and group, whose names differ between distributions. */
+        "  uid 65534\n"
+        "  gid 65534\n"
         "defaults\n"
         "  mode http\n"
         "  option forwardfor\n"
