@@ -44,6 +44,8 @@ struct node_options {
     /* A file with a CNI configuration list that replaces the default network, or NULL. */
     const char *cni_conf;
     const char *cni_bin; /* The directory of the CNI plugins, or NULL to search the usual ones. */
+    /* The file that names the name servers for pods, "" for none, or NULL for the machine's. */
+    const char *resolv_conf;
     /* The OCI runtime: "runc", "crun" or a path. NULL selects the first of runc and crun that works. */
     const char *runtime;
     /* The socket of a CRI container runtime. If it is NULL, the agent runs its own containerd. */

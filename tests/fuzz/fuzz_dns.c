@@ -1,5 +1,6 @@
 /* Input: a packet from a pod or a name server. It is read as a question, which the cluster's zone
  * answers, and as an answer. */
+#include "node/network/dns/dns_forward.h"
 #include "node/network/dns/dns_zone.h"
 
 #include <assert.h>
@@ -26,6 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             assert(dns_name_equal(&q.name, &again.name));
         }
     }
+    (void)dns_answer_is_loopback(m);
     size_t at = size < DNS_HEADER ? size : DNS_HEADER;
     while (dns_record_next(m, &at, &r)) {
         assert(r.data_at + r.data_size <= size);

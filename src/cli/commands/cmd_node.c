@@ -71,6 +71,9 @@ static const struct option_row node_rows[] = {
      OPTION_IN(node.cni_bin),
      .help = "DIR  directory of the CNI plugins (default: /usr/lib/cni, /usr/libexec/cni or "
              "/opt/cni/bin)"},
+    {.name = "resolv-conf",
+     OPTION_IN(node.resolv_conf),
+     .help = "FILE  name servers and search domains for pods (default: /etc/resolv.conf)"},
     {.name = "runtime",
      OPTION_IN(node.runtime),
      .help = "NAME  runc, crun or a path (default: the first that works here)"},

@@ -256,6 +256,7 @@ static int agent_prepare(struct agent *a, struct error *err)
         .network = a->network.pods,
         .cni_conf = o->cni_conf,
         .cni_bin = o->cni_bin,
+        .resolv_conf = o->resolv_conf,
         .runtime = o->runtime,
         .cpu = node_allocatable(&a->info, RESERVED_CPU),
         .memory = node_allocatable(&a->info, RESERVED_MEMORY),

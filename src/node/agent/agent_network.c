@@ -11,6 +11,7 @@
 #include "node/host/interface.h"
 #include "node/host/paths.h"
 #include "node/host/pod_network/network_wipe.h"
+#include "node/host/resolv_conf.h"
 #include "node/network/view/own_file.h"
 
 #include <stdio.h>
@@ -43,7 +44,7 @@ static void own_write(const struct agent *a)
 static void network_serve(struct agent *a)
 {
     struct agent_network *n = &a->network;
-    struct network_options options = {.api = a->api};
+    struct network_options options = {.api = a->api, .resolv_conf = a->options.resolv_conf};
     struct network_self *self = &options.self;
     struct error err = {0};
     if (!n->pods.range_count) return;
@@ -191,6 +192,7 @@ int agent_network_open(struct agent *a, struct error *err)
 {
     struct agent_network *n = &a->network;
     const char *wanted = a->options.pod_cidr;
+    struct buf buf_auto resolver = BUF_INIT;
     pthread_rwlockattr_t attributes;
     pthread_rwlockattr_init(&attributes);
     pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
@@ -199,6 +201,7 @@ int agent_network_open(struct agent *a, struct error *err)
     n->dir = mem_printf("%s/network", a->dir);
     if (wanted) ip_ranges_parse(str_of(wanted), n->wanted, &n->wanted_count);
     int rc = path_make_dir(n->dir, 0755, err);
+    if (rc == 0) rc = resolv_conf_for_pods(a->options.resolv_conf, true, &resolver, err);
     if (takes_part(a)) own_recall(a);
     if (rc == 0) rc = device_make_first(a, err);
     address_recall(a);

@@ -1,5 +1,19 @@
 #include "node/host/resolv_conf.h"
 
+#include "node/host/paths.h"
+
+int resolv_conf_for_pods(const char *given, bool has_cluster_dns, struct buf *out,
+                         struct error *err)
+{
+    if (given) {
+        int rc = *given ? path_read(given, out, err) : 0;
+        return rc < 0 ? error_wrap(err, rc, "--resolv-conf") : 0;
+    }
+    if (!has_cluster_dns) (void)path_read(RESOLV_CONF_UPSTREAM, out, NULL);
+    if (!out->len) (void)path_read(RESOLV_CONF, out, NULL);
+    return 0;
+}
+
 static bool is_blank(char c)
 {
     return c == ' ' || c == '\t' || c == '\r';

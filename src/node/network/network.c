@@ -129,10 +129,13 @@ static void network_free(struct network *n)
 }
 
 /* The components are opened before the view is loaded, so that they are notified of its very first records. */
-static int network_open_parts(struct network *n, struct node_api *api, struct error *err)
+static int network_open_parts(struct network *n, const struct network_options *options,
+                              struct error *err)
 {
+    struct node_api *api = options->api;
     const struct ip_range *ranges = n->self.ranges;
-    struct dns_options dns = {.loop = &n->loop, .view = n->view};
+    struct dns_options dns = {
+        .loop = &n->loop, .view = n->view, .resolv_conf = options->resolv_conf};
     for (unsigned i = 0; i < 2; i++)
         if (ranges[i].first.size) dns.addresses[i] = ip_range_at(ranges[i], 1);
     int rc = dns_open(&n->dns, &dns, err);
@@ -161,7 +164,7 @@ int network_start(struct network **out, const struct network_options *options, s
     uv_timer_init(&n->loop, &n->save);
     uv_timer_start(&n->save, save_on_timer, SAVE_MS, SAVE_MS);
     int rc = files_make_dirs(n->self.dir, err);
-    if (!rc) rc = network_open_parts(n, options->api, err);
+    if (!rc) rc = network_open_parts(n, options, err);
     view_file_read(n->file, n->view);
     n->saved_revision = view_revision(n->view, VIEW_CLUSTER);
     view_settle(n->view);

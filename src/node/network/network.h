@@ -18,6 +18,7 @@ struct node_api;
 struct network_options {
     struct network_self self;
     struct node_api *api;
+    const char *resolv_conf; /* The value of --resolv-conf, or NULL. It must outlive the network. */
 };
 
 int network_start(struct network **out, const struct network_options *options, struct error *err);

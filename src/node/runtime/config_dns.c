@@ -66,8 +66,10 @@ static void warn(struct buf *warning, const char *text)
     buf_printf(warning, "%s%s", warning->len ? "; " : "", text);
 }
 
-/* A pod with its own network namespace cannot reach a DNS server on the machine's loopback address. */
-static void drop_loopback(Cri__DNSConfig *dns, struct buf *warning)
+/* A pod with its own network namespace cannot reach a DNS server on the machine's loopback address. If no other
+ * server remains, the pod gets the node's own, `forwarder`, which can reach them. */
+static void replace_loopback(struct arena *arena, Cri__DNSConfig *dns, const char *forwarder,
+                             struct buf *warning)
 {
     size_t kept = 0;
     for (size_t i = 0; i < dns->n_servers; i++) {
@@ -75,9 +77,11 @@ static void drop_loopback(Cri__DNSConfig *dns, struct buf *warning)
         bool loopback = ip_parse(str_of(dns->servers[i]), &ip) && ip_is_loopback(ip);
         if (!loopback) dns->servers[kept++] = dns->servers[i];
     }
-    if (kept < dns->n_servers)
+    if (!kept && dns->n_servers && forwarder)
+        dns->servers[kept++] = arena_text(arena, str_of(forwarder));
+    else if (kept < dns->n_servers)
         warn(warning, "nameservers on the node's loopback address cannot be reached from pods and "
-                      "have been omitted; give the node a resolv.conf with other ones");
+                      "have been omitted; name other ones with the node's --resolv-conf");
     dns->n_servers = kept;
 }
 
@@ -156,7 +160,7 @@ Cri__DNSConfig *config_dns(const struct sandbox_plan *plan, struct arena *arena,
     if (cluster && plan->node->cluster_dns) {
         use_cluster(plan, arena, dns);
     } else if (!host_network) {
-        drop_loopback(dns, warning);
+        replace_loopback(arena, dns, plan->node->cluster_dns, warning);
     }
     add_own(arena, dns, mp_get(spec, "dnsConfig"));
     cut_to_limits(dns, warning);

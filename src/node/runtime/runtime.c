@@ -14,19 +14,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* Returns the machine's resolver configuration for pods. systemd-resolved listens on loopback, which pods cannot reach,
- * so its separate file with the upstream servers is preferred. */
-static char *read_resolv_conf(void)
-{
-    static const char *const files[] = {"/run/systemd/resolve/resolv.conf", "/etc/resolv.conf"};
-    for (size_t i = 0; i < COUNT_OF(files); i++) {
-        struct buf buf_auto text = BUF_INIT;
-        if (path_read(files[i], &text, NULL) == 0 && text.len)
-            return mem_strndup(text.data, text.len);
-    }
-    return mem_strdup("");
-}
-
 static int runtime_identify(struct runtime *r, struct error *err)
 {
     Cri__VersionRequest request = CRI__VERSION_REQUEST__INIT;
@@ -102,10 +89,9 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
     struct node_amounts *all = &r->allocatable;
     if (cgroups_open(&r->cgroups, "/sys/fs/cgroup", &err) < 0)
         trace_warn("node", "containers run without limits of CPU and memory: %s", err.text);
-    r->resolv_conf = read_resolv_conf();
+    r->resolv_conf = o->resolv_conf ? mem_strdup(o->resolv_conf) : NULL;
     r->offer = (struct node_offer){
         .memory = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE),
-        .resolv_conf = r->resolv_conf,
         .apparmor = apparmor_is_on(),
         .selinux = path_exists("/sys/fs/selinux/enforce"),
         .no_limits = r->cgroups.no_limits,

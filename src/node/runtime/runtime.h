@@ -28,6 +28,7 @@ struct runtime_options {
     const char *cri;
     /* The values of --images, --cni-conf, --cni-bin and --runtime, or NULL. node/node.h describes them. */
     const char *images, *cni_conf, *cni_bin, *runtime;
+    const char *resolv_conf;   /* The value of --resolv-conf, or NULL. */
     const char *cgroup_driver; /* The value of --cgroup-driver, or NULL. */
     struct pod_network network;
     /* The resources that the node offers to pods. NULL stands for all that the machine has. */

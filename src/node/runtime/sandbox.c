@@ -6,6 +6,7 @@
 #include "node/api/node_api.h"
 #include "node/host/cgroup.h"
 #include "node/host/paths.h"
+#include "node/host/resolv_conf.h"
 
 #include <stdio.h>
 
@@ -102,9 +103,12 @@ int sandbox_config(const struct runtime_pod *p, const struct pod_environment *v,
                    struct arena *arena, Cri__SandboxConfig **out, const char **warning,
                    struct error *err)
 {
-    struct buf buf_auto cgroup = BUF_INIT;
+    struct buf buf_auto cgroup = BUF_INIT, resolver = BUF_INIT;
     struct node_offer offer = p->runtime->offer;
     offer.cluster_dns = p->runtime->cluster_dns;
+    int rc = resolv_conf_for_pods(p->runtime->resolv_conf, offer.cluster_dns, &resolver, err);
+    if (rc < 0) return rc;
+    offer.resolv_conf = arena_text(arena, buf_str(&resolver));
     runtime_pod_cgroup(p->runtime, &v->context, &cgroup);
     const struct sandbox_plan plan = {
         .pod = &v->context,
@@ -113,7 +117,7 @@ int sandbox_config(const struct runtime_pod *p, const struct pod_environment *v,
         .log_directory = v->log_dir,
         .cgroup_parent = arena_text(arena, buf_str(&cgroup)),
     };
-    int rc = sandbox_config_make(&plan, arena, out, warning, err);
+    rc = sandbox_config_make(&plan, arena, out, warning, err);
     if (rc == 0) label_node(p->runtime, arena, &(*out)->labels, &(*out)->n_labels);
     return rc;
 }

@@ -159,6 +159,14 @@ static void loopback_servers_are_left_out_for_pods_with_a_network(void **state)
     assert_null(m.warning);
     m = make_on(*state, &node, "{}"); /* the cluster's server asks the machine's itself */
     assert_null(m.warning);
+    node.resolv_conf = "nameserver 127.0.0.53\nsearch lan\n";
+    m = make_on(*state, &node, "{'spec':{'dnsPolicy':'Default'}}");
+    assert_dns(&m, node.cluster_dns, "lan", "");
+    assert_null(m.warning);
+    node.cluster_dns = NULL;
+    m = make_on(*state, &node, "{'spec':{'dnsPolicy':'Default'}}");
+    assert_dns(&m, "", "lan", "");
+    assert_non_null(strstr(m.warning, "--resolv-conf"));
 }
 
 static void without_cluster_dns_pods_have_the_machines(void **state)

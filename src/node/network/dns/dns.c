@@ -199,6 +199,7 @@ int dns_open(struct dns **out, const struct dns_options *o, struct error *err)
     const struct dns_forward_options forward = {
         .loop = o->loop,
         .servers = {o->servers[0], o->servers[1], o->servers[2]},
+        .resolv_conf = o->resolv_conf,
         .own = {o->addresses[0], o->addresses[1]},
         .port = o->forward_port,
     };

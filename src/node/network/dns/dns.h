@@ -21,6 +21,8 @@ struct dns_options {
     unsigned port; /* The port to listen on, or 0 for 53. */
     /* The upstream servers for names outside the cluster. If none are given, the machine's name servers are used. */
     struct ip servers[3];
+    /* The file that lists the machine's name servers, or NULL for the usual one. It must outlive the server. */
+    const char *resolv_conf;
     unsigned forward_port; /* The port of the upstream servers, or 0 for 53. */
 };
 /* Starts the server. Call it before the first view_settle. */

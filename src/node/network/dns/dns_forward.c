@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/trace.h"
+#include "node/host/resolv_conf.h"
 #include "node/network/dns/dns_attempt.h"
 #include "node/network/dns/dns_cache.h"
 
@@ -58,13 +59,13 @@ struct forward_question {
 /* --- the servers --- */
 
 static unsigned servers_from(const struct dns_forward *f, const char *file,
-                             struct ip servers[DNS_SERVERS_MAX])
+                             struct ip servers[DNS_SERVERS_MAX], unsigned count)
 {
     char text[8192];
     size_t n = 0;
     struct error err = {0};
-    if (files_read(file, text, sizeof text, &n, &err)) return 0;
-    return dns_servers_read((struct str){text, n}, f->options.own, servers);
+    if (files_read(file, text, sizeof text, &n, &err)) return count;
+    return dns_servers_read((struct str){text, n}, f->options.own, servers, count);
 }
 
 static void forward_read_servers(struct dns_forward *f)
@@ -73,8 +74,10 @@ static void forward_read_servers(struct dns_forward *f)
     uint64_t now = uv_now(f->options.loop) + 1;
     if (f->options.servers[0].size || (f->read_ms && now - f->read_ms < SERVERS_FRESH_MS)) return;
     f->read_ms = now;
-    unsigned count = servers_from(f, "/etc/resolv.conf", servers);
-    if (!count) count = servers_from(f, "/run/systemd/resolve/resolv.conf", servers);
+    const char *given = f->options.resolv_conf;
+    unsigned count = servers_from(f, given ? given : RESOLV_CONF, servers, 0);
+    if (!given && dns_servers_are_on_loopback(servers, count))
+        count = servers_from(f, RESOLV_CONF_UPSTREAM, servers, count);
     if (count == f->server_count && memcmp(servers, f->servers, sizeof servers) == 0) return;
     memcpy(f->servers, servers, sizeof servers);
     f->server_count = count;
@@ -129,12 +132,22 @@ static bool question_simplify(struct forward_question *q, struct str answer)
     return true;
 }
 
+/* A resolver on the machine answers from /etc/hosts, where the machine's own name often has a loopback address. In a
+ * pod, that address would lead to the pod itself, so a remote server is asked if one is left. */
+static bool question_needs_remote_server(const struct forward_question *q, struct str answer)
+{
+    const struct dns_forward *f = q->forward;
+    return q->tries < f->server_count && dns_servers_are_on_loopback(f->servers, q->tries) &&
+           !dns_servers_are_on_loopback(f->servers, f->server_count) &&
+           dns_answer_is_loopback(answer);
+}
+
 static void question_on_answer(void *arg, struct str answer)
 {
     struct forward_question *q = arg;
     struct dns_forward *f = q->forward;
     q->attempt = NULL;
-    if (question_simplify(q, answer)) {
+    if (question_simplify(q, answer) || question_needs_remote_server(q, answer)) {
         question_try(q);
         return;
     }
@@ -153,6 +166,8 @@ static void question_on_answer(void *arg, struct str answer)
 static void question_try(struct forward_question *q)
 {
     struct dns_forward *f = q->forward;
+    /* The list may have become empty since the previous attempt. */
+    if (!f->server_count) return question_end(q, (struct str){0});
     struct ip server = f->servers[q->tries++ % f->server_count];
     q->id = (uint16_t)randombytes_uniform(UINT16_MAX + 1);
     q->attempt = dns_attempt_start(f->options.loop, server, f->options.port, q->over_tcp,
@@ -169,8 +184,8 @@ static bool question_came_back(struct dns_forward *f, struct forward_question *q
     question_end(q, (struct str){0});
     if (++f->loops == LOOPS_SEEN)
         trace_error("dns", "the name servers of this machine send our questions back to us, so "
-                           "names outside of the cluster are not resolved; /etc/resolv.conf must "
-                           "name other servers");
+                           "names outside of the cluster are not resolved; /etc/resolv.conf or "
+                           "--resolv-conf must name other servers");
     return true;
 }
 

@@ -9,12 +9,15 @@
 struct dns_forward;
 struct uv_loop_s;
 
-enum { DNS_SERVERS_MAX = 3 };
+/* Resolvers use three servers of a resolv.conf, and the forwarder reads up to two such files. */
+enum { DNS_SERVERS_PER_FILE = 3, DNS_SERVERS_MAX = 2 * DNS_SERVERS_PER_FILE };
 struct dns_forward_options {
     struct uv_loop_s *loop;
-    /* The upstream servers. If none are given, they are read from /etc/resolv.conf, or from systemd-resolved's
-     * resolv.conf if the former lists only loopback servers. */
+    /* The upstream servers. If none are given, they are read from `resolv_conf`. */
     struct ip servers[DNS_SERVERS_MAX];
+    /* If this is NULL, /etc/resolv.conf is read. If that file lists only servers on loopback, the upstream servers of
+     * systemd-resolved follow them, because it refuses some names, such as those in .local. */
+    const char *resolv_conf;
     /* The DNS server's own addresses, which are ignored if resolv.conf lists them. */
     struct ip own[2];
     unsigned port; /* The port of the upstream servers, or 0 for 53. */
@@ -34,9 +37,12 @@ void dns_forward_query(struct dns_forward *f, const struct dns_question *q, stru
 
 /* --- helpers that do no I/O --- */
 
-/* Parses the name servers from the text of a resolv.conf, skipping loopback addresses and those in `own`. Returns their
- * number. */
+/* Adds the name servers in the text of a resolv.conf to the `count` servers in the array, and returns the new count. It
+ * skips duplicates and the addresses in `own`. */
 unsigned dns_servers_read(struct str resolv_conf, const struct ip own[2],
-                          struct ip servers[DNS_SERVERS_MAX]);
+                          struct ip servers[DNS_SERVERS_MAX], unsigned count);
+bool dns_servers_are_on_loopback(const struct ip *servers, unsigned count);
+/* Returns whether the response resolves its name to a loopback address. */
+bool dns_answer_is_loopback(struct str answer);
 
 #endif

@@ -454,7 +454,7 @@ static void a_negative_answer_is_kept_as_its_zone_says(void **state)
     dns_cache_free(c);
 }
 
-static void servers_on_loopback_are_left_out(void **state)
+static void servers_of_two_files_are_listed_once(void **state)
 {
     (void)state;
     struct ip own[2] = {0}, servers[DNS_SERVERS_MAX];
@@ -463,9 +463,28 @@ static void servers_on_loopback_are_left_out(void **state)
     struct str file = STR("search x\r\nnameserver 127.0.0.53\n  nameserver\t192.0.2.1 # one\r\n"
                           "#nameserver 192.0.2.2\nnameserver 10.1.1.1\nnameserver ::1\n"
                           "nameserver fd00::53");
-    assert_int_equal(dns_servers_read(file, own, servers), 2);
-    assert_string_equal(ip_text(servers[0], text), "192.0.2.1");
-    assert_string_equal(ip_text(servers[1], text), "fd00::53");
+    unsigned count = dns_servers_read(file, own, servers, 0);
+    count = dns_servers_read(STR("nameserver 192.0.2.1\nnameserver fd00::54"), own, servers, count);
+    static const char *const expected[] = {"127.0.0.53", "192.0.2.1", "::1", "fd00::54"};
+    assert_int_equal(count, 4);
+    for (unsigned i = 0; i < count; i++)
+        assert_string_equal(ip_text(servers[i], text), expected[i]);
+    assert_true(dns_servers_are_on_loopback(servers, 1));
+    assert_false(dns_servers_are_on_loopback(servers, 2));
+}
+
+static void answers_with_loopback_addresses_are_recognized(void **state)
+{
+    struct buf buf_auto question = BUF_INIT, answer = BUF_INIT;
+    (void)state;
+    question_make("debian", DNS_A, 1, &question);
+    answer_make(buf_str(&question), false, &answer);
+    assert_false(dns_answer_is_loopback(buf_str(&answer)));
+    put_address(&answer, 1);
+    answer.data[answer.len - 4] = 127;
+    assert_true(dns_answer_is_loopback(buf_str(&answer)));
+    for (size_t n = 0; n < answer.len; n++)
+        assert_false(dns_answer_is_loopback((struct str){answer.data, n}));
 }
 
 int main(void)
@@ -491,7 +510,8 @@ int main(void)
                                         fixture_close),
         cmocka_unit_test(a_cached_answer_grows_old),
         cmocka_unit_test(a_negative_answer_is_kept_as_its_zone_says),
-        cmocka_unit_test(servers_on_loopback_are_left_out),
+        cmocka_unit_test(servers_of_two_files_are_listed_once),
+        cmocka_unit_test(answers_with_loopback_addresses_are_recognized),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
