@@ -9,8 +9,12 @@
 enum {
     /* The delay between a change and its transaction, so that many changes share one transaction. */
     GATHER_MS = 10,
-    /* How often to check that the table still exists, because another program may have flushed all rules. */
-    CHECK_MS = 5000,
+    /* How often to check that the table still exists. If another program flushes all rules, isolated pods are open
+     * until this check notices it. Notifications from nftables are not used, because the kernel then allocates a page
+     * for every element of every transaction, including those for Services. */
+    CHECK_MS = 50,
+    /* Namespaces whose rules failed to load are tried again once in this many checks. */
+    CHECKS_PER_RETRY = 100,
     RETRY_MS = 1000,
 };
 
@@ -53,6 +57,13 @@ static void release_waiters(struct policies *p)
 }
 
 static void on_write(uv_timer_t *timer);
+static void on_check(uv_timer_t *timer);
+
+static bool table_was_removed(struct policies *p)
+{
+    struct buf buf_auto names = BUF_INIT;
+    return nft_tables(p->nft, p->table, &names, NULL) == 0 && !names.len;
+}
 
 static void write_failed(struct policies *p, const struct error *err)
 {
@@ -74,9 +85,13 @@ static void on_write(uv_timer_t *timer)
     if (p->load.working) return; /* This is called again when the load has ended. */
     /* The pods have not been synced yet. */
     if (needed && !view_revision(p->view, VIEW_PODS)) return;
+    if (!needed)
+        uv_timer_stop(&p->check);
+    else if (!uv_is_active((uv_handle_t *)&p->check))
+        uv_timer_start(&p->check, on_check, CHECK_MS, CHECK_MS);
     isolation_update(&p->isolation);
     int rc = needed ? policies_table_change(p, &err) : policies_table_drop(p, &err);
-    if (rc && needed && *p->table && !p->asleep) {
+    if (rc && needed && *p->table && (!p->asleep || table_was_removed(p))) {
         policies_table_abandon(p);
         rc = policies_table_change(p, &err);
     }
@@ -119,14 +134,13 @@ static void write_soon(struct policies *p)
 static void on_check(uv_timer_t *timer)
 {
     struct policies *p = timer->data;
-    struct buf buf_auto names = BUF_INIT;
     if (!*p->table || p->load.working) return;
-    if (p->has_failures) write_soon(p);
-    if (nft_tables(p->nft, p->table, &names, NULL) < 0 || names.len) return;
+    if (p->has_failures && ++p->checks % CHECKS_PER_RETRY == 0) write_soon(p);
+    if (!table_was_removed(p)) return;
     trace_warn("network", "another program has removed the rules of network policies: writing them "
                           "again");
     policies_table_abandon(p);
-    write_soon(p);
+    uv_timer_start(&p->write, on_write, 0, 0);
 }
 
 /* --- the view has changed --- */
@@ -234,7 +248,6 @@ struct policies *policies_open(uv_loop_t *loop, struct view *view, const struct 
     snprintf(p->prefix, sizeof p->prefix, "%s-policies-", self->device);
     timer_open(p, loop, &p->write);
     timer_open(p, loop, &p->check);
-    uv_timer_start(&p->check, on_check, CHECK_MS, CHECK_MS);
     /* Force a first write, because an earlier agent may have left a table behind. */
     p->isolation.outdated = true;
     view_listen(view, &p->listener);

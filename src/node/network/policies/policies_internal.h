@@ -33,6 +33,7 @@ struct policies {
     bool sweeps; /* Groups that no rule uses any longer need to be freed. */
     struct list waiters;
     uv_timer_t write, check;
+    unsigned checks; /* The number of checks that were made while has_failures was set. */
     /* The number of open timers and running loads. The struct is freed when it reaches 0. */
     unsigned open;
 };

@@ -14,9 +14,9 @@ enum {
     /* The delay between a change and its transaction, so that many changes share one transaction. */
     GATHER_MS = 20,
     /* How often to check that the table still exists, because another program may have flushed all rules. */
-    CHECK_MS = 5000,
+    CHECK_MS = 1000,
     /* Routes are repaired only once in this many checks, because reading them takes longer than finding the table. */
-    CHECKS_PER_REPAIR = 6,
+    CHECKS_PER_REPAIR = 30,
     RETRY_MS = 1000, /* The retry delay after a failure, which doubles up to RETRY_MAX_MS. */
     RETRY_MAX_MS = 60000,
     /* Stale clients are cleaned up a second time after this delay, because packets in flight may recreate the deleted
