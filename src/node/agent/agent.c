@@ -156,6 +156,7 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     struct agent *a = timer->data;
     agent_poll(a);
     agent_csi_poll(a);
+    agent_network_repair(a);
     agent_network_update_conditions(a);
     bool due = agent_now_ms(a) - a->tidied_ms >= HOUSEKEEPING_MS;
     if ((due || a->statics_wait) && a->shutdown.stage == SHUTDOWN_NONE) agent_static_scan(a);

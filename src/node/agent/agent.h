@@ -38,6 +38,7 @@
 #include "node/link/masters_seen.h"
 #include "node/link/node_doc.h"
 #include "node/network/network.h"
+#include "node/network/repair.h"
 #include "node/node.h"
 #include "node/pod/eviction.h"
 #include "node/pod/pod_status.h"
@@ -167,6 +168,10 @@ struct agent_network {
     struct buf unserved;
     /* The masters listen on this machine's loopback addresses, so pods need special access to reach them. */
     atomic_bool loopback_masters;
+    struct node_host_ports *host_ports;
+    struct network_repair repair; /* A worker thread owns this while `repairing` is set. */
+    uv_work_t repair_work;
+    bool repairing;
 };
 
 struct agent {
@@ -272,9 +277,12 @@ void agent_network_retry(struct agent *a);
 void agent_network_open_pod_loopback(struct agent *a, const char *ip);
 /* Lets all pods reach the masters, if the masters listen on loopback addresses. */
 void agent_network_open_loopback(struct agent *a);
-/* Opens the pod's host ports on the node's own address, or closes them if `ips` is NULL. This is only done if the
- * masters listen on loopback addresses, where several nodes share a machine. Any thread may call it. */
+/* Opens the pod's host ports, or closes them if `ips` is NULL (agent_policies.c). Any thread may call it. */
 void agent_host_ports(const struct agent *a, const struct pod_brief *b, const struct ip ips[2]);
+/* Records the host ports of a running pod that was loaded from disk, so that the next repair writes their rules. */
+void agent_host_ports_recall(const struct agent_pod *p);
+/* Starts a job that restores what other programs have undone in the pod network. It is called every second. */
+void agent_network_repair(struct agent *a);
 /* Returns whether the pod's address is outside the node's current pod ranges, so that the pod needs a new one. */
 bool agent_network_ip_is_stale(const struct agent_pod *p);
 /* Loads the cluster ID and the highest revision that the node has seen from the node's directory (agent_masters.c). */

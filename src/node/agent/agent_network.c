@@ -199,6 +199,7 @@ int agent_network_open(struct agent *a, struct error *err)
     pthread_rwlock_init(&n->lock, &attributes);
     pthread_rwlockattr_destroy(&attributes);
     n->dir = mem_printf("%s/network", a->dir);
+    n->host_ports = node_host_ports_new();
     if (wanted) ip_ranges_parse(str_of(wanted), n->wanted, &n->wanted_count);
     int rc = path_make_dir(n->dir, 0755, err);
     if (rc == 0) rc = resolv_conf_for_pods(a->options.resolv_conf, true, &resolver, err);
@@ -215,6 +216,8 @@ void agent_network_close(struct agent *a)
 {
     network_stop(a->network.thread);
     pthread_rwlock_destroy(&a->network.lock);
+    network_repair_close(&a->network.repair);
+    node_host_ports_free(a->network.host_ports);
     buf_free(&a->network.problem);
     buf_free(&a->network.unserved);
     mem_free(a->network.dir);
@@ -293,6 +296,7 @@ static void ranges_serve(struct agent *a)
     other_address_update(a);
     agent_send_node_status(a);
     network_serve(a);
+    agent_network_repair(a);
 }
 
 void agent_network_retry(struct agent *a)

@@ -1,5 +1,6 @@
-/* Connects pods to the network thread. A pod's containers wait until its network policies are enforced, and the Node's
- * conditions report when the machine drops the packets of pods. */
+/* Connects pods to the node's network. A pod's containers wait until its host ports are open and its network policies
+ * are enforced. A periodic job repairs what other programs undo, and the Node's conditions report when the machine
+ * drops the packets of pods. */
 #include "node/agent/agent.h"
 
 #include "base/trace.h"
@@ -11,12 +12,43 @@ enum {
 };
 
 /* Parses the addresses that the runtime reported for the sandbox, and returns how many there are. */
-static unsigned read_ips(const struct pod_sandbox_made *s, struct ip ips[2])
+static unsigned read_ips(const char *first, const char *more, struct ip ips[2])
 {
-    struct str rest = str_of(s->more_ips), word;
-    unsigned count = ip_parse(str_of(s->ip), &ips[0]);
+    struct str rest = str_of(more), word;
+    unsigned count = ip_parse(str_of(first), &ips[0]);
     while (count == 1 && str_split(&rest, ' ', &word)) count += ip_parse(word, &ips[1]);
     return count;
+}
+
+static bool ports_add(const struct agent_network *n, const struct pod_brief *b,
+                      const struct ip ips[2])
+{
+    const struct host_ports_pod pod = {.uid = b->uid,
+                                       .ranges = n->pods.ranges,
+                                       .range_count = n->pods.range_count,
+                                       .spec = doc_path(b->body, "spec"),
+                                       .ips = {ips[0], ips[1]}};
+    return node_host_ports_add(n->host_ports, &pod);
+}
+
+void agent_host_ports(const struct agent *a, const struct pod_brief *b, const struct ip ips[2])
+{
+    const struct agent_network *n = &a->network;
+    char device[POD_DEVICE_NAME];
+    struct error err = {0};
+    bool changed = ips ? ports_add(n, b, ips) : node_host_ports_forget(n->host_ports, b->uid);
+    if (!changed || !n->pods.range_count) return;
+    pod_device_name(n->pods.ranges[0], device);
+    if (node_host_ports_write(n->host_ports, device, &err) < 0)
+        trace_warn("node", "the host ports of pod %s/%s may lead to another pod: %s", b->ns,
+                   b->name, err.text);
+}
+
+void agent_host_ports_recall(const struct agent_pod *p)
+{
+    struct ip ips[2] = {0};
+    if (read_ips(p->brief.ip, p->brief.more_ips, ips))
+        (void)ports_add(&p->agent->network, &p->brief, ips);
 }
 
 static int pod_try(struct agent *a, const struct policies_pod *pod, struct error *err)
@@ -36,7 +68,7 @@ int agent_pod_guard(struct agent *a, const struct pod_brief *b, const struct pod
                                      .name = str_of(b->name),
                                      .labels = doc_path(b->body, "metadata.labels"),
                                      .ips = ips,
-                                     .ip_count = read_ips(s, ips),
+                                     .ip_count = read_ips(s->ip, s->more_ips, ips),
                                      .revision = revision};
     int rc = 0;
     /* The pod uses the host network, or a network that the user provides. */
@@ -56,6 +88,33 @@ void agent_pod_unguard(struct agent *a, const char *text)
     pthread_rwlock_rdlock(&a->network.lock);
     if (a->network.thread) network_pod_down(a->network.thread, ip);
     pthread_rwlock_unlock(&a->network.lock);
+}
+
+static void repair_run(uv_work_t *work)
+{
+    network_repair_run(&container_of(work, struct agent_network, repair_work)->repair);
+}
+
+static void repair_done(uv_work_t *work, int status)
+{
+    struct agent *a = work->data;
+    (void)status;
+    a->network.repairing = false;
+    a->jobs--;
+}
+
+void agent_network_repair(struct agent *a)
+{
+    struct agent_network *n = &a->network;
+    if (n->repairing || a->stopping || !n->pods.range_count) return;
+    memcpy(n->repair.ranges, n->pods.ranges, sizeof n->repair.ranges);
+    n->repair.range_count = n->pods.range_count;
+    n->repair.guards_loopback = n->loopback_masters;
+    n->repair.host_ports = n->host_ports;
+    n->repair_work.data = a;
+    n->repairing = true;
+    a->jobs++;
+    uv_queue_work(&a->loop, &n->repair_work, repair_run, repair_done);
 }
 
 /* Fetches the current message for one of the Node's conditions into *kept. Returns true if it has changed. */

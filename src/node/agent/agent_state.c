@@ -139,6 +139,7 @@ static void load_sandbox(struct agent_pod *p)
      * startup. */
     if (w->sandbox == SANDBOX_READY && !p->brief.sandbox[0]) pod_worker_sandbox_lost(w);
     if (w->sandbox == SANDBOX_NONE) w->ip[0] = w->more_ips[0] = '\0';
+    if (w->sandbox == SANDBOX_READY) agent_host_ports_recall(p);
 }
 
 static void load_pod(struct agent *a, struct mp m)

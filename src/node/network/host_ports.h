@@ -1,6 +1,13 @@
-/* Makes hostPort work when several nodes share one machine, as with `logship up`. The portmap CNI plugin forwards a
- * port on all of the machine's addresses to whichever pod claimed it first. These rules run before portmap's, and
- * forward the port on a node's own address (10.244.3.1 for the pod CIDR 10.244.3.0/24) to the pod on that node. */
+/* Keeps the host ports of the node's pods in an nftables table, in addition to the rules of the portmap CNI plugin. The
+ * table has two purposes:
+ *
+ * - Several nodes can share one machine, as with `logship up`, and portmap forwards a port on all of the machine's
+ *   addresses to whichever pod claimed it first. Rules that run before portmap's forward the port on a node's own
+ *   address (10.244.3.1 for the pod CIDR 10.244.3.0/24) to the pod on that node.
+ * - portmap writes its rules only once, so a reload of the firewall removes them for good. Rules that run after
+ *   portmap's then take over, because the agent can write this table again.
+ *
+ * Any thread may call the functions. */
 #ifndef LOGSHIP_NODE_NETWORK_HOST_PORTS_H
 #define LOGSHIP_NODE_NETWORK_HOST_PORTS_H
 
@@ -8,23 +15,31 @@
 #include "proto/codec/mp.h"
 #include "proto/scalar/address.h"
 
+/* The name of the table is that of the node's device (host/pod_network/pod_device.h), followed by this suffix. */
+#define HOST_PORTS_TABLE "-ports"
+
+struct node_host_ports;
+struct node_host_ports *node_host_ports_new(void);
+/* Frees the list of ports. Their rules stay in effect. */
+void node_host_ports_free(struct node_host_ports *h);
+
 struct host_ports_pod {
-    /* The name of the node's bridge device (host/pod_network/pod_device.h). */
-    const char *device;
+    const char *uid;
     const struct ip_range *ranges; /* The node's pod CIDRs. */
     unsigned range_count;
     struct mp spec;
     struct ip ips[2]; /* The pod's IP addresses. */
 };
-/* Adds the rules for the pod's host ports. Call it once the pod has its IP addresses. It blocks if the pod has host
- * ports. */
-int node_host_ports_open(const struct host_ports_pod *pod, struct error *err);
-/* Deletes the rules for the pod's host ports. Call it before the pod releases its IP addresses. */
-void node_host_ports_close(const struct host_ports_pod *pod);
-/* Deletes the node's whole nftables table for host ports. */
-void node_host_ports_remove(const char *device);
+/* The next two functions change only the list, and return whether node_host_ports_write is needed. */
+/* Adds the pod's host ports, and takes them from any other pod that has them. */
+bool node_host_ports_add(struct node_host_ports *h, const struct host_ports_pod *pod);
+bool node_host_ports_forget(struct node_host_ports *h, const char *uid);
 
-/* Appends the nft commands that add or delete the pod's host ports, or nothing if it has none. It does no I/O. */
-void node_host_ports_write(const struct host_ports_pod *pod, bool add, struct buf *out);
+/* Replaces the table in one transaction, or deletes it if the list is empty. The call blocks. */
+int node_host_ports_write(struct node_host_ports *h, const char *device, struct error *err);
+/* Returns whether the kernel has the current list, given whether the table exists. */
+bool node_host_ports_are_written(struct node_host_ports *h, bool table_exists);
+/* Deletes the table of a stopped node. */
+void node_host_ports_remove(const char *device);
 
 #endif

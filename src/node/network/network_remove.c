@@ -1,6 +1,7 @@
 #include "node/network/network.h"
 
 #include "base/mem.h"
+#include "node/host/pod_network/docker_rules.h"
 #include "node/host/pod_network/pod_device.h"
 #include "node/host/pod_network/pod_device_owner.h"
 #include "node/host/pod_network/pod_loopback.h"
@@ -30,6 +31,7 @@ void network_remove(const char *node_dir)
     ingress_remove(device);
     node_host_ports_remove(device);
     pod_loopback_unguard(device);
+    docker_rules_remove(device);
     routes_remove(&self);
     pod_device_remove(node_dir, device);
 }

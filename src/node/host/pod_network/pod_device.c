@@ -4,11 +4,10 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/host/exec.h"
-#include "node/host/paths.h"
 #include "node/host/pod_network/pod_device_owner.h"
+#include "node/host/pod_network/pod_settings.h"
 #include "node/host/setting.h"
 
-#include <net/if.h>
 #include <stdio.h>
 
 /* Returns a 32-bit number that distinguishes the pod ranges on one machine. */
@@ -45,21 +44,6 @@ void pod_device_commands(const struct pod_device_ranges *ranges, const char *ali
         buf_printf(out, "addr replace %s/%u dev %s%s\n", ip_text(ip_range_at(pods, 1), own),
                    pods.bits, name, pods.first.size == 16 ? " nodad" : "");
     }
-}
-
-/* Enables IPv6 forwarding. A machine that forwards ignores router advertisements and loses its default route, unless
- * accept_ra is set to 2. */
-static int forward_six(struct error *err)
-{
-    struct if_nameindex *all = if_nameindex();
-    for (const struct if_nameindex *i = all; i && i->if_index; i++) {
-        mem_auto char *file = mem_printf("/proc/sys/net/ipv6/conf/%s/accept_ra", i->if_name);
-        struct buf buf_auto now = BUF_INIT;
-        if (path_read(file, &now, NULL) == 0 && now.len && now.data[0] == '1')
-            (void)setting_write(file, "2", NULL);
-    }
-    if_freenameindex(all);
-    return setting_write("/proc/sys/net/ipv6/conf/all/forwarding", "1", err);
 }
 
 void pod_device_remove(const char *node, const char *name)
@@ -99,8 +83,6 @@ int pod_device_make(const char *node, const struct pod_device_ranges *ranges, st
      * ARP. */
     mem_auto char *proxy = mem_printf("/proc/sys/net/ipv4/conf/%s/proxy_arp", name);
     (void)setting_write(proxy, "1", NULL);
-    rc = setting_write("/proc/sys/net/ipv4/ip_forward", "1", err);
-    for (unsigned i = 0; rc == 0 && i < ranges->pod_count; i++)
-        if (ranges->pods[i].first.size == 16) rc = forward_six(err);
-    return rc;
+    rc = pod_settings_forward(ranges->pods, ranges->pod_count, err);
+    return rc < 0 ? rc : 0;
 }

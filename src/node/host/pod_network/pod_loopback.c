@@ -20,11 +20,12 @@ static void allow(const char *device)
 int pod_loopback_guard(const char *device, struct error *err)
 {
     struct buf buf_auto rules = BUF_INIT;
+    mem_auto char *table = mem_printf("%s" POD_LOOPBACK_TABLE, device);
     buf_printf(&rules,
-               "table inet %s-guard\ndelete table inet %s-guard\ntable inet %s-guard {\n"
+               "table inet %s\ndelete table inet %s\ntable inet %s {\n"
                "  chain loopback { type filter hook prerouting priority raw;\n"
                "    iifname != \"lo\" ip daddr 127.0.0.0/8 drop\n  }\n}\n",
-               device, device, device);
+               table, table, table);
     const struct exec_options options = {.input = rules.data, .input_len = rules.len};
     int rc = exec_run(EXEC("nft", "-f", "-"), &options, NULL, err);
     if (rc == 0) allow(device);
@@ -33,7 +34,7 @@ int pod_loopback_guard(const char *device, struct error *err)
 
 void pod_loopback_unguard(const char *device)
 {
-    mem_auto char *table = mem_printf("%s-guard", device);
+    mem_auto char *table = mem_printf("%s" POD_LOOPBACK_TABLE, device);
     (void)exec_run(EXEC("nft", "delete", "table", "inet", table), NULL, NULL, NULL);
 }
 

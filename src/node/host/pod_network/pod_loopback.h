@@ -11,6 +11,9 @@
 #include "base/error.h"
 #include "proto/scalar/address.h"
 
+/* The name of the guard's table is that of the node's device, followed by this suffix. */
+#define POD_LOOPBACK_TABLE "-guard"
+
 /* Installs the guard rule for the node's device (pod_device.h). It also opens loopback access for pods that an older
  * version attached to that device. The call blocks. */
 int pod_loopback_guard(const char *device, struct error *err);

@@ -68,6 +68,8 @@ int nft_commit(struct nft *n, const char *table, struct nft_changes *c, struct e
 
 /* Appends the names of all `inet` tables that start with the prefix, separated by spaces. */
 int nft_tables(struct nft *n, const char *prefix, struct buf *names, struct error *err);
+/* Reads the number that every transaction of any program increments. */
+int nft_generation(struct nft *n, uint32_t *out, struct error *err);
 /* Writes a table name that starts with the prefix and is not among `names`. */
 void nft_new_name(const char *prefix, const struct buf *names, char out[NFT_NAME_MAX]);
 /* In one transaction, activates `table`, which was created with `flags dormant`, and deletes the tables whose

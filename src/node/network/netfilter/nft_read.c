@@ -56,6 +56,23 @@ int nft_tables(struct nft *n, const char *prefix, struct buf *names, struct erro
     return ask(n, &b, name_found, &(struct names_search){prefix, names}, err);
 }
 
+static int generation_found(const struct nlmsghdr *h, void *arg)
+{
+    struct nlattr *a;
+    mnl_attr_for_each(a, h, sizeof(struct nfgenmsg))
+    {
+        if (mnl_attr_get_type(a) == NFTA_GEN_ID) *(uint32_t *)arg = be32toh(mnl_attr_get_u32(a));
+    }
+    return MNL_CB_STOP;
+}
+
+int nft_generation(struct nft *n, uint32_t *out, struct error *err)
+{
+    struct nft_batch b = {.sequence = n->sequence};
+    nft_batch_end(&b, nft_batch_begin(&b, NFT_MSG_GETGEN, 0, 0));
+    return ask(n, &b, generation_found, out, err);
+}
+
 void nft_new_name(const char *prefix, const struct buf *names, char out[NFT_NAME_MAX])
 {
     bool taken = true;

@@ -1,0 +1,19 @@
+/* Sets the machine's sysctls on which the pod network depends. The functions change nothing if the values are right, so
+ * the agent calls them periodically to undo the effect of `sysctl --system`. */
+#ifndef LOGSHIP_NODE_HOST_POD_NETWORK_POD_SETTINGS_H
+#define LOGSHIP_NODE_HOST_POD_NETWORK_POD_SETTINGS_H
+
+#include "base/error.h"
+#include "proto/scalar/address.h"
+
+/* Enables forwarding for IPv4, and for IPv6 if one of the pod ranges needs it. Returns the number of settings that were
+ * off, or an error. */
+int pod_settings_forward(const struct ip_range *ranges, unsigned count, struct error *err);
+
+/* Sizes the connection tracking table and sets its timeouts as kube-proxy does. It never lowers a size, and keeps a
+ * timeout that differs from the kernel's default. `dir` is the directory of the settings. Failures are ignored, because
+ * the sizes are read-only in a container, and all settings are missing until a rule tracks connections. */
+#define POD_SETTINGS_CONNTRACK "/proc/sys/net/netfilter"
+void pod_settings_conntrack(const char *dir, unsigned cpus);
+
+#endif
