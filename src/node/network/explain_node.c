@@ -1,9 +1,8 @@
 #include "node/network/explain_node.h"
 
 #include "base/mem.h"
-#include "node/host/exec.h"
 #include "node/host/pod_network/pod_device.h"
-#include "node/network/packet_check/dropping_program.h"
+#include "node/network/packet_check/firewall.h"
 #include "node/network/services/services.h"
 #include "node/network/view/own_file.h"
 #include "node/network/view_socket.h"
@@ -89,15 +88,17 @@ static void put_kernel(const struct network_self *self, const struct frontend_ke
 
 /* Names other programs whose firewall chains drop packets by default. Only the agent can determine whether they really
  * drop pod traffic (packet_check/packet_check.h). */
-static void put_others(struct buf *out)
+static void put_others(struct ip_range pods, struct buf *out)
 {
-    struct buf buf_auto chains = BUF_INIT, names = BUF_INIT;
+    struct buf buf_auto names = BUF_INIT;
+    struct dropping_program found[WAYS];
     struct error err;
-    if (exec_run(EXEC("nft", "list", "chains"), NULL, &chains, &err)) return;
+    if (firewall_find(pods, found, &err) < 0)
+        buf_printf(out, "the firewall's rules cannot be read: %s\n", err.text);
     for (enum way way = 0; way < WAYS; way++) {
-        size_t before = names.len;
-        if (before) buf_puts(&names, " and ");
-        if (!dropping_program_put_name(buf_str(&chains), way, &names)) names.len = before;
+        if (!found[way].program) continue;
+        if (names.len) buf_puts(&names, " and ");
+        dropping_program_put_name(&found[way], &names);
     }
     if (names.len)
         buf_printf(
@@ -134,7 +135,7 @@ int explain_node(const char *node_dir, const struct explain_question *q, struct 
         buf_printf(&out->text, "the agent does not run: this is from revision %" PRIu64 "\n",
                    view_revision(v, VIEW_CLUSTER));
     if (!rc && out->is_service) put_kernel(&self, &out->key, &out->text);
-    if (!rc) put_others(&out->text);
+    if (!rc) put_others(own.ranges[0], &out->text);
     view_free(v);
     return rc;
 }

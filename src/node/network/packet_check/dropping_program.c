@@ -1,16 +1,33 @@
 #include "node/network/packet_check/dropping_program.h"
 
-#include <stdio.h>
+#include "base/text_file.h"
+#include "node/host/pod_network/docker_rules.h"
 
-struct packet_filters {
-    bool docker, ufw, firewalld;
-    char chain[160]; /* The first chain whose policy is to drop, such as "ip filter FORWARD". */
+#include <stdio.h>
+#include <strings.h>
+
+/* What the rules of one table say about the pods' packets on one way. */
+struct table_reading {
+    enum way way;
+    struct ip_range range;
+    struct str name;      /* This is the family and the name, such as "ip filter". */
+    struct str dropping;  /* This is the first chain that drops packets by default. */
+    bool drops_by_policy; /* No rule drops all packets before they reach the chain's policy. */
+    bool accepts_from, accepts_to;
+    bool has_ufw, has_docker, has_own_chain;
 };
 
-static struct str trimmed(struct str line)
+static const char *const hook_names[WAYS] = {[WAY_FORWARD] = "forward", [WAY_INPUT] = "input"};
+static const char *const builtin_chains[WAYS] = {[WAY_FORWARD] = "FORWARD", [WAY_INPUT] = "INPUT"};
+
+/* --- reading the rules --- */
+
+static bool holds(struct str text, const char *part)
 {
-    while (line.n && (*line.p == ' ' || *line.p == '\t')) line.p++, line.n--;
-    return line;
+    size_t n = strlen(part);
+    for (size_t i = 0; i + n <= text.n; i++)
+        if (strncasecmp(text.p + i, part, n) == 0) return true;
+    return false;
 }
 
 /* Matches a line of the form "chain NAME {" or "table FAMILY NAME {", and sets *name to the text between the keyword
@@ -18,96 +35,205 @@ static struct str trimmed(struct str line)
 static bool opens(struct str line, const char *what, struct str *name)
 {
     size_t n = strlen(what);
-    if (!str_starts(line, what) || !str_ends(line, " {") || line.n < n + 2) return false;
-    *name = (struct str){line.p + n, line.n - n - 2};
+    const char *brace = memmem(line.p, line.n, " {", 2);
+    if (!str_starts(line, what) || !brace || brace < line.p + n) return false;
+    *name = (struct str){line.p + n, (size_t)(brace - line.p) - n};
     return true;
 }
 
-static bool holds(struct str line, const char *text)
+static void note_chain(struct table_reading *t, struct str chain)
 {
-    return memmem(line.p, line.n, text, strlen(text)) != NULL;
+    /* ufw leaves its other chains behind when it is disabled. */
+    t->has_ufw |= str_starts(chain, "ufw-user-") || str_starts(chain, "ufw6-user-");
+    t->has_docker |= str_is(chain, "DOCKER-USER");
+    t->has_own_chain |= str_starts(chain, DOCKER_RULES_CHAIN);
 }
 
-static struct packet_filters read_chains(struct str chains, enum way way)
+static void note_policy(struct table_reading *t, struct str chain)
 {
-    static const char *const hooks[] = {" hook forward ", " hook input "};
-    struct packet_filters f = {0};
-    struct str line, table = {0}, chain = {0};
-    while (str_split(&chains, '\n', &line)) {
-        line = trimmed(line);
-        if (opens(line, "table ", &table)) {
-            f.firewalld |= str_ends(table, " firewalld");
+    if (t->dropping.n) return;
+    t->dropping = chain;
+    t->drops_by_policy = true;
+}
+
+/* Returns whether a rule, in the syntax of either program, drops every packet that reaches it. */
+static bool drops_all(struct str rule)
+{
+    uint64_t number;
+    for (struct str word; str_split(&rule, ' ', &word);) {
+        if (str_is(word, "drop") || str_is(word, "reject") || str_is(word, "DROP") ||
+            str_is(word, "REJECT") || str_is(word, "\"REJECT\""))
+            return true;
+        if (!str_is(word, "counter") && !str_is(word, "packets") && !str_is(word, "bytes") &&
+            !str_is(word, "xt") && !str_is(word, "target") && !str_is(word, "-j") &&
+            !str_to_u64(word, &number))
+            return false;
+    }
+    return false;
+}
+
+/* Notes a rule that accepts all ports of the whole range. firewalld does that by a jump to its zone `trusted`. */
+static void note_accepting(struct table_reading *t, struct str rule)
+{
+    bool *side = NULL;
+    struct ip_range range;
+    if ((!holds(rule, "accept") && !holds(rule, "_trusted")) || holds(rule, "dport") ||
+        holds(rule, "!"))
+        return;
+    for (struct str word; str_split(&rule, ' ', &word);) {
+        if (str_is(word, "saddr") || str_is(word, "-s")) side = &t->accepts_from;
+        if (str_is(word, "daddr") || str_is(word, "-d")) side = &t->accepts_to;
+        if (str_ends(word, ",")) word.n--;
+        if (side && ip_range_parse(word, &range) && range.bits <= t->range.bits &&
+            ip_range_contains(range, t->range.first))
+            *side = true;
+    }
+}
+
+/* `is_base` says that the chain is attached to the way's hook. Other chains belong to the way if their name says so. */
+static void note_rule(struct table_reading *t, struct str chain, bool is_base, struct str rule)
+{
+    if (is_base && drops_all(rule)) {
+        t->dropping = chain;
+        t->drops_by_policy = false;
+    }
+    if (is_base || holds(chain, hook_names[t->way]) || str_is(chain, "DOCKER-USER"))
+        note_accepting(t, rule);
+}
+
+static enum firewall_program program_of(const struct table_reading *t, bool is_legacy)
+{
+    bool is_iptables = str_is(t->dropping, builtin_chains[t->way]) &&
+                       (str_is(t->name, "ip filter") || str_is(t->name, "ip6 filter"));
+    if (str_is(t->name, "inet firewalld"))
+        return t->accepts_from ? FIREWALL_NONE : FIREWALL_FIREWALLD;
+    if (!t->dropping.n || (t->accepts_from && (t->accepts_to || t->way == WAY_INPUT)))
+        return FIREWALL_NONE;
+    if (t->has_ufw) return FIREWALL_UFW;
+    if (t->has_docker && t->way == WAY_FORWARD && t->drops_by_policy)
+        return t->has_own_chain ? FIREWALL_NONE : FIREWALL_DOCKER;
+    return is_legacy     ? FIREWALL_IPTABLES_LEGACY
+           : is_iptables ? FIREWALL_IPTABLES
+                         : FIREWALL_NFTABLES;
+}
+
+static void table_end(const struct table_reading *t, bool is_legacy, struct dropping_program *found)
+{
+    bool has_family = str_starts(t->name, "inet ") ||
+                      str_starts(t->name, t->range.first.size == 4 ? "ip " : "ip6 ");
+    enum firewall_program program = has_family ? program_of(t, is_legacy) : FIREWALL_NONE;
+    if (program <= found->program) return;
+    *found = (struct dropping_program){.program = program};
+    if (program != FIREWALL_FIREWALLD)
+        snprintf(found->chain, sizeof found->chain, "%.*s %.*s", STR_ARGS(t->name),
+                 STR_ARGS(t->dropping));
+}
+
+static void read_ruleset(struct str text, const struct table_reading *blank,
+                         struct dropping_program *found)
+{
+    static const char *const hooks[WAYS] = {
+        [WAY_FORWARD] = "type filter hook forward ", [WAY_INPUT] = "type filter hook input "};
+    struct table_reading t = *blank;
+    struct str line, name, chain = {0};
+    bool is_base = false;
+    while (text_line(&text, &line)) {
+        if (!line.n) continue;
+        if (opens(line, "table ", &name)) {
+            table_end(&t, false, found);
+            t = *blank;
+            t.name = name;
         } else if (opens(line, "chain ", &chain)) {
-            /* Docker blocks only forwarded traffic. */
-            f.docker |= way == WAY_FORWARD && str_is(chain, "DOCKER-USER");
-            f.ufw |= str_starts(chain, "ufw-");
-        } else if (!*f.chain && holds(line, hooks[way]) && holds(line, "policy drop")) {
-            snprintf(f.chain, sizeof f.chain, "%.*s %.*s", STR_ARGS(table), STR_ARGS(chain));
+            note_chain(&t, chain);
+            is_base = false;
+        } else if (str_starts(line, hooks[t.way])) {
+            is_base = true;
+            if (holds(line, "policy drop")) note_policy(&t, chain);
+        } else {
+            note_rule(&t, chain, is_base, line);
         }
     }
-    return f;
+    table_end(&t, false, found);
 }
 
-/* Appends a command that allows packets from the CIDR. For forwarded traffic, it adds a second command for packets to
- * the CIDR. */
-static void put_pair(const char *command, const char *from, const char *to, const char *range,
-                     const char *end, enum way way, struct buf *out)
+static void read_legacy(struct str text, const struct table_reading *blank,
+                        struct dropping_program *found)
 {
-    buf_printf(out, "%s %s %s%s", command, from, range, end);
-    if (way == WAY_FORWARD) buf_printf(out, " && %s %s %s%s", command, to, range, end);
-}
-
-static void put_remedy(const struct packet_filters *f, enum way way, const char *range,
-                       struct buf *out)
-{
-    char command[sizeof f->chain + 32];
-    if (f->firewalld) {
-        buf_printf(out,
-                   "firewall-cmd --permanent --zone=trusted --add-source=%s && firewall-cmd "
-                   "--reload",
-                   range);
-    } else if (f->ufw) {
-        put_pair(way == WAY_FORWARD ? "ufw route allow" : "ufw allow", "from", "to", range, "", way,
-                 out);
-    } else if (f->docker) {
-        put_pair("iptables -I DOCKER-USER", "-s", "-d", range, " -j ACCEPT", way, out);
-    } else if (*f->chain) {
-        snprintf(command, sizeof command, "nft insert rule %s", f->chain);
-        put_pair(command, "ip saddr", "ip daddr", range, " accept", way, out);
-    } else {
-        put_pair(way == WAY_FORWARD ? "iptables-legacy -I FORWARD" : "iptables-legacy -I INPUT",
-                 "-s", "-d", range, " -j ACCEPT", way, out);
+    struct table_reading t = *blank;
+    t.name = str_of(t.range.first.size == 4 ? "ip filter" : "ip6 filter");
+    for (struct str line, command, chain; text_line(&text, &line);) {
+        if (!str_split(&line, ' ', &command) || !str_split(&line, ' ', &chain)) continue;
+        bool is_base = str_is(chain, builtin_chains[t.way]);
+        if (str_is(command, "-N")) note_chain(&t, chain);
+        if (str_is(command, "-P") && is_base && str_is(line, "DROP")) note_policy(&t, chain);
+        if (str_is(command, "-A")) note_rule(&t, chain, is_base, line);
     }
+    table_end(&t, true, found);
 }
 
-static void put_name(const struct packet_filters *f, struct buf *out)
+struct dropping_program dropping_program_find(struct str ruleset, struct str legacy, enum way way,
+                                              struct ip_range range)
 {
-    buf_puts(out, f->firewalld ? "firewalld"
-                  : f->ufw     ? "ufw"
-                  : f->docker  ? "Docker"
-                               : "another program");
-    if (*f->chain) buf_printf(out, " (chain %s)", f->chain);
+    const struct table_reading blank = {.way = way, .range = range};
+    struct dropping_program found = {0};
+    read_ruleset(ruleset, &blank, &found);
+    read_legacy(legacy, &blank, &found);
+    return found;
 }
 
-bool dropping_program_put_name(struct str chains, enum way way, struct buf *out)
+/* --- the advice --- */
+
+void dropping_program_put_name(const struct dropping_program *d, struct buf *out)
 {
-    struct packet_filters f = read_chains(chains, way);
-    if (!f.firewalld && !*f.chain) return false;
-    put_name(&f, out);
-    return true;
+    buf_puts(out, d->program == FIREWALL_FIREWALLD ? "firewalld"
+                  : d->program == FIREWALL_UFW     ? "ufw"
+                  : d->program == FIREWALL_DOCKER  ? "Docker"
+                                                   : "the firewall");
+    if (*d->chain) buf_printf(out, " (chain %s)", d->chain);
 }
 
-bool dropping_program_put(struct str chains, bool legacy, enum way way, struct ip_range range,
-                          struct buf *out)
+static void put_command(const struct dropping_program *d, enum way way, bool to,
+                        struct ip_range pods, struct buf *out)
 {
-    struct packet_filters f = read_chains(chains, way);
-    char text[IP_RANGE_TEXT];
-    if (!f.firewalld && !*f.chain && !legacy) return false;
-    buf_printf(out, "%s are dropped by packet rules of ",
-               way == WAY_INPUT ? "packets of pods to this node, such as DNS questions,"
-                                : "packets between pods and others");
-    put_name(&f, out);
-    buf_puts(out, ". To let them pass: ");
-    put_remedy(&f, way, ip_range_text(range, text), out);
-    return true;
+    char range[IP_RANGE_TEXT];
+    const char *ip = pods.first.size == 4 ? "ip" : "ip6";
+    ip_range_text(pods, range);
+    if (d->program == FIREWALL_FIREWALLD)
+        buf_printf(
+            out, "firewall-cmd --permanent --zone=trusted --add-source=%s && firewall-cmd --reload",
+            range);
+    else if (d->program == FIREWALL_UFW)
+        buf_printf(out, "ufw %sallow %s %s", way == WAY_FORWARD ? "route " : "", to ? "to" : "from",
+                   range);
+    else if (d->program == FIREWALL_NFTABLES)
+        buf_printf(out, "nft insert rule %s %s %s %s accept", d->chain, ip, to ? "daddr" : "saddr",
+                   range);
+    else
+        buf_printf(out, "%stables%s -I %s %s %s -j ACCEPT", ip,
+                   d->program == FIREWALL_IPTABLES_LEGACY ? "-legacy" : "",
+                   d->program == FIREWALL_DOCKER ? "DOCKER-USER" : builtin_chains[way],
+                   to ? "-d" : "-s", range);
+}
+
+void dropping_program_put_commands(const struct dropping_program *d, enum way way,
+                                   struct ip_range range, struct buf *out)
+{
+    put_command(d, way, false, range, out);
+    if (way != WAY_FORWARD || d->program == FIREWALL_FIREWALLD) return;
+    buf_puts(out, " && ");
+    put_command(d, way, true, range, out);
+}
+
+void dropping_program_put_saving(const struct dropping_program *d, struct buf *out)
+{
+    if (d->program == FIREWALL_UFW || d->program == FIREWALL_FIREWALLD) return;
+    buf_puts(out, d->program == FIREWALL_DOCKER ? ". That lasts until a reboot; the agent's log "
+                                                  "says why it has not added such rules itself"
+                  : d->program == FIREWALL_NFTABLES
+                      ? ". To keep that after a reboot, add the same rules at the start of the "
+                        "chain in the file that "
+                        "defines it (Debian: /etc/nftables.conf)"
+                      : ". To keep that after a reboot, add the same rules to the file or script "
+                        "that sets up the "
+                        "firewall (Debian: /etc/iptables/rules.v4 or rules.v6)");
 }

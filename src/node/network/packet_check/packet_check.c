@@ -6,7 +6,7 @@
 #include "node/host/exec.h"
 #include "node/host/setting.h"
 #include "node/network/dns/dns_message.h"
-#include "node/network/packet_check/dropping_program.h"
+#include "node/network/packet_check/firewall.h"
 #include "node/network/packet_check/packet.h"
 #include "node/network/packet_check/pod_ranges.h"
 #include "node/network/routes/tunnel.h"
@@ -25,12 +25,15 @@
 
 enum {
     TEST_MS = 30 * 1000,
+    /* While packets are lost, the test runs more often, so that the report ends soon after a fix. */
+    RETEST_MS = 5 * 1000,
     ANSWER_MS = 1000,
     /* This many consecutive losses count as a problem, because a single one may be chance. */
     LOSSES = 2,
     DNS_PORT = 53,
     ECHO_PORT = 9, /* The port of the "discard" service. */
     PACKET_MAX = 2048,
+    QUEUED_MAX = 500, /* The length of a TUN device's queue. */
     /* The number of source addresses for the forwarding test: one on this node, and the others in other nodes' pod
      * CIDRs. */
     SENDERS = 1 + POD_RANGES_ENDS,
@@ -41,7 +44,8 @@ struct packet_check {
     const struct network_self *self;
     const struct view *view;
     struct ip_range range;
-    /* `own` is address 0 of the node's pod CIDR, which no pod gets, and `node` is address 1. */
+    /* `own` is the last address of the node's pod CIDR, which no pod gets, and `node` is address 1. Address 0 is not
+     * suitable, because the VXLAN device has it. */
     struct ip own, node;
     uint16_t port; /* The source port of the current test's packets. */
     struct ip senders[SENDERS];
@@ -64,21 +68,40 @@ struct packet_check {
 
 /* --- evaluating the test --- */
 
+static void put_lost(const bool lost[WAYS], struct buf *out)
+{
+    if (lost[WAY_FORWARD]) buf_puts(out, "packets between pods and others");
+    if (lost[WAY_FORWARD] && lost[WAY_INPUT]) buf_puts(out, " and ");
+    if (lost[WAY_INPUT]) buf_puts(out, "packets of pods to this node, such as DNS questions,");
+    buf_puts(out, " are dropped");
+}
+
+/* Describes the loss, whether or not its cause can be found. */
 static void packet_check_explain(uv_work_t *work)
 {
     struct packet_check *p = work->data;
     struct buf *out = &p->found;
-    struct buf buf_auto chains = BUF_INIT, legacy = BUF_INIT;
+    struct dropping_program programs[WAYS];
     struct error err;
-    (void)exec_run(EXEC("nft", "list", "chains"), NULL, &chains, &err);
-    (void)files_read_all("/proc/net/ip_tables_names", &legacy, &err);
-    bool is_legacy = legacy.len && strstr(legacy.data, "filter");
-    for (enum way way = 0; way < WAYS; way++) {
-        size_t before = out->len;
-        if (!p->lost[way]) continue;
-        if (before) buf_puts(out, "; ");
-        if (!dropping_program_put(buf_str(&chains), is_legacy, way, p->whole, out))
-            out->len = before;
+    char range[IP_RANGE_TEXT];
+    int rc = firewall_find(p->whole, programs, &err);
+    for (enum way way = 0; way < WAYS; way++)
+        if (!p->lost[way]) programs[way].program = FIREWALL_NONE;
+    put_lost(p->lost, out);
+    if (p->lost[WAY_FORWARD] && setting_read("/proc/sys/net/ipv4/ip_forward") == 0) {
+        buf_puts(out, ", because IP forwarding is off and the agent cannot keep it on. Set "
+                      "net.ipv4.ip_forward=1, "
+                      "also in /etc/sysctl.d");
+    } else if (programs[WAY_FORWARD].program || programs[WAY_INPUT].program) {
+        buf_puts(out, " by ");
+        firewall_put_advice(programs, p->whole, out);
+    } else {
+        buf_printf(
+            out,
+            " for an unknown reason. Look for rules that affect %s in 'nft --terse list ruleset', "
+            "'iptables-legacy-save' and 'ip rule'",
+            ip_range_text(p->whole, range));
+        if (rc < 0) buf_printf(out, ". The agent cannot read the rules: %s", err.text);
     }
 }
 
@@ -154,6 +177,16 @@ static void send_packet(struct packet_check *p, struct ip from, struct ip to, ui
     (void)!write(p->device, bytes.data, bytes.len);
 }
 
+/* With strict reverse path filtering, the kernel drops packets whose source is routed through another device. The test
+ * needs such packets, so its device has an address and uses loose filtering. This is set before every test, because
+ * `sysctl --system` can change it on all devices. */
+static void admit_senders(const struct packet_check *p)
+{
+    static const char loose[] = "2";
+    mem_auto char *filter = mem_printf("/proc/sys/net/ipv4/conf/%st/rp_filter", p->self->device);
+    (void)setting_write(filter, loose, NULL);
+}
+
 static void choose_senders(struct packet_check *p)
 {
     struct own_link *links = NULL;
@@ -182,23 +215,30 @@ static void send_all(struct packet_check *p)
     p->forwarded = 0;
     p->answered = false;
     choose_senders(p);
+    admit_senders(p);
     for (unsigned i = 0; i < p->sender_count; i++)
         send_packet(p, p->senders[i], p->own, ECHO_PORT, STR("may pods' packets pass?"));
     send_packet(p, p->own, p->node, DNS_PORT, buf_str(&question));
 }
 
-static void on_readable(uv_poll_t *poll, int status, int events)
+/* Reads one packet from the device. Returns false if there is none. */
+static bool receive_packet(struct packet_check *p)
 {
-    struct packet_check *p = poll->data;
     struct packet packet;
     char bytes[PACKET_MAX];
     ssize_t n = read(p->device, bytes, sizeof bytes);
-    (void)status, (void)events;
-    if (n <= 0 || !packet_read((struct str){bytes, (size_t)n}, &packet)) return;
+    if (n <= 0 || !packet_read((struct str){bytes, (size_t)n}, &packet)) return n > 0;
     bool echoed = packet.to_port == ECHO_PORT && packet.from_port == p->port;
     for (unsigned i = 0; echoed && i < p->sender_count; i++)
         if (ip_equal(packet.from, p->senders[i])) p->forwarded |= 1u << i;
     if (packet.from_port == DNS_PORT && packet.to_port == p->port) p->answered = true;
+    return true;
+}
+
+static void on_readable(uv_poll_t *poll, int status, int events)
+{
+    (void)status, (void)events;
+    (void)receive_packet(poll->data);
 }
 
 static void on_answer_due(uv_timer_t *timer);
@@ -213,21 +253,15 @@ static void on_test_due(uv_timer_t *timer)
 static void on_answer_due(uv_timer_t *timer)
 {
     struct packet_check *p = timer->data;
+    /* On a busy machine, packets that have arrived may not have been read yet. */
+    for (unsigned i = 0; i < QUEUED_MAX && receive_packet(p);) i++;
     packet_check_judge(p);
-    bool unsure = p->losses[WAY_FORWARD] % LOSSES || p->losses[WAY_INPUT] % LOSSES;
-    uv_timer_start(timer, on_test_due, unsure ? 0 : TEST_MS, 0);
+    bool unsure = p->losses[WAY_FORWARD] == 1 || p->losses[WAY_INPUT] == 1;
+    bool losing = p->losses[WAY_FORWARD] || p->losses[WAY_INPUT];
+    uv_timer_start(timer, on_test_due, unsure ? 0 : losing ? RETEST_MS : TEST_MS, 0);
 }
 
 /* --- the device --- */
-
-/* With strict reverse path filtering, the kernel drops packets whose source is routed through another device. The test
- * needs such packets, so its device has an address and uses loose filtering. */
-static void admit_senders(const char *device)
-{
-    static const char loose[] = "2";
-    mem_auto char *filter = mem_printf("/proc/sys/net/ipv4/conf/%s/rp_filter", device);
-    (void)setting_write(filter, loose, NULL);
-}
 
 static int device_open(const struct network_self *self, struct ip own, struct error *err)
 {
@@ -237,17 +271,15 @@ static int device_open(const struct network_self *self, struct ip own, struct er
     int fd = open("/dev/net/tun", O_RDWR | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) return files_errno(err, "open", "/dev/net/tun");
     snprintf(request.ifr_name, sizeof request.ifr_name, "%st", self->device);
+    /* The route takes the place of the pod CIDR's broadcast route, which pods do not use. */
     buf_printf(&commands,
                "addr replace " TEST_ADDRESS "/32 dev %s\nlink set %s up\n"
-               "route replace %s/32 dev %s\n",
+               "route replace unicast %s/32 dev %s table local\n",
                request.ifr_name, request.ifr_name, ip_text(own, text), request.ifr_name);
     const struct exec_options options = {.input = commands.data, .input_len = commands.len};
     int rc = ioctl(fd, TUNSETIFF, &request) ? files_errno(err, "make", request.ifr_name) : 0;
     if (!rc) rc = exec_run(EXEC("ip", "-batch", "-"), &options, NULL, err);
-    if (!rc) {
-        admit_senders(request.ifr_name);
-        return fd;
-    }
+    if (!rc) return fd;
     close(fd);
     return rc;
 }
@@ -258,7 +290,7 @@ struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
     struct error err = {0};
     const struct ip_range *range = &self->ranges[self->ranges[0].first.size != 4];
     if (range->first.size != 4) return NULL;
-    int device = device_open(self, range->first, &err);
+    int device = device_open(self, ip_range_last(*range), &err);
     if (device < 0) {
         trace_info("network", "it is not tested whether pods' packets pass: %s", err.text);
         return NULL;
@@ -268,7 +300,7 @@ struct packet_check *packet_check_open(uv_loop_t *loop, const struct view *view,
                                .self = self,
                                .view = view,
                                .range = *range,
-                               .own = range->first,
+                               .own = ip_range_last(*range),
                                .node = ip_range_at(*range, 1),
                                .open = 2};
     pthread_mutex_init(&p->lock, NULL);

@@ -7,6 +7,7 @@
  *   packet.c            builds and parses the packets, without I/O
  *   pod_ranges.c        finds the addresses of other nodes' pods, without I/O
  *   dropping_program.c  names the program that drops the packets and suggests a fix, without I/O
+ *   firewall.c          reads the machine's rules for it
  *   packet_check.c      creates the device and runs the test periodically */
 #ifndef LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_CHECK_H
 #define LOGSHIP_NODE_NETWORK_PACKET_CHECK_PACKET_CHECK_H

@@ -2,7 +2,7 @@
 #include "node/network/namespaces.h"
 
 #include "node/network/dns/dns.h"
-#include "node/network/packet_check/dropping_program.h"
+#include "node/network/packet_check/firewall.h"
 #include "node/network/packet_check/packet.h"
 #include "node/network/packet_check/packet_check.h"
 #include "node/network/packet_check/pod_ranges.h"
@@ -10,42 +10,65 @@
 
 static const struct ip_range pods = {{4, {10, 244, 1, 0}}, 24};
 
+#define CHAIN(name, rules) "\tchain " name " {\n" rules "\n\t}\n"
+#define BASE(name, hook, policy, rules)                                                            \
+    CHAIN(name, "\t\ttype filter hook " hook " priority filter; policy " policy ";\n" rules)
+#define TABLE(name, chains) "table " name " {\n" chains "}\n"
+#define DOCKER              CHAIN("DOCKER-USER", "") BASE("FORWARD", "forward", "drop", "")
+#define UFW(input, forward)                                                                        \
+    TABLE("ip filter", DOCKER BASE("INPUT", "input", "drop", "") CHAIN("ufw-user-input", input)    \
+                           CHAIN("ufw-user-forward", forward))
+#define FROM "ip saddr 10.244.0.0/16 counter packets 0 bytes 0 accept\n"
+#define TO   "ip daddr { 10.0.0.0/8, 192.0.2.0/24 } accept\n"
+
 static void dropping_programs_are_named(void **state)
 {
-    static const char docker[] =
-        "table ip filter {\n\tchain DOCKER-USER {\n\t}\n\tchain FORWARD {\n\t\ttype filter hook "
-        "forward priority filter; policy drop;\n\t}\n}\n";
-    static const char own[] =
-        "table inet mine {\n\tchain in {\n\t\ttype filter hook input priority "
-        "filter; policy drop;\n\t}\n}\n";
     static const struct {
-        const char *chains;
-        bool legacy;
-        enum way way;
-        const char *text; /* NULL: there is none */
+        const char *ruleset, *legacy;
+        const char *text; /* This is NULL if no program drops the packets. */
     } cases[] = {
-        {docker, false, WAY_FORWARD,
+        {TABLE("ip filter", DOCKER), "",
          "rules of Docker (chain ip filter FORWARD). To let them pass: iptables -I DOCKER-USER -s "
          "10.244.1.0/24 -j ACCEPT && iptables -I DOCKER-USER -d 10.244.1.0/24 -j ACCEPT"},
-        {docker, false, WAY_INPUT, NULL},
-        {docker, true, WAY_INPUT, "rules of another program. To let them pass: iptables-legacy"},
-        {own, false, WAY_INPUT,
-         "another program (chain inet mine in). To let them pass: nft insert rule inet mine in ip "
+        {TABLE("ip filter", DOCKER CHAIN("LOGSHIP-ls0af40100", "")), "", NULL},
+        {TABLE("ip filter", DOCKER), "-P INPUT DROP\n",
+         "iptables-legacy -I INPUT -s 10.244.1.0/24"},
+        {TABLE("ip filter", DOCKER) TABLE("inet mine", BASE("pass", "forward", "drop", FROM)), "",
+         "inet mine pass ip daddr 10.244.1.0/24 accept. To keep that after a reboot"},
+        {TABLE("inet mine", BASE("in", "input", "drop", "ip saddr 10.244.1.0/25 accept")), "",
+         "the firewall (chain inet mine in). To let them pass: nft insert rule inet mine in ip "
          "saddr 10.244.1.0/24 accept"},
-        {"table ip filter {\n\tchain ufw-user-input {\n\t}\n\tchain INPUT {\n\t\ttype filter hook "
-         "input priority filter; policy drop;\n\t}\n}\n",
-         false, WAY_INPUT, "ufw allow from 10.244.1.0/24"},
-        {"table inet firewalld {\n}\n", false, WAY_FORWARD, "--add-source=10.244.1.0/24"},
-        {"", true, WAY_FORWARD, "iptables-legacy -I FORWARD -s 10.244.1.0/24 -j ACCEPT"},
-        {"", false, WAY_FORWARD, NULL},
+        {TABLE("inet mine", BASE("in", "input", "drop", FROM)), "", NULL},
+        {TABLE("ip6 mine", BASE("in", "input", "drop", "")), "", NULL},
+        {TABLE("ip filter", BASE("INPUT", "input", "accept", "counter packets 1 bytes 2 reject")),
+         "", "iptables -I INPUT -s 10.244.1.0/24 -j ACCEPT. To keep"},
+        {TABLE("ip filter", BASE("INPUT", "input", "accept", "tcp dport 23 drop")), "", NULL},
+        {UFW("", ""), "",
+         "ufw route allow from 10.244.1.0/24 && ufw route allow to 10.244.1.0/24 && ufw allow from "
+         "10.244.1.0/24"},
+        {UFW("tcp dport 22 " FROM, FROM TO), "", "pass: ufw allow from 10.244.1.0/24"},
+        {UFW(FROM, FROM TO), "", NULL},
+        {"table inet firewalld { # progname firewalld\n}\n", "", "--add-source=10.244.1.0/24"},
+        {TABLE("inet firewalld",
+               CHAIN("filter_INPUT_ZONES", "ip saddr 10.244.0.0/16 goto filter_IN_trusted")
+                   CHAIN("filter_FORWARD_ZONES", "ip saddr 10.244.0.0/16 goto filter_FWD_trusted")),
+         "", NULL},
+        {"", "-P FORWARD DROP\n", "iptables-legacy -I FORWARD -s 10.244.1.0/24 -j ACCEPT"},
+        {"", "-P FORWARD DROP\n-N DOCKER-USER\n-A FORWARD -j REJECT\n", "rules of the firewall"},
+        {"", "-P INPUT DROP\n-A INPUT -s 10.244.0.0/16 -j ACCEPT\n", NULL},
+        {"", "", NULL},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct buf buf_auto text = BUF_INIT;
-        bool found = dropping_program_put(str_of(cases[i].chains), cases[i].legacy, cases[i].way,
-                                          pods, &text);
-        assert_int_equal(found, cases[i].text != NULL);
-        if (found && !strstr(text.data, cases[i].text)) fail_msg("%s", text.data);
+        struct dropping_program found[WAYS];
+        for (enum way way = 0; way < WAYS; way++)
+            found[way] =
+                dropping_program_find(str_of(cases[i].ruleset), str_of(cases[i].legacy), way, pods);
+        if (found[WAY_FORWARD].program || found[WAY_INPUT].program)
+            firewall_put_advice(found, pods, &text);
+        if (cases[i].text ? !text.len || !strstr(text.data, cases[i].text) : text.len > 0)
+            fail_msg("case %zu: %s", i, text.len ? text.data : "no program");
     }
 }
 
@@ -144,6 +167,21 @@ static void a_closed_machine_is_noticed(void **state)
         "table inet mine { chain in { type filter hook input priority 1; policy drop; }\n}\n");
     p = packet_check_open(&loop, v, &self);
     if (p) wait_for(&loop, p, "DNS questions", "between pods");
+    packet_check_close(p);
+    for (int i = 0; i < 3; i++) uv_run(&loop, UV_RUN_NOWAIT);
+    /* A loss is reported even if no program can be named. As on a node with VXLAN, the first address is in use. */
+    commands_run("ip", "-batch",
+                 "address add 10.244.1.1/24 dev services\naddress add 10.244.1.0/32 dev lo\n");
+    commands_run("nft", "-f",
+                 "flush ruleset\ntable inet mine { chain in { type filter hook input priority 1; "
+                 "udp dport 53 drop; }\n}\n");
+    p = packet_check_open(&loop, v, &self);
+    if (p) wait_for(&loop, p, "DNS questions, are dropped for an unknown reason", "between pods");
+    packet_check_close(p);
+    for (int i = 0; i < 3; i++) uv_run(&loop, UV_RUN_NOWAIT);
+    setting_write("/proc/sys/net/ipv4/ip_forward", "0");
+    p = packet_check_open(&loop, v, &self);
+    if (p) wait_for(&loop, p, "IP forwarding is off", "unknown");
     packet_check_close(p);
     dns_close(dns);
     while (uv_run(&loop, UV_RUN_DEFAULT)) {
