@@ -16,6 +16,7 @@
 #include "cli/cluster/pod_range.h"
 #include "cli/cluster/ports.h"
 #include "cli/cluster/processes.h"
+#include "cli/machine/checks/firewall_check.h"
 #include "cli/master/master_args.h"
 #include "cli/master/setting_args.h"
 #include "cli/settings/settings_start.h"
@@ -127,6 +128,9 @@ static int up_nodes(const struct cluster_dir *d, struct up_args *w, struct proce
 {
     int rc = 0;
     w->nodes_missing = !up_nodes_can_run(d, p);
+    if (!w->nodes_missing && d->settings.nodes && strcmp(d->settings.runtime, "oci") == 0)
+        firewall_check_local_cluster(pod_range_of(&d->settings),
+                                     strchr(d->settings.service_range, ':'));
     for (unsigned k = 1; !rc && !w->nodes_missing && k <= d->settings.nodes; k++) {
         struct arg_list a = {0};
         mem_auto char *name = mem_printf("n%u", k);

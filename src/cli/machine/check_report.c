@@ -7,9 +7,9 @@
 #include <stdio.h>
 
 static const char *const check_names[MACHINE_CHECKS] = {
-    [CHECK_ADDRESS] = "address",  [CHECK_RANGES] = "ranges", [CHECK_PORTS] = "ports",
-    [CHECK_PROXY] = "proxy",      [CHECK_CLOCK] = "clock",   [CHECK_MTU] = "mtu",
-    [CHECK_PROGRAMS] = "programs"};
+    [CHECK_ADDRESS] = "address",   [CHECK_RANGES] = "ranges",    [CHECK_PORTS] = "ports",
+    [CHECK_PROXY] = "proxy",       [CHECK_CLOCK] = "clock",      [CHECK_MTU] = "mtu",
+    [CHECK_PROGRAMS] = "programs", [CHECK_FIREWALL] = "firewall"};
 
 static bool ignore_named(struct check_report *r, struct str name)
 {

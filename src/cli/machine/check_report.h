@@ -14,9 +14,10 @@ enum machine_check {
     CHECK_CLOCK,
     CHECK_MTU,
     CHECK_PROGRAMS,
+    CHECK_FIREWALL,
     MACHINE_CHECKS
 };
-#define MACHINE_CHECK_NAMES "address, ranges, ports, proxy, clock, mtu, programs"
+#define MACHINE_CHECK_NAMES "address, ranges, ports, proxy, clock, mtu, programs, firewall"
 
 enum finding_severity { FINDING_WARNING, FINDING_ERROR };
 

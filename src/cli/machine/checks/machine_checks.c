@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "cli/machine/checks/check_rules.h"
+#include "cli/machine/checks/firewall_check.h"
 #include "cli/machine/checks/network_probe.h"
 #include "cli/machine/checks/node_checks.h"
 #include "cli/machine/checks/proxy_check.h"
@@ -183,6 +184,20 @@ static void check_mtu(struct examination *e)
     check_rules_mtu(&s, &e->report);
 }
 
+/* --- the firewall --- */
+
+static void check_firewall(struct examination *e)
+{
+    const struct cluster_ranges *ranges = &e->m->ranges;
+    if (firewall_check(ranges->of[RANGE_PODS], ranges->count[RANGE_PODS], &e->report))
+        check_report_add(
+            &e->report, CHECK_FIREWALL, FINDING_WARNING,
+            "if the cluster has other machines, the firewall must also let them reach %sTCP port "
+            "10250 and "
+            "UDP port 8472 of this node",
+            e->as_master ? "the master's TCP ports (by default 6443, 7000 and 7100), and " : "");
+}
+
 /* --- all checks --- */
 
 static void run_checks(struct examination *e)
@@ -206,6 +221,7 @@ static void run_checks(struct examination *e)
     check_rules_clock(&e->clock, r);
     if (!m->no_node && node_checks_has_own_network(&e->node)) check_mtu(e);
     if (has_containers) node_checks_programs(&e->node, r);
+    if (has_containers && node_checks_has_own_network(&e->node)) check_firewall(e);
 }
 
 /* Prints the findings and frees the examination. */
