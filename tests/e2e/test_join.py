@@ -100,6 +100,12 @@ class Tokens(MachinesTest):
             self.assert_refused(refused, "--ignore-check")
             self.assertRegex(refused.stderr, r"error: .*port 7000.*\[ports\]\n(.*\n)*error: /none lacks .*\[programs\]")
             self.assertIn("warning: /none lacks", machine.run(*containers, "--ignore-check=ports,programs").stderr)
+
+        def check_beside_firewall(commands):
+            script = f'ip link set lo up; iptables -P INPUT DROP; {commands}; exec "$@"'
+            return machine.run(*containers, check=False, prefix=("unshare", "--net", "sh", "-ec", script, "sh")).stderr
+        remedy = re.search(r"To let them pass: (.*)\. To keep that after a reboot", check_beside_firewall("true"))[1]
+        self.assertNotIn("[firewall]", check_beside_firewall(remedy))
         self.assert_refused(machine.set_up("init", "--ignore-check=port", check=False), "choose from")
         if FAKETIME:
             for skew, finding in (("+1h", "s ahead of the cluster's"), ("-1h", "s behind the cluster's")):

@@ -1,13 +1,27 @@
 """Pods of several machines meet: two nodes in one network, a third behind a router, and an outsider."""
 import json
 import re
+import socket
+import tempfile
+import threading
 import unittest
 
 from cluster import eventually
-from hosts import HostCluster, Hosts, missing
+from hosts import HostCluster, Hosts, inside, missing
 
 WEB = "hostname >/tmp/index.html; httpd -p 8080 -h /tmp; exec sleep 100000"
 VXLAN_PORT = 8472
+# This is what Docker leaves in the filter table.
+DOCKER = "*filter\n:FORWARD DROP\n:DOCKER-USER -\n-A FORWARD -j DOCKER-USER\nCOMMIT\n"
+
+
+def answer_all_names(server):
+    """Resolves every name to 192.0.2.77."""
+    while True:
+        query, client = server.recvfrom(999)
+        question = query[12:query.index(0, 12) + 5]
+        server.sendto(query[:2] + bytes.fromhex("8180 0001 0001 0000 0000") + question
+                      + bytes.fromhex("c00c 0001 0001 00000001 0004 c000024d"), client)
 
 
 @unittest.skipIf(missing(), missing())
@@ -18,7 +32,10 @@ class Network(unittest.TestCase):
         cls.addClassCleanup(cls.hosts.close)
         for name, network in (("n1", "near"), ("n2", "near"), ("n3", "far"), ("outsider", "near")):
             cls.hosts.add(name, network)
-        cls.cluster = HostCluster(cls.hosts, {"n1": [], "n2": [], "n3": []},
+        resolver = tempfile.NamedTemporaryFile("w", buffering=1)
+        cls.addClassCleanup(resolver.close)
+        resolver.write("nameserver 127.0.0.1\n")
+        cls.cluster = HostCluster(cls.hosts, {"n1": [], "n2": ["--resolv-conf", resolver.name], "n3": []},
                                   ["--cluster-cidr", "10.244.0.0/16,fd00:10::/48",
                                    "--service-cluster-ip-range", "10.96.0.0/16,fd00:10:96::/108"])
         cls.addClassCleanup(cls.cluster.close)
@@ -117,6 +134,45 @@ class Network(unittest.TestCase):
             send()
             return received() != before
         eventually(arrives_without_the_rules)
+
+    def test_pods_use_a_name_server_on_loopback(self):
+        with inside(self.hosts.namespace("n2")):
+            server = socket.socket(type=socket.SOCK_DGRAM)
+        server.bind(("127.0.0.1", 53))
+        threading.Thread(target=answer_all_names, args=[server], daemon=True).start()
+        self.cluster.run_pod("plain", "n2", dnsPolicy="Default")
+        self.cluster.pod_addresses("plain")
+        for pod in "n2-a", "plain":
+            eventually(lambda: "192.0.2.77" in self.cluster.kubectl(
+                "exec", pod, "--", "nslookup", "-type=a", "db.example.", check=False).stdout)
+
+    def test_the_node_repairs_what_other_programs_undo(self):
+        def fetch(host, url):
+            return self.hosts.run(host, "timeout", 2, "busybox", "wget", "-qO-", url, check=False).stdout.strip()
+
+        def conditions():
+            return {c["type"] for node in self.cluster.get("/api/v1/nodes")["items"]
+                    for c in node["status"]["conditions"] if c["status"] == "True"}
+
+        self.cluster.run_pod("port", "n3", containers=[{
+            "name": "main", "image": "busybox", "imagePullPolicy": "IfNotPresent", "command": ["sh", "-c", WEB],
+            "ports": [{"containerPort": 8080, "hostPort": 8180}]}])
+        url = f"http://{self.hosts.addresses['n3']}:8180/"
+        eventually(lambda: fetch("outsider", url), equals="port")
+        # The next agent knows the port only from the pod's saved state.
+        self.cluster.stop("n3")
+        self.cluster.start_node("n3")
+        self.hosts.run("n3", "nft", "flush", "ruleset")
+        self.hosts.run("n3", "sysctl", "-qw", "net.ipv4.ip_forward=0")
+        self.hosts.run("n3", "iptables-restore", stdin=DOCKER)
+        eventually(lambda: fetch("outsider", url), equals="port")
+        eventually(lambda: fetch("n1", f"http://{self.addresses['n3-a'][0]}:8080/"), equals="n3-a")
+        self.hosts.run("n3", "iptables", "-A", "DOCKER-USER", "-j", "DROP")
+        eventually(lambda: "PodPacketsDropped" in conditions())
+        self.hosts.run("n3", "iptables", "-F", "DOCKER-USER")
+        eventually(lambda: "PodPacketsDropped" not in conditions())
+        self.cluster.call("DELETE", "/api/v1/namespaces/default/pods/port")
+        eventually(lambda: "-ports" not in self.hosts.run("n3", "nft", "list", "tables").stdout)
 
     def test_routes_follow_nodes_and_come_back_when_removed(self):
         def routes():
