@@ -19,8 +19,8 @@ struct network_repair {
     struct error logged; /* The last failure, which is kept so that it is logged only once. */
 };
 
-/* Makes one pass, and logs what it repairs and what fails. Call it every second. The call blocks, but usually only reads
- * a few values from the kernel. */
+/* Makes one pass, and logs what it repairs and what fails. Call it every second. The call blocks, but usually only
+ * reads a few values from the kernel. */
 void network_repair_run(struct network_repair *r);
 void network_repair_close(struct network_repair *r);
 

@@ -29,8 +29,8 @@ struct dropping_program {
         [160]; /* The chain that drops by default, such as "ip filter FORWARD". It is empty for firewalld. */
 };
 
-/* Finds the firewall that is closed for the pods in `range`. `ruleset` is the output of `nft list ruleset`, and `legacy`
- * that of `iptables-legacy -S` for the range's IP family. An administrator's firewall takes precedence over Docker. */
+/* Finds the firewall that is closed for the pods in `range`. `ruleset` is the output of `nft list ruleset`, and
+ * `legacy` that of `iptables-legacy -S` for the range's IP family. */
 struct dropping_program dropping_program_find(struct str ruleset, struct str legacy, enum way way,
                                               struct ip_range range);
 /* Appends the program's name, such as "Docker (chain ip filter FORWARD)". */
@@ -38,8 +38,8 @@ void dropping_program_put_name(const struct dropping_program *d, struct buf *out
 /* Appends the commands that allow the traffic of the pods in `range`, joined by "&&". */
 void dropping_program_put_commands(const struct dropping_program *d, enum way way,
                                    struct ip_range range, struct buf *out);
-/* Appends a period and a sentence that says how to keep the effect of those commands after a reboot, unless they do that
- * themselves. */
+/* Appends a period and a sentence that says how to keep the effect of those commands after a reboot, unless they do
+ * that themselves. */
 void dropping_program_put_saving(const struct dropping_program *d, struct buf *out);
 
 #endif

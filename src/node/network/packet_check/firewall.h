@@ -9,8 +9,8 @@
  * returns an error and judges by the others. */
 int firewall_find(struct ip_range range, struct dropping_program found[WAYS], struct error *err);
 
-/* Appends "packet rules of NAME. To let them pass: COMMANDS" for the ways that have a program, of which there must be at
- * least one. It does no I/O. */
+/* Appends "packet rules of NAME. To let them pass: COMMANDS" for the ways that have a program, of which there must be
+ * at least one. It does no I/O. */
 void firewall_put_advice(const struct dropping_program found[WAYS], struct ip_range range,
                          struct buf *out);
 
