@@ -25,7 +25,7 @@ static const char *const builtin_chains[WAYS] = {[WAY_FORWARD] = "FORWARD", [WAY
 static bool holds(struct str text, const char *part)
 {
     size_t n = strlen(part);
-    for (size_t i = 0; i + n <= text.n; i++)
+    for (size_t i = 0; i < text.n && n <= text.n - i; i++)
         if (strncasecmp(text.p + i, part, n) == 0) return true;
     return false;
 }
