@@ -113,6 +113,10 @@ class Streams:
         local = subprocess.run(["md5sum"], input=text, capture_output=True, text=True, check=True)
         self.assertEqual(done.stdout, local.stdout)
 
+    def test_exec_takes_the_longest_argument_that_linux_allows(self):
+        script = "echo $((6 * 7)) #".ljust(131_000, "'")  # Each quote takes three bytes in the query.
+        self.assertEqual(self.k("exec", "web", "--", "sh", "-c", script).stdout, "42\n")
+
     def test_exec_is_recorded_once(self):
         """kubectl may try one protocol after the other."""
         self.k("exec", "web", "--", "echo", "recorded")

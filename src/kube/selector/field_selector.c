@@ -1,6 +1,7 @@
 #include "kube/selector/field_selector.h"
 
 #include "base/mem.h"
+#include "kube/selector/selector.h"
 #include "proto/node/local_path.h"
 #include "proto/object/pod.h"
 
@@ -282,6 +283,9 @@ static int field_add(struct field_selector *s, const struct kind *kind, const ch
     if (!equals)
         return error_set(err, E_INVALID, "invalid selector: '%.*s'; can't understand '%.*s'",
                          (int)whole.n, whole.p, (int)term.n, term.p);
+    if (s->count == SELECTOR_REQUIREMENTS_MAX)
+        return error_set(err, E_INVALID, "a field selector may have at most %d requirements",
+                         SELECTOR_REQUIREMENTS_MAX);
     bool negated = equals > term.p && equals[-1] == '!';
     struct str field = {term.p, (size_t)(equals - term.p) - negated};
     if (!negated && value < term.p + term.n && *value == '=') value++;

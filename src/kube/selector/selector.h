@@ -8,6 +8,10 @@
 
 struct selector; /* A list of requirements that must all hold. */
 
+/* The maximum number of requirements in a label or field selector that is given as a string. Each of them may be
+ * evaluated for every object of a list. The values of a set do not count, because they are searched in sorted order. */
+enum { SELECTOR_REQUIREMENTS_MAX = 16 * 1024 };
+
 /* Compiles a selector in the string form of ?labelSelector=, such as "app=web,tier in (a,b),!old,x!=y,n>5". An empty
  * string selects everything. */
 int selector_parse(struct str text, struct selector **out, struct error *err);

@@ -131,6 +131,11 @@ static int parser_selector(struct parser *p, struct selector *s)
     for (;;) {
         if (t.type != TOKEN_NAME && t.type != TOKEN_NOT)
             return parser_unexpected(p, t, "!, identifier, or 'end of string'");
+        if (s->count == SELECTOR_REQUIREMENTS_MAX)
+            return error_set(p->err, E_INVALID,
+                             "a selector may have at most %d requirements; list many values with "
+                             "'in' or 'notin'",
+                             SELECTOR_REQUIREMENTS_MAX);
         if (parser_requirement(p, s))
             return error_wrap(p->err, E_INVALID, "unable to parse requirement");
         t = parser_next(p, false);

@@ -52,7 +52,7 @@ static int legacy_on_end(http_parser *l)
     return 0;
 }
 
-/* The library's own limit is process-wide. It is raised out of the way of HTTP1_OVERHEAD_MAX. */
+/* The library's own limit is process-wide. It is raised out of the way of the limits in http1_parser.h. */
 static void legacy_raise_limit(void)
 {
     http_parser_set_max_header_size(INT32_MAX);

@@ -32,7 +32,9 @@ static bool http1_count_overhead(struct http1_parser *p, const char *to)
 {
     p->overhead += (size_t)(to - p->uncounted);
     p->uncounted = to;
-    return p->overhead <= HTTP1_OVERHEAD_MAX || http1_fail(p, HTTP1_TOO_LARGE);
+    size_t most =
+        p->kind == HTTP1_REQUEST ? HTTP1_REQUEST_OVERHEAD_MAX : HTTP1_RESPONSE_OVERHEAD_MAX;
+    return p->overhead <= most || http1_fail(p, HTTP1_TOO_LARGE);
 }
 
 static bool http1_is_token(struct str text)

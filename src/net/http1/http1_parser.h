@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 /* The maximum number of consecutive bytes that are not part of the body: the head, a chunk's size line, or the
- * trailers. */
-enum { HTTP1_OVERHEAD_MAX = 272 * 1024 };
+ * trailers. A request may have more, because its target can be long. */
+enum { HTTP1_RESPONSE_OVERHEAD_MAX = 272 * 1024, HTTP1_REQUEST_OVERHEAD_MAX = 1296 * 1024 };
 
 struct http1_parser;
 
@@ -40,7 +40,7 @@ enum http1_result {
     HTTP1_COMPLETE,
     HTTP1_STOPPED, /* A callback returned false. */
     HTTP1_MALFORMED,
-    HTTP1_TOO_LARGE, /* The message exceeds HTTP1_OVERHEAD_MAX. */
+    HTTP1_TOO_LARGE, /* The message exceeds the limit on its overhead. */
 };
 
 struct http1_head {

@@ -38,7 +38,8 @@ void http2_start(struct http_session *s)
     static const nghttp2_settings_entry settings[] = {
         {.settings_id = NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, .value = HTTP2_STREAMS_MAX},
         {.settings_id = NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, .value = HTTP2_STREAM_WINDOW},
-        {.settings_id = NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, .value = HTTP_HEAD_MAX},
+        {.settings_id = NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE,
+         .value = HTTP_TARGET_MAX + HTTP_HEADERS_MAX},
     };
     struct http2 *h = mem_new(struct http2);
     h->session = s;

@@ -15,7 +15,10 @@ static const struct http_refusal http_refusals[] = {
     {.status = 401, .reason = "Unauthorized", .message = "Unauthorized"},
     {.status = 408, .reason = "Timeout", .message = "the request did not arrive in time"},
     {.status = 413, .reason = "RequestEntityTooLarge", .message = "the request body is too large"},
-    {.status = 414, .reason = "BadRequest", .message = "the request target is too long"},
+    {.status = 414,
+     .reason = "BadRequest",
+     .message = "the request target is too long: the limits are 1 MiB, of which 32 KiB for the "
+                "path, and 16384 parameters"},
     {.status = 417,
      .reason = "BadRequest",
      .message = "only \\\"Expect: 100-continue\\\" is understood"},

@@ -3,7 +3,8 @@
 
 #include <assert.h>
 
-static_assert(HTTP_HEAD_MAX + 8 * HTTP_FIELDS_MAX <= HTTP1_OVERHEAD_MAX,
+static_assert(HTTP_TARGET_MAX + HTTP_HEADERS_MAX + 8 * HTTP_FIELDS_MAX <=
+                  HTTP1_REQUEST_OVERHEAD_MAX,
               "the parser's limit also counts separators and line endings");
 
 static bool http_reject(struct http_session *s, int status)
@@ -53,10 +54,14 @@ static struct http_field *http_field_new(struct http_exchange *x)
     return f;
 }
 
+static bool http_headers_fit(const struct http_exchange *x, size_t more)
+{
+    return x->head.len - x->target_n + more <= HTTP_HEADERS_MAX;
+}
+
 int http_add_field(struct http_exchange *x, struct str name, struct str value)
 {
-    if (x->field_count == HTTP_FIELDS_MAX || x->head.len + name.n + value.n > HTTP_HEAD_MAX)
-        return 431;
+    if (x->field_count == HTTP_FIELDS_MAX || !http_headers_fit(x, name.n + value.n)) return 431;
     struct http_field *f = http_field_new(x);
     f->name_n = (uint32_t)name.n;
     f->value_at = f->name_at + f->name_n;
@@ -70,7 +75,7 @@ static bool http_on_name(struct http1_parser *p, struct str piece)
 {
     struct http_session *s = http_session_of(p);
     struct http_exchange *x = s->x;
-    if (x->head.len + piece.n > HTTP_HEAD_MAX) return http_reject(s, 431);
+    if (!http_headers_fit(x, piece.n)) return http_reject(s, 431);
     if (s->value_last && x->field_count == HTTP_FIELDS_MAX) return http_reject(s, 431);
     struct http_field *f = s->value_last ? http_field_new(x) : &x->fields[x->field_count - 1];
     s->value_last = false;
@@ -84,7 +89,7 @@ static bool http_on_value(struct http1_parser *p, struct str piece)
 {
     struct http_session *s = http_session_of(p);
     struct http_exchange *x = s->x;
-    if (x->head.len + piece.n > HTTP_HEAD_MAX) return http_reject(s, 431);
+    if (!http_headers_fit(x, piece.n)) return http_reject(s, 431);
     s->value_last = true;
     buf_append(&x->head, piece.p, piece.n);
     x->fields[x->field_count - 1].value_n += (uint32_t)piece.n;

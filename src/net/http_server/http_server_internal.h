@@ -23,9 +23,12 @@
 #include <time.h>
 
 enum {
-    /* The maximum length of a request target. It is large because `kubectl exec` puts whole scripts in the query. */
-    HTTP_TARGET_MAX = 32 * 1024,
-    HTTP_HEAD_MAX = 256 * 1024,
+    /* The maximum length of a request target. It is as large as in Kubernetes, because `kubectl exec` puts whole
+     * scripts in the query. The path and the number of parameters have lower limits, since more work depends on them. */
+    HTTP_TARGET_MAX = 1024 * 1024,
+    HTTP_PATH_MAX = 32 * 1024,
+    HTTP_PARAMS_MAX = 16 * 1024,
+    HTTP_HEADERS_MAX = 256 * 1024, /* The maximum size of all header names and values together. */
     /* The maximum number of headers. It is large because impersonation uses one header for each group. */
     HTTP_FIELDS_MAX = 2000,
     /* Reading pauses when more than this many bytes of pipelined requests are buffered. */
@@ -61,6 +64,8 @@ struct http_exchange {
     struct str path, query;
     struct http_param *params;
     unsigned param_count;
+    /* The parameter that http_param_at found last: its position in `params`, and among those of the same name. */
+    unsigned found_at, found_index;
     struct arena *arena; /* The memory for http_alloc. It is NULL until the first allocation. */
     void *data;
     void (*destroy)(struct http_exchange *x, void *data);

@@ -31,6 +31,13 @@ static bool http_percent_decode(struct str in, bool plus, char *out, size_t *n)
     return true;
 }
 
+static unsigned http_count_params(struct str query)
+{
+    unsigned count = 1;
+    for (size_t i = 0; i < query.n; i++) count += query.p[i] == '&';
+    return count;
+}
+
 /* The target may be in origin form ("/path?query") or in absolute form, whose scheme and authority are ignored. */
 int http_parse_target(struct http_exchange *x)
 {
@@ -46,6 +53,8 @@ int http_parse_target(struct http_exchange *x)
     struct str path = {rest.p, mark ? (size_t)(mark - rest.p) : rest.n};
     if (memchr(path.p, '#', path.n)) return 400;
     x->query = mark ? (struct str){mark + 1, rest.n - path.n - 1} : (struct str){"", 0};
+    if (path.n > HTTP_PATH_MAX) return 414;
+    if (x->query.n >= HTTP_PARAMS_MAX && http_count_params(x->query) > HTTP_PARAMS_MAX) return 414;
     x->path = path;
     if (!memchr(path.p, '%', path.n)) return 0;
     char *decoded = http_alloc(x, path.n + 1);
@@ -66,10 +75,9 @@ static struct str http_decode_param(struct http_exchange *x, struct str raw)
 static void http_parse_params(struct http_exchange *x)
 {
     x->params_parsed = true;
-    x->param_count = 0;
+    x->param_count = x->found_at = x->found_index = 0;
     if (!x->query.n) return;
-    unsigned count = 1;
-    for (size_t i = 0; i < x->query.n; i++) count += x->query.p[i] == '&';
+    unsigned count = http_count_params(x->query);
     x->params = http_alloc(x, count * sizeof *x->params);
     struct str rest = x->query, piece;
     while (str_split(&rest, '&', &piece)) {
@@ -86,8 +94,16 @@ static void http_parse_params(struct http_exchange *x)
 struct str http_param_at(struct http_exchange *x, const char *name, unsigned index)
 {
     if (!x->params_parsed) http_parse_params(x);
-    for (unsigned i = 0; i < x->param_count; i++)
-        if (str_is(x->params[i].name, name) && index-- == 0) return x->params[i].value;
+    /* The search continues from the last result, so that reading all values of a parameter takes linear time. */
+    bool continues = index && index >= x->found_index && x->param_count &&
+                     str_is(x->params[x->found_at].name, name);
+    unsigned seen = continues ? x->found_index : 0;
+    for (unsigned i = continues ? x->found_at : 0; i < x->param_count; i++) {
+        if (!str_is(x->params[i].name, name) || seen++ < index) continue;
+        x->found_at = i;
+        x->found_index = index;
+        return x->params[i].value;
+    }
     return (struct str){0};
 }
 

@@ -172,9 +172,26 @@ static int setup(void **state)
     return 0;
 }
 
+static void the_number_of_requirements_is_limited(void **state)
+{
+    (void)state;
+    for (int count = 16384; count <= 16385; count++) {
+        buf_auto struct buf text = BUF_INIT;
+        struct error err = {0};
+        for (int i = 0; i < count; i++)
+            buf_puts(&text, i ? ",metadata.name!=a" : "metadata.name!=a");
+        struct field_selector *s = NULL;
+        int rc = field_selector_parse(kind_pod, NULL, buf_str(&text), &s, &err);
+        assert_int_equal(rc, count == 16384 ? 0 : E_INVALID);
+        if (rc) assert_non_null(strstr(err.text, "at most 16384 requirements"));
+        field_selector_free(s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_number_of_requirements_is_limited),
         cmocka_unit_test(definitions_name_further_fields),
         cmocka_unit_test(fields_of_each_kind_select),
         cmocka_unit_test(unknown_fields_are_refused),

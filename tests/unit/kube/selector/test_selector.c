@@ -186,9 +186,25 @@ static void the_text_form_is_sorted_and_parses_again(void **state)
     assert_string_equal(again.data, text.data);
 }
 
+static void the_number_of_requirements_is_limited(void **state)
+{
+    (void)state;
+    for (int count = 16384; count <= 16385; count++) {
+        buf_auto struct buf text = BUF_INIT;
+        struct error err = {0};
+        for (int i = 0; i < count; i++) buf_puts(&text, i ? ",!a" : "!a");
+        struct selector *s = NULL;
+        int rc = selector_parse(buf_str(&text), &s, &err);
+        assert_int_equal(rc, count == 16384 ? 0 : E_INVALID);
+        if (rc) assert_non_null(strstr(err.text, "at most 16384 requirements"));
+        selector_free(s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_number_of_requirements_is_limited),
         cmocka_unit_test(equality_and_sets_select_as_kubernetes_does),
         cmocka_unit_test(errors_are_worded_as_in_apimachinery),
         cmocka_unit_test(a_label_selector_object_selects),

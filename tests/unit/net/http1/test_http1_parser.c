@@ -69,7 +69,8 @@ static enum http1_result parse_repeated(enum http1_kind kind, const char *start,
 {
     buf_auto struct buf input = BUF_INIT, text = BUF_INIT;
     buf_puts(&input, start);
-    while (input.len < 2 * HTTP1_OVERHEAD_MAX) buf_puts(&input, repeated);
+    size_t limit = kind == HTTP1_REQUEST ? HTTP1_REQUEST_OVERHEAD_MAX : HTTP1_RESPONSE_OVERHEAD_MAX;
+    while (input.len < 2 * limit) buf_puts(&input, repeated);
     return transcript_write(kind, buf_str(&input), 4096, &text);
 }
 

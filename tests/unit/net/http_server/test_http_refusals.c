@@ -114,6 +114,8 @@ static void oversized_requests_are_refused(void **state)
         int status;
     } cases[] = {
         {"GET /", 32768, " " H "\r\n", 414},
+        {"GET /?a=", 1024 * 1024, " " H "\r\n", 414},
+        {"GET /?b=", 1024 * 1024 - 4, " " H "Connection: close\r\n\r\n", 200},
         {"GET / " H "A: ", 262144, "\r\n\r\n", 431},
         {"GET / " H, 262144, ": b\r\n\r\n", 431},
         {CHUNKED "3e9\r\n", 1001, "\r\n0\r\n\r\n", 413},
@@ -126,10 +128,18 @@ static void oversized_requests_are_refused(void **state)
         memset(buf_reserve(&request, cases[i].filler), 'x', cases[i].filler);
         request.len += cases[i].filler;
         buf_puts(&request, cases[i].tail);
-        buf_auto struct buf received = fixture_request(&s, request.data, request.len, request.len);
+        buf_auto struct buf received = fixture_request(&s, request.data, request.len, 32768);
         char line[32];
         snprintf(line, sizeof line, "HTTP/1.1 %d ", cases[i].status);
         expect_text(&received, line);
+    }
+    for (int count = 16384; count <= 16385; count++) {
+        buf_auto struct buf many = BUF_INIT;
+        buf_puts(&many, "GET /?");
+        for (int i = 1; i < count; i++) buf_puts(&many, "b&");
+        buf_puts(&many, "a=last " H "Connection: close\r\n\r\n");
+        buf_auto struct buf received = fixture_request(&s, many.data, many.len, many.len);
+        expect_text(&received, count == 16384 ? " a=last " : "HTTP/1.1 414 ");
     }
     for (int count = 2000; count <= 2001; count++) {
         buf_auto struct buf many = BUF_INIT;

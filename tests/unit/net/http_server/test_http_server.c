@@ -54,6 +54,28 @@ static void a_body_may_begin_with_white_space(void **state)
     fixture_end(&s);
 }
 
+static void repeated_parameters_can_be_read_in_any_order(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        unsigned index;
+        const char *value;
+    } reads[] = {{"a", 1, "2"}, {"a", 1, "2"}, {"a", 2, "3"}, {"a", 3, NULL}, {"a", 1, "2"},
+                 {"b", 1, "y"}, {"b", 0, "x"}, {"a", 2, "3"}, {"c", 1, NULL}, {"a", 0, "1"}};
+    struct fixture s;
+    fixture_start(&s, (struct http_server_options){0});
+    int fd = fixture_connect(&s);
+    send_text(fd, "GET /hold?a=1&b=x&a=2&c=&b=y&a=3 " H "\r\n");
+    fixture_wait(&s.loop, &s.is_handled, "the request");
+    for (size_t i = 0; i < COUNT_OF(reads); i++) {
+        struct str value = http_param_at(s.held, reads[i].name, reads[i].index);
+        assert_true(reads[i].value ? str_is(value, reads[i].value) : !value.p);
+    }
+    close(fd);
+    fixture_end(&s);
+}
+
 static void badly_encoded_parameters_are_not_decoded(void **state)
 {
     (void)state;
@@ -178,6 +200,7 @@ int main(void)
         cmocka_unit_test(pipelined_requests_are_answered_in_order),
         cmocka_unit_test(a_chunked_body_is_joined),
         cmocka_unit_test(a_body_may_begin_with_white_space),
+        cmocka_unit_test(repeated_parameters_can_be_read_in_any_order),
         cmocka_unit_test(badly_encoded_parameters_are_not_decoded),
         cmocka_unit_test(http_1_0_closes_the_connection_by_default),
         cmocka_unit_test(head_gets_the_length_but_no_body),
