@@ -52,6 +52,7 @@ static int api_listen(struct api *a, struct error *err)
         .tls = a->options.tls,
         .http2 = a->options.tls != NULL,
         .admit = dispatch_admit,
+        .takes_upload = dispatch_takes_upload,
         .handle = dispatch_request,
         .ctx = a,
     };

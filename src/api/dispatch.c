@@ -416,6 +416,12 @@ int dispatch_admit(void *ctx, struct http_exchange *x)
     return 401;
 }
 
+bool dispatch_takes_upload(void *ctx, struct http_exchange *x)
+{
+    (void)ctx;
+    return str_is(route_parse(http_path(x), NULL).connect, "proxy");
+}
+
 /* Leaves a token in the Authorization header only if that token identifies the client, so that no later step can
  * combine the user of a certificate with the groups of a token. Unless a certificate identifies the client, a WebSocket
  * token is moved into that header. Returns an error message if the WebSocket token is invalid, and NULL otherwise. */

@@ -2,6 +2,7 @@
 import base64
 import contextlib
 import fcntl
+import hashlib
 import os
 import pty
 import select
@@ -199,6 +200,21 @@ class Streams:
         names = {p["metadata"]["name"] for p in self.cluster.get("/api/v1/nodes/n1/proxy/pods")["items"]}
         self.assertLessEqual({"web", "shell"}, names)
         self.assertIn("node_cpu_usage_seconds_total", self.cluster.get("/api/v1/nodes/n1/proxy/metrics/resource"))
+
+    def test_proxy_takes_a_large_upload(self):
+        count = ("printf '#!/bin/sh\\necho; head -c $CONTENT_LENGTH | md5sum' >/www/cgi-bin/sum; "
+                 "chmod +x /www/cgi-bin/sum")
+        self.k("exec", "web", "--", "sh", "-c", f"mkdir -p /www/cgi-bin; {count}")
+        content = os.urandom(20 << 20)
+        upload = self.cluster.dir / "upload"
+        upload.write_bytes(content)
+        pki = self.cluster.dir / "pki"
+        for protocol in ("--http1.1", "--http2"):
+            done = subprocess.run(["curl", "-sS", "--max-time", "120", protocol, "--cacert", pki / "ca.crt", "--cert",
+                                   pki / "admin.crt", "--key", pki / "admin.key", "--data-binary", f"@{upload}",
+                                   f"https://127.0.0.1:{self.cluster.port}{PODS}/web/proxy/cgi-bin/sum"],
+                                  capture_output=True, text=True, check=True)
+            self.assertEqual(done.stdout, f"{hashlib.md5(content).hexdigest()}  -\n")
 
     # logs
 

@@ -28,9 +28,41 @@ static void fuzz_note(struct str text)
     fuzz_seen.sum = (fuzz_seen.sum ^ text.n) * 1099511628211u;
 }
 
+/* An upload counts only once it is complete, because the moment at which it starts depends on the pieces. */
+static void fuzz_read_upload(struct http_exchange *x)
+{
+    struct buf *all = http_data(x);
+    buf_auto struct buf part = BUF_INIT;
+    bool complete = http_upload_take(x, &part);
+    buf_append(all, part.data, part.len);
+    if (!complete) return;
+    assert(all->len > FUZZ_BODY_MAX);
+    fuzz_seen.requests++;
+    fuzz_note(buf_str(all));
+    http_reply(x, 200, "text/plain", NULL, "yes", 3);
+}
+
+static void fuzz_end_upload(struct http_exchange *x, void *all)
+{
+    (void)x;
+    buf_free(all);
+}
+
+static bool fuzz_takes_upload(void *ctx, struct http_exchange *x)
+{
+    (void)ctx;
+    return str_is(http_method(x), "PUT");
+}
+
 static void fuzz_handle(void *ctx, struct http_exchange *x)
 {
     (void)ctx;
+    if (http_is_upload(x)) {
+        http_set_data(x, http_alloc(x, sizeof(struct buf)), fuzz_end_upload);
+        http_upload_on_readable(x, fuzz_read_upload);
+        fuzz_read_upload(x);
+        return;
+    }
     fuzz_seen.requests++;
     struct str path = http_path(x);
     assert(path.n && !memchr(path.p, 0, path.n));
@@ -60,6 +92,7 @@ static uv_loop_t *fuzz_loop(struct sockaddr_in *to)
         struct http_server_options options = {.loop = &loop,
                                               .address = "127.0.0.1:0",
                                               .body_max = FUZZ_BODY_MAX,
+                                              .takes_upload = fuzz_takes_upload,
                                               .handle = fuzz_handle};
         int started = http_server_start(&server, &options, NULL);
         assert(started == 0);

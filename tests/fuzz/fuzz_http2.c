@@ -22,6 +22,18 @@ static void fuzz_destroy(struct http_exchange *x, void *data)
     if (fuzz_held == x) fuzz_held = NULL;
 }
 
+static void fuzz_read_upload(struct http_exchange *x)
+{
+    buf_auto struct buf part = BUF_INIT;
+    http_upload_take(x, &part);
+}
+
+static bool fuzz_takes_upload(void *ctx, struct http_exchange *x)
+{
+    (void)ctx;
+    return str_is(http_method(x), "PUT");
+}
+
 /* Some answers are whole, some come in pieces, and some later than the next request. */
 static void fuzz_handle(void *ctx, struct http_exchange *x)
 {
@@ -31,6 +43,7 @@ static void fuzz_handle(void *ctx, struct http_exchange *x)
     assert(path.n && !memchr(path.p, 0, path.n) && http_body(x).n <= FUZZ_BODY_MAX);
     fuzz_open++;
     http_set_data(x, NULL, fuzz_destroy);
+    http_upload_on_readable(x, fuzz_read_upload);
     if (turn++ % 3 == 0) {
         http_reply(x, 200, "text/plain", NULL, "yes", 3);
         return;
@@ -52,6 +65,7 @@ static int fuzz_connect(uv_loop_t **loop)
                                               .address = "127.0.0.1:0",
                                               .body_max = FUZZ_BODY_MAX,
                                               .http2 = true,
+                                              .takes_upload = fuzz_takes_upload,
                                               .handle = fuzz_handle};
         int started = http_server_start(&server, &options, NULL);
         assert(started == 0);

@@ -23,21 +23,10 @@ void http_put_escaped(struct str text, const char *plain, struct buf *out)
     }
 }
 
-static void call_write_request(struct http_call *call, const char *method, const char *target,
-                               const char *headers, struct str body)
-{
-    struct buf *out = &call->request;
-    const char *host = call->client->host ? call->client->host : call->client->address;
-    buf_printf(out, "%s %s HTTP/1.1\r\nHost: %s\r\n", method, target, host);
-    if (headers) buf_puts(out, headers);
-    if (body.n || !call->idempotent) buf_printf(out, "Content-Length: %zu\r\n", body.n);
-    buf_puts(out, "\r\n");
-    buf_append(out, body.p, body.n);
-}
-
-struct http_call *http_call(struct http_client *hc, const char *method, const char *target,
-                            const char *headers, const void *body, size_t n, unsigned timeout_ms,
-                            const struct http_call_events *events, void *data)
+/* Creates a call, whose request so far lacks the length of the body and the end of the headers. */
+static struct http_call *call_new(struct http_client *hc, const char *method, const char *target,
+                                  const char *headers, unsigned timeout_ms,
+                                  const struct http_call_events *events, void *data)
 {
     assert(!hc->closing);
     struct http_call *call = mem_new(struct http_call);
@@ -47,15 +36,76 @@ struct http_call *http_call(struct http_client *hc, const char *method, const ch
     call->data = data;
     call->timeout_ms = timeout_ms;
     call->is_head = strcmp(method, "HEAD") == 0;
-    call->idempotent = call->is_head || strcmp(method, "GET") == 0;
-    if (!call_is_printable(method) || !call_is_printable(target)) {
+    buf_printf(&call->request, "%s %s HTTP/1.1\r\nHost: %s\r\n", method, target,
+               hc->host ? hc->host : hc->address);
+    if (headers) buf_puts(&call->request, headers);
+    if (!call_is_printable(method) || !call_is_printable(target))
         http_call_fail(call, E_INVALID, "the method or target holds spaces or control characters");
-        return call;
-    }
-    call_write_request(call, method, target, headers, (struct str){body, n});
-    list_push(&hc->queue, &call->link);
-    http_client_next(hc);
     return call;
+}
+
+static struct http_call *call_queue(struct http_call *call)
+{
+    if (call->err.code) return call;
+    list_push(&call->client->queue, &call->link);
+    http_client_next(call->client);
+    return call;
+}
+
+struct http_call *http_call(struct http_client *hc, const char *method, const char *target,
+                            const char *headers, const void *body, size_t n, unsigned timeout_ms,
+                            const struct http_call_events *events, void *data)
+{
+    struct http_call *call = call_new(hc, method, target, headers, timeout_ms, events, data);
+    call->idempotent = call->is_head || strcmp(method, "GET") == 0;
+    if (n || !call->idempotent) buf_printf(&call->request, "Content-Length: %zu\r\n", n);
+    buf_puts(&call->request, "\r\n");
+    buf_append(&call->request, body, n);
+    return call_queue(call);
+}
+
+struct http_call *http_call_upload(struct http_client *hc, const char *method, const char *target,
+                                   const char *headers, const uint64_t *length, unsigned timeout_ms,
+                                   const struct http_call_events *events, void *data)
+{
+    assert(!hc->current && list_empty(&hc->queue));
+    struct http_call *call = call_new(hc, method, target, headers, timeout_ms, events, data);
+    call->is_upload = call->is_writing = true;
+    call->is_chunked = !length;
+    if (length)
+        buf_printf(&call->request, "Content-Length: %llu\r\n\r\n", (unsigned long long)*length);
+    else
+        buf_puts(&call->request, "Transfer-Encoding: chunked\r\n\r\n");
+    return call_queue(call);
+}
+
+/* Returns the connection on which the call is running, or NULL. */
+static struct conn *call_conn(const struct http_call *c)
+{
+    return c == c->client->current ? c->client->conn : NULL;
+}
+
+void http_call_on_sent(struct http_call *c, void (*sent)(struct http_call *c))
+{
+    c->sent = sent;
+}
+
+void http_call_write(struct http_call *c, struct str bytes, bool is_last)
+{
+    if (!c->is_writing || !call_conn(c)) return;
+    struct buf *out = conn_output(call_conn(c));
+    /* An empty chunk would end the body. */
+    bool frames = c->is_chunked && bytes.n;
+    if (frames) buf_printf(out, "%zx\r\n", bytes.n);
+    buf_append(out, bytes.p, bytes.n);
+    if (frames) buf_puts(out, "\r\n");
+    if (c->is_chunked && is_last) buf_puts(out, "0\r\n\r\n");
+    c->is_writing = !is_last;
+}
+
+size_t http_call_queued(const struct http_call *c)
+{
+    return call_conn(c) ? conn_queued(call_conn(c)) : 0;
 }
 
 void *http_call_data(struct http_call *c)
@@ -82,5 +132,5 @@ void http_call_cancel(struct http_call *c)
 
 void http_call_pause(struct http_call *c, bool paused)
 {
-    if (c == c->client->current && c->client->conn) conn_pause(c->client->conn, paused);
+    if (call_conn(c)) conn_pause(call_conn(c), paused);
 }

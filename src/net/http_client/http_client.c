@@ -111,7 +111,8 @@ static void client_finish_call(struct http_client *hc, bool keep)
 {
     static const struct error no_error;
     struct http_call *call = http_client_take_call(hc);
-    if (keep) {
+    /* A server that responds before the end of an upload may still expect the rest. */
+    if (keep && !call->is_writing) {
         hc->reused = true;
         conn_set_deadline(hc->conn, 0);
         conn_pause(hc->conn, false);
@@ -163,6 +164,14 @@ static void client_on_open(struct conn *c)
     if (hc->current) conn_set_deadline(c, hc->current->timeout_ms);
 }
 
+static void client_on_sent(struct conn *c)
+{
+    struct http_call *call = ((struct http_client *)conn_owner(c))->current;
+    if (!call || !call->is_upload) return;
+    conn_set_deadline(c, call->timeout_ms);
+    if (call->sent) call->sent(call);
+}
+
 static void client_on_eof(struct conn *c)
 {
     struct http_client *hc = conn_owner(c);
@@ -194,6 +203,7 @@ static const struct conn_events client_events = {
     .open = client_on_open,
     .data = client_on_data,
     .eof = client_on_eof,
+    .sent = client_on_sent,
     .timeout = client_on_timeout,
     .closed = client_on_closed,
 };

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct conn;
 struct http_call;
@@ -46,6 +47,17 @@ void http_client_set_dialer(struct http_client *hc, const struct http_dialer *di
 struct http_call *http_call(struct http_client *hc, const char *method, const char *target,
                             const char *headers, const void *body, size_t n, unsigned timeout_ms,
                             const struct http_call_events *events, void *data);
+/* Starts a call whose body is written afterward with http_call_write. The client must be idle. `length` is the size of
+ * the body, or NULL if it is unknown. Progress in sending also restarts the timeout, and the call is never retried. */
+struct http_call *http_call_upload(struct http_client *hc, const char *method, const char *target,
+                                   const char *headers, const uint64_t *length, unsigned timeout_ms,
+                                   const struct http_call_events *events, void *data);
+/* Sets a callback for when part of an upload has been sent, so that there may be room for more. */
+void http_call_on_sent(struct http_call *c, void (*sent)(struct http_call *c));
+/* Queues part of an upload. The caller must limit http_call_queued. It has no effect on a call that has failed. */
+void http_call_write(struct http_call *c, struct str bytes, bool is_last);
+/* Returns the number of bytes of the request that have not been sent yet. */
+size_t http_call_queued(const struct http_call *c);
 void *http_call_data(struct http_call *c);
 /* Cancels the call. Its `done` callback runs later with E_CLOSED. */
 void http_call_cancel(struct http_call *c);

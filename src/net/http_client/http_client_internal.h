@@ -47,6 +47,7 @@ struct http_call {
     struct http_call *next_failed;
     struct http_call_events events;
     void (*upgraded)(struct http_call *c, struct conn *conn, struct str rest);
+    void (*sent)(struct http_call *c);
     void *data;
     unsigned timeout_ms;
     struct buf request;
@@ -55,6 +56,8 @@ struct http_call {
     bool is_head;
     bool idempotent; /* The request may be retried if the connection is lost. */
     bool retried, response_begun;
+    bool is_upload, is_chunked;
+    bool is_writing; /* The last part of the upload has not been written yet. */
 };
 
 /* Fails the call. Its `done` callback runs later from the event loop, because the call's owner may be on the stack. */

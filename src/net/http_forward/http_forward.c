@@ -64,6 +64,25 @@ static void put_request_headers(const struct http_exchange *x,
     if (options->headers) buf_puts(out, options->headers);
 }
 
+/* Passes on what has arrived of an upload, unless the server has yet to read the earlier parts. */
+static void forward_upload(struct http_forward *f)
+{
+    if (!f->x || !f->call || http_call_queued(f->call) > FORWARD_AHEAD) return;
+    buf_auto struct buf part = BUF_INIT;
+    bool is_last = http_upload_take(f->x, &part);
+    if (part.len || is_last) http_call_write(f->call, buf_str(&part), is_last);
+}
+
+static void forward_on_readable(struct http_exchange *x)
+{
+    forward_upload(http_data(x));
+}
+
+static void forward_on_sent(struct http_call *c)
+{
+    forward_upload(http_call_data(c));
+}
+
 /* --- the response --- */
 
 static void forward_begin_body(struct http_forward *f, struct buf *headers)
@@ -133,6 +152,7 @@ void http_forward_refuse(struct http_forward *f, const struct error *err)
     struct http_exchange *x = f->x;
     f->x = NULL;
     http_set_data(x, NULL, NULL);
+    http_upload_on_readable(x, NULL);
     f->options.refused(f->options.ctx, x, f->status,
                        (struct str){f->refusal.data ? f->refusal.data : "", f->refusal.len}, err);
 }
@@ -161,15 +181,32 @@ static void forward_on_client_end(struct http_exchange *x, void *data)
     http_forward_check_end(f);
 }
 
-void http_forward(struct http_exchange *x, const struct http_forward_options *options)
+static void forward_send(struct http_forward *f, const char *headers)
 {
     static const struct http_call_events events = {
         .status = forward_on_status, .body = forward_on_body, .done = forward_on_done};
+    const struct http_forward_options *o = &f->options;
+    const char *method = o->translation ? "POST" : http_method(f->x).p;
+    if (!http_is_upload(f->x)) {
+        struct str body = http_body(f->x);
+        f->call = http_call(f->client, method, o->target, headers, body.p, body.n, o->idle_ms,
+                            &events, f);
+        return;
+    }
+    uint64_t length;
+    bool is_sized = str_to_u64(http_header(f->x, "Content-Length"), &length);
+    f->call = http_call_upload(f->client, method, o->target, headers, is_sized ? &length : NULL,
+                               o->idle_ms, &events, f);
+    http_call_on_sent(f->call, forward_on_sent);
+    http_upload_on_readable(f->x, forward_on_readable);
+    forward_upload(f);
+}
+
+void http_forward(struct http_exchange *x, const struct http_forward_options *options)
+{
     struct http_forward *f = mem_new(struct http_forward);
     buf_auto struct buf headers = BUF_INIT;
-    struct str host = options->host ? str_of(options->host) : http_header(x, "Host"),
-               method = options->translation ? STR("POST") : http_method(x), body = http_body(x),
-               to;
+    struct str host = options->host ? str_of(options->host) : http_header(x, "Host"), to;
     f->options = *options;
     f->x = x;
     http_set_data(x, f, forward_on_client_end);
@@ -181,7 +218,6 @@ void http_forward(struct http_exchange *x, const struct http_forward_options *op
     if (options->conn) http_client_adopt(f->client, options->conn);
     if (options->dialer) http_client_set_dialer(f->client, options->dialer);
     if (options->tls_name) http_client_set_tls_name(f->client, options->tls_name);
-    f->call = http_call(f->client, method.p, options->target, headers.data, body.p, body.n,
-                        options->idle_ms, &events, f);
+    forward_send(f, headers.data);
     if (http_wants_upgrade(x, &to)) http_call_on_upgrade(f->call, forward_on_upgraded);
 }

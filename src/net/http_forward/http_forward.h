@@ -1,5 +1,5 @@
 /* A reverse proxy for individual requests. It forwards a request to another HTTP server and streams the response back.
- * Masters use it to reach nodes, and nodes use it to reach containers.
+ * Masters use it to reach nodes, and nodes use it to reach containers. An upload (http_is_upload) is streamed too.
  *
  * If the server switches protocols (101), as for exec or a WebSocket, bytes are copied between the two connections
  * until one of them closes. Data that was already received is still delivered. A slow reader applies backpressure to

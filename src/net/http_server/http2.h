@@ -42,6 +42,8 @@ struct http2_stream {
     size_t out_at;
     struct str authority;
     size_t received; /* The memory that the request uses while it is incomplete. */
+    /* The bytes of an upload that still occupy the stream's window, because the handler has not taken them. */
+    size_t withheld;
     /* The time at which the request started or the response last made progress. */
     uint64_t moved_ms;
     /* The stream is waiting for the client to send or to read, so a timeout applies. */
@@ -91,6 +93,8 @@ int http2_on_data(nghttp2_session *frames, uint8_t flags, int32_t id, const uint
 int http2_on_frame(nghttp2_session *frames, const nghttp2_frame *frame, void *user);
 int http2_on_frame_sent(nghttp2_session *frames, const nghttp2_frame *frame, void *user);
 int http2_on_stream_closed(nghttp2_session *frames, int32_t id, uint32_t code, void *user);
+/* Lets the client send more of an upload, after the handler has taken what had arrived. */
+void http2_upload_resume(struct http2_stream *st);
 /* Rejects the request with an error response that the server generates without calling the handler. */
 void http2_refuse(struct http_exchange *x, int status);
 

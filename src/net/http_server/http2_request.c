@@ -137,7 +137,8 @@ static int check_head(struct http2_stream *st, bool has_body)
     int status = http_parse_target(x);
     if (!status && has_body && o->admit) status = o->admit(o->ctx, x);
     struct str given = http_header(x, "content-length");
-    if (!status && given.n && (!str_to_u64(given, &length) || length > o->body_max)) status = 413;
+    if (!status && given.n && !str_to_u64(given, &length)) status = 413;
+    if (!status && length > o->body_max) status = http_upload_begin(x);
     return status ? status : answer_expectation(st, has_body);
 }
 
@@ -149,19 +150,32 @@ static void dispatch(struct http2_stream *st)
     o->handle(o->ctx, st->x);
 }
 
+/* The connection's window is always reopened, so that a stalled upload does not stop the other streams. */
 int http2_on_data(nghttp2_session *frames, uint8_t flags, int32_t id, const uint8_t *bytes,
                   size_t n, void *user)
 {
     (void)flags, (void)user;
     struct http2_stream *st = stream_of(frames, id);
+    nghttp2_session_consume_connection(frames, n);
+    if (st && st->x->is_upload)
+        st->withheld += n;
+    else
+        nghttp2_session_consume_stream(frames, id, n);
     if (!st || st->refused) return 0;
-    int status = st->x->body.len + n > st->connection->session->server->options.body_max ? 413 : 0;
-    if (!status) {
-        buf_append(&st->x->body, bytes, n);
-        status = count_received(st);
-    }
-    if (status) http2_refuse(st->x, status);
+    struct http_exchange *x = st->x;
+    int status = x->body.len + n > x->session->server->options.body_max ? http_upload_begin(x) : 0;
+    if (!status) buf_append(&x->body, bytes, n);
+    if (!status && !x->is_upload) status = count_received(st);
+    if (status) http2_refuse(x, status);
     return 0;
+}
+
+void http2_upload_resume(struct http2_stream *st)
+{
+    if (!st->withheld) return;
+    nghttp2_session_consume_stream(st->connection->frames, st->id, st->withheld);
+    st->withheld = 0;
+    http2_wake(st->connection);
 }
 
 int http2_on_frame(nghttp2_session *frames, const nghttp2_frame *frame, void *user)
@@ -174,9 +188,12 @@ int http2_on_frame(nghttp2_session *frames, const nghttp2_frame *frame, void *us
     bool complete = frame->hd.flags & NGHTTP2_FLAG_END_STREAM;
     int status =
         headers && frame->headers.cat == NGHTTP2_HCAT_REQUEST ? check_head(st, !complete) : 0;
+    st->x->upload_complete = st->x->is_upload && complete;
     if (status)
         http2_refuse(st->x, status);
-    else if (complete)
+    else if (st->x->stage != HTTP_READING)
+        http_upload_notify(st->x);
+    else if (complete || st->x->is_upload)
         dispatch(st);
     return 0;
 }

@@ -27,6 +27,7 @@ static nghttp2_session *new_frames(struct http2 *h)
     nghttp2_session_callbacks_set_on_stream_close_callback(on, http2_on_stream_closed);
     nghttp2_option_new(&options);
     nghttp2_option_set_max_send_header_block_length(options, HTTP2_HEAD_SENT_MAX);
+    nghttp2_option_set_no_auto_window_update(options, 1); /* See http2_on_data. */
     nghttp2_session_server_new2(&frames, on, h, options);
     nghttp2_option_del(options);
     nghttp2_session_callbacks_del(on);

@@ -99,7 +99,7 @@ struct str http_query(const struct http_exchange *x)
 
 struct str http_body(const struct http_exchange *x)
 {
-    return (struct str){x->body.data ? x->body.data : "", x->body.len};
+    return x->body.data && !x->is_upload ? (struct str){x->body.data, x->body.len} : STR("");
 }
 
 struct str http_field_name(const struct http_exchange *x, unsigned i)

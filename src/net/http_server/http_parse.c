@@ -167,7 +167,7 @@ static bool http_on_head(struct http1_parser *p)
     if (status == 0) status = http_parse_target(x);
     bool has_body = framing.length || framing.encodings;
     if (status == 0 && has_body && o->admit) status = o->admit(o->ctx, x);
-    if (status == 0 && framing.length > o->body_max) status = 413;
+    if (status == 0 && framing.length > o->body_max) status = http_upload_begin(x);
     if (status == 0) status = http_expect(s, has_body);
     return status ? http_reject(s, status) : true;
 }
@@ -175,9 +175,11 @@ static bool http_on_head(struct http1_parser *p)
 static bool http_on_body(struct http1_parser *p, struct str piece)
 {
     struct http_session *s = http_session_of(p);
-    if (s->x->body.len + piece.n > s->server->options.body_max) return http_reject(s, 413);
-    buf_append(&s->x->body, piece.p, piece.n);
-    return http_check_memory(s);
+    struct http_exchange *x = s->x;
+    int status = x->body.len + piece.n > s->server->options.body_max ? http_upload_begin(x) : 0;
+    if (status) return http_reject(s, status);
+    buf_append(&x->body, piece.p, piece.n);
+    return x->is_upload || http_check_memory(s);
 }
 
 void http_parse_begin(struct http_session *s)
@@ -194,7 +196,7 @@ void http_parse_begin(struct http_session *s)
 
 int http_parse(struct http_session *s, const char *bytes, size_t n, size_t *used)
 {
-    assert(s->x && s->x->stage == HTTP_READING);
+    assert(s->x && (s->x->stage == HTTP_READING || http_upload_is_arriving(s->x)));
     switch (http1_parse(&s->parser, bytes, n, used)) {
     case HTTP1_INCOMPLETE:
         return 0;

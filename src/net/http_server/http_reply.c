@@ -69,6 +69,8 @@ static struct http_session *http_start_response(struct http_exchange *x)
     assert(x->stage == HTTP_HANDLING && "answered twice, or not asked yet");
     struct http_session *s = x->session;
     if (s->eof || s->server->stopping || s->server->draining) x->keep_alive = false;
+    /* The rest of an upload may never be read, and must not be taken for the next request. */
+    if (http_upload_is_arriving(x)) x->keep_alive = false;
     return s;
 }
 

@@ -7,6 +7,10 @@
  * connection closes. With HTTP/1.1, the requests on a connection are handled one at a time and in order, so pipelined
  * requests wait. With HTTP/2, they are handled concurrently, and the connection cannot be taken over.
  *
+ * An upload is the exception: a body beyond body_max that `takes_upload` accepts. Its handler is called as soon as the
+ * body is known to be that large, and reads it in parts. A handler that reads slowly applies backpressure to the
+ * client. From then on, request_ms does not apply, so the handler needs a timeout of its own.
+ *
  * An exchange lives until its response has been sent or its connection breaks. Its `destroy` callback then runs exactly
  * once. Responding after the client has disconnected has no effect. `destroy` and the callbacks of raw connections run
  * from the loop, never from inside a call that the handler makes.
@@ -17,7 +21,7 @@
  *                     limits the wait for the first byte on a new connection.
  *   idle_ms           A connection without a request is closed after this time.
  *   stall_ms          A client that reads none of its response for this long is disconnected.
- *   body_max          Larger bodies get 413. `admit` sees the headers before the body is stored.
+ *   body_max          Larger bodies get 413, except uploads. `admit` sees the headers before the body is stored.
  *   connections_max   Further connections are accepted, but get 503.
  *   incomplete_max    If all incomplete requests together use more memory, the oldest are disconnected.
  *
@@ -55,6 +59,9 @@ struct http_server_options {
     /* Called after the headers of a request that has a body. It returns 0 to accept the body, or the status with which
      * to reject the request. It may be NULL. */
     int (*admit)(void *ctx, struct http_exchange *x);
+    /* Called for an admitted request whose body exceeds body_max. It returns true to make the request an upload. It may
+     * be NULL. */
+    bool (*takes_upload)(void *ctx, struct http_exchange *x);
     void (*handle)(void *ctx, struct http_exchange *x);
     void *ctx;
 };
@@ -104,7 +111,14 @@ bool http_header_at(const struct http_exchange *x, unsigned index, struct str *n
 /* Replaces all headers with this name, or removes them if `value` is empty. It invalidates all strings obtained from
  * the request so far, so call it before reading the request. */
 void http_replace_header(struct http_exchange *x, const char *name, struct str value);
+/* Returns the whole body. It is empty for an upload. */
 struct str http_body(const struct http_exchange *x);
+bool http_is_upload(const struct http_exchange *x);
+/* Replaces the content of `out` with the part of an upload that has arrived since the last call, and lets the client
+ * send more. Returns true if the body is now complete. If the body breaks off, the exchange ends instead. */
+bool http_upload_take(struct http_exchange *x, struct buf *out);
+/* Sets the callback for when more of an upload, or its end, has arrived. NULL removes it. */
+void http_upload_on_readable(struct http_exchange *x, void (*readable)(struct http_exchange *x));
 const struct tls_peer *http_peer(const struct http_exchange *x);
 /* Returns the client's address, such as "10.0.0.7:52110". */
 const char *http_peer_address(const struct http_exchange *x);

@@ -7,6 +7,7 @@
  *   http_target.c      decodes the path and the query parameters
  *   http_limits.c      limits the memory of incomplete requests, and builds the server's own error responses
  *   http_exchange.c    gives the handler access to the request
+ *   http_upload.c      passes a large body to the handler while it arrives
  *   http_reply.c       writes whole and streamed responses
  *   http_websocket.c   streams responses over WebSockets
  *   http_raw.c         handles connections that a handler has taken over
@@ -33,6 +34,8 @@ enum {
     HTTP_FIELDS_MAX = 2000,
     /* Reading pauses when more than this many bytes of pipelined requests are buffered. */
     HTTP_PIPELINED_MAX = 64 * 1024,
+    /* Reading pauses when more than this many bytes of an HTTP/1.1 upload wait for the handler. */
+    HTTP_UPLOAD_AHEAD = 256 * 1024,
     /* The number of connections beyond connections_max that still get a 503 response. Any further ones are dropped. */
     HTTP_OVER_LIMIT_MAX = 1024,
     HTTP_SPARE_EXCHANGES = 64,
@@ -60,7 +63,7 @@ struct http_exchange {
     uint32_t target_n;
     struct http_field *fields;
     unsigned field_count, field_cap;
-    struct buf body;
+    struct buf body; /* For an upload, only the part that the handler has not taken yet. */
     struct str path, query;
     struct http_param *params;
     unsigned param_count;
@@ -70,6 +73,7 @@ struct http_exchange {
     void *data;
     void (*destroy)(struct http_exchange *x, void *data);
     void (*drained)(struct http_exchange *x);
+    void (*upload_readable)(struct http_exchange *x);
     /* The WebSocket state, or NULL if the response is not a WebSocket. */
     struct http_websocket *websocket;
     struct http_observer *observer; /* The observer from http_observe, or NULL. */
@@ -79,6 +83,7 @@ struct http_exchange {
     int status;        /* The status code of the response, or 0 if no response has started. */
     unsigned stall_ms; /* The stall timeout of this exchange, or 0 to use the server's. */
     bool keep_alive, http10, is_head, chunked, params_parsed;
+    bool is_upload, upload_complete;
     /* The exchange ends when the client closes its sending side, even before a response has started. */
     bool ends_with_client;
     /* http_server_drain does not wait for this exchange (see http_mark_endless). */
@@ -175,6 +180,14 @@ struct str http_field_name(const struct http_exchange *x, unsigned i);
 struct str http_field_value(const struct http_exchange *x, unsigned i);
 /* Returns whether `text` equals `word`, ignoring case. */
 bool http_text_is(struct str text, const char *word);
+
+/* Decides about a request whose body exceeds body_max. Returns 0 if it is an upload, and 413 otherwise. It may be
+ * called more than once (http_upload.c). */
+int http_upload_begin(struct http_exchange *x);
+/* Returns whether the request is an upload of which more is expected from the client. */
+bool http_upload_is_arriving(const struct http_exchange *x);
+/* Tells the handler that more of the upload has arrived. */
+void http_upload_notify(struct http_exchange *x);
 
 /* Splits the request target into x->path and x->query. Returns 0, or the status with which to reject the request
  * (http_target.c). */

@@ -31,14 +31,26 @@ static void session_feed(struct http_session *s, const char *bytes, size_t n)
         http_parse_begin(s);
         conn_set_deadline(s->conn, s->server->options.request_ms);
     }
+    struct http_exchange *x = s->x;
     size_t used = 0;
     int result = http_parse(s, bytes, n, &used);
     if (result > 1) {
-        http_refuse(s, result);
-    } else if (result == 1) {
-        if (used < n) session_keep_pipelined(s, bytes + used, n - used);
-        session_dispatch(s);
+        /* The handler of an upload may already have begun its response. */
+        if (x->stage == HTTP_READING)
+            http_refuse(s, result);
+        else
+            conn_abort(s->conn, E_INVALID, "the upload is malformed");
+        return;
     }
+    if (x->is_upload) {
+        x->upload_complete = result == 1;
+        conn_pause(s->conn, !x->upload_complete && x->body.len > HTTP_UPLOAD_AHEAD);
+    }
+    if (result == 1 && used < n) session_keep_pipelined(s, bytes + used, n - used);
+    if (x->stage != HTTP_READING)
+        http_upload_notify(x);
+    else if (result == 1 || x->is_upload)
+        session_dispatch(s);
 }
 
 static void session_on_data(struct conn *c, const char *bytes, size_t n)
@@ -51,7 +63,7 @@ static void session_on_data(struct conn *c, const char *bytes, size_t n)
     if (s->over_limit) return;
     if (s->x && s->x->websocket)
         http_websocket_receive(s->x, bytes, n);
-    else if (s->x && s->x->stage != HTTP_READING)
+    else if (s->x && s->x->stage != HTTP_READING && !http_upload_is_arriving(s->x))
         session_keep_pipelined(s, bytes, n);
     else if (s->raw)
         s->raw->events.bytes(s->raw, bytes, n);
@@ -130,7 +142,8 @@ static void session_on_eof(struct conn *c)
     s->eof = true;
     bool waits = s->x && s->x->stage == HTTP_HANDLING && !s->x->ends_with_client;
     bool pending = waits || (s->x && s->x->stage == HTTP_RESPONDED);
-    if (!pending) conn_close(c, E_CLOSED, "closed by the client");
+    bool broken_off = waits && http_upload_is_arriving(s->x);
+    if (!pending || broken_off) conn_close(c, E_CLOSED, "closed by the client");
 }
 
 static void session_on_open(struct conn *c)

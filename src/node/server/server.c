@@ -143,6 +143,12 @@ static void server_handle(void *ctx, struct http_exchange *x)
         server_authorize(ctx, x);
 }
 
+static bool server_takes_upload(void *ctx, struct http_exchange *x)
+{
+    (void)ctx;
+    return server_client_is_master(x) && str_starts(http_path(x), "/proxy/");
+}
+
 /* --- start and stop --- */
 
 static int server_listen_at(struct node_server *s, const char *ip, unsigned port,
@@ -155,6 +161,7 @@ static int server_listen_at(struct node_server *s, const char *ip, unsigned port
                                        .tls = s->tls,
                                        .body_max = BODY_MAX,
                                        .incomplete_max = INCOMPLETE_MAX,
+                                       .takes_upload = server_takes_upload,
                                        .handle = server_handle,
                                        .ctx = s};
     int rc = http_server_start(out, &http, err);

@@ -46,13 +46,23 @@ static void front_handle(void *ctx, struct http_exchange *x)
     http_forward(x, &options);
 }
 
+static bool front_takes_upload(void *ctx, struct http_exchange *x)
+{
+    (void)ctx;
+    return str_is(http_path(x), "/upload");
+}
+
 static void fixture_start(struct fixture *f)
 {
     *f = (struct fixture){.client = -1, .server = -1};
     uv_loop_init(&f->loop);
     f->listener = socket_listen(f->behind);
-    struct http_server_options options = {
-        .loop = &f->loop, .address = "127.0.0.1:0", .handle = front_handle, .ctx = f};
+    struct http_server_options options = {.loop = &f->loop,
+                                          .address = "127.0.0.1:0",
+                                          .body_max = 10,
+                                          .takes_upload = front_takes_upload,
+                                          .handle = front_handle,
+                                          .ctx = f};
     assert_int_equal(http_server_start(&f->front, &options, NULL), 0);
 }
 
@@ -353,6 +363,86 @@ static void a_protocol_that_nobody_asked_for_is_refused(void **state)
     fixture_end(&f);
 }
 
+/* --- uploads --- */
+
+#define UPLOAD "PUT /upload HTTP/1.1\r\nHost: h\r\n"
+
+static void pass_more(struct fixture *f, const char *text, const char *until)
+{
+    socket_send(f->client, text, strlen(text));
+    buf_clear(&f->got);
+    assert_true(socket_receive(&f->loop, f->server, &f->got, until));
+}
+
+static void an_upload_is_passed_on_while_it_arrives(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_start(&f);
+    pass_request(&f, UPLOAD "Content-Length: 12\r\n\r\nfirst", "Content-Length: 12\r\n\r\nfirst");
+    pass_more(&f, " second", " second");
+    pass_response(&f, "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ndone", "\r\n\r\ndone");
+    assert_lacks(&f, "Connection: close");
+    fixture_end(&f);
+}
+
+static void an_upload_of_unknown_length_is_passed_on_in_chunks(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_start(&f);
+    pass_request(&f, UPLOAD "Transfer-Encoding: chunked\r\n\r\n5\r\nfirst\r\n7\r\n second\r\n",
+                 "Transfer-Encoding: chunked\r\n\r\nc\r\nfirst second\r\n");
+    pass_more(&f, "3\r\nend\r\n0\r\n\r\n", "3\r\nend\r\n0\r\n\r\n");
+    pass_response(&f, "HTTP/1.1 204 No Content\r\n\r\n", "HTTP/1.1 204 ");
+    fixture_end(&f);
+}
+
+static void an_upload_that_breaks_off_never_looks_complete(void **state)
+{
+    (void)state;
+    for (int is_malformed = 0; is_malformed < 2; is_malformed++) {
+        struct fixture f;
+        fixture_start(&f);
+        pass_request(&f, UPLOAD "Transfer-Encoding: chunked\r\n\r\nc\r\nfirst second\r\n",
+                     "second\r\n");
+        if (is_malformed)
+            socket_send(f.client, "no size\r\n", 9);
+        else
+            shutdown(f.client, SHUT_WR);
+        buf_clear(&f.got);
+        assert_true(socket_receive(&f.loop, f.server, &f.got, NULL));
+        assert_int_equal(f.got.len, 0);
+        fixture_end(&f);
+    }
+}
+
+static void a_response_before_the_end_of_an_upload_closes_the_connection(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_start(&f);
+    pass_request(&f, UPLOAD "Content-Length: 1000\r\n\r\nfirst", "first");
+    pass_response(&f, "HTTP/1.1 403 Forbidden\r\nContent-Length: 2\r\n\r\nno", "\r\n\r\nno");
+    assert_has(&f, "Connection: close\r\n");
+    assert_true(socket_receive(&f.loop, f.client, &f.got, NULL));
+    fixture_end(&f);
+}
+
+static void a_server_that_does_not_read_stops_an_upload(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_start(&f);
+    pass_request(&f, UPLOAD "Content-Length: 1000000000000\r\n\r\n", "\r\n\r\n");
+    limit_buffer(f.server);
+    size_t sent = fill(&f, f.client);
+    assert_true(sent < 32 << 20); /* Nearly all of this is in the kernel's buffers. */
+    receive_exactly(&f, f.server, sent);
+    pass_more(&f, "more", "more");
+    fixture_end(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -367,6 +457,11 @@ int main(void)
         cmocka_unit_test(whoever_does_not_read_stops_the_other_side),
         cmocka_unit_test(a_silent_connection_ends_after_the_idle_limit),
         cmocka_unit_test(a_protocol_that_nobody_asked_for_is_refused),
+        cmocka_unit_test(an_upload_is_passed_on_while_it_arrives),
+        cmocka_unit_test(an_upload_of_unknown_length_is_passed_on_in_chunks),
+        cmocka_unit_test(an_upload_that_breaks_off_never_looks_complete),
+        cmocka_unit_test(a_response_before_the_end_of_an_upload_closes_the_connection),
+        cmocka_unit_test(a_server_that_does_not_read_stops_an_upload),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

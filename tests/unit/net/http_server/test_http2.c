@@ -536,6 +536,49 @@ static void a_server_that_drains_finishes_its_streams_and_takes_no_more(void **s
     fixture_end(&s);
 }
 
+static bool takes_held_upload(void *ctx, struct http_exchange *x)
+{
+    (void)ctx;
+    return str_is(http_path(x), "/hold");
+}
+
+static void an_upload_waits_for_its_handler_and_other_streams_do_not(void **state)
+{
+    (void)state;
+    enum { SIZE = 2 * HTTP2_WINDOW };
+    struct fixture s;
+    struct client c;
+    fixture_start(&s, (struct http_server_options){
+                          .http2 = true, .body_max = 1000, .takes_upload = takes_held_upload});
+    client_open(&c, &s, 65535);
+    mem_auto char *content = mem_alloc(SIZE);
+    for (size_t i = 0; i < SIZE; i++) content[i] = (char)(i % 251);
+    struct str left = {content, SIZE}, refused = {content, 1001};
+    struct answer *a = answer_of(&c, client_ask(&c, "PUT", "/hold", &left));
+    client_wait(&c, &s.is_handled, "the start of the upload");
+    struct http_exchange *x = s.held;
+    assert_int_equal(http_body(x).n, 0);
+    struct answer *other = answer_of(&c, client_ask(&c, "PUT", "/other", &refused));
+    client_wait(&c, &other->closed, "the refusal of the other body");
+    assert_int_equal(other->status, 413);
+    for (int i = 0; i < 10; i++) assert_int_equal(client_get(&c, "/other")->status, 200);
+    assert_true(SIZE - left.n <= HTTP2_STREAM_WINDOW);
+
+    buf_auto struct buf all = BUF_INIT, part = BUF_INIT;
+    uint64_t end = uv_hrtime() + WAIT_MAX_S * 1000000000ull;
+    for (bool complete = false; !complete && uv_hrtime() < end; client_turn(&c)) {
+        complete = http_upload_take(x, &part);
+        buf_append(&all, part.data, part.len);
+    }
+    assert_int_equal(all.len, SIZE);
+    assert_memory_equal(all.data, content, SIZE);
+    http_reply(x, 204, NULL, NULL, NULL, 0);
+    client_wait(&c, &a->closed, "the response");
+    assert_int_equal(a->status, 204);
+    client_close(&c);
+    fixture_end(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -555,6 +598,7 @@ int main(void)
         cmocka_unit_test(a_server_that_drains_finishes_its_streams_and_takes_no_more),
         cmocka_unit_test(a_client_that_expects_100_gets_it_before_its_body),
         cmocka_unit_test(a_request_may_have_two_thousand_headers),
+        cmocka_unit_test(an_upload_waits_for_its_handler_and_other_streams_do_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
