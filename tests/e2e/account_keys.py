@@ -1,5 +1,5 @@
-"""Keys that sign the tokens of test clusters. Generating an RSA key takes as much CPU time as the rest of a cluster's
-start, so a few are generated once and kept in the build folder."""
+"""The keys of test clusters for signing tokens and for the administrator. Generating an RSA key takes as much CPU time
+as the rest of a cluster's start, so a few are generated once and kept in the build folder."""
 import itertools
 import os
 import pathlib
@@ -7,12 +7,13 @@ import subprocess
 import tempfile
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "build" / "test-keys"
-NUMBERS = itertools.cycle(range(8))  # The clusters of one test have different keys.
+# The clusters of one test have different keys.
+NUMBERS = {use: itertools.cycle(range(8)) for use in ("accounts", "admin")}
 
 
-def next_key():
+def next_key(use="accounts"):
     """Returns the text of a key. Tests that run side by side may both generate it, and either result serves."""
-    file = FOLDER / f"accounts-{next(NUMBERS)}.key"
+    file = FOLDER / f"{use}-{next(NUMBERS[use])}.key"
     if not file.exists():
         FOLDER.mkdir(parents=True, exist_ok=True)
         descriptor, new = tempfile.mkstemp(dir=FOLDER)
@@ -23,8 +24,9 @@ def next_key():
 
 
 def provide(directory):
-    """Puts a key where `logship up` looks for one before it generates its own."""
-    key = directory / "pki" / "accounts.key"
-    key.parent.mkdir(mode=0o700)
-    key.touch(mode=0o600)
-    key.write_text(next_key())
+    """Puts keys where `logship up` looks for them before it generates its own."""
+    (directory / "pki").mkdir(mode=0o700)
+    for use in NUMBERS:
+        key = directory / "pki" / f"{use}.key"
+        key.touch(mode=0o600)
+        key.write_text(next_key(use))

@@ -161,6 +161,7 @@ class Years(unittest.TestCase):
             master.start("master", later)
             node.start("node", later)
             eventually(lambda: all(lasts(f, days + 300) for f in files))
+        self.assertIn("publicExponent", openssl("pkey", "-in", files[1], "-noout", "-text").stdout)
         self.assertTrue(lasts(master.config / "ca.crt", 6000) and lasts(node.config / "node-ca.crt", 6000))
         until_well(master, prefix=later)
 

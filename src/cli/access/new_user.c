@@ -91,7 +91,7 @@ int new_user_certificate(struct session *s, const char *user, const char *const 
     key_list_auto struct key_list holder = {0};
     buf_auto struct buf csr = BUF_INIT, path = BUF_INIT;
     session_answer_auto struct session_answer created = {0};
-    key_list_make_key(&holder, KEY_EC);
+    key_list_make_key(&holder, KEY_RSA); /* Some Java clients cannot load other keys. */
     int rc = csr_make(&holder, user, groups, &csr, err);
     if (!rc) rc = request_create(s, &csr, seconds, &created, err);
     if (rc) return rc;

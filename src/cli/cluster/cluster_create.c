@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "cli/cluster/pod_range.h"
 #include "net/tls/jwt.h"
+#include "net/tls/key_list.h"
 #include "net/tls/pki.h"
 
 #include <sodium.h>
@@ -63,7 +64,10 @@ static int make_master(const struct cluster_dir *d, unsigned long long id, struc
                                  "kubernetes.default.svc.cluster.local",
                                  NULL};
     mem_auto char *common = mem_printf("logship-master-%llu", id), *name = mem_printf("m%llu", id);
-    struct pki_request request = {common, master_groups, names, CERTIFICATE_DAYS};
+    struct pki_request request = {.common_name = common,
+                                  .organizations = master_groups,
+                                  .names = names,
+                                  .days = CERTIFICATE_DAYS};
     return issue(d, name, &request, err);
 }
 
@@ -74,13 +78,27 @@ int cluster_create_certificate(const struct cluster_dir *d, unsigned long long i
     return access(path, F_OK) == 0 ? 0 : make_master(d, id, err);
 }
 
+/* Like the key for service accounts, one that is already in place is used. */
+static int make_administrator(const struct cluster_dir *d, struct error *err)
+{
+    key_list_auto struct key_list own = {0};
+    mem_auto char *path = cluster_file(d, "pki/admin.key");
+    int rc = files_exists(path) ? key_list_load(&own, path, err) : 0;
+    if (rc) return rc;
+    if (!own.key_count) key_list_make_key(&own, KEY_RSA);
+    const struct pki_request request = {.common_name = "kubernetes-admin",
+                                        .organizations = master_groups,
+                                        .days = CERTIFICATE_DAYS,
+                                        .key = own.keys[0]};
+    return issue(d, "admin", &request, err);
+}
+
 static int make_certificates(const struct cluster_dir *d, struct error *err)
 {
     mem_auto char *ca = cluster_file(d, "pki/ca.crt"), *ca_key = cluster_file(d, "pki/ca.key");
     int rc = pki_make_ca(ca, ca_key, "logship-ca", err);
     for (unsigned k = 1; !rc && k <= d->settings.masters; k++) rc = make_master(d, k, err);
-    struct pki_request admin = {"kubernetes-admin", master_groups, NULL, CERTIFICATE_DAYS};
-    return rc ? rc : issue(d, "admin", &admin, err);
+    return rc ? rc : make_administrator(d, err);
 }
 
 static int write_text(const struct cluster_dir *d, const char *name, const char *text,

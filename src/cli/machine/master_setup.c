@@ -316,7 +316,10 @@ static int issue_first(const struct machine *m, const struct authority *a, struc
         option_list_add(&names,
                         ip_text(ip_range_at(ranges[i], SERVICE_PLACE_MASTERS), services[i]));
     mem_auto char *name = mem_printf("logship-master-%s", master_setup_option(m, "--id"));
-    int rc = authority_issue(a, &(struct pki_request){name, groups, names.items, 0}, own, err);
+    int rc = authority_issue(
+        a,
+        &(struct pki_request){.common_name = name, .organizations = groups, .names = names.items},
+        own, err);
     mem_free((void *)names.items);
     return rc;
 }

@@ -135,7 +135,13 @@ int keyring_open(struct keyring *k, const struct master_options *o, struct error
     mem_auto char *addresses = mem_printf("%s/" ADDRESSES_FILE, o->dir);
     if (o->manages_keys) files_read_all(addresses, &k->saved_places, NULL);
     int rc = keyring_read(k, in_use, err);
-    return rc || !o->manages_keys ? rc : renewal_renew_master(o, &k->authority, &renewed, err);
+    if (rc || !o->manages_keys) return rc;
+    rc = renewal_renew_master(o, &k->authority, &renewed, err);
+    /* Waiting for a new key costs nothing before Raft runs. The first tick repeats this step and reports a failure. */
+    key_list_auto struct key_list admin = {0};
+    if (!rc && o->admin_kubeconfig)
+        renewal_renew_administrator(o->admin_kubeconfig, &k->authority, &k->spare, &admin, NULL);
+    return rc;
 }
 
 static void keyring_announce(struct keyring *k)
@@ -162,11 +168,15 @@ static void keyring_check_files(struct keyring *k)
 
 static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
 {
+    key_list_auto struct key_list admin = {0};
+    const char *kubeconfig = k->options->admin_kubeconfig;
     int rc = renewal_renew_master(k->options, &k->authority, renewed, err);
-    if (!rc && k->options->admin_kubeconfig)
-        rc = renewal_renew_administrator(k->options->admin_kubeconfig, &k->authority, &k->places,
-                                         (unsigned)k->core->members.self,
-                                         k->core->members.own.cluster_address, err);
+    if (!rc && kubeconfig)
+        rc = renewal_renew_administrator(kubeconfig, &k->authority, &k->spare, &admin, err);
+    if (!rc && kubeconfig)
+        rc = renewal_write_kubeconfig(kubeconfig, &k->authority, &admin, &k->places,
+                                      (unsigned)k->core->members.self,
+                                      k->core->members.own.cluster_address, err);
     if (rc)
         health_problem_set(&k->core->health_problems, HEALTH_RENEWAL, HEALTH_NOTICE,
                            ADVICE(ADVICE_ALLOW_RENEWAL), "it cannot renew its certificates: %s",

@@ -11,6 +11,7 @@
 
 #include "master/keys/addresses.h"
 #include "master/keys/seal_key.h"
+#include "master/keys/spare_key.h"
 #include "master/master.h"
 #include "net/tls/authority.h"
 
@@ -28,6 +29,7 @@ struct keyring {
 
     /* The remaining fields are used only with --manage-keys. */
     struct authority authority;
+    struct spare_key spare; /* The administrator's next key. */
     /* Called after the key or certificate files have changed, so that their other users can reload them. */
     void (*changed)(struct keyring *k);
     struct master_places places;

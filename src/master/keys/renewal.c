@@ -95,23 +95,32 @@ static void put_kubeconfig(struct buf *out, const struct authority *a, const str
 }
 
 int renewal_renew_administrator(const char *kubeconfig, const struct authority *a,
-                                const struct master_places *places, unsigned own_slot,
-                                const char *cluster_address, struct error *err)
+                                struct spare_key *spare, struct key_list *admin, struct error *err)
 {
     static const char *const groups[] = {"system:masters", NULL};
-    static const struct pki_request request = {.common_name = "kubernetes-admin",
-                                               .organizations = groups};
-    key_list_auto struct key_list admin = {0};
-    buf_auto struct buf text = BUF_INIT;
     mem_auto char *file = mem_printf("%s.pem", kubeconfig);
     int rc = 0;
-    if (key_list_load(&admin, file, NULL) ||
-        authority_needs_reissue(&a->trusted, &admin, clock_wall_s())) {
-        rc = authority_issue(a, &request, &admin, err);
-        if (!rc) rc = key_list_save(&admin, file, err);
+    /* Earlier versions made an EC key, which some clients cannot load. */
+    if (key_list_load(admin, file, NULL) || !key_list_is_rsa(admin) ||
+        authority_needs_reissue(&a->trusted, admin, clock_wall_s())) {
+        key_list_auto struct key_list fresh = {0};
+        spare_key_take(spare, &fresh);
+        const struct pki_request request = {
+            .common_name = "kubernetes-admin", .organizations = groups, .key = fresh.keys[0]};
+        rc = authority_issue(a, &request, admin, err);
+        if (!rc) rc = key_list_save(admin, file, err);
         if (!rc) trace_info("core", "has made a new certificate for %s", kubeconfig);
     }
-    if (rc || !own_slot || !places->slots[own_slot - 1].id) return rc;
-    put_kubeconfig(&text, a, &admin, places, own_slot, cluster_address);
+    spare_key_prepare(spare);
+    return rc;
+}
+
+int renewal_write_kubeconfig(const char *kubeconfig, const struct authority *a,
+                             const struct key_list *admin, const struct master_places *places,
+                             unsigned own_slot, const char *cluster_address, struct error *err)
+{
+    buf_auto struct buf text = BUF_INIT;
+    if (!own_slot || !places->slots[own_slot - 1].id) return 0;
+    put_kubeconfig(&text, a, admin, places, own_slot, cluster_address);
     return files_update(kubeconfig, buf_str(&text), 0600, err);
 }

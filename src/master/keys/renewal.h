@@ -4,6 +4,7 @@
 #define LOGSHIP_MASTER_KEYS_RENEWAL_H
 
 #include "master/keys/addresses.h"
+#include "master/keys/spare_key.h"
 #include "master/master.h"
 #include "net/tls/authority.h"
 
@@ -16,12 +17,15 @@ extern const char *const master_usual_names[];
 /* Renews the CA's own certificate and the master's certificate if they are due. Sets *renewed if either was renewed. */
 int renewal_renew_master(const struct master_options *o, struct authority *a, bool *renewed,
                          struct error *err);
-/* Renews the administrator's certificate if it is due, and writes a kubeconfig with a context for each master. The
- * current context is one for `cluster_address`, or the master in `own_slot` if that address is "". The certificate and
- * its key are also stored in the file KUBECONFIG.pem. */
+/* Loads the administrator's certificate and key from the file KUBECONFIG.pem into the empty list `admin`, and renews
+ * them there if they are due. */
 int renewal_renew_administrator(const char *kubeconfig, const struct authority *a,
-                                const struct master_places *places, unsigned own_slot,
-                                const char *cluster_address, struct error *err);
+                                struct spare_key *spare, struct key_list *admin, struct error *err);
+/* Writes the administrator's kubeconfig, with a context for each master. The current context is one for
+ * `cluster_address`, or the master in `own_slot` if that address is "". */
+int renewal_write_kubeconfig(const char *kubeconfig, const struct authority *a,
+                             const struct key_list *admin, const struct master_places *places,
+                             unsigned own_slot, const char *cluster_address, struct error *err);
 
 /* Loads a certificate and its private key, which may be in the same file. An unreadable key is skipped, which makes the
  * certificate due for renewal. */

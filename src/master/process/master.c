@@ -436,6 +436,7 @@ int master_run(const struct master_options *options, struct error *err)
     schema_init();
     open_files_raise(); /* Each node and client connection needs a file descriptor. */
     int rc = loop_open(m, err);
+    if (rc) spare_key_free(&m->keys.spare); /* Its thread must not use OpenSSL during exit(). */
     if (rc && master_was_removed(m)) return MASTER_REMOVED;
     if (rc) return rc;
     trace_info("core", "%s serves the API at https://%s", m->options.core.name,
@@ -453,6 +454,7 @@ int master_run(const struct master_options *options, struct error *err)
     committer_stop(m->disk);
     master_audit_close(m->audit);
     fflush(NULL);
-    if (m->changes_role) return MASTER_CHANGES_ROLE;
-    _exit(0);
+    if (!m->changes_role) _exit(0);
+    spare_key_free(&m->keys.spare);
+    return MASTER_CHANGES_ROLE;
 }

@@ -153,11 +153,15 @@ bool authority_renew(struct authority *a, int64_t now_s)
     return true;
 }
 
+/* `key` is as in struct pki_request. */
 static int issue_for(const struct authority *a, const X509_NAME *subject, GENERAL_NAMES *names,
-                     struct key_list *holder, struct error *err)
+                     EVP_PKEY *key, struct key_list *holder, struct error *err)
 {
     key_list_auto struct key_list made = {0};
-    key_list_make_key(&made, KEY_EC);
+    if (key && EVP_PKEY_up_ref(key))
+        made.keys[made.key_count++] = key;
+    else
+        key_list_make_key(&made, KEY_EC);
     X509 *certificate = pki_leaf_new(subject, names, made.keys[0], AUTHORITY_ISSUES_DAYS,
                                      a->trusted.certificates[0], a->signing.keys[0]);
     if (!certificate) return tls_error(err, E_INVALID, "the certificate cannot be made");
@@ -200,7 +204,7 @@ int authority_issue(const struct authority *a, const struct pki_request *request
     bool good = subject != NULL;
     for (const char *const *name = request->names; name && *name; name++)
         good = good && names_add_once(names, *name);
-    int rc = good ? issue_for(a, subject, names, holder, err)
+    int rc = good ? issue_for(a, subject, names, request->key, holder, err)
                   : tls_error(err, E_INVALID, request->common_name);
     GENERAL_NAMES_free(names);
     X509_NAME_free(subject);
@@ -214,7 +218,7 @@ int authority_issue_again(const struct authority *a, struct key_list *holder, co
     X509 *old = holder->certificates[0];
     GENERAL_NAMES *names = names_of_holder(holder);
     if (another) names_add_once(names, another);
-    int rc = issue_for(a, X509_get_subject_name(old), names, holder, err);
+    int rc = issue_for(a, X509_get_subject_name(old), names, NULL, holder, err);
     GENERAL_NAMES_free(names);
     return rc;
 }
@@ -256,9 +260,9 @@ int authority_change_names(const struct authority *a, struct key_list *holder,
     int kept = sk_GENERAL_NAME_num(names);
     for (; *added; added++) names_add_once(names, *added);
     *changed = kept != before || sk_GENERAL_NAME_num(names) != kept;
-    int rc = *changed
-                 ? issue_for(a, X509_get_subject_name(holder->certificates[0]), names, holder, err)
-                 : 0;
+    int rc = *changed ? issue_for(a, X509_get_subject_name(holder->certificates[0]), names, NULL,
+                                  holder, err)
+                      : 0;
     GENERAL_NAMES_free(names);
     GENERAL_NAMES_free(unwanted);
     GENERAL_NAMES_free(wanted);

@@ -117,6 +117,11 @@ void key_list_make_key(struct key_list *l, enum key_type type)
     l->keys[l->key_count++] = key;
 }
 
+bool key_list_is_rsa(const struct key_list *l)
+{
+    return l->key_count && EVP_PKEY_is_a(l->keys[0], "RSA");
+}
+
 void key_list_id(const EVP_PKEY *key, char out[KEY_ID_TEXT])
 {
     unsigned char *der = NULL, digest[crypto_hash_sha256_BYTES];

@@ -34,6 +34,7 @@ int key_list_save(const struct key_list *l, const char *file, struct error *err)
 enum key_type { KEY_EC, KEY_RSA };
 /* Generates a key and appends it. The list must not be full. */
 void key_list_make_key(struct key_list *l, enum key_type type);
+bool key_list_is_rsa(const struct key_list *l); /* Tests the first key, if there is one. */
 void key_list_id(const struct evp_pkey_st *key, char out[KEY_ID_TEXT]);
 void key_list_certificate_id(const struct key_list *l, unsigned i, char out[KEY_ID_TEXT]);
 /* Moves the key with this index to the front. The other keys keep their order. */

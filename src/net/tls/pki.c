@@ -202,7 +202,8 @@ int pki_make_ca(const char *cert_file, const char *key_file, const char *common_
 static int pki_make_leaf(X509 *ca, EVP_PKEY *ca_key, const struct pki_request *request,
                          const char *cert_file, const char *key_file, struct error *err)
 {
-    pki_key_auto EVP_PKEY *key = EVP_EC_gen("P-256");
+    pki_key_auto EVP_PKEY *made = request->key ? NULL : EVP_EC_gen("P-256");
+    EVP_PKEY *key = request->key ? request->key : made;
     if (!key) return tls_error(err, E_INVALID, "cannot create a key");
     X509_NAME *name = pki_name_new(request->common_name, request->organizations);
     GENERAL_NAMES *names = GENERAL_NAMES_new();

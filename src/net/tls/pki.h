@@ -1,5 +1,5 @@
-/* Creates the cluster's CA and issues certificates from it (EC P-256, X.509 v3, in PEM files). Issued certificates are
- * valid for both server and client authentication. */
+/* Creates the cluster's CA and issues certificates from it (X.509 v3, in PEM files). Issued certificates are valid
+ * for both server and client authentication. */
 #ifndef LOGSHIP_NET_TLS_PKI_H
 #define LOGSHIP_NET_TLS_PKI_H
 
@@ -20,6 +20,9 @@ struct pki_request {
     /* A NULL-terminated list of subject alternative names (DNS names and IP addresses), or NULL. */
     const char *const *names;
     unsigned days; /* The lifetime of the certificate in days. */
+    /* The private key to certify, or NULL to generate an EC key. A key for a kubeconfig should be an RSA key, because
+     * Java's fabric8 client, and with it Spark, cannot load our EC keys. */
+    struct evp_pkey_st *key;
 };
 int pki_issue(const char *ca_cert, const char *ca_key, const struct pki_request *request,
               const char *cert_file, const char *key_file, struct error *err);

@@ -1,0 +1,22 @@
+/* Keeps one RSA key ready. Generating it can take a second, for which the core thread must not stop. */
+#ifndef LOGSHIP_MASTER_KEYS_SPARE_KEY_H
+#define LOGSHIP_MASTER_KEYS_SPARE_KEY_H
+
+#include "net/tls/key_list.h"
+
+#include <pthread.h>
+
+/* A zeroed spare_key is valid and has no key yet. Only one thread at a time may use it. */
+struct spare_key {
+    pthread_t thread;
+    bool has_thread;
+    struct key_list made; /* It belongs to `thread` until that has been joined. */
+};
+
+/* Starts to generate the key in the background, unless that has been done already. */
+void spare_key_prepare(struct spare_key *s);
+/* Moves the key into the empty list `out`, and waits for it if necessary. */
+void spare_key_take(struct spare_key *s, struct key_list *out);
+void spare_key_free(struct spare_key *s);
+
+#endif

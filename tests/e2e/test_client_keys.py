@@ -1,0 +1,40 @@
+"""Every kubeconfig that Logship writes has an RSA key, which is the only kind that all Java clients can load."""
+import base64
+import re
+import subprocess
+import tempfile
+import unittest
+
+from cluster import Cluster, eventually
+from machines import Machines
+
+
+def has_rsa_key(kubeconfig):
+    key = base64.b64decode(re.search(r"client-key-data: (\S+)", kubeconfig.read_text())[1])
+    return subprocess.run(["openssl", "rsa", "-noout"], input=key, capture_output=True).returncode == 0
+
+
+class ClientKeys(unittest.TestCase):
+    def test_a_local_cluster_and_its_users(self):
+        cluster = Cluster("--nodes", "0", masters=1, dir=tempfile.mkdtemp())  # It gets no prepared keys.
+        self.addCleanup(cluster.close)
+        self.assertTrue(has_rsa_key(cluster.kubeconfig))
+        made = cluster.dir / "alice.conf"
+        cluster.logship("kubeconfig", "alice", "--role", "view", "--kubeconfig", cluster.kubeconfig, "--out", made)
+        self.assertTrue(has_rsa_key(made))
+
+    def test_an_installed_master_replaces_the_key_of_an_earlier_version(self):
+        machines = Machines()
+        self.addCleanup(machines.close)
+        master = machines.add("master")
+        master.set_up("init", "--no-node")
+        self.assertTrue(has_rsa_key(master.kubeconfig))
+
+        master.kill()
+        master.kubeconfig.unlink()
+        valid_with_ec_key = (master.config / "master.pem").read_text()
+        (master.config / "admin.conf.pem").write_text(valid_with_ec_key)
+        master.start("master")
+        eventually(master.kubeconfig.exists)
+        self.assertTrue(has_rsa_key(master.kubeconfig))
+        eventually(lambda: master.get("/api/v1/namespaces/default"))
