@@ -5,6 +5,7 @@
 #include "api/read/list.h"
 #include "api/read/node_leases.h"
 #include "api/server/conversion.h"
+#include "api/server/placeholder_crd.h"
 #include "api/server/reply.h"
 
 /* ?resourceVersion=N means "not older than N". If the state has not reached N yet, this sends an error and returns
@@ -35,11 +36,30 @@ static void get_answer(struct request *r, struct fetch *f)
         reply_object(r, 200, f->objects[0]);
 }
 
+static void get_answer_unless_placeholder(struct request *r, struct fetch *f)
+{
+    if (f->count && placeholder_crd_is_unchanged(f->objects[0]))
+        reply_not_found(r);
+    else
+        get_answer(r, f);
+}
+
+static void get_crd_for_helm(struct request *r, struct fetch *objects)
+{
+    fetch_start(r, kind_crd, (struct str){0}, r->route.name, FRESH_ANY,
+                placeholder_crd_is_unused(objects) ? get_answer_unless_placeholder : get_answer);
+}
+
 void serve_get(struct request *r)
 {
     uint64_t version;
     if (!list_version(r, &version)) return;
-    fetch_start(r, r->route.kind, r->route.ns, r->route.name, list_freshness(r), get_answer);
+    const struct kind *defined = placeholder_crd_kind(r, r->route.name);
+    if (defined && str_starts(http_header(r->x, "User-Agent"), "Helm/"))
+        fetch_start(r, defined, (struct str){0}, (struct str){0}, FRESH_LINEARIZABLE,
+                    get_crd_for_helm);
+    else
+        fetch_start(r, r->route.kind, r->route.ns, r->route.name, list_freshness(r), get_answer);
 }
 
 static void get_scale_of(struct request *r, struct object *o)

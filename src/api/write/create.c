@@ -7,6 +7,7 @@
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
 #include "api/server/legacy_setting.h"
+#include "api/server/placeholder_crd.h"
 #include "api/server/reply.h"
 #include "api/server/request_audit.h"
 #include "api/write/equal_pods.h"
@@ -93,6 +94,8 @@ static void create_answer(struct request *r, const struct result *result)
         create_begin(r);
     else if (exists && c->options.applied)
         create_apply_again(r);
+    else if (exists && placeholder_crd_kind(r, str_of(c->name)))
+        create_over_placeholder(r, str_of(c->name), create_read(&c->doc), &c->options);
     /* A 404 for a creation can only mean that the namespace is missing. */
     else if (result->http == 404 && !is_denied && r->route.ns.p)
         reply_missing(r, kind_namespace->resource, r->route.ns);

@@ -90,7 +90,7 @@ static void mutate_answer(struct request *r, const struct result *result)
     else if (result->removed && m->final_version)
         reply_object(r, 200, m->final_version);
     else if (!mutate_tightens(r, result))
-        reply_result(r, 200, result);
+        reply_result(r, m->is_creation ? 201 : 200, result);
 }
 
 /* Removing the last finalizer of an object that is being deleted removes the object. The response is then its last
@@ -388,6 +388,16 @@ void serve_update(struct request *r)
     if (!body_check_named(r, doc) || !body_check_path(r, doc)) return;
     struct str version = mp_str(mp_path(doc, "metadata.resourceVersion"));
     m->has_version = version.n && !str_is(version, "0");
+    mutate_start(r);
+}
+
+void mutate_replace_as_creation(struct request *r, const struct write_options *o, struct buf *doc)
+{
+    struct mutation *m = mutate_new(r);
+    m->options = *o;
+    m->input = *doc;
+    *doc = BUF_INIT;
+    m->has_version = m->is_creation = true;
     mutate_start(r);
 }
 

@@ -32,6 +32,7 @@ struct mutation {
     struct buf input;
     /* The client specified a resourceVersion, so a conflict is not retried. */
     bool has_version;
+    bool is_creation; /* The client asked to create the object, and expects 201. */
     unsigned tries;
     struct attempt attempt;
     size_t headers; /* The length of the response headers before the first attempt. */
@@ -47,6 +48,10 @@ struct mutation {
     /* For a kind with a conversion webhook, the conversions for managedFields. Otherwise it is NULL. */
     struct owner_conversions *conversions;
 };
+
+/* Serves a request without a state like a PUT of `doc`, which has a resourceVersion, but responds with 201. It takes
+ * over `doc`. */
+void mutate_replace_as_creation(struct request *r, const struct write_options *o, struct buf *doc);
 
 /* Builds a->request (mutate_document.c). Returns false if it has sent an error response, or if a conversion is needed
  * first (see owner_conversions_pending). */

@@ -17,6 +17,8 @@
 #define GATEWAY_GROUP "gateway.networking.k8s.io"
 /* The spec.controllerName of the GatewayClasses that Logship serves. */
 #define GATEWAY_CONTROLLER "logship.io/gateway"
+/* The name of the GatewayClass that every cluster has. */
+#define GATEWAY_BUILT_IN_CLASS "logship"
 
 enum gateway_kind {
     GATEWAY_CLASS,

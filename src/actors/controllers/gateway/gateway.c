@@ -5,8 +5,6 @@
 #include "actors/controllers/gateway/gateway_internal.h"
 #include "proto/object/object_fields.h"
 
-#define CLASS_NAME "logship"
-
 enum {
     /* The status updates of one Gateway are spaced 1 ms apart for every this many routes in the cluster. */
     ROUTES_PER_MS = 100,
@@ -55,7 +53,8 @@ static void gateway_reconcile(struct reconciler *r, struct work_item *item)
     buf_auto struct buf status = BUF_INIT;
     int64_t now_s = controller_wall_s(r->system);
     enum gateway_kind kind = gateway_kind_of(item->kind);
-    if (!o && kind == GATEWAY_CLASS && str_is(work_item_name(item), CLASS_NAME)) create_class(item);
+    if (!o && kind == GATEWAY_CLASS && str_is(work_item_name(item), GATEWAY_BUILT_IN_CLASS))
+        create_class(item);
     if (!o || o->deleted_s) return;
     if (!c->ports_known) ports_read(c);
     if (kind == GATEWAY_CLASS) {
@@ -91,7 +90,7 @@ static void add_class(struct reconciler *r)
     const struct object *crd =
         world_get(r->world, kind_crd, NULL, str_of(gateway_kind(GATEWAY_CLASS)->key));
     if (crd && !crd->deleted_s)
-        work_queue_add(&r->queue, gateway_kind(GATEWAY_CLASS), NULL, STR(CLASS_NAME),
+        work_queue_add(&r->queue, gateway_kind(GATEWAY_CLASS), NULL, STR(GATEWAY_BUILT_IN_CLASS),
                        crd->revision);
 }
 

@@ -1,0 +1,45 @@
+#include "api/server/placeholder_crd.h"
+
+#include "kube/gateway/gateway.h"
+
+/* The only field manager of a built-in CRD (tools/custom_kinds.py). Any write by a client adds another. */
+#define BUILT_IN_MANAGER "logship"
+
+const struct kind *placeholder_crd_kind(const struct request *r, struct str name)
+{
+    bool is_candidate = r->route.kind == kind_crd && !r->route.sub &&
+                        str_ends(name, "." GATEWAY_GROUP) && kind_known(name);
+    return is_candidate ? kind_by_key(name) : NULL;
+}
+
+static bool is_built_in_class(const struct object *o)
+{
+    return !o->id->ns && str_is(object_name(o), GATEWAY_BUILT_IN_CLASS);
+}
+
+bool placeholder_crd_is_unused(const struct fetch *objects)
+{
+    return !objects->count || (objects->count == 1 && is_built_in_class(objects->objects[0]));
+}
+
+bool placeholder_crd_is_unchanged(const struct object *crd)
+{
+    struct mp managers = doc_path(crd->body, "metadata.managedFields");
+    return !crd->deleted_s && object_generation(crd) == 1 && managers.count == 1 &&
+           mp_is(mp_get(mp_at(managers, 0), "manager"), BUILT_IN_MANAGER);
+}
+
+static bool defines_version(struct mp crd, struct str name)
+{
+    for (struct mp_iter it = mp_items(mp_path(crd, "spec.versions")); mp_iter_next(&it);)
+        if (str_eq(mp_str(mp_get(it.value, "name")), name)) return true;
+    return false;
+}
+
+bool placeholder_crd_fits(const struct object *crd, struct mp replacement)
+{
+    for (struct mp_iter it = mp_items(status_path(crd->status, "storedVersions"));
+         mp_iter_next(&it);)
+        if (!defines_version(replacement, mp_str(it.value))) return false;
+    return true;
+}

@@ -1,0 +1,54 @@
+"""The built-in CRDs of the Gateway API give way to those of a chart or manifest, unless they are in use."""
+from cluster import ClusterTest, eventually
+
+CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+GROUP = "gateway.networking.k8s.io"
+HELM = {"User-Agent": "Helm/3.19.0"}
+
+
+class Placeholders(ClusterTest):
+    options = ["--nodes", "0", "--runtime", "sim"]
+    nodes = 0
+
+    def own(self, plural):
+        """Returns a manifest for the CRD, as a chart would have it."""
+        built_in = eventually(lambda: self.cluster.get(f"{CRDS}/{plural}.{GROUP}"))
+        metadata = built_in["metadata"]
+        return {"apiVersion": built_in["apiVersion"], "kind": built_in["kind"], "spec": built_in["spec"],
+                "metadata": {"name": metadata["name"], "annotations": metadata["annotations"], "labels": {"from": "us"}}}
+
+    def helm_sees(self, crd):
+        return self.cluster.call("GET", f"{CRDS}/{crd['metadata']['name']}", headers=HELM)[0] == 200
+
+    def assert_refused(self, crd):
+        status, refusal = self.cluster.call("POST", CRDS, crd)
+        self.assertEqual((status, refusal["reason"], refusal["details"]["name"]),
+                         (409, "AlreadyExists", crd["metadata"]["name"]))
+
+    def test_the_first_creation_replaces_one_and_a_deletion_brings_it_back(self):
+        crd = self.own("gatewayclasses")
+        path = f"{CRDS}/gatewayclasses.{GROUP}"
+        eventually(lambda: self.cluster.get(f"/apis/{GROUP}/v1/gatewayclasses/logship"))
+        self.assertEqual(self.cluster.call("POST", CRDS + "?dryRun=All", crd)[0], 201)
+        self.assertFalse(self.helm_sees(crd))
+
+        self.assertEqual(self.cluster.call("POST", CRDS, crd)[0], 201)
+        self.assertEqual(self.cluster.get(path)["metadata"]["labels"], {"from": "us"})
+        self.assertTrue(self.helm_sees(crd))
+        self.assert_refused(crd)
+
+        self.assertEqual(self.cluster.call("DELETE", path)[0], 200)
+        eventually(lambda: "labels" not in self.cluster.get(path)["metadata"])
+        self.assertFalse(self.helm_sees(crd))
+
+    def test_one_that_is_in_use_stays(self):
+        crd = self.own("httproutes")
+        eventually(lambda: self.cluster.call("POST", f"/apis/{GROUP}/v1/namespaces/default/httproutes", {
+            "apiVersion": f"{GROUP}/v1", "kind": "HTTPRoute", "metadata": {"name": "logship"}, "spec": {}})[0] == 201)
+        self.assertTrue(self.helm_sees(crd))
+        self.assert_refused(crd)
+
+    def test_a_release_without_the_stored_version_does_not_replace_it(self):
+        crd = self.own("gateways")
+        crd["spec"]["versions"] = [{**v, "storage": True} for v in crd["spec"]["versions"] if v["name"] == "v1beta1"]
+        self.assert_refused(crd)
