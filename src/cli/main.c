@@ -50,11 +50,11 @@ static int usage(FILE *out)
     fprintf(out,
             "\nUse 'logship VERB --help' for more information about a command.\n\n"
             "To start a local cluster:\n"
-            "    logship up --dir /tmp/ship --detach\n"
+            "    logship up --dir /tmp/ship --legacy-behavior disabled --detach\n"
             "    kubectl --kubeconfig /tmp/ship/kubeconfig get nodes\n"
             "To create a cluster on several machines:\n"
-            "    logship init                   on the first machine; prints the join command\n"
-            "    logship join TOKEN@ADDRESS     on each other machine\n");
+            "    logship init --legacy-behavior disabled   on the first; prints the join command\n"
+            "    logship join TOKEN@ADDRESS                on each other machine\n");
     return out == stdout ? 0 : 2;
 }
 

@@ -2,6 +2,7 @@
 import unittest
 
 from cluster import Cluster, eventually
+from machines import Machines
 
 LABEL = "logship.io/legacy-behavior"
 ACCOUNTS = "/api/v1/namespaces/default/serviceaccounts"
@@ -65,16 +66,25 @@ class LegacyBehavior(unittest.TestCase):
 
     def restart(self, *options):
         self.cluster.kill("m1", settle=False)
-        self.cluster.up(*options)
+        return self.cluster.up(*options).stdout
 
     def test_the_option_counts_only_for_a_cluster_without_the_label(self):
         self.start(masters=1)
-        self.restart("--legacy-behavior", "disabled")
+        self.assertIn(f"kubectl label namespace kube-system {LABEL}=disabled\n", self.cluster.up().stdout)
+        self.assertNotIn(LABEL, self.restart("--legacy-behavior", "disabled"))
         self.wait_until(enabled=False)
+        self.assertNotIn(LABEL, self.cluster.up().stdout)
         self.restart("--legacy-behavior", "enabled")
         self.create_account("robot")
         self.assertNotIn("robot", self.token_secrets())
         self.wait_until(enabled=False)
+
+    def test_init_mentions_it_unless_it_was_chosen(self):
+        machines = Machines()
+        self.addCleanup(machines.close)
+        self.assertIn(LABEL, machines.add("default").set_up("init", "--no-node").stdout)
+        chosen = machines.add("chosen").set_up("init", "--no-node", "--legacy-behavior", "enabled")
+        self.assertNotIn(LABEL, chosen.stdout)
 
     def test_a_new_cluster_never_has_it(self):
         self.start("--legacy-behavior", "disabled", masters=1)

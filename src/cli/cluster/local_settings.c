@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "cli/cluster/cluster_status.h"
+#include "cli/settings/settings_call.h"
 #include "cli/settings/settings_start.h"
 #include "master/cluster_settings/settings_file.h"
 #include "master/keys/seal_key.h"
@@ -136,6 +137,14 @@ int local_settings_apply(struct local_settings *s, struct cluster_dir *d, struct
     if (rc || !s->file.name) return rc;
     rc = settings_manifest_apply(&access, &s->file, consent_of(s, d), err);
     return rc ? rc : forget_pending(d, &s->file, err);
+}
+
+void local_settings_note_legacy(const struct local_settings *s, const struct cluster_dir *d,
+                                const struct passed_options *passed)
+{
+    mem_auto char *kubeconfig = cluster_file(d, "kubeconfig");
+    if (s->file.legacy_behavior || passed_options_get(passed, LEGACY_KEY)) return;
+    settings_call_note_legacy(&(struct access_options){.kubeconfig = kubeconfig});
 }
 
 int local_settings_note_applied(const struct access_options *access,

@@ -15,6 +15,7 @@
 #include "cli/machine/service.h"
 #include "cli/machine/tokens.h"
 #include "cli/settings/settings_apply.h"
+#include "cli/settings/settings_call.h"
 #include "cli/settings/settings_start.h"
 #include "net/tls/authority.h"
 #include "proto/node/join_token.h"
@@ -32,8 +33,10 @@ static const char about[] =
     "Create a cluster with this machine as its first master. The command generates the\n"
     "cluster's keys, starts a master and a node, writes an administrator kubeconfig, and prints\n"
     "the commands for joining other machines.\n\n"
-    "  logship init                 create one master; more can join at any time\n"
-    "  logship init --masters 3     also print the join commands for two more masters\n\n"
+    "  logship init --legacy-behavior disabled\n"
+    "                               create one master; more can join at any time\n"
+    "  logship init --legacy-behavior disabled --masters 3\n"
+    "                               also print the join commands for two more masters\n\n"
     "The command first checks the machine, and fails if it already has data. If it is\n"
     "interrupted, run it again. 'logship reset' undoes it.\n\n"
     "  logship init --adopt         convert a manually configured cluster into a\n"
@@ -165,6 +168,13 @@ static int init_print_tokens(const struct init_args *w, struct error *err)
     return rc;
 }
 
+static void init_note_legacy(const struct init_args *w)
+{
+    const struct access_options access = init_access(&w->machine);
+    if (!w->settings.legacy_behavior && !master_setup_option(&w->machine, "--legacy-behavior"))
+        settings_call_note_legacy(&access);
+}
+
 static int init_start(struct init_args *w, struct error *err)
 {
     struct machine *m = &w->machine;
@@ -180,6 +190,7 @@ static int init_start(struct init_args *w, struct error *err)
     int refused = init_apply_settings(w, &refusal);
     if (!refused || w->backup) {
         if (!m->no_node) rc = joining_own_node(m, err);
+        if (!rc) init_note_legacy(w);
         if (!rc) rc = init_print_tokens(w, err);
     }
     return rc || !refused ? rc : error_set(err, refused, "%s", refusal.text);

@@ -209,6 +209,7 @@ static int up_run(struct up_args *w, struct cluster_dir *d, struct error *err)
             err, E_NOTFOUND,
             "%u of %llu masters have lost their data and were not started; the others are running",
             lost, (unsigned long long)cluster_master_count(d));
+    if (!rc) local_settings_note_legacy(&w->settings, d, &w->passed);
     if (!rc) printf("try:  kubectl --kubeconfig %s/kubeconfig get nodes\n", d->path);
     processes_free(&p);
     return rc;

@@ -79,3 +79,22 @@ int settings_call_set_legacy(struct session *s, const char *mode, struct error *
                                       .body = buf_str(&patch)};
     return send_call(s, call, &a, err);
 }
+
+void settings_call_note_legacy(const struct access_options *access)
+{
+    enum { NOTE_MS = 5000 };
+    const struct session_call call = {.method = "GET", .path = LEGACY_PATH, .total_ms = NOTE_MS};
+    session_answer_auto struct session_answer a = {0};
+    struct session *s = NULL;
+    struct error err = {0};
+    int rc = session_open(access, SETTINGS_AGENT, &s, &err);
+    if (!rc) rc = session_request(s, &call, &a, &err);
+    session_close(s);
+    /* A new cluster may not have created the namespace yet. */
+    if (rc || (a.status != 200 && a.status != 404)) return;
+    struct mp labels = mp_path(mp_read_buf(&a.packed), "metadata.labels");
+    if (mp_get(labels, LEGACY_BEHAVIOR_LABEL).type != MP_END) return;
+    puts("Legacy behavior is on by default. To match today's Kubernetes:  kubectl label "
+         "namespace " LEGACY_BEHAVIOR_NAMESPACE " " LEGACY_BEHAVIOR_LABEL
+         "=" LEGACY_BEHAVIOR_DISABLED);
+}

@@ -16,5 +16,8 @@ int settings_call_put(struct session *s, int64_t revision, const char *flags, st
 /* These two functions read and write the label that holds the legacy behavior. */
 int settings_call_get_legacy(struct session *s, const char **mode, struct error *err);
 int settings_call_set_legacy(struct session *s, const char *mode, struct error *err);
+/* Prints one line if the cluster has legacy behavior only because it is the default. The line is mere advice, so this
+ * function tries once, and is silent if the cluster does not respond. */
+void settings_call_note_legacy(const struct access_options *access);
 
 #endif
