@@ -40,6 +40,7 @@ class Placeholders(ClusterTest):
         self.assertEqual(self.cluster.call("DELETE", path)[0], 200)
         eventually(lambda: "labels" not in self.cluster.get(path)["metadata"])
         self.assertFalse(self.helm_sees(crd))
+        self.assertEqual(self.cluster.call("GET", CRDS, headers=HELM)[1]["items"], [])
 
     def test_one_that_is_in_use_stays(self):
         crd = self.own("httproutes")

@@ -1,5 +1,6 @@
 #include "api/read/filter.h"
 
+#include "api/server/placeholder_crd.h"
 #include "api/server/reply.h"
 #include "kube/crd/definition.h"
 #include "kube/structural/structural.h"
@@ -27,7 +28,7 @@ static struct mp filter_find_default(const void *schema, bool status, struct mp 
 
 bool filter_parse(struct request *r, struct filter *out)
 {
-    struct filter f = {NULL, NULL};
+    struct filter f = {.hides_placeholders = placeholder_crd_is_hidden_from(r)};
     struct error err = {0};
     struct str labels = http_param(r->x, "labelSelector");
     struct str fields = http_param(r->x, "fieldSelector");
@@ -51,11 +52,17 @@ void filter_free(struct filter *f)
 {
     if (f->labels) selector_free(f->labels);
     if (f->fields) field_selector_free(f->fields);
-    *f = (struct filter){NULL, NULL};
+    *f = (struct filter){0};
+}
+
+bool filter_selects(const struct filter *f)
+{
+    return f->labels || f->fields || f->hides_placeholders;
 }
 
 bool filter_matches(const struct filter *f, const struct object *o)
 {
+    if (f->hides_placeholders && placeholder_crd_is_unchanged(o)) return false;
     if (f->fields && !field_selector_matches(f->fields, o)) return false;
     return !f->labels || selector_matches(f->labels, object_labels(o));
 }

@@ -10,10 +10,15 @@ struct request;
 struct filter {
     struct selector *labels;       /* The label selector, or NULL to match all objects. */
     struct field_selector *fields; /* The field selector, or NULL to match all objects. */
+    /* Unchanged built-in CRDs do not match. After an uninstall, Helm 4 waits until the chart's CRDs are gone, and would
+     * take the restored built-in ones for them. */
+    bool hides_placeholders;
 };
 /* Parses ?labelSelector= and ?fieldSelector=. If either is invalid, it responds with 400 and returns false. */
 bool filter_parse(struct request *r, struct filter *out);
 void filter_free(struct filter *f);
+/* Returns whether there can be objects that do not match. */
+bool filter_selects(const struct filter *f);
 bool filter_matches(const struct filter *f, const struct object *o);
 /* Returns the only name that the filter can match, which lets the caller read one object instead of all. The result has
  * p == NULL if the filter does not require a name. */

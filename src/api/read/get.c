@@ -55,7 +55,7 @@ void serve_get(struct request *r)
     uint64_t version;
     if (!list_version(r, &version)) return;
     const struct kind *defined = placeholder_crd_kind(r, r->route.name);
-    if (defined && str_starts(http_header(r->x, "User-Agent"), "Helm/"))
+    if (defined && placeholder_crd_is_hidden_from(r))
         fetch_start(r, defined, (struct str){0}, (struct str){0}, FRESH_LINEARIZABLE,
                     get_crd_for_helm);
     else

@@ -163,6 +163,7 @@ static bool list_matches(struct listing *l, const struct request *r, const struc
 {
     /* A snapshot that was read from the log contains all namespaces. */
     if (r->route.ns.p && !str_eq(istr_str(o->id->ns), r->route.ns)) return false;
+    if (l->filter.hides_placeholders) return filter_matches(&l->filter, o);
     if (l->filter.labels && o->body != l->labelled) {
         /* Adjacent objects usually share their body. */
         l->labelled = o->body;
@@ -196,7 +197,7 @@ static void list_begin(struct request *r, struct listing *l)
         token = continue_token_encode(&(struct continue_token){
             l->listed, istr_str(last->id->ns), object_name(last), list_token_expiry(r, l)});
         head.next = token;
-        if (!l->converted && !l->filter.labels && !l->filter.fields && !s->ns == !r->route.ns.p)
+        if (!l->converted && !filter_selects(&l->filter) && !s->ns == !r->route.ns.p)
             head.remaining = (int64_t)(s->count - l->next);
         if (!l->converted) snapshots_keep(r->api->snapshots, s, uv_now(r->api->options.loop));
     }
@@ -245,7 +246,7 @@ static void list_convert(struct request *r, struct listing *l)
     struct snapshot *s = l->snapshot;
     size_t rest = s->count - l->next, count = 0;
     bool paged = l->limit && l->limit < rest;
-    size_t most = paged && !l->filter.labels && !l->filter.fields ? l->limit + 1 : rest;
+    size_t most = paged && !filter_selects(&l->filter) ? l->limit + 1 : rest;
     mem_auto struct object **objects = mem_alloc((most + 1) * sizeof(struct object *));
     for (size_t i = l->next; i < s->count && count < most; i++)
         if (!r->route.ns.p || str_eq(istr_str(s->objects[i]->id->ns), r->route.ns))

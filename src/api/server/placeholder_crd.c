@@ -5,6 +5,11 @@
 /* The only field manager of a built-in CRD (tools/custom_kinds.py). Any write by a client adds another. */
 #define BUILT_IN_MANAGER "logship"
 
+bool placeholder_crd_is_hidden_from(const struct request *r)
+{
+    return r->route.kind == kind_crd && str_starts(http_header(r->x, "User-Agent"), "Helm/");
+}
+
 const struct kind *placeholder_crd_kind(const struct request *r, struct str name)
 {
     bool is_candidate = r->route.kind == kind_crd && !r->route.sub &&
@@ -25,7 +30,8 @@ bool placeholder_crd_is_unused(const struct fetch *objects)
 bool placeholder_crd_is_unchanged(const struct object *crd)
 {
     struct mp managers = doc_path(crd->body, "metadata.managedFields");
-    return !crd->deleted_s && object_generation(crd) == 1 && managers.count == 1 &&
+    return str_ends(object_name(crd), "." GATEWAY_GROUP) && !crd->deleted_s &&
+           object_generation(crd) == 1 && managers.count == 1 &&
            mp_is(mp_get(mp_at(managers, 0), "manager"), BUILT_IN_MANAGER);
 }
 

@@ -8,6 +8,8 @@
 
 #include "api/server/core_access.h"
 
+/* Returns whether the request is for CRDs and comes from Helm. */
+bool placeholder_crd_is_hidden_from(const struct request *r);
 /* If the request is about CRDs and `name` may be that of a built-in one, returns the kind that it defines. */
 const struct kind *placeholder_crd_kind(const struct request *r, struct str name);
 /* Returns whether a fetch of all objects of that kind found none that a user has created. */

@@ -113,7 +113,7 @@ void watch_backlog_add(struct watch *w, const struct feed_change *c)
     struct object *any = c->after ? c->after : c->before;
     if (w->failed || (any && !watch_is_about(w, any))) return;
     /* Only selectors need the version before the change, so it is not converted for a watch without them. */
-    bool selects = w->filter.labels || w->filter.fields;
+    bool selects = filter_selects(&w->filter);
     struct object *before = c->before && !selects ? any : c->before;
     mem_grow(b->items, b->count, b->cap, 4);
     b->items[b->count++] =
