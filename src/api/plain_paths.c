@@ -31,6 +31,7 @@ const struct plain_path plain_paths[] = {
     {.path = "/openapi/v3", .serve = merged_openapi_v3},
     {.path = "/openapi/v3/", .serve = merged_openapi_v3_document},
     {.path = "/metrics", .serve = serve_metrics},
+    {.path = "/metrics/slis", .serve = serve_probe_metrics},
     {.path = "/.well-known/openid-configuration", .serve = openid_configuration, .grantable = true},
     {.path = "/openid/v1/jwks", .serve = openid_keys, .grantable = true},
 

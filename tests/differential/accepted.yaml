@@ -253,7 +253,7 @@
   seen:
     - {scenario: "*", path: "body.columnDefinitions[*].description"}
 
-- what: "`/statusz`, `/flagz`, `/metrics/slis`, `/logs`"
+- what: "`/statusz`, `/flagz`, `/logs`"
   group: deliberate
   logship: Not served; use [`logship status`](../operations/troubleshooting.md)
   reason: They expose kube-apiserver internals

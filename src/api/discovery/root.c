@@ -32,9 +32,9 @@ static void root_put_groups(struct request *r, struct record_list *paths)
 void serve_root(struct request *r)
 {
     static const char *const plain[] = {
-        "/healthz",    "/healthz/etcd", "/healthz/ping", "/livez",      "/livez/etcd",
-        "/livez/ping", "/metrics",      "/openapi/v2",   "/openapi/v3", "/openid/v1/jwks",
-        "/readyz",     "/readyz/etcd",  "/readyz/ping",  "/version"};
+        "/healthz",        "/healthz/etcd", "/healthz/ping", "/livez",       "/livez/etcd",
+        "/livez/ping",     "/metrics",      "/metrics/slis", "/openapi/v2",  "/openapi/v3",
+        "/openid/v1/jwks", "/readyz",       "/readyz/etcd",  "/readyz/ping", "/version"};
     buf_auto struct buf json = BUF_INIT;
     record_list_auto struct record_list paths = {0};
     root_put(&paths, "/.well-known/openid-configuration");

@@ -10,6 +10,7 @@ void health_live(struct request *r);
 void health_ready(struct request *r);
 void health_version(struct request *r);
 void serve_metrics(struct request *r);
+void serve_probe_metrics(struct request *r);
 void logship_digest(struct request *r);
 void logship_status(struct request *r);
 

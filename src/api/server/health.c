@@ -1,7 +1,9 @@
 /* Serves /version and the probes /healthz, /livez and /readyz. */
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
+#include "api/server/probe_metrics.h"
 #include "api/server/reply.h"
+#include "api/server/request_metrics.h"
 #include "base/mem.h"
 #include "proto/record/record.h"
 #include "proto/schema/kubernetes_version.h"
@@ -41,7 +43,7 @@ void health_version(struct request *r)
 }
 
 struct health_check {
-    const char *name;
+    enum probe_check id;
     const char *failure; /* Why the check fails, or NULL if it passes. */
 };
 
@@ -66,7 +68,7 @@ static bool health_excluded(struct request *r, const struct health_check *c)
 {
     struct str name;
     for (unsigned i = 0; (name = http_param_at(r->x, "exclude", i)).p; i++)
-        if (str_is(name, c->name)) return true;
+        if (str_is(name, probe_check_names[c->id])) return true;
     return false;
 }
 
@@ -75,18 +77,21 @@ static void health_reply(struct request *r, const struct health_check *checks, u
 {
     bool failed = false;
     buf_auto struct buf text = BUF_INIT;
+    struct str path = http_path(r->x); /* For example, "/readyz". */
     for (unsigned i = 0; i < count; i++) {
         const struct health_check *c = &checks[i];
+        const char *name = probe_check_names[c->id];
         bool excluded = health_excluded(r, c);
         if (excluded)
-            buf_printf(&text, "[+]%s excluded: ok\n", c->name);
+            buf_printf(&text, "[+]%s excluded: ok\n", name);
         else if (c->failure)
-            buf_printf(&text, "[-]%s failed: %s\n", c->name, c->failure);
+            buf_printf(&text, "[-]%s failed: %s\n", name, c->failure);
         else
-            buf_printf(&text, "[+]%s ok\n", c->name);
+            buf_printf(&text, "[+]%s ok\n", name);
+        if (!excluded)
+            probe_metrics_add(request_metrics_probes(r->api->metrics), path, c->id, !c->failure);
         failed = failed || (c->failure && !excluded);
     }
-    struct str path = http_path(r->x); /* For example, "/readyz". */
     buf_printf(&text, "%.*s check %s\n", (int)path.n - 1, path.p + 1, failed ? "failed" : "passed");
     bool all = failed || http_param(r->x, "verbose").p;
     reply_text(r, failed ? 500 : 200, all ? text.data : "ok");
@@ -109,13 +114,13 @@ static void health_answer(struct request *r, bool quorum, bool bootstrapped,
     struct gate *gate = r->api->options.gate;
     bool is_behind = gate_is_behind(gate);
     const struct health_check checks[] = {
-        {.name = "ping", .failure = NULL},
-        {.name = "etcd",
+        {.id = CHECK_PING, .failure = NULL},
+        {.id = CHECK_ETCD,
          .failure = is_behind                 ? "this follower is too far behind the leading site"
                     : quorum || gate->follows ? NULL
                                               : "no leader confirms reads"},
-        {.name = "masters-agree", .failure = health_problem},
-        {.name = "poststarthook/bootstrap-controller",
+        {.id = CHECK_MASTERS_AGREE, .failure = health_problem},
+        {.id = CHECK_BOOTSTRAP,
          .failure = !quorum || bootstrapped ? NULL : "the first objects are being made"},
     };
     enum { COUNT = COUNT_OF(checks) };
@@ -125,7 +130,7 @@ static void health_answer(struct request *r, bool quorum, bool bootstrapped,
         return;
     }
     for (unsigned i = 0; i < COUNT; i++)
-        if (str_is(wanted, checks[i].name)) {
+        if (str_is(wanted, probe_check_names[checks[i].id])) {
             health_reply_one(r, &checks[i]);
             return;
         }
@@ -173,7 +178,7 @@ static void health_not_serving(struct request *r, struct fetch *f)
 
 void health_ready(struct request *r)
 {
-    static const struct health_check shutdown = {"shutdown", "this master is stopping"};
+    static const struct health_check shutdown = {CHECK_SHUTDOWN, "this master is stopping"};
     if (r->api->draining && !health_check_name(r).n && !health_excluded(r, &shutdown)) {
         health_reply(r, &shutdown, 1);
         return;
@@ -190,5 +195,5 @@ void health_ready(struct request *r)
 
 void health_live(struct request *r)
 {
-    health_reply(r, (struct health_check[]){{.name = "ping", .failure = NULL}}, 1);
+    health_reply(r, (struct health_check[]){{.id = CHECK_PING, .failure = NULL}}, 1);
 }

@@ -1,8 +1,9 @@
-/* Serves /metrics in the Prometheus text format, with the metric names that Kubernetes dashboards use. */
+/* Serves /metrics and /metrics/slis in the Prometheus text format, with the metric names that Kubernetes dashboards use. */
 #include "api/audit/audit_trail.h"
 #include "api/server/cluster_health.h"
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
+#include "api/server/probe_metrics.h"
 #include "api/server/reply.h"
 #include "api/server/request_metrics.h"
 #include "base/clock.h"
@@ -51,8 +52,9 @@ static void metrics_on_core(struct gate_query *a, struct system *s)
     }
 }
 
-/* Appends the process metrics that the Prometheus client libraries export. */
-static void metrics_put_process(int64_t now_s, struct buf *out)
+/* Appends the process metrics that the Prometheus client libraries export: the start time, and also the CPU time and
+ * memory if `with_usage` is set. */
+static void metrics_put_process(int64_t now_s, bool with_usage, struct buf *out)
 {
     enum { FIRST = 3, USER = 14, SYSTEM = 15, START = 22, RESIDENT = 24 };
     char line[1024];
@@ -70,12 +72,13 @@ static void metrics_put_process(int64_t now_s, struct buf *out)
         if (str_to_u64(word, &value)) values[at] = value;
     }
     double tick = (double)sysconf(_SC_CLK_TCK), booted = (double)(now_s - clock_uptime_s());
+    metric_put(out, "process_start_time_seconds", "gauge", "When the process began (Unix time).",
+               booted + (double)values[START] / tick);
+    if (!with_usage) return;
     metric_put(out, "process_cpu_seconds_total", "counter", "User and system time spent.",
                (double)(values[USER] + values[SYSTEM]) / tick);
     metric_put(out, "process_resident_memory_bytes", "gauge", "Resident memory.",
                (double)values[RESIDENT] * (double)sysconf(_SC_PAGESIZE));
-    metric_put(out, "process_start_time_seconds", "gauge", "When the process began (Unix time).",
-               booted + (double)values[START] / tick);
 }
 
 static void metrics_put_disk(struct buf *out, const struct gate_status *s)
@@ -133,6 +136,12 @@ static void metrics_put_health_problems(struct buf *out, const struct gate_statu
                cluster_health_put(s, &lines));
 }
 
+static void metrics_reply(struct request *r, const struct buf *text)
+{
+    http_reply(r->x, 200, "text/plain; version=0.0.4; charset=utf-8", reply_headers(r), text->data,
+               text->len);
+}
+
 static void metrics_done(struct gate_query *a, int status)
 {
     struct metrics *m = container_of(a, struct metrics, query);
@@ -160,11 +169,10 @@ static void metrics_done(struct gate_query *a, int status)
         metrics_put_clocks(out, &m->info);
         metrics_put_certificates(out, &m->info);
         metrics_put_health_problems(out, &m->info);
-        metrics_put_process(gate_wall_s(r->api->options.gate), out);
+        metrics_put_process(gate_wall_s(r->api->options.gate), true, out);
         request_metrics_put(r->api->metrics, out);
         if (r->api->options.audit_trail) audit_trail_put_metrics(r->api->options.audit_trail, out);
-        http_reply(r->x, 200, "text/plain; version=0.0.4; charset=utf-8", reply_headers(r),
-                   out->data, out->len);
+        metrics_reply(r, out);
     }
     buf_free(out);
     gate_status_free(&m->info);
@@ -179,4 +187,13 @@ void serve_metrics(struct request *r)
     m->request = request_ref(r);
     m->query = (struct gate_query){.on_core = metrics_on_core, .done = metrics_done};
     api_query(r->api, &m->query, FRESH_ANY);
+}
+
+/* Collectors scrape this path every few seconds, so it does not involve the core thread. */
+void serve_probe_metrics(struct request *r)
+{
+    buf_auto struct buf text = BUF_INIT;
+    probe_metrics_put(request_metrics_probes(r->api->metrics), &text);
+    metrics_put_process(gate_wall_s(r->api->options.gate), false, &text);
+    metrics_reply(r, &text);
 }

@@ -1,5 +1,6 @@
 #include "api/server/request_metrics.h"
 
+#include "api/server/probe_metrics.h"
 #include "api/server/request.h"
 #include "base/clock.h"
 #include "base/hash.h"
@@ -45,6 +46,7 @@ struct request_metrics {
     struct series others;
     struct histogram certificates;
     atomic_uint reading, changing;
+    struct probe_metrics probes;
 };
 
 /* The bucket bounds that Kubernetes uses, from half an hour to a year. */
@@ -68,6 +70,11 @@ void request_metrics_free(struct request_metrics *m)
     for (unsigned i = 0; i < SLOTS; i++) mem_free(atomic_load(&m->slots[i]));
     pthread_mutex_destroy(&m->adding);
     mem_free(m);
+}
+
+struct probe_metrics *request_metrics_probes(struct request_metrics *m)
+{
+    return &m->probes;
 }
 
 /* --- counting --- */

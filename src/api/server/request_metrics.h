@@ -9,11 +9,14 @@
 
 #include <stdbool.h>
 
+struct probe_metrics;
 struct request;
 struct request_metrics;
 
 struct request_metrics *request_metrics_new(void);
 void request_metrics_free(struct request_metrics *m); /* Frees the metrics. `m` may be NULL. */
+/* Returns the results of the health probes, which all API instances of a master share as well. */
+struct probe_metrics *request_metrics_probes(struct request_metrics *m);
 
 /* Returns the request's verb, and its resource or its row in the table of paths. r->x must be set. */
 struct activity request_activity(struct request *r);
