@@ -68,15 +68,18 @@ static void at_once_place(struct pod_placer *hook, struct command *c, struct eve
 {
     struct scheduler *s = container_of(hook, struct scheduler, at_once.hook);
     if (!s->subscriber.leads || s->subscriber.behind) return;
+    uint64_t began_ms = controller_now_ms(s->system);
     istr node = find_node(s, placer_view(&s->placer, c->ns, created->body));
     if (!node) return;
+    histogram_add(&s->counts.searches, controller_now_ms(s->system) - began_ms);
     created->body = pod_with_topology(s->at_once.world, created->body, node);
     struct placement *p = c->placement = mem_new(struct placement);
     /* The pod's revision is not known yet, so use an order number that no real pod has. */
     *p = (struct placement){.command = c,
                             .body = doc_ref(created->body),
                             .node = node,
-                            .order = INT64_MAX - s->at_once.count++};
+                            .order = INT64_MAX - s->at_once.count++,
+                            .began_ms = began_ms};
     list_push(&s->at_once.under_way, &p->link);
     struct resident one = placement_resident(s, p);
     preemption_add(&s->preemption, node, &one);
@@ -102,8 +105,11 @@ void at_once_created(struct scheduler *s, const struct object *pod)
 {
     if (list_empty(&s->at_once.under_way)) return;
     struct placement *first = container_of(s->at_once.under_way.next, struct placement, link);
-    if (first->command->ns == pod->id->ns && str_is(object_name(pod), first->command->name))
-        placement_end(s, first);
+    if (first->command->ns != pod->id->ns || !str_is(object_name(pod), first->command->name))
+        return;
+    histogram_add(&s->counts.attempts[ATTEMPT_SCHEDULED],
+                  controller_now_ms(s->system) - first->began_ms);
+    placement_end(s, first);
 }
 
 void at_once_start(struct scheduler *s)

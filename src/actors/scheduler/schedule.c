@@ -40,6 +40,8 @@ static void bind_answered(struct command *c, const struct result *r)
     struct pending *p = queue_find(&s->queue, &c->uid);
     s->counts.refused++;
     if (!p || !p->assumed) return;
+    histogram_add(&s->counts.attempts[ATTEMPT_ERROR],
+                  controller_now_ms(s->system) - p->attempt_began_ms);
     pending_unassume(s, p);
     queue_retry_at(&s->queue, p, controller_now_ms(s->system) + ((uint64_t)WAIT_MS << p->refusals));
     if (result_calls_for_backoff(r) && p->refusals < WAIT_DOUBLINGS) p->refusals++;
@@ -50,6 +52,7 @@ void pod_bind(struct scheduler *s, struct pending *p, istr node)
     queue_leave(&s->queue, p);
     pending_unnominate(s, p);
     pending_assume(s, p, node);
+    p->attempt_began_ms = s->counts.attempt_began_ms;
     if (!p->with_claims || !pod_claims_volumes(s, p)) pod_send_binding(s, p);
 }
 
@@ -70,6 +73,9 @@ void pod_send_binding(struct scheduler *s, struct pending *p)
  * The group stays ready if an index is not up to date yet. Returns the number of commands sent. */
 static unsigned pod_schedule(struct scheduler *s, struct pending *p)
 {
+    struct scheduler_counts *counts = &s->counts;
+    if (!counts->is_searching) counts->attempt_began_ms = controller_now_ms(s->system);
+    counts->is_searching = false;
     if (p->nominated) return evict_again(s, p);
     /* The pod moved to another group, which may not be next in line. */
     if (pending_reevaluate(s, p)) return 0;
@@ -80,7 +86,9 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     int64_t index = -1;
     if (!tried || placer_may_fit_now(&s->placer, pod, since))
         index = placer_try_best(&s->placer, pod);
-    if (index == PLACER_UNFINISHED) return 0;
+    counts->is_searching = index == PLACER_UNFINISHED;
+    if (counts->is_searching) return 0;
+    histogram_add(&counts->searches, controller_now_ms(s->system) - counts->attempt_began_ms);
     bool may = index < 0 && system_has_feature(s->system, FEATURE_NOMINATION) &&
                preemption_possible(&s->preemption, pod) &&
                (!tried || preemption_may_help_now(&s->preemption, pod, since));
@@ -93,7 +101,9 @@ static unsigned pod_schedule(struct scheduler *s, struct pending *p)
     }
     unsigned sent = may ? evict_for(s, p) : 0;
     if (sent) return sent;
-    s->counts.unschedulable++;
+    counts->unschedulable++;
+    histogram_add(&counts->attempts[ATTEMPT_UNSCHEDULABLE],
+                  controller_now_ms(s->system) - counts->attempt_began_ms);
     queue_block(&s->queue, group);
     report_queue_group(s, group);
     return evict_holder(s, p);
@@ -140,6 +150,8 @@ void schedule_turn(struct subscriber *sub, uint64_t now_ms)
     schedule_retry(s, now_ms);
     schedule_wake(s);
     coverage_turn(s);
+    /* A search is abandoned if its pods have been deleted. */
+    if (!queue_first(&s->queue)) s->counts.is_searching = false;
     while (left && !s->is_waking && s->placer.work < before + allowed &&
            (p = queue_first(&s->queue))) {
         uint64_t examined = s->placer.work++;

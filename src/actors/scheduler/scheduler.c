@@ -94,6 +94,14 @@ static void pod_pend(struct scheduler *s, const struct object *pod)
     pending_enter(s, p, pod);
 }
 
+static void pod_time_binding(struct scheduler *s, const struct pending *p)
+{
+    uint64_t now_ms = controller_now_ms(s->system);
+    histogram_add(&s->counts.times, now_ms - p->arrived_ms);
+    if (p->assumed)
+        histogram_add(&s->counts.attempts[ATTEMPT_SCHEDULED], now_ms - p->attempt_began_ms);
+}
+
 static void pod_changed(struct scheduler *s, const struct object *before, struct object *after)
 {
     bool did = pod_counts(before), does = pod_counts(after);
@@ -102,8 +110,7 @@ static void pod_changed(struct scheduler *s, const struct object *before, struct
         assert(known);
         struct pending *p = queue_find(&s->queue, &known->id->uid);
         bool wants = pod_wants_node(s, after);
-        if (p && after && after->node)
-            histogram_add(&s->counts.times, controller_now_ms(s->system) - p->arrived_ms);
+        if (p && after && after->node) pod_time_binding(s, p);
         if (p && !wants)
             pending_forget(s, p);
         else if (p)
@@ -190,7 +197,8 @@ struct scheduler *scheduler_start(struct system *system, enum scoring_strategy s
 {
     struct scheduler *s = mem_new(struct scheduler);
     s->system = system;
-    s->counts.times.scale = &histogram_waits;
+    s->counts.times.scale = s->counts.searches.scale = &histogram_waits;
+    for (unsigned i = 0; i < ATTEMPT_RESULTS; i++) s->counts.attempts[i].scale = &histogram_waits;
     s->work = schedule_rate;
     s->commands = report_rate;
     s->who = istr_of("system:kube-scheduler");

@@ -21,11 +21,18 @@
 #include "base/histogram.h"
 #include "base/rate_limit.h"
 
+enum attempt_result { ATTEMPT_SCHEDULED, ATTEMPT_UNSCHEDULABLE, ATTEMPT_ERROR, ATTEMPT_RESULTS };
+
 /* The counters that scheduler_metrics.c exports. */
 struct scheduler_counts {
     /* Scheduling attempts by outcome. A failed attempt counts once for a whole group of equivalent pods. */
     uint64_t bound, refused, unschedulable;
     struct histogram times; /* The time from a pod's arrival to its binding. */
+    /* The time of each search for a node, and of each whole attempt, which includes the binding. */
+    struct histogram searches, attempts[ATTEMPT_RESULTS];
+    /* The start of the current attempt, whose search may take several turns if `is_searching` is set. */
+    uint64_t attempt_began_ms;
+    bool is_searching;
 };
 
 /* A node reservation for a pod that is placed while it is being created. It lasts until the creation event is folded or
@@ -36,6 +43,7 @@ struct placement {
     struct doc *body;
     istr node;
     uint64_t order;
+    uint64_t began_ms; /* The time at which the search for the node began. */
 };
 
 struct at_once {

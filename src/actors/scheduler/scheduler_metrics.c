@@ -1,6 +1,7 @@
 /* Exports the scheduler's metrics under the names that Kubernetes dashboards expect. */
 #include "actors/scheduler/scheduler_internal.h"
 
+#include "base/mem.h"
 #include "base/metric_text.h"
 
 #include <inttypes.h>
@@ -30,22 +31,42 @@ static void put_pending(const struct scheduler *s, struct buf *out)
     buf_printf(out, "%s{queue=\"unschedulable\"} %zu\n", name, blocked);
 }
 
+static const char *const result_names[ATTEMPT_RESULTS] = {[ATTEMPT_SCHEDULED] = "scheduled",
+                                                          [ATTEMPT_UNSCHEDULABLE] = "unschedulable",
+                                                          [ATTEMPT_ERROR] = "error"};
+
+static void put_durations(const struct scheduler_counts *counts, struct buf *out)
+{
+    static const char pods[] = "scheduler_pod_scheduling_duration_seconds",
+                      sli[] = "scheduler_pod_scheduling_sli_duration_seconds",
+                      searches[] = "scheduler_scheduling_algorithm_duration_seconds",
+                      attempts[] = "scheduler_scheduling_attempt_duration_seconds";
+    metric_begin(out, pods, "histogram", "From the arrival of a pod until it has a node.");
+    metric_put_histogram(out, pods, "", &counts->times);
+    /* A pod with scheduling gates arrives only when they are removed, as Kubernetes' SLI requires. */
+    metric_begin(out, sli, "histogram", "The same, under the name that Kubernetes uses today.");
+    metric_put_histogram(out, sli, "", &counts->times);
+    metric_begin(out, searches, "histogram", "The time of each search for a node.");
+    metric_put_histogram(out, searches, "", &counts->searches);
+    metric_begin(out, attempts, "histogram", "The time of each attempt, including the binding.");
+    for (unsigned i = 0; i < ATTEMPT_RESULTS; i++) {
+        mem_auto char *labels =
+            mem_printf("profile=\"default-scheduler\",result=\"%s\"", result_names[i]);
+        metric_put_histogram(out, attempts, labels, &counts->attempts[i]);
+    }
+}
+
 void scheduler_put_metrics(const struct scheduler *s, struct buf *out)
 {
-    static const char name[] = "scheduler_schedule_attempts_total",
-                      times[] = "scheduler_pod_scheduling_duration_seconds";
-    const struct {
-        const char *result;
-        uint64_t count;
-    } attempts[] = {{.result = "scheduled", .count = s->counts.bound},
-                    {.result = "unschedulable", .count = s->counts.unschedulable},
-                    {.result = "error", .count = s->counts.refused}};
+    static const char name[] = "scheduler_schedule_attempts_total";
+    const uint64_t attempts[ATTEMPT_RESULTS] = {[ATTEMPT_SCHEDULED] = s->counts.bound,
+                                                [ATTEMPT_UNSCHEDULABLE] = s->counts.unschedulable,
+                                                [ATTEMPT_ERROR] = s->counts.refused};
     put_pending(s, out);
     metric_begin(out, name, "counter",
                  "Attempts to give a pod a node; one that fails counts for all pods like it.");
     for (size_t i = 0; i < COUNT_OF(attempts); i++)
         buf_printf(out, "%s{profile=\"default-scheduler\",result=\"%s\"} %" PRIu64 "\n", name,
-                   attempts[i].result, attempts[i].count);
-    metric_begin(out, times, "histogram", "From the arrival of a pod until it has a node.");
-    metric_put_histogram(out, times, "", &s->counts.times);
+                   result_names[i], attempts[i]);
+    put_durations(&s->counts, out);
 }

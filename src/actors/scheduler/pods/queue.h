@@ -72,7 +72,8 @@ struct pending {
     uint32_t refusals; /* The number of times that admission has rejected the pod's binding. */
     uint64_t
         due_ms; /* The time at which a pod in queue.later or queue.claiming is checked again. */
-    uint64_t arrived_ms; /* The time at which this leader first saw the pod. */
+    uint64_t arrived_ms;       /* The time at which this leader first saw the pod. */
+    uint64_t attempt_began_ms; /* The start of the attempt that chose `assumed`. */
 };
 
 struct queue {
