@@ -3,6 +3,11 @@
 #include "actors/system/gate.h"
 #include "base/mem.h"
 #include "kube/aggregation/api_service.h"
+#include "proto/object/condition.h"
+
+const char *const api_service_outage_reasons[OUTAGE_REASONS] = {
+    "ServiceNotFound",  "ServicePortError",     "EndpointsNotFound",
+    "MissingEndpoints", "FailedDiscoveryCheck", "UnknownReason"};
 
 struct api_services {
     const struct gate *gate;
@@ -68,6 +73,14 @@ static bool services_search(const struct api_services *t, struct str group, stru
     return low < t->count && service_order(t->all[low], group, version) == 0;
 }
 
+static void service_count_outage(struct api_service *s)
+{
+    struct mp reason = mp_get(status_condition(s->object->status, "Available"), "reason");
+    unsigned i = 0;
+    while (i + 1 < OUTAGE_REASONS && !mp_is(reason, api_service_outage_reasons[i])) i++;
+    s->outages[i]++;
+}
+
 /* Adds, updates or removes a service. The group and version come from the APIService's name, which is VERSION.GROUP. */
 static void services_change(struct api_services *t, struct object *o, bool exists)
 {
@@ -100,7 +113,9 @@ static void services_change(struct api_services *t, struct object *o, bool exist
     s->object = o;
     s->group_priority = (int)mp_i64(mp_get(spec, "groupPriorityMinimum"), 0);
     s->version_priority = (int)mp_i64(mp_get(spec, "versionPriority"), 0);
+    bool was_available = s->available;
     s->available = api_service_is_available(o);
+    if (was_available && !s->available) service_count_outage(s);
     for (int i = 0; i < SERVICE_DOCUMENTS; i++) s->copies[i].asked_ms = 0;
 }
 

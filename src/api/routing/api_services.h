@@ -29,12 +29,17 @@ struct service_copy {
     bool asking;
 };
 
+/* The reasons of an Available condition that is false. The last one stands for all others. */
+enum { OUTAGE_REASONS = 6 };
+extern const char *const api_service_outage_reasons[OUTAGE_REASONS];
+
 struct api_service {
     unsigned refs;
     struct object *object;
     char *group, *version;
     int group_priority, version_priority;
     bool available;
+    uint64_t outages[OUTAGE_REASONS]; /* How often the service has become unavailable, by reason. */
     struct service_copy copies[SERVICE_DOCUMENTS];
 };
 struct api_service *api_service_ref(struct api_service *s);

@@ -1,5 +1,6 @@
-/* Serves /metrics and /metrics/slis in the Prometheus text format, with the metric names that Kubernetes dashboards use. */
+/* Serves /metrics and /metrics/slis in the Prometheus text format, with the metric names that Kubernetes uses. */
 #include "api/audit/audit_trail.h"
+#include "api/routing/api_services.h"
 #include "api/server/cluster_health.h"
 #include "api/server/core_access.h"
 #include "api/server/handlers.h"
@@ -136,6 +137,25 @@ static void metrics_put_health_problems(struct buf *out, const struct gate_statu
                cluster_health_put(s, &lines));
 }
 
+static void metrics_put_aggregated_apis(const struct api_services *all, struct buf *out)
+{
+    static const char down[] = "aggregator_unavailable_apiservice",
+                      outages[] = "aggregator_unavailable_apiservice_total";
+    metric_begin(out, down, "gauge", "1 for each aggregated API that is not available, or else 0.");
+    for (size_t i = 0; i < api_services_count(all); i++) {
+        const struct api_service *s = api_services_at(all, i);
+        buf_printf(out, "%s{name=\"%s\"} %d\n", down, s->object->id->name, !s->available);
+    }
+    metric_begin(out, outages, "counter", "How often each of them has become unavailable.");
+    for (size_t i = 0; i < api_services_count(all); i++) {
+        const struct api_service *s = api_services_at(all, i);
+        for (unsigned k = 0; k < OUTAGE_REASONS; k++)
+            if (s->outages[k])
+                buf_printf(out, "%s{name=\"%s\",reason=\"%s\"} %" PRIu64 "\n", outages,
+                           s->object->id->name, api_service_outage_reasons[k], s->outages[k]);
+    }
+}
+
 static void metrics_reply(struct request *r, const struct buf *text)
 {
     http_reply(r->x, 200, "text/plain; version=0.0.4; charset=utf-8", reply_headers(r), text->data,
@@ -171,6 +191,7 @@ static void metrics_done(struct gate_query *a, int status)
         metrics_put_health_problems(out, &m->info);
         metrics_put_process(gate_wall_s(r->api->options.gate), true, out);
         request_metrics_put(r->api->metrics, out);
+        metrics_put_aggregated_apis(r->api->api_services, out);
         if (r->api->options.audit_trail) audit_trail_put_metrics(r->api->options.audit_trail, out);
         metrics_reply(r, out);
     }
