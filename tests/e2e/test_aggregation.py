@@ -1,5 +1,6 @@
 """Aggregated APIs: requests, discovery and OpenAPI through the masters, and autoscalers that ask them for metrics."""
 import json
+import re
 import tempfile
 import time
 
@@ -69,6 +70,24 @@ class Aggregation(ClusterTest):
         self.register("gone.example.com", "v1", service="gone", reason="ServiceNotFound")
         advised(self.cluster, "REPAIR_API_SERVICE", "v1.gone.example.com .* is not present").follow("kubectl delete")
         until_well(self.cluster)
+
+    def test_an_outage_shows_in_the_metrics_but_is_no_error_of_the_master(self):
+        def metrics():
+            return self.cluster.get("/metrics")
+
+        name = f"v3.{GROUP}"
+        self.remove_later(name)
+        self.register(GROUP, "v3", versionPriority=5)
+        eventually(lambda: f'aggregator_unavailable_apiservice{{name="{name}"}} 0\n' in metrics())
+        self.register(GROUP, "v3", service="lost", reason="ServiceNotFound", versionPriority=5)
+        eventually(lambda: f'aggregator_unavailable_apiservice{{name="{name}"}} 1\n' in metrics())
+        self.assertIn(f'aggregator_unavailable_apiservice_total{{name="{name}",reason="ServiceNotFound"}} 1\n',
+                      metrics())
+        errors = r'apiserver_request_total.*code="503".*'
+        before = re.findall(errors, metrics())
+        self.assertEqual(self.cluster.call("GET", f"/apis/{GROUP}/v3/notes")[0], 503)
+        eventually(lambda: 'apiserver_request_terminations_total{component="aggregator",code="503"} ' in metrics())
+        self.assertEqual(re.findall(errors, metrics()), before)
 
     def test_roles_decide_first(self):
         ann = {"Impersonate-User": "ann", "Impersonate-Extra-Example.com%2fteam": "blue"}

@@ -1,5 +1,6 @@
 """Admission webhooks: what they refuse, change and see, and a cluster whose webhook does not answer."""
 import json
+import re
 import socket
 import time
 
@@ -192,8 +193,16 @@ class Webhooks(ClusterTest):
         self.register("Validating", server.webhook("slow", timeoutSeconds=1, objectSelector=selector))
         slow = config_map("slow")
         slow["metadata"]["labels"] = {"slow": "yes"}
+
+        def seconds_outside_the_sli():
+            text = self.cluster.get("/metrics")
+            sums = r'_duration_seconds_sum{verb="POST".*"configmaps".* (.*)'
+            whole, sli = (sum(map(float, re.findall(name + sums, text))) for name in ("_request", "_request_sli"))
+            return round(whole - sli, 6)
+        before = seconds_outside_the_sli()
         status, answer = self.post(slow)
         self.assertEqual(status, 500, answer)
+        eventually(lambda: seconds_outside_the_sli() > before)
         self.assertIn("?timeout=1s\": context deadline exceeded", answer["message"])
         self.assertEqual(self.post(config_map("other"))[0], 201)
         eventually(lambda: len(server.requests("slow")), equals=1)

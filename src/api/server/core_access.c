@@ -161,6 +161,7 @@ void request_pass_notes(struct request *r, const struct doc *notes, struct str n
         mem_auto char *key = mem_strndup(it.key.p, it.key.n);
         request_annotate(r, key, mp_str(it.value));
     }
+    r->excluded_us += (uint64_t)mp_i64(doc_path(notes, "webhookUs"), 0);
     struct mp refusers = doc_path(notes, "refusedBy");
     if (refusers.count && !dry_run && r->api->refused) r->api->refused(r, name, refusers);
 }

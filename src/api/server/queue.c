@@ -28,6 +28,7 @@ static enum flow_class queue_class(struct request *r)
 
 static void queue_refuse(struct request *r)
 {
+    r->is_dropped = true;
     reply_error(r, 429, NULL, "Too many requests, please try again later.");
 }
 
@@ -49,6 +50,7 @@ static bool queue_loop_is_late(const uv_loop_t *loop)
 static void queue_seated(struct flow_ticket *t)
 {
     struct request *r = container_of(t, struct request, seat);
+    request_resume_sli(r);
     if (http_body(r->x).n > QUEUE_LARGE_BODY || queue_loop_is_late(r->api->options.loop))
         request_run_later(r, queue_serve_later);
     else
@@ -82,6 +84,8 @@ static void queue_enter(struct request *r)
         queue_seated(&r->seat);
     else if (verdict == FLOW_REFUSED)
         queue_refuse(r);
+    else
+        request_pause_sli(r);
 }
 
 struct held_request {

@@ -82,6 +82,9 @@ struct request {
     /* The start time, and the in-flight gauge that counts this request (see request_metrics.h). */
     uint64_t began_us;
     atomic_uint *counted;
+    /* The time that the SLI leaves out, and the start of such a period if one is running, or else 0. */
+    uint64_t excluded_us, paused_us;
+    bool is_dropped;    /* Flow control has rejected the request. */
     struct buf headers; /* Additional header lines for the response, such as warnings. */
     /* The duplicate fields in the body, in the format of json_parse_noting. */
     struct buf repeated;

@@ -33,8 +33,9 @@ struct sort {
 struct series {
     uint64_t hash;
     struct sort sort;
-    struct histogram times;
-    atomic_uint_least64_t answers[CODES];
+    struct histogram times, sli_times;
+    atomic_uint_least64_t answers[CODES], dropped;
+    bool is_preset; /* The series is reported before it has counted a request. */
 };
 
 struct request_metrics {
@@ -46,6 +47,8 @@ struct request_metrics {
     struct series others;
     struct histogram certificates;
     atomic_uint reading, changing;
+    /* The requests that could not be passed to an aggregated API server, by the index of their status in `codes`. */
+    atomic_uint_least64_t unforwarded[CODES];
     struct probe_metrics probes;
 };
 
@@ -55,12 +58,34 @@ static const struct histogram_scale certificate_scale = {1,
                                                           172800, 345600, 604800, 2592000, 7776000,
                                                           15552000, 31104000}};
 
+/* The bucket bounds that Kubernetes uses for the SLI. Alerting rules select 1, 5 and 30 seconds. */
+static const struct histogram_scale sli_scale = {
+    1000000, {50000,   100000,   200000,   400000,   600000,   800000,   1000000,
+              1250000, 1500000,  2000000,  3000000,  4000000,  5000000,  6000000,
+              8000000, 10000000, 15000000, 20000000, 30000000, 45000000, 60000000}};
+
+/* The rules for the error budget add up one term for each scope and one for errors, and have no result if a term has no
+ * series. In Kubernetes, the controllers' requests create those series. Logship's controllers make no requests, so
+ * these series exist from the start, with counts of 0. */
+static const struct sort presets[] = {
+    {.verb = "LIST", .scope = "cluster", .version = "v1", .resource = "pods"},
+    {.verb = "LIST", .scope = "namespace", .version = "v1", .resource = "pods"},
+    {.verb = "POST", .scope = "resource", .version = "v1", .resource = "pods"},
+};
+enum { PRESET_CODE = 503 };
+
+static struct series *series_of(struct request_metrics *m, const struct sort *sort,
+                                enum series_origin origin);
+
 struct request_metrics *request_metrics_new(void)
 {
     struct request_metrics *m = mem_new(struct request_metrics);
     pthread_mutex_init(&m->adding, NULL);
     m->others.times.scale = &histogram_requests;
+    m->others.sli_times.scale = &sli_scale;
     m->certificates.scale = &certificate_scale;
+    for (size_t i = 0; i < COUNT_OF(presets); i++)
+        series_of(m, &presets[i], OF_BUILTIN_KIND)->is_preset = true;
     return m;
 }
 
@@ -84,7 +109,7 @@ static const char *verb_of(struct request *r)
     static const char *const methods[] = {"POST", "PUT", "PATCH"};
     struct str method = http_method(r->x);
     bool one = r->route.name.p || r->route.sub || r->route.type != ROUTE_RESOURCE;
-    if (r->route.connect.n) return "CONNECT";
+    if (r->route.connect.n || (r->route.sub && r->route.sub->streams)) return "CONNECT";
     if (str_is(method, "GET") || str_is(method, "HEAD"))
         return r->route.type == ROUTE_RESOURCE && request_watches(r) ? "WATCH"
                : one                                                 ? "GET"
@@ -157,6 +182,7 @@ static struct series *series_of(struct request_metrics *m, const struct sort *so
         s->hash = hash;
         s->sort = *sort;
         s->times.scale = &histogram_requests;
+        s->sli_times.scale = &sli_scale;
         m->counts[origin]++;
         atomic_store_explicit(&m->slots[at], s, memory_order_release);
     }
@@ -186,19 +212,56 @@ void request_unmark_in_flight(struct request *r)
     if (r->counted) atomic_fetch_sub_explicit(r->counted, 1, memory_order_relaxed);
 }
 
+void request_pause_sli(struct request *r)
+{
+    r->paused_us = clock_now_us();
+}
+
+void request_resume_sli(struct request *r)
+{
+    if (r->paused_us) r->excluded_us += clock_now_us() - r->paused_us;
+    r->paused_us = 0;
+}
+
+/* Returns whether the request's duration says how well the API serves. That of a stream depends on its client, and that
+ * of a read of history on how much of the log is replayed. Kubernetes does not time rejected clients either. */
+static bool counts_for_sli(const struct request *r, const struct sort *sort, int code)
+{
+    return r->route.type == ROUTE_RESOURCE && !r->api->live && !r->is_dropped && code != 401 &&
+           code != 403 && strcmp(sort->verb, "WATCH") != 0 && strcmp(sort->verb, "CONNECT") != 0;
+}
+
+/* On a quiet cluster, scrapes would outnumber the requests of real clients and hide their errors. */
+static bool is_scrape(const struct request *r, int code)
+{
+    return code == 200 && r->plain && str_starts(str_of(r->plain->path), "/metrics");
+}
+
 void request_ends(struct request *r)
 {
     struct sort sort;
     unsigned i = 0;
     int code = http_response_status(r->x);
+    while (i + 1 < CODES && codes[i] != code) i++;
+    if (is_scrape(r, code)) return;
+    /* As in Kubernetes, the outage of an aggregated API server is no error of the master. */
+    if (r->route.aggregated && code >= 500) {
+        atomic_fetch_add_explicit(&r->api->metrics->unforwarded[i], 1, memory_order_relaxed);
+        return;
+    }
     sort_of(r, &sort);
     enum series_origin origin = r->route.type == ROUTE_RESOURCE && r->route.kind->custom
                                     ? OF_CUSTOM_RESOURCE
                                     : OF_BUILTIN_KIND;
     struct series *s = series_of(r->api->metrics, &sort, code / 100 == 4 ? OF_REJECTION : origin);
-    while (i + 1 < CODES && codes[i] != code) i++;
+    request_resume_sli(r);
+    uint64_t took_us = clock_now_us() - r->began_us;
     atomic_fetch_add_explicit(&s->answers[i], 1, memory_order_relaxed);
-    histogram_add(&s->times, clock_now_us() - r->began_us);
+    histogram_add(&s->times, took_us);
+    if (r->is_dropped) atomic_fetch_add_explicit(&s->dropped, 1, memory_order_relaxed);
+    /* The commands of one request may have waited for their webhooks at the same time. */
+    uint64_t sli_us = took_us > r->excluded_us ? took_us - r->excluded_us : 0;
+    if (counts_for_sli(r, &sort, code)) histogram_add(&s->sli_times, sli_us);
 }
 
 /* --- output --- */
@@ -217,7 +280,7 @@ static void put_answers(struct series *s, struct buf *labels, struct buf *out)
     put_labels(&s->sort, labels);
     for (unsigned i = 0; i < CODES; i++) {
         uint64_t count = atomic_load_explicit(&s->answers[i], memory_order_relaxed);
-        if (count)
+        if (count || (s->is_preset && codes[i] == PRESET_CODE))
             buf_printf(out, "apiserver_request_total{%s,code=\"%d\"} %" PRIu64 "\n", labels->data,
                        codes[i], count);
     }
@@ -227,6 +290,35 @@ static void put_times(struct series *s, struct buf *labels, struct buf *out)
 {
     put_labels(&s->sort, labels);
     metric_put_histogram(out, "apiserver_request_duration_seconds", labels->data, &s->times);
+}
+
+static void put_sli_times(struct series *s, struct buf *labels, struct buf *out)
+{
+    if (!s->is_preset && !histogram_count(&s->sli_times)) return;
+    put_labels(&s->sort, labels);
+    metric_put_histogram(out, "apiserver_request_sli_duration_seconds", labels->data,
+                         &s->sli_times);
+}
+
+static void put_dropped(struct series *s, struct buf *labels, struct buf *out)
+{
+    uint64_t count = atomic_load_explicit(&s->dropped, memory_order_relaxed);
+    if (!count) return;
+    put_labels(&s->sort, labels);
+    buf_printf(out, "apiserver_request_terminations_total{%s,code=\"429\"} %" PRIu64 "\n",
+               labels->data, count);
+}
+
+static void put_unforwarded(struct request_metrics *m, struct buf *out)
+{
+    for (unsigned i = 0; i < CODES; i++) {
+        uint64_t count = atomic_load_explicit(&m->unforwarded[i], memory_order_relaxed);
+        if (count)
+            buf_printf(out,
+                       "apiserver_request_terminations_total{component=\"aggregator\",code=\"%d\"} "
+                       "%" PRIu64 "\n",
+                       codes[i], count);
+    }
 }
 
 static void put_each(struct request_metrics *m,
@@ -251,6 +343,14 @@ void request_metrics_put(struct request_metrics *m, struct buf *out)
         "Time from a request to the end of its answer; of watches and connections, how long "
         "they lasted.");
     put_each(m, put_times, out);
+    metric_begin(out, "apiserver_request_sli_duration_seconds", "histogram",
+                 "Latency of requests for objects, without the time spent waiting for flow control "
+                 "and admission webhooks.");
+    put_each(m, put_sli_times, out);
+    metric_begin(out, "apiserver_request_terminations_total", "counter",
+                 "Requests that flow control rejected, or whose aggregated API was unavailable.");
+    put_each(m, put_dropped, out);
+    put_unforwarded(m, out);
     metric_begin(out, inflight, "gauge", "Requests that are worked on or wait for that.");
     buf_printf(out, "%s{request_kind=\"mutating\"} %u\n", inflight, atomic_load(&m->changing));
     buf_printf(out, "%s{request_kind=\"readOnly\"} %u\n", inflight, atomic_load(&m->reading));

@@ -26,6 +26,10 @@ void request_begins(struct request *r);
  * called. `changes` says that the request is mutating. */
 void request_mark_in_flight(struct request *r, bool changes);
 void request_unmark_in_flight(struct request *r);
+/* As in Kubernetes, the service level indicator (SLI) for latency leaves out the time that is not the master's fault.
+ * These calls mark the wait for a seat, and request_pass_notes adds that for webhooks. Resuming twice is harmless. */
+void request_pause_sli(struct request *r);
+void request_resume_sli(struct request *r);
 /* Records the request's status and duration once it was answered or its client disconnected. r->x must still be set. */
 void request_ends(struct request *r);
 

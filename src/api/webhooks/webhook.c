@@ -281,6 +281,7 @@ int webhook_call(struct webhook *h)
     h->called = true;
     h->unreached = false;
     h->began_us = clock_now_us();
+    if (!h->of->first_call_us) h->of->first_call_us = h->began_us;
     /* A denial is already set if the matchConditions could not be evaluated. */
     if (h->result.http >= 400) return h->result.http;
     if (v->r->dry_run && !bears_dry_run(h)) {

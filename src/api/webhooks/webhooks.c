@@ -2,6 +2,7 @@
 
 #include "api/webhooks/converter.h"
 #include "api/webhooks/webhooks_internal.h"
+#include "base/clock.h"
 #include "base/mem.h"
 #include "proto/object/object_fields.h"
 
@@ -42,11 +43,14 @@ void webhooks_put_metrics(struct webhooks *w, struct buf *out)
 static void admission_call_finish(struct admission_call *v)
 {
     struct review *r = v->r;
-    if (v->warnings.count + v->annotations.count + v->changers.count + v->refusers.count)
+    uint64_t webhook_us = v->first_call_us ? clock_now_us() - v->first_call_us : 0;
+    if (webhook_us ||
+        v->warnings.count + v->annotations.count + v->changers.count + v->refusers.count)
         r->notes =
             RECORD_DOC(FIELD_LIST("warnings", &v->warnings),
                        FIELD_MAP("annotations", FIELD_PAIRS(&v->annotations)),
                        FIELD_LIST("changedBy", &v->changers), FIELD_LIST("refusedBy", &v->refusers),
+                       FIELD_UINT("webhookUs", webhook_us),
                        FIELD_IF(v->refusal.len, FIELD_VALUE("refusal", &v->refusal)));
     for (size_t i = 0; i < v->count; i++) {
         webhook_request_free(&v->list[i].call);

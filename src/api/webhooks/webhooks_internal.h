@@ -55,6 +55,7 @@ struct admission_call {
     size_t count, next;
     unsigned round, running, changes;
     uint64_t deadline_ms;
+    uint64_t first_call_us; /* The time at which the first webhook was called, or 0. */
     struct record_list warnings, annotations;
     /* The webhooks and policies that mutated or denied the request, each as "webhook NAME" or "policy NAME". */
     struct record_list changers, refusers;

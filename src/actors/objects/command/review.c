@@ -40,6 +40,8 @@ void command_review_note(struct command_review *v, struct doc *notes)
     struct doc *both = RECORD_DOC(
         FIELD_ARRAY("warnings", BOTH("warnings")), FIELD_MAP("annotations", BOTH("annotations")),
         FIELD_ARRAY("changedBy", BOTH("changedBy")), FIELD_ARRAY("refusedBy", BOTH("refusedBy")),
+        FIELD_INT("webhookUs", mp_i64(doc_path(v->notes, "webhookUs"), 0) +
+                                   mp_i64(doc_path(notes, "webhookUs"), 0)),
         FIELD_COPY("refusal", doc_root(notes)));
 #undef BOTH
     doc_unref(v->notes);

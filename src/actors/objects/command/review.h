@@ -60,7 +60,7 @@ struct review {
     istr node; /* The node of the mutated pod, or NULL. */
     /* Additional information for the client and the log, or NULL. The document has this form:
      *
-     *   {"warnings": [text ...], "annotations": {key: text},
+     *   {"warnings": [text ...], "annotations": {key: text}, "webhookUs": the microseconds that webhooks took,
      *    "changedBy": ["webhook NAME", "policy NAME" ...], "refusedBy": ["webhook NAME", "policy NAME" ...],
      *    "refusal": {"message": the full message, "details": the details of a Status}} */
     struct doc *notes;

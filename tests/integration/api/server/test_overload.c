@@ -1,7 +1,9 @@
 /* Flow control as clients see it. Tests can stop the core, so that requests pile up. */
 #include "api/local_roles.h"
 
+#include "api/server/api_internal.h"
 #include "api/server/flow.h"
+#include "api/server/request_metrics.h"
 
 static const struct flow_limits few[FLOW_CLASSES] = {
     [FLOW_READ] = {4, 2, 2, 10000},
@@ -108,6 +110,15 @@ static void a_user_over_its_limit_gets_429_and_others_are_served(void **state)
     assert_created(c, second);
     assert_created(c, other);
     assert_created(c, create(c, 'a', "a3"));
+
+    /* The rejected request is a termination, and the SLI times only the other four. */
+#define POSTS                                                                                      \
+    "{verb=\"POST\",group=\"\",version=\"v1\",resource=\"configmaps\",subresource=\"\",scope="     \
+    "\"resource\",component=\"apiserver\""
+    buf_auto struct buf text = BUF_INIT;
+    request_metrics_put(c->api->metrics, &text);
+    assert_non_null(strstr(text.data, "_terminations_total" POSTS ",code=\"429\"} 1\n"));
+    assert_non_null(strstr(text.data, "_sli_duration_seconds_count" POSTS "} 4\n"));
 }
 
 static void a_client_that_disconnects_while_queued_frees_its_place(void **state)
