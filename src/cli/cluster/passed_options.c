@@ -100,6 +100,7 @@ static const struct passed_option {
     {SAVED_BY_UP("oidc-signing-algs", "LIST")},
     {SAVED_BY_UP("oidc-required-claim", "CLAIM=VALUE")},
     {SAVED_BY_UP("web-ui-client-id", "ID")},
+    {SAVED_BY_UP("web-ui-client-secret-file", "FILE"), .is_file = true},
     {SAVED_BY_UP("web-ui-scopes", "LIST")},
     {SAVED_BY_UP("service-account-issuer", "URL")},
     {SAVED_BY_UP("service-account-jwks-uri", "URL")},

@@ -14,7 +14,7 @@ enum passing_verb {
     PASSED_BY_BENCH,
     PASSING_VERBS
 };
-enum { PASSED_OPTIONS_MAX = 32 };
+enum { PASSED_OPTIONS_MAX = 40 };
 
 /* One value per row of the table in passed_options.c, or NULL if the option was not given. The strings are never
  * freed. */

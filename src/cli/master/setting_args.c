@@ -103,7 +103,8 @@ static istr given_text(enum setting which)
 
 static bool is_about_authentication(enum setting which)
 {
-    return which >= SETTING_AUTHENTICATION_CONFIG && which <= SETTING_API_AUDIENCES;
+    return (which >= SETTING_AUTHENTICATION_CONFIG && which <= SETTING_API_AUDIENCES) ||
+           which == SETTING_WEB_UI_CLIENT_SECRET;
 }
 
 static int read_option_file(struct master_options *o, enum setting which, struct error *err)

@@ -114,7 +114,8 @@ static int inline_file(struct mp document, enum setting which, struct mp value, 
     return settings_read_option(&out->values, which, path, err);
 }
 
-/* The content of each kind of file has spaces, commas or colons, so a single word is a path that lacks its suffix. */
+/* Except for a client's secret, the content of each kind of file has spaces, commas or colons, so a single word is a
+ * path that lacks its suffix. */
 static bool is_path(struct mp value)
 {
     struct str text = mp_str(value);
@@ -132,7 +133,7 @@ static int sort_pair(struct str key, struct mp value, struct record_list *plain,
     if (str_is(key, LEGACY_KEY)) return read_legacy_behavior(value, out, err);
     if (traits & SETTING_IS_SECRET && mp_is(value, SETTING_HIDDEN))
         out->hidden |= setting_bit(which);
-    else if (traits & SETTING_IS_FILE && is_path(value))
+    else if (traits & SETTING_IS_FILE && which != SETTING_WEB_UI_CLIENT_SECRET && is_path(value))
         return error_set(err, E_INVALID,
                          "%.*s holds the content of a file. To name a file, write %.*s-file",
                          STR_ARGS(key), STR_ARGS(key));

@@ -18,6 +18,7 @@ const struct bundled_file bundled_files[] = {
     {.option = "--join-tokens", .name = "join-tokens", .mode = 0600},
     {.option = "--authentication-config", .name = "authentication.yaml", .mode = 0600},
     {.option = "--oidc-ca-file", .name = "oidc-ca.crt", .mode = 0644},
+    {.option = "--web-ui-client-secret-file", .name = "web-ui-client-secret", .mode = 0600},
     {.option = "--audit-policy-file", .name = "audit-policy.yaml", .mode = 0600},
     {.option = "--audit-webhook-config-file", .name = "audit-webhook.conf", .mode = 0600},
     {0},

@@ -92,7 +92,8 @@ static int change_shared(struct master *m, const struct settings *s, uint64_t ch
     struct settings_effects *e = &m->effects;
     const uint64_t due = changed | e->failed;
     const uint64_t logins =
-        due & settings_from_to(SETTING_AUTHENTICATION_CONFIG, SETTING_OIDC_SIGNING_ALGS);
+        due & (settings_from_to(SETTING_AUTHENTICATION_CONFIG, SETTING_OIDC_SIGNING_ALGS) |
+               setting_bit(SETTING_WEB_UI_CLIENT_SECRET));
     for (enum setting which = 0; which < SETTING_COUNT; which++)
         settings_set(&e->current, which, s->of[which]);
     e->failed = master_audit_change(m->audit, s, due, err);

@@ -73,6 +73,10 @@ static int check_web_ui(const struct combination *c)
         return error_set(
             c->err, E_INVALID, "%s needs %s or %s", label_of(c, SETTING_WEB_UI_CLIENT_ID),
             label_of(c, SETTING_AUTHENTICATION_CONFIG), label_of(c, SETTING_OIDC_ISSUER_URL));
+    /* An older version keeps a stored secret when it removes the client ID, which must not make all settings invalid.
+     * settings_check_limits refuses that combination in a document. */
+    if (c->of_options && check_needs(c, SETTING_WEB_UI_CLIENT_SECRET, SETTING_WEB_UI_CLIENT_ID))
+        return E_INVALID;
     return check_needs(c, SETTING_WEB_UI_SCOPES, SETTING_WEB_UI_CLIENT_ID);
 }
 
@@ -194,5 +198,7 @@ int settings_check_limits(const struct settings *s, const struct settings *curre
                          "election-ms must be at least %d times heartbeat-ms, or the masters may "
                          "not keep a leader",
                          HEARTBEATS_PER_ELECTION_MIN);
-    return check_audit_limits(s, changed, err);
+    const struct combination c = {.settings = s, .err = err};
+    int rc = check_needs(&c, SETTING_WEB_UI_CLIENT_SECRET, SETTING_WEB_UI_CLIENT_ID);
+    return rc ? rc : check_audit_limits(s, changed, err);
 }

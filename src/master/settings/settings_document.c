@@ -167,7 +167,8 @@ static int read_setting(enum setting which, struct mp value, struct settings *ou
         settings_set(out, which, "");
         return 0;
     }
-    if (row->traits & SETTING_IS_FILE && value.type == MP_STR && !strpbrk(text.data, "\n,;\t{"))
+    if (row->traits & SETTING_IS_FILE && which != SETTING_WEB_UI_CLIENT_SECRET &&
+        value.type == MP_STR && !strpbrk(text.data, "\n,;\t{"))
         return error_set(err, E_INVALID, "%s must hold the content of the file, not its name",
                          row->name);
     return settings_parse(out, which, buf_str(&text), row->name, err);

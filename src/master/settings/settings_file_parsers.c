@@ -59,6 +59,25 @@ int setting_parse_tokens(const struct setting_input *in, struct buf *out, struct
     return 0;
 }
 
+/* --- client secrets --- */
+
+/* OAuth 2.0 allows only printable ASCII in a secret. The error must not quote the text. */
+int setting_parse_client_secret(const struct setting_input *in, struct buf *out, struct error *err)
+{
+    enum { SECRET_MAX = 1024 };
+    struct str secret = text_trim(in->text);
+    bool is_valid = secret.n <= SECRET_MAX && !str_starts(secret, "{\"");
+    for (size_t i = 0; is_valid && i < secret.n; i++)
+        is_valid = secret.p[i] >= ' ' && secret.p[i] <= '~';
+    if (!is_valid)
+        return error_set(
+            err, E_INVALID,
+            "%s must hold only the secret itself, as one line of at most %d ASCII characters",
+            in->label, SECRET_MAX);
+    buf_append(out, secret.p, secret.n);
+    return 0;
+}
+
 /* --- certificates --- */
 
 /* Comments are dropped, and so is a private key that shares the file, because this setting is not secret. */

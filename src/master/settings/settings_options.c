@@ -1,6 +1,7 @@
 #include "master/settings/settings_options.h"
 
 #include "api/auth/oidc/authentication_config.h"
+#include "base/arena.h"
 #include "base/mem.h"
 #include "net/tls/jwks.h"
 #include "proto/record/record.h"
@@ -49,7 +50,12 @@ int settings_authentication(const struct settings *s, struct authentication_conf
     *out = NULL;
     buf_puts(&text, settings_get(s, SETTING_AUTHENTICATION_CONFIG));
     if (!text.len && !settings_is_default(s, SETTING_OIDC_ISSUER_URL)) put_oidc_config(s, &text);
-    return text.len ? authentication_config_parse(buf_str(&text), out, err) : 0;
+    if (!text.len) return 0;
+    int rc = authentication_config_parse(buf_str(&text), out, err);
+    if (!rc && !settings_is_default(s, SETTING_WEB_UI_CLIENT_SECRET))
+        (*out)->web_ui_client_secret =
+            arena_text((*out)->arena, str_of(s->of[SETTING_WEB_UI_CLIENT_SECRET]));
+    return rc;
 }
 
 unsigned settings_algorithms(const struct settings *s)

@@ -79,8 +79,16 @@ const struct setting_row setting_rows[SETTING_COUNT] = {
     [SETTING_WEB_UI_CLIENT_ID] = {NAMED("web-ui-client-id"), .traits = SETTING_IS_INHERITED,
                                   .group = GROUP_LOGINS, .parse = setting_parse_text,
                                   .help =
-                                      "ID  public client at the provider with which the web UI "
+                                      "ID  client at the provider with which the web UI "
                                       "logs people in; it must be among the provider's audiences"},
+    [SETTING_WEB_UI_CLIENT_SECRET] =
+        {.name = "web-ui-client-secret",
+         .option = "web-ui-client-secret-file",
+         .traits = SETTING_IS_FILE | SETTING_IS_SECRET,
+         .group = GROUP_LOGINS,
+         .parse = setting_parse_client_secret,
+         .help =
+             "FILE  secret of that client, if the provider requires one; browsers never get it"},
     [SETTING_WEB_UI_SCOPES] =
         {NAMED("web-ui-scopes"), .default_text = "email,profile",
          .traits = SETTING_IS_INHERITED | SETTING_IS_REPEATABLE, .group = GROUP_LOGINS,

@@ -46,6 +46,9 @@ struct authentication_config {
     /* If this is set, anonymous clients may use only the paths in `anonymous_conditions`, a list of {path} maps. */
     bool limits_anonymous;
     struct mp anonymous_conditions;
+    /* The secret of the web UI's client, or NULL. It is not part of the file, but is set before the configuration is
+     * shared. It thus changes together with the issuers, and never reaches another provider than its own. */
+    const char *web_ui_client_secret;
 };
 
 /* Parses, validates and compiles the YAML or JSON text. Returns E_INVALID with a message that names the first wrong

@@ -24,6 +24,7 @@ struct issuer_keys {
     char *issuer, *discovery_url, *ca;
     struct tls_config *tls;
     char *endpoints[PROVIDER_ENDPOINTS];
+    enum secret_method secret_method;
     struct jwks *keys;
     struct buf published; /* The response that `keys` was parsed from. */
     uint64_t version;
@@ -117,6 +118,14 @@ static void fetch_read_endpoints(struct issuer_keys *k, struct mp discovery)
     }
 }
 
+/* OpenID Connect Discovery makes client_secret_basic the default. */
+static enum secret_method secret_method_of(struct mp discovery)
+{
+    struct mp methods = mp_get(discovery, "token_endpoint_auth_methods_supported");
+    if (!methods.count || mp_list_has(methods, STR("client_secret_basic"))) return SECRET_BY_BASIC;
+    return mp_list_has(methods, STR("client_secret_post")) ? SECRET_BY_POST : SECRET_NOT_ACCEPTED;
+}
+
 static int fetch_read_discovery(struct issuer_keys *k, struct error *err)
 {
     buf_auto struct buf packed = BUF_INIT;
@@ -130,6 +139,7 @@ static int fetch_read_discovery(struct issuer_keys *k, struct error *err)
             STR_ARGS(issuer));
     k->discovered = true;
     fetch_read_endpoints(k, mp_read_buf(&packed));
+    k->secret_method = secret_method_of(mp_read_buf(&packed));
     return fetch_request(k, mp_str(mp_get(mp_read_buf(&packed), "jwks_uri")), err);
 }
 
@@ -292,6 +302,11 @@ uint64_t issuer_keys_version(const struct issuer_keys *k)
 const char *issuer_keys_endpoint(const struct issuer_keys *k, enum provider_endpoint which)
 {
     return k->endpoints[which];
+}
+
+enum secret_method issuer_keys_secret_method(const struct issuer_keys *k)
+{
+    return k->secret_method;
 }
 
 struct tls_config *issuer_keys_tls(const struct issuer_keys *k)

@@ -31,6 +31,9 @@ uint64_t issuer_keys_version(const struct issuer_keys *k);
 enum provider_endpoint { ENDPOINT_AUTHORIZATION, ENDPOINT_TOKEN, PROVIDER_ENDPOINTS };
 /* Returns an https URL from the issuer's last discovery document, or NULL if none is known. */
 const char *issuer_keys_endpoint(const struct issuer_keys *k, enum provider_endpoint which);
+enum secret_method { SECRET_BY_BASIC, SECRET_BY_POST, SECRET_NOT_ACCEPTED };
+/* Returns how the token endpoint takes a client's secret, according to the same document. */
+enum secret_method issuer_keys_secret_method(const struct issuer_keys *k);
 /* Returns the TLS configuration for the issuer's servers, which exists once an endpoint is known. */
 struct tls_config *issuer_keys_tls(const struct issuer_keys *k);
 /* Returns why the last fetch failed, or NULL if it did not. A slow first fetch counts as failed. */

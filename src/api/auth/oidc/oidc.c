@@ -138,6 +138,7 @@ void oidc_serve_login(struct request *r)
         if (!mp_list_has(o->config->jwt[i].audiences, str_of(p.client_id))) continue;
         p.authenticator = &o->config->jwt[i];
         p.keys = o->keys[i];
+        p.client_secret = o->config->web_ui_client_secret;
     }
     web_login_serve(o ? &o->web_login : NULL, &p, r);
 }

@@ -5,7 +5,8 @@
  *   POST   Takes {"code", "verifier", "redirectUri"}, redeems the code at the provider, and returns {"token"}.
  *
  * The master redeems the code, so that the page never exchanges data with another origin and the provider needs no CORS
- * settings. It adds no credentials and keeps no session: the ID token is verified with each request like any other. */
+ * settings. It adds the client's secret if there is one, which only the provider ever sees. It keeps no session: the ID
+ * token is verified with each request like any other. */
 #ifndef LOGSHIP_API_AUTH_OIDC_WEB_LOGIN_H
 #define LOGSHIP_API_AUTH_OIDC_WEB_LOGIN_H
 
@@ -28,6 +29,7 @@ void web_login_cancel(struct web_login *w);
 
 struct web_login_provider {
     const char *client_id, *scope;
+    const char *client_secret; /* The secret, or NULL for a public client. */
     const struct jwt_authenticator
         *authenticator; /* The first that accepts the client's tokens, or NULL. */
     struct issuer_keys *keys;

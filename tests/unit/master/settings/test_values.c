@@ -29,6 +29,7 @@ static const char *const spellings[][2] = {
     {"audit-webhook-batch-max-wait: 1m", "audit-webhook-batch-max-wait: 60000ms"},
     {"oidc-required-claim: ['b = 1,2', a=x]", "oidc-required-claim: {a: x, b: '1,2'}"},
     {"oidc-signing-algs: RS256, ES256", "oidc-signing-algs: [ES256, RS256]"},
+    {"web-ui-client-secret: \" a~b \\r\\n\"", "web-ui-client-secret: a~b"},
     {"web-ui-scopes: [openid, email]", "web-ui-scopes: email"},
     {"tokens: |\n  # ours\n  token;user\n  t1; ann; 1; a, b\n", "tokens: ['t1,ann,1,\"a,b\"']"},
     {"audit-policy: |\n  rules: [{level: None}] # quiet\n  kind: Policy\n  apiVersion: "
