@@ -31,6 +31,14 @@ static int64_t claim_seconds(struct mp claims, const char *name)
     return (int64_t)(seconds < latest ? seconds : latest);
 }
 
+/* Google writes its issuer with or without the scheme. OpenID Connect Core and Kubernetes allow for that. */
+bool claims_name_issuer(const struct jwt_authenticator *a, struct mp claims)
+{
+    struct mp issuer = mp_get(claims, "iss");
+    return mp_is(issuer, a->issuer) || (mp_is(issuer, "accounts.google.com") &&
+                                        strcmp(a->issuer, "https://accounts.google.com") == 0);
+}
+
 int64_t claims_expiry(struct mp claims)
 {
     return claim_seconds(claims, "exp");

@@ -189,9 +189,8 @@ static void oidc_verify(struct oidc *o, struct str text, struct verification *ou
         return;
     }
     if (!jws_decode(text, &t)) return;
-    struct mp issuer = mp_get(mp_read_buf(&t.claims), "iss");
     while (token.issuer < o->config->jwt_count &&
-           !mp_is(issuer, o->config->jwt[token.issuer].issuer))
+           !claims_name_issuer(&o->config->jwt[token.issuer], mp_read_buf(&t.claims)))
         token.issuer++;
     if (token.issuer == o->config->jwt_count) return;
     out->err.code = 0;

@@ -147,6 +147,27 @@ static void claims_become_a_user_or_a_reason(void **state)
     }
 }
 
+static void only_google_may_leave_out_the_scheme_of_its_issuer(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *configured, *claimed;
+        bool matches;
+    } cases[] = {{"https://accounts.google.com", "https://accounts.google.com", true},
+                 {"https://accounts.google.com", "accounts.google.com", true},
+                 {"https://accounts.google.com", "http://accounts.google.com", false},
+                 {"https://id.example", "accounts.google.com", false},
+                 {"https://id.example", "id.example", false}};
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        buf_auto struct buf claims = BUF_INIT;
+        mp_put_map(&claims, 1);
+        mp_put_z(&claims, "iss");
+        mp_put_z(&claims, cases[i].claimed);
+        const struct jwt_authenticator a = {.issuer = cases[i].configured};
+        assert_int_equal(claims_name_issuer(&a, mp_read_buf(&claims)), cases[i].matches);
+    }
+}
+
 static void anonymous_paths_can_be_closed(void **state)
 {
     (void)state;
@@ -173,6 +194,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wrong_file_names_its_field),
         cmocka_unit_test(claims_become_a_user_or_a_reason),
+        cmocka_unit_test(only_google_may_leave_out_the_scheme_of_its_issuer),
         cmocka_unit_test(anonymous_paths_can_be_closed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
