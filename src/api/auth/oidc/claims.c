@@ -11,6 +11,8 @@ enum { NOT_BEFORE_LEEWAY_S = 60 };
 /* The state of mapping one token. The lists hold the strings of the finished fields. */
 struct mapper {
     struct mp claims;
+    struct buf
+        claims_as_doubles; /* The claims with a double for each number, once they are needed. */
     struct cel_run *run;
     struct error *err;
     struct buf username, uid;
@@ -67,6 +69,41 @@ static int check_audience(const struct jwt_authenticator *a, struct mp claims, s
                      STR_ARGS(mp_str(mp_at(a->audiences, 0))));
 }
 
+/* --- expressions --- */
+
+static void put_as_doubles(struct mp value, struct buf *out)
+{
+    if (value.type == MP_INT) {
+        mp_put_double(out, (double)value.i);
+    } else if (value.type == MP_UINT) {
+        mp_put_double(out, (double)value.u);
+    } else if (value.type == MP_MAP || value.type == MP_ARRAY) {
+        (value.type == MP_MAP ? mp_put_map : mp_put_array)(out, value.count);
+        for (struct mp_iter it = mp_items(value); mp_iter_next(&it);) {
+            if (it.map) mp_put_str(out, it.key);
+            put_as_doubles(it.value, out);
+        }
+    } else {
+        mp_put_raw(out, value.raw);
+    }
+}
+
+/* In Kubernetes every number in a token is a double, so its files say `claims.iat + 3600.0`. Logship has always read
+ * whole numbers as integers, and a change would break other expressions or rename users. So an expression gets the
+ * doubles only if it fails with integers. */
+static int evaluate(struct mapper *m, const struct claim_expression *e, struct mp input,
+                    struct cel_value *out)
+{
+    struct error first = {0};
+    if (!claim_expression_evaluate(e, m->run, input, out, &first)) return 0;
+    if (e->variable != VARIABLE_USER && !m->run->stopped) {
+        if (!m->claims_as_doubles.len) put_as_doubles(m->claims, &m->claims_as_doubles);
+        return claim_expression_evaluate(e, m->run, mp_read_buf(&m->claims_as_doubles), out,
+                                         m->err);
+    }
+    return error_set(m->err, first.code, "%s", first.text);
+}
+
 /* --- values --- */
 
 /* Names end up in C strings and in HTTP headers, where a NUL or a line break would make them mean somebody else. */
@@ -92,8 +129,7 @@ static int add_value(struct mapper *m, struct str prefix, struct str text, struc
 static int mapping_value(struct mapper *m, const struct claim_mapping *mapping,
                          struct cel_value *out)
 {
-    if (mapping->expression.program)
-        return claim_expression_evaluate(&mapping->expression, m->run, m->claims, out, m->err);
+    if (mapping->expression.program) return evaluate(m, &mapping->expression, m->claims, out);
     struct mp claim = mapping->claim.n ? mp_get_str(m->claims, mapping->claim) : (struct mp){0};
     *out = claim.type == MP_END ? cel_null() : cel_read(m->run, claim, NULL);
     return 0;
@@ -183,7 +219,7 @@ static int check_rule(struct mapper *m, const struct claim_rule *rule, struct mp
         return error_set(m->err, E_DENIED, "its claim '%.*s' does not have the required value",
                          STR_ARGS(rule->claim));
     }
-    int rc = claim_expression_evaluate(&rule->expression, m->run, input, &v, m->err);
+    int rc = evaluate(m, &rule->expression, input, &v);
     if (rc || cel_is_true(v)) return rc;
     if (rule->message.n) return error_set(m->err, E_DENIED, "%.*s", STR_ARGS(rule->message));
     return error_set(m->err, E_DENIED, "it does not satisfy the rule '%.*s'",
@@ -227,6 +263,7 @@ int claims_to_user(const struct jwt_authenticator *a, struct mp claims, int64_t 
     if (!rc) rc = map_extra(&m, a);
     if (!rc) rc = finish_user(&m, a, out);
     cel_run_free(m.run);
+    buf_free(&m.claims_as_doubles);
     buf_free(&m.username);
     buf_free(&m.uid);
     record_list_free(&m.groups);

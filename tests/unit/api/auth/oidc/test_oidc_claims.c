@@ -108,6 +108,7 @@ static void claims_become_a_user_or_a_reason(void **state)
                    " extra: [{key: a.io/team, valueExpression: 'claims.?team.orValue(\"\")'}]},"
                    " userValidationRules: [{expression: 'user.groups.all(g, "
                    "!g.startsWith(\"system:\"))', message: no system}]");
+#define RULE(x)  JWT(ISSUER ", " BY_SUB ", claimValidationRules: [{expression: '" x "'}]")
 #define COMPUTED VALID "nbf: 900, hd: corp, emailing: ann, sub: '7', "
     static const char *const cases[][3] = {
         {MAPS(SUB), VALID "sub: ann",
@@ -140,6 +141,14 @@ static void claims_become_a_user_or_a_reason(void **state)
         {computed, COMPUTED "other: 1", "failed: no such key: roles"},
         {computed, VALID "nbf: 100, hd: corp", "does not satisfy the rule 'claims.exp - "},
         {computed, VALID "hd: other", "claim 'hd' does not have the required value"},
+        {RULE("claims.exp <= claims.iat + 1500.0"), VALID "iat: 500, sub: ann", "\"ann\""},
+        {RULE("claims.exp <= claims.iat + 1500.0"), VALID "iat: 499, sub: ann", "does not satisfy"},
+        {RULE("claims.exp <= claims.iat + 1500"), VALID "iat: 500, sub: ann", "\"ann\""},
+        {RULE("claims.exp - claims.iat < 1500"), VALID "iat: 500.5, sub: ann", "\"ann\""},
+        {RULE("claims.a.b[1] * 0.5 == -1.0"), VALID "a: {b: [x, -2]}, sub: ann", "\"ann\""},
+        {RULE("claims.exp + claims.sub > 0"), VALID "sub: ann", "no such overload"},
+        {MAPS("username: {expression: 'string(claims.id)'}"), VALID "id: 123456789",
+         "\"123456789\""},
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         mem_auto char *text = outcome(cases[i][0], cases[i][1]);
