@@ -9,7 +9,7 @@
 #include "proto/codec/mp.h"
 
 #define JWS_ALGORITHM_NAMES "RS256, RS384, RS512, ES256, ES384, ES512, PS256, PS384 and PS512"
-enum { JWS_TOKEN_MAX = 64 << 10, JWKS_KEYS_MAX = 256 };
+enum { JWS_TOKEN_MAX = 1 << 20, JWKS_KEYS_MAX = 256 };
 
 /* Returns the algorithm's bit in a set of algorithms, or 0 if it is not supported. */
 unsigned jws_algorithm_bit(struct str name);

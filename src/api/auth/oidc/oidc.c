@@ -13,6 +13,7 @@
 
 enum {
     VERIFIED_TOKENS_MAX = 4096,
+    VERIFIED_BYTES_MAX = 32 << 20,
     WAITING_REQUEST_BYTES = 16 << 10,
     UNVERIFIED_BODY_MAX = 64 << 10
 };
@@ -31,6 +32,8 @@ struct oidc {
     struct authentication_config *config;
     struct issuer_keys *keys[JWT_AUTHENTICATORS_MAX]; /* The keys of each of config->jwt. */
     struct map verified; /* Maps the digest of a token to its struct verified_token. */
+    size_t
+        verified_bytes; /* The size of the users that were added since the cache was last cleared. */
     struct web_login web_login;
 };
 
@@ -48,13 +51,16 @@ static void verified_clear(struct oidc *o)
     for (size_t i = 0; (v = map_next(&o->verified, &i));) verified_free(v);
     map_free(&o->verified);
     o->verified = (struct map){0};
+    o->verified_bytes = 0;
 }
 
 static const struct verified_token *verified_add(struct oidc *o, const struct verified_token *token)
 {
     struct verified_token *v = mem_copy(token, sizeof *token);
     verified_free(map_del(&o->verified, &v->digest, sizeof v->digest));
-    if (o->verified.count == VERIFIED_TOKENS_MAX) verified_clear(o);
+    if (o->verified.count == VERIFIED_TOKENS_MAX || o->verified_bytes > VERIFIED_BYTES_MAX)
+        verified_clear(o);
+    o->verified_bytes += doc_root(v->user).raw.n;
     map_put(&o->verified, &v->digest, sizeof v->digest, v);
     return v;
 }
@@ -180,6 +186,12 @@ static void oidc_verify(struct oidc *o, struct str text, struct verification *ou
     jws_auto struct jws t = {0};
     *out = (struct verification){.err.code = E_NOTFOUND};
     if (!o || !o->config || !text.n) return;
+    if (text.n > JWS_TOKEN_MAX) {
+        error_set(&out->err, E_TOOBIG,
+                  "it is larger than 1 MiB; let the provider send only the groups that the cluster "
+                  "needs");
+        return;
+    }
     int64_t now_s = gate_wall_s(o->api->options.gate);
     struct verified_token token = {.digest = digest_of(text.p, text.n)};
     const struct verified_token *known = map_get(&o->verified, &token.digest, sizeof token.digest);
