@@ -58,6 +58,8 @@ class Provider:
 
     def __init__(self, folder, *keys, host="127.0.0.1", listen="127.0.0.1"):
         self.keys, self.down, self.logins = list(keys), False, {}
+        # Tests may add fields to the discovery document, and refuse clients by their headers and form.
+        self.announces, self.refuse_client = {}, self.refuse_nameless_client
         self.ca_file, key_file = folder / "provider.crt", folder / "provider.key"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-subj", "/CN=provider", "-addext", f"subjectAltName=IP:{host}", "-days", "2",
@@ -74,7 +76,9 @@ class Provider:
 
             def do_POST(self):
                 form = self.rfile.read(int(self.headers["Content-Length"])).decode()
-                self.reply(*provider.redeem(dict(urllib.parse.parse_qsl(form))))
+                fields = dict(urllib.parse.parse_qsl(form))
+                refusal = provider.refuse_client(self.headers, fields)
+                self.reply(*(400, refusal) if refusal else provider.redeem({"client_id": "cluster", **fields}))
 
             def reply(self, status, document, location="/keys/?tenant=1"):
                 body = json.dumps(document).encode()
@@ -95,13 +99,17 @@ class Provider:
         self.url = f"{self.origin}/realm/"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
+    @staticmethod
+    def refuse_nameless_client(headers, form):
+        return None if form.get("client_id") and "Authorization" not in headers else {"error": "invalid_client"}
+
     def respond(self, path):
         if self.down:
             return 503, {}
         if path == "/realm/.well-known/openid-configuration":
             return 200, {"issuer": self.url, "jwks_uri": f"{self.origin}/moved",
                          "authorization_endpoint": f"{self.origin}/authorize?tenant=1",
-                         "token_endpoint": f"{self.origin}/token"}
+                         "token_endpoint": f"{self.origin}/token", **self.announces}
         if path == "/keys/?tenant=1":
             return 200, {"keys": [{"kty": "oct", "k": "AAAA"}, *(key.public() for key in self.keys)]}
         return 302 if path == "/moved" else 404, {}

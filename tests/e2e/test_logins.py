@@ -1,5 +1,6 @@
 """OpenID Connect, the issuer of service account tokens, and `logship kubeconfig`."""
 import base64
+import hashlib
 import json
 import os
 import pathlib
@@ -9,6 +10,7 @@ import subprocess
 import tempfile
 import unittest
 import unittest.mock
+import urllib.parse
 import urllib.request
 
 import yaml
@@ -106,6 +108,26 @@ class Logins(WithProvider):
             _, review = self.cluster.call("POST", f"{AUTHENTICATION}/tokenreviews",
                                           {"spec": {"token": token, "audiences": audiences}})
             self.assertEqual(review["status"]["user"], user)
+
+    def test_a_token_with_many_groups(self):
+        groups = [f"CN=team-{n:04},OU=Security Groups,OU=Engineering,OU=Europe,DC=corp,DC=example,DC=com"
+                  for n in range(650)]
+        token = self.provider.token(groups=[*groups, "dev"])
+        self.assertGreater(len(token), 64 << 10)
+        self.assertEqual(len(self.who(token)["groups"]), 652)
+        eventually(lambda: self.send(token, "POST", MAPS, config_map("many-groups"))[0] == 201)
+        self.cluster.kubectl("--kubeconfig", os.devnull, "--server", f"https://127.0.0.1:{self.cluster.port}",
+                             "--certificate-authority", self.cluster.dir / "pki/ca.crt", "--token", token,
+                             "get", "--raw", MAPS)
+        review = {"spec": {"token": self.provider.token(groups=groups * 15)}}
+        self.assertIn("larger than 1 MiB", str(self.send_as_admin(f"{AUTHENTICATION}/tokenreviews", review)))
+
+    def send_as_admin(self, path, body):
+        connection = self.cluster.connect()
+        self.addCleanup(connection.close)
+        connection.request("POST", path, json.dumps(body), {"Content-Type": "application/json"})
+        response = connection.getresponse()
+        return response.read(), response.getheader("Warning")
 
     def test_every_algorithm(self):
         rsa, *curves = self.provider.keys[:4]
@@ -222,11 +244,81 @@ class Options(WithProvider):
         elliptic = self.provider.keys[1].sign(self.provider.claims())
         self.assertIn("ES256 is not in --oidc-signing-algs", self.who(elliptic))
 
+    def log_in_to_the_web_ui(self):
+        """Does the part of the browser. Returns the user, or the reason for the refusal."""
+        back = self.provider.authorize({
+            "tenant": "1", "response_type": "code", "scope": "openid email groups", "client_id": "cluster",
+            "state": "s", "redirect_uri": "https://ui/", "code_challenge_method": "S256",
+            "code_challenge": encode(hashlib.sha256(b"v").digest())})
+        code = urllib.parse.parse_qs(back.partition("?")[2])["code"][0]
+        status, body, _ = self.send(None, "POST", "/logship/login",
+                                    {"code": code, "verifier": "v", "redirectUri": "https://ui/"})
+        return claims_of(body["token"])["email"] if status == 200 else body["message"]
+
+    def apply_settings(self, document, check=True):
+        file = self.folder / "settings.yaml"
+        file.write_text(json.dumps(document))
+        done = self.cluster.logship("settings", "apply", "--dir", self.cluster.dir, "-f", file, check=check)
+        return done.stdout + done.stderr
+
+    def announce_methods(self, *methods):
+        self.provider.announces = {"token_endpoint_auth_methods_supported": methods} if methods else {}
+        # An unknown signature makes the master fetch the discovery document again.
+        self.who(self.provider.token().rpartition(".")[0] + ".AAAA")
+
+    def test_the_web_ui_logs_in_with_a_client_secret(self):
+        secret, escaped, sent = "s3cr3t~ +:&=/%", "s3cr3t~%20%2B%3A%26%3D%2F%25", []
+        basic = "Basic " + base64.b64encode(f"cluster:{escaped}".encode()).decode()
+        self.addCleanup(setattr, self.provider, "refuse_client", self.provider.refuse_client)
+        self.addCleanup(self.announce_methods)
+        self.addCleanup(self.apply_settings, {})
+        self.assertIn("needs web-ui-client-id", self.apply_settings({"web-ui-client-secret": secret}, check=False))
+        (self.folder / "secret").write_text(secret + "\r\n")
+        shown = self.apply_settings({"web-ui-client-id": "cluster", "web-ui-client-secret-file": "secret"})
+
+        self.provider.refuse_client = lambda headers, form: sent.append(
+            (headers["Authorization"], form.get("client_id"), form.get("client_secret")))
+        for methods, credentials in (((), (basic, None, None)), (("client_secret_post",), (None, "cluster", secret)),
+                                     (("client_secret_post", "client_secret_basic"), (basic, None, None))):
+            self.announce_methods(*methods)
+            eventually(lambda: (self.log_in_to_the_web_ui(), sent[-1]), every=0.2,
+                       equals=("ann@corp.example", credentials))
+        for quoted in secret, basic:
+            response = {"error": "invalid_client", "error_description": f"{quoted} is wrong"}
+            self.provider.refuse_client = lambda *_: response
+            shown += (refusal := self.log_in_to_the_web_ui())
+            self.assertIn("check the setting web-ui-client-secret", refusal)
+        self.announce_methods("private_key_jwt")
+        eventually(lambda: "announces neither" in self.log_in_to_the_web_ui(), every=0.2)
+
+        c = self.cluster
+        shown += c.logship("settings", "show", "--dir", c.dir).stdout + c.process_log("m1")
+        shown += c.logship("past", "changes", "-A", "-o", "json", "--kubeconfig", c.kubeconfig).stdout
+        self.assertIn("web-ui-client-secret: (hidden)", shown)
+        stored = b"".join(file.read_bytes() for file in (c.dir / "m1").rglob("*") if file.is_file())
+        for text in "s3cr3t", basic[6:]:
+            self.assertNotIn(text, shown)
+            self.assertNotIn(text.encode(), stored)
+
+    def test_a_single_page_application_of_entra_id_gets_an_origin_header(self):
+        origins, origin = [], f"https://127.0.0.1:{self.cluster.port}"
+        refusal = {"error": "invalid_request", "error_description": "AADSTS9002327: only for cross-origin requests"}
+        self.addCleanup(setattr, self.provider, "refuse_client", self.provider.refuse_client)
+        self.addCleanup(self.apply_settings, {})
+        self.apply_settings({"web-ui-client-id": "cluster"})
+        eventually(self.log_in_to_the_web_ui, every=0.2, equals="ann@corp.example")
+        self.provider.refuse_client = lambda headers, _: None if headers["Origin"] == origin else refusal
+        self.assertEqual(self.log_in_to_the_web_ui(), "ann@corp.example")
+        self.provider.refuse_client = lambda headers, _: origins.append(headers["Origin"]) or refusal
+        self.assertIn("for the platform Web", self.log_in_to_the_web_ui())
+        self.assertEqual(origins, [None, origin])
+
     def test_wrong_options_are_refused(self):
         url = "--oidc-issuer-url", "https://id.example"
         for args, why in ((url, "needs --oidc-client-id"), (("--oidc-client-id", "c"), "needs --oidc-issuer-url"),
                           ((*url, "--authentication-config", "f"), "excludes --oidc-issuer-url"),
                           ((*url, "--oidc-signing-algs", "RS256,HS256"), "'HS256' is none of"),
+                          (("--web-ui-client-secret-file", self.provider.ca_file), "only the secret itself"),
                           (("--service-account-issuer", "cluster"), "begins with https://")):
             self.assertIn(why, self.cluster.logship("up", "--dir", self.folder / "never", *args, check=False).stderr)
         self.assertFalse((self.folder / "never" / "cluster").exists())
