@@ -57,6 +57,8 @@ struct node_options {
     const char *kubelet_dir;
     /* The hard eviction thresholds in the kubelet's syntax, or NULL for the kubelet's defaults. */
     const char *eviction_hard;
+    /* The limit on each pod's processes and threads, or NULL for the default (pod/pid_limits.h). */
+    const char *pod_max_pids;
     /* The MTU of the pods' interfaces, or 0 for that of the interface with the node's address. */
     unsigned mtu;
     /* The durations of a graceful node shutdown (pod/shutdown_plan.h), or NULL for the defaults. */

@@ -45,8 +45,8 @@ class SystemdDriver(unittest.TestCase):
         self.agent = [LOGSHIP, "node", "--name", "n1", "--dir", self.dir / "n1", "--master", "127.0.0.1:6643",
                       "--token-file", self.dir / "up/join-token", "--ca", self.dir / "up/pki/ca.crt", "--cri", SOCKET,
                       "--address", self.host.address, "--cpu", "1250m", "--memory", "640Mi",
-                      "--system-reserved", "cpu=250m,memory=100Mi", "--kube-reserved", "memory=28Mi",
-                      "--shutdown-grace-period", "5m"]
+                      "--system-reserved", "cpu=250m,memory=100Mi", "--kube-reserved", "memory=28Mi,pid=3000",
+                      "--pod-max-pids", "500", "--shutdown-grace-period", "5m"]
 
     def start(self, name, *command, after=""):
         """Runs a service, whose OOM score is one that the agent has to lower."""
@@ -97,6 +97,11 @@ class SystemdDriver(unittest.TestCase):
         self.assertEqual(self.limits(burstable / unit), [str(64 << 20), half])
         eventually(lambda: self.limits(burstable)[1], equals=half)
         self.assertEqual(self.limits("kubepods.slice"), [str(512 << 20), whole])
+        capacity = min(map(int, self.host.run("cat", "/proc/sys/kernel/pid_max",
+                                              "/proc/sys/kernel/threads-max").stdout.split()))
+        pids = systemd_hosts.CGROUPS / ("" if systemd_hosts.UNIFIED else "pids")
+        self.assertEqual(self.host.run("cat", pids / burstable / unit / "pids.max").stdout, "500\n")
+        self.assertLessEqual(int(self.host.run("cat", pids / "kubepods.slice/pids.max").stdout), capacity - 3000)
         allocatable = json.loads(self.api("nodes/n1"))["status"]["allocatable"]
         self.assertEqual((allocatable["cpu"], allocatable["memory"]), ("1", "412Mi"))
         self.assertEqual(self.host.run("systemctl", "show", "--value", "-p", "CPUQuotaPerSecUSec", unit).stdout, "1s\n")

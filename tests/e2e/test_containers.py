@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import ssl
@@ -226,6 +227,12 @@ def cgroup_limits(name, status=None):
              for file in files]
     shares, quota, memory = [int(word) if word.isdigit() and int(word) < 1 << 60 else None for word in words]
     return shares, quota, memory and memory >> 20
+
+
+def pids_file(name, file):
+    """Returns the contents of a file of the pids controller, for a BestEffort pod or for all pods if `name` is None."""
+    group = f"kubepods/besteffort/pod{read(name)['metadata']['uid']}" if name else "kubepods"
+    return (CGROUPS / ("" if UNIFIED else "pids") / group / file).read_text().strip()
 
 
 def shares_of(millicores):
@@ -487,6 +494,28 @@ class Disturbances(unittest.TestCase):
             if mount.startswith((f"{runtime}/", f"{node.dir}/run")):
                 subprocess.run(["umount", "-l", mount], check=True)
         shutil.rmtree(runtime)
+
+    def test_3_pod_that_leaks_processes_harms_only_itself(self):
+        capacity = min(int(pathlib.Path("/proc/sys/kernel", file).read_text()) for file in ("pid_max", "threads-max"))
+        leak = "(while true; do sleep 1000 & done) 2>&1; echo stopped; exec sleep 1000"
+        self.assertTrue(capacity / 2 < int(pids_file("stays", "pids.max")) < capacity)
+        self.assertTrue(capacity / 2 < int(pids_file(None, "pids.max")) < capacity)
+        restarts = container("stays")["restartCount"]
+        node.stop()
+        node.start("--pod-max-pids", "60")
+        create("leaks", box(leak))
+        eventually(lambda: "stopped" in str(logs("leaks")))
+        self.assertIn("can't fork", logs("leaks"))
+        eventually(lambda: pids_file("stays", "pids.max"), equals="60")
+        self.assertEqual(container("stays")["restartCount"], restarts)
+
+        logged = len(node.log.read_text())
+        node.stop()
+        node.start("--eviction-hard", "pid.available<100%")
+        status = wait_for_phase("leaks", "Failed")
+        self.assertEqual(node.condition("PIDPressure"), "True")
+        self.assertRegex(status["message"], r"low on resource: pids. The pod was using (5\d|60) processes and threads")
+        self.assertEqual(re.search(r"(\S+) is evicted", node.log.read_text()[logged:])[1], "default/leaks")
 
     def test_3_short_memory_evicts_a_pod_and_refuses_others(self):
         node.stop()

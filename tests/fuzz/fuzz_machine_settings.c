@@ -1,8 +1,9 @@
-/* Input: the text of a proxy variable, of a reservation or of a shutdown period. A proxy's host never includes its
- * password, and the other two stay within their limits. */
+/* Input: the text of a proxy variable, a reservation, a limit on process IDs or a shutdown period. A proxy's host
+ * never includes its password, and the others stay within their limits. */
 #include "base/mem.h"
 #include "cli/machine/checks/check_rules.h"
 #include "net/http_client/http_proxy.h"
+#include "node/pod/pid_limits.h"
 #include "node/pod/reservation.h"
 #include "node/pod/shutdown_plan.h"
 
@@ -21,7 +22,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(host.n && port && !memchr(host.p, '@', (size_t)(text.p + text.n - host.p)));
     (void)http_proxy_exempts(text, "192.0.2.1:6443");
     if (!reservation_parse(option, option, &reserved, NULL))
-        for (unsigned i = 0; i < RESERVED_RESOURCES; i++) assert(reserved.amount[i] >= 0);
+        for (unsigned i = 0; i < RESERVABLE; i++) assert(reserved.amount[i] >= 0);
+    int64_t pod_max;
+    if (!pid_limits_parse(option, &pod_max, NULL))
+        assert(pod_max == PIDS_UNLIMITED || (pod_max > 0 && pod_max <= PIDS_MAX));
     if (!shutdown_periods_parse(option, NULL, true, &periods, NULL))
         assert(periods.critical_ms <= periods.total_ms && periods.total_ms < 30 * 60 * 1000);
     return 0;

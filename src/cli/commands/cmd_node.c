@@ -98,6 +98,10 @@ static const struct option_row node_rows[] = {
      .help =
          "LIST  thresholds for evicting pods (default: "
          "memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%,imagefs.available<15%)"},
+    {.name = "pod-max-pids",
+     OPTION_IN(node.pod_max_pids),
+     .help = "N  maximum number of processes and threads in a pod, or -1 for no limit (default: "
+             "nearly all that the machine has left)"},
     {.name = "cpu",
      OPTION_IN(node.cpu),
      .help = "QTY  CPU capacity (default: all of this machine's CPUs)"},
@@ -107,7 +111,7 @@ static const struct option_row node_rows[] = {
     {.name = "system-reserved",
      OPTION_IN(node.system_reserved),
      .help = "LIST  resources that pods may not use, such as "
-             "cpu=500m,memory=1Gi,ephemeral-storage=10Gi"},
+             "cpu=500m,memory=1Gi,ephemeral-storage=10Gi,pid=1000"},
     {.name = "kube-reserved",
      OPTION_IN(node.kube_reserved),
      .help = "LIST  resources for Logship and the container runtime, added to --system-reserved"},

@@ -263,6 +263,7 @@ static int agent_prepare(struct agent *a, struct error *err)
         .memory = node_allocatable(&a->info, RESERVED_MEMORY),
         .storage = node_allocatable(&a->info, RESERVED_STORAGE),
         .pods_memory = a->info.reserved.pods_memory,
+        .pids = a->pids,
         .api = a->api,
     };
     rc = runtime_open(&a->runtime, &runtime, err);

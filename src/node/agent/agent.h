@@ -223,6 +223,7 @@ struct agent {
     uint64_t orphans_ms; /* The time of the last search for orphaned pods. */
     bool orphans;        /* A job is finding or removing orphaned pods. */
     struct eviction_limits limits;
+    struct pid_policy pids;
     struct pressures pressures;
     /* The Node's status changed after the hello message, and must be sent when the welcome arrives. */
     bool status_unsent;

@@ -26,7 +26,7 @@ struct housekeeping_pod {
     struct pod_brief brief;
     struct housekeeping_container *containers;
     size_t count;
-    int64_t memory, disk;
+    int64_t memory, disk, pids;
     char *full_volume;
     struct agent_stats stats;
 };
@@ -43,6 +43,7 @@ struct housekeeping {
     struct eviction_limits limits;
     struct pressures pressures;
     struct machine_state machine;
+    struct pid_usage pids;
     enum eviction_signal scarce;
     uint64_t now_ms;
 };
@@ -78,6 +79,19 @@ static void measure_disk(struct housekeeping *u)
     mem_free(disks);
 }
 
+static void limit_pids(struct housekeeping *u)
+{
+    const struct runtime *r = u->agent->runtime;
+    int64_t largest = 0;
+    runtime_pid_usage(r, &u->pids);
+    for (size_t i = 0; i < u->count; i++) {
+        u->pods[i].pids = runtime_pod_pids(r, &u->pods[i].brief);
+        if (u->pods[i].pids > largest) largest = u->pods[i].pids;
+    }
+    for (size_t i = 0; i < u->count; i++)
+        runtime_limit_pod_pids(r, &u->pods[i].brief, &u->pids, largest);
+}
+
 static void housekeeping_run(uv_work_t *work)
 {
     struct housekeeping *u = work->data;
@@ -93,6 +107,7 @@ static void housekeeping_run(uv_work_t *work)
         p->stats.claim_count = runtime_pod_claims(&pod, &p->stats.claims);
     }
     runtime_update_cgroups(r);
+    limit_pids(u);
     if (u->reclaim) runtime_reclaim_volumes(r);
     runtime_machine_state(r, &u->machine);
     u->scarce = pressures_update(&u->pressures, &u->limits, &u->machine, u->now_ms);
@@ -166,29 +181,48 @@ static void check_disk_limits(struct agent *a, const struct housekeeping_pod *p)
     if (text) pod_evict(pod, 0, text);
 }
 
+static struct eviction_candidate candidate_of(const struct housekeeping_pod *p,
+                                              enum eviction_signal signal)
+{
+    return (struct eviction_candidate){
+        .priority = mp_i64(doc_path(p->brief.body, "spec.priority"), 0),
+        .used = signal == SIGNAL_MEMORY      ? p->memory
+                : signal == SIGNAL_PROCESSES ? p->pids
+                                             : p->disk,
+        .requested = pod_amount(&p->brief, "requests", eviction_resource(signal)),
+    };
+}
+
+static void evict_for(struct agent *a, const struct housekeeping_pod *p,
+                      enum eviction_signal signal)
+{
+    struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
+    const struct eviction_candidate candidate = candidate_of(p, signal);
+    mem_auto char *text = eviction_message(signal, &candidate);
+    if (pod && !pod->worker.failed_reason[0]) pod_evict(pod, EVICT_GRACE_MS, text);
+}
+
 static void evict_one(struct agent *a, const struct housekeeping *u)
 {
-    const char *resource = eviction_resource(u->scarce);
-    struct eviction_candidate *list = mem_zalloc((u->count + 1) * sizeof *list);
+    mem_auto struct eviction_candidate *list = mem_zalloc((u->count + 1) * sizeof *list);
+    for (size_t i = 0; i < u->count; i++) list[i] = candidate_of(&u->pods[i], u->scarce);
+    int chosen = eviction_choose(list, u->count);
+    if (chosen >= 0) evict_for(a, &u->pods[chosen], u->scarce);
+}
+
+/* Evicts the pod with the most process IDs if the pods together have run out of them and it is to blame. Priorities do
+ * not count here, because evicting a small pod would only let the leak grow. Returns whether there was such a pod. */
+static bool evict_pid_leak(struct agent *a, const struct housekeeping *u)
+{
+    const struct housekeeping_pod *largest = NULL;
     for (size_t i = 0; i < u->count; i++) {
         const struct housekeeping_pod *p = &u->pods[i];
-        list[i] = (struct eviction_candidate){
-            .priority = mp_i64(doc_path(p->brief.body, "spec.priority"), 0),
-            .used = u->scarce == SIGNAL_MEMORY ? p->memory : p->disk,
-            .requested = pod_amount(&p->brief, "requests", resource),
-        };
+        if (candidate_of(p, SIGNAL_PROCESSES).priority >= POD_CRITICAL_PRIORITY) continue;
+        if (!largest || p->pids > largest->pids) largest = p;
     }
-    int chosen = eviction_choose(list, u->count);
-    if (chosen >= 0) {
-        const struct housekeeping_pod *p = &u->pods[chosen];
-        struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
-        mem_auto char *text = mem_printf(
-            "The node was low on resource: %s. The pod was using %lldKi, its request is %lldKi. ",
-            resource, (long long)(list[chosen].used >> 10),
-            (long long)(list[chosen].requested >> 10));
-        if (pod && !pod->worker.failed_reason[0]) pod_evict(pod, EVICT_GRACE_MS, text);
-    }
-    mem_free(list);
+    if (!largest || !pid_limits_blames(&a->pids, &u->pids, largest->pids, u->count)) return false;
+    evict_for(a, largest, SIGNAL_PROCESSES);
+    return true;
 }
 
 static void note_pressures(struct agent *a, const struct housekeeping *u)
@@ -235,7 +269,7 @@ static void housekeeping_done(uv_work_t *work, int status)
         note_pressures(a, u);
         for (size_t i = 0; i < u->count; i++) take_stats(a, &u->pods[i]);
         for (size_t i = 0; u->disk && i < u->count; i++) check_disk_limits(a, &u->pods[i]);
-        if (u->scarce != SIGNALS) evict_one(a, u);
+        if (!evict_pid_leak(a, u) && u->scarce != SIGNALS) evict_one(a, u);
     }
     housekeeping_free(u);
 }

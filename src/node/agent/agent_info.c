@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "node/host/paths.h"
+#include "node/host/pids.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,6 +28,19 @@ static void line_value(const char *file, const char *name, char *out, size_t n)
     }
 }
 
+static int read_pid_policy(struct agent *a, int64_t reserved, struct error *err)
+{
+    int64_t capacity = pids_capacity("/proc");
+    if (capacity && reserved >= capacity)
+        return error_set(
+            err, E_INVALID,
+            "this machine has %lld process IDs, and reserving %lld leaves none for pods; "
+            "lower --system-reserved or --kube-reserved",
+            (long long)capacity, (long long)reserved);
+    a->pids = (struct pid_policy){.reserved = reserved, .eviction = a->limits};
+    return pid_limits_parse(a->options.pod_max_pids, &a->pids.pod_max, err);
+}
+
 int agent_info_resources(struct agent *a, struct error *err)
 {
     const struct node_options *o = &a->options;
@@ -45,6 +59,7 @@ int agent_info_resources(struct agent *a, struct error *err)
     f->storage = a->storage;
     const char *const capacity[RESERVED_RESOURCES] = {f->cpu, f->memory, f->storage};
     int rc = reservation_parse(o->system_reserved, o->kube_reserved, &reservation, err);
+    if (!rc) rc = read_pid_policy(a, reservation.amount[RESERVED_PIDS], err);
     return rc ? rc : reservation_subtract(&reservation, &a->limits, capacity, &f->reserved, err);
 }
 

@@ -73,6 +73,15 @@ int slice_limit(const char *path, bool unified, int64_t cpu, const struct cgroup
     return n > 4 ? exec_run(argv, NULL, NULL, err) : 0;
 }
 
+int slice_limit_tasks(const char *path, int64_t limit, struct error *err)
+{
+    mem_auto char *tasks = limit == CGROUP_UNLIMITED
+                               ? mem_strdup("TasksMax=infinity")
+                               : mem_printf("TasksMax=%lld", (long long)limit);
+    return exec_run(EXEC("systemctl", "set-property", "--runtime", unit_of(path), tasks), NULL,
+                    NULL, err);
+}
+
 int slice_stop(const char *path, struct error *err)
 {
     int rc = exec_run(EXEC("systemctl", "stop", unit_of(path)), NULL, NULL, err);

@@ -15,6 +15,8 @@ int slice_start(const char *path, struct error *err);
 /* Sets those limits of the slice that are not 0. `cpu` is a weight with cgroup v2, and shares with cgroup v1. */
 int slice_limit(const char *path, bool unified, int64_t cpu, const struct cgroup_limits *limits,
                 struct error *err);
+/* Limits the number of processes and threads in the slice. `limit` may be CGROUP_UNLIMITED. */
+int slice_limit_tasks(const char *path, int64_t limit, struct error *err);
 /* Stops the slice with all of its processes, and removes its stored limits. */
 int slice_stop(const char *path, struct error *err);
 /* Removes the settings with which slice_start keeps the pods' slices running during a shutdown. */

@@ -1,5 +1,6 @@
 #include "node/pod/eviction.h"
 
+#include "base/mem.h"
 #include "proto/scalar/quantity.h"
 
 #include <string.h>
@@ -112,4 +113,15 @@ int eviction_choose(const struct eviction_candidate *list, size_t count)
         if (best < 0 || goes_before(&list[i], &list[best])) best = (int)i;
     }
     return best;
+}
+
+char *eviction_message(enum eviction_signal signal, const struct eviction_candidate *pod)
+{
+    mem_auto char *usage =
+        signal == SIGNAL_PROCESSES
+            ? mem_printf("%lld processes and threads", (long long)pod->used)
+            : mem_printf("%lldKi, its request is %lldKi", (long long)(pod->used >> 10),
+                         (long long)(pod->requested >> 10));
+    return mem_printf("The node was low on resource: %s. The pod was using %s. ",
+                      signals[signal].resource, usage);
 }

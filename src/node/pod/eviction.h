@@ -68,5 +68,7 @@ int eviction_choose(const struct eviction_candidate *list, size_t count);
 /* Returns the name of the signal's resource for the eviction message, such as "memory", "ephemeral-storage" or
  * "pids". */
 const char *eviction_resource(enum eviction_signal signal);
+/* Returns the message for a pod that is evicted because of this signal. The caller frees it with mem_free. */
+char *eviction_message(enum eviction_signal signal, const struct eviction_candidate *pod);
 
 #endif

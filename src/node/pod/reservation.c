@@ -8,21 +8,22 @@ static const struct {
     const char *name;
     bool (*parse)(struct str text, int64_t *out);
     enum eviction_signal signal; /* This is SIGNALS for a resource without an eviction threshold. */
-} reservable[RESERVED_RESOURCES] = {
+} reservable[RESERVABLE] = {
     [RESERVED_CPU] = {.name = "cpu", .parse = quantity_milli, .signal = SIGNALS},
     [RESERVED_MEMORY] = {.name = "memory", .parse = quantity_value, .signal = SIGNAL_MEMORY},
     [RESERVED_STORAGE] = {.name = "ephemeral-storage",
                           .parse = quantity_value,
                           .signal = SIGNAL_DISK},
+    [RESERVED_PIDS] = {.name = "pid", .parse = quantity_value, .signal = SIGNAL_PROCESSES},
 };
 
-static int parse_item(const char *option, struct str item, bool given[RESERVED_RESOURCES],
+static int parse_item(const char *option, struct str item, bool given[RESERVABLE],
                       struct reservation *sum, struct error *err)
 {
     struct str value = item, name = {0};
     str_split(&value, '=', &name);
     name = text_trim(name);
-    for (unsigned i = 0; value.p && i < RESERVED_RESOURCES; i++) {
+    for (unsigned i = 0; value.p && i < RESERVABLE; i++) {
         int64_t amount;
         if (!str_is(name, reservable[i].name)) continue;
         if (!reservable[i].parse(text_trim(value), &amount) || amount < 0) break;
@@ -34,21 +35,16 @@ static int parse_item(const char *option, struct str item, bool given[RESERVED_R
             sum->amount[i] = INT64_MAX;
         return 0;
     }
-    if (str_is(name, "pid"))
-        return error_set(err, E_INVALID,
-                         "%s cannot reserve process IDs; remove pid, and add a threshold such as "
-                         "pid.available<1000 to --eviction-hard",
-                         option);
     return error_set(err, E_INVALID,
                      "%s: \"%.*s\" is not a reservation; give a list such as "
-                     "cpu=500m,memory=1Gi,ephemeral-storage=10Gi",
+                     "cpu=500m,memory=1Gi,ephemeral-storage=10Gi,pid=1000",
                      option, STR_ARGS(item));
 }
 
 static int parse_list(const char *option, const char *text, struct reservation *sum,
                       struct error *err)
 {
-    bool given[RESERVED_RESOURCES] = {0};
+    bool given[RESERVABLE] = {0};
     int rc = 0;
     for (struct str rest = str_of(text), item; !rc && rest.n && str_split(&rest, ',', &item);)
         rc = parse_item(option, item, given, sum, err);

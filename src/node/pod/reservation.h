@@ -5,11 +5,18 @@
 
 #include "node/pod/eviction.h"
 
-enum reserved_resource { RESERVED_CPU, RESERVED_MEMORY, RESERVED_STORAGE, RESERVED_RESOURCES };
+enum reserved_resource {
+    RESERVED_CPU,
+    RESERVED_MEMORY,
+    RESERVED_STORAGE,
+    RESERVED_RESOURCES, /* The resources above appear in the Node's status. */
+    RESERVED_PIDS = RESERVED_RESOURCES,
+    RESERVABLE
+};
 
-/* The resources that pods may not use, in thousandths of a core for CPU and in bytes otherwise. */
+/* The resources that pods may not use, in thousandths of a core for CPU and in whole units otherwise. */
 struct reservation {
-    int64_t amount[RESERVED_RESOURCES];
+    int64_t amount[RESERVABLE];
 };
 /* Adds up the two options, which are lists such as "cpu=500m,memory=1Gi". Either may be NULL. */
 int reservation_parse(const char *system_reserved, const char *kube_reserved,

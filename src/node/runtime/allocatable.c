@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 enum { NAME_LENGTH = 12 };
+#define PIDS_SUFFIX ".pids"
 
 static char *file_of(const char *dir, const char *node)
 {
@@ -31,6 +32,7 @@ void allocatable_withdraw(const char *dir, const char *node)
 {
     mem_auto char *file = file_of(dir, node);
     (void)unlink(file);
+    (void)allocatable_reserve_pids(dir, node, 0, NULL);
     (void)rmdir(dir); /* This succeeds only if no other node has a file there. */
 }
 
@@ -56,4 +58,27 @@ struct allocatable allocatable_sum(const char *dir, struct allocatable machine)
     }
     if (list) closedir(list);
     return sum.memory ? sum : machine;
+}
+
+int allocatable_reserve_pids(const char *dir, const char *node, int64_t reserved, struct error *err)
+{
+    mem_auto char *amounts = file_of(dir, node), *file = mem_printf("%s" PIDS_SUFFIX, amounts),
+                  *text = mem_printf("%lld", (long long)reserved);
+    if (reserved) return path_replace(file, str_of(text), 0600, err);
+    (void)unlink(file);
+    return 0;
+}
+
+int64_t allocatable_pids(const char *dir, int64_t capacity)
+{
+    int64_t most = 0, reserved;
+    DIR *list = opendir(dir);
+    for (struct dirent *entry; list && (entry = readdir(list));) {
+        buf_auto struct buf text = BUF_INIT;
+        mem_auto char *file = mem_printf("%s/%s", dir, entry->d_name);
+        if (!str_ends(str_of(file), PIDS_SUFFIX) || path_read(file, &text, NULL) < 0) continue;
+        if (str_to_i64(buf_str(&text), &reserved) && reserved > most) most = reserved;
+    }
+    if (list) closedir(list);
+    return most < capacity ? capacity - most : 1;
 }

@@ -24,4 +24,11 @@ void allocatable_withdraw(const char *dir, const char *node);
  * published any, it returns that capacity. */
 struct allocatable allocatable_sum(const char *dir, struct allocatable machine);
 
+/* Records how many process IDs a node reserves, after allocatable_publish. The number has a file of its own, because
+ * older agents on the same machine could not read a third amount. */
+int allocatable_reserve_pids(const char *dir, const char *node, int64_t reserved,
+                             struct error *err);
+/* Returns the machine's `capacity` of process IDs minus the largest reservation of a node, and at least 1. */
+int64_t allocatable_pids(const char *dir, int64_t capacity);
+
 #endif

@@ -111,17 +111,12 @@ static void disk_state(const char *path, struct machine_state *out, enum evictio
     out->available[inodes] = (int64_t)disk.f_favail;
 }
 
-/* The fourth field of /proc/loadavg has the form RUNNING/TOTAL, and counts threads. */
-static void process_state(struct machine_state *out)
+static void process_state(const struct runtime *r, struct machine_state *out)
 {
-    struct buf buf_auto load = BUF_INIT, max = BUF_INIT;
-    if (path_read("/proc/loadavg", &load, NULL) < 0 ||
-        path_read("/proc/sys/kernel/pid_max", &max, NULL) < 0 || !load.len || !max.len)
-        return;
-    const char *slash = strchr(load.data, '/');
-    int64_t used = slash ? strtoll(slash + 1, NULL, 10) : 0;
-    out->capacity[SIGNAL_PROCESSES] = strtoll(max.data, NULL, 10);
-    out->available[SIGNAL_PROCESSES] = out->capacity[SIGNAL_PROCESSES] - used;
+    struct pid_usage usage;
+    runtime_pid_usage(r, &usage);
+    out->capacity[SIGNAL_PROCESSES] = usage.capacity;
+    out->available[SIGNAL_PROCESSES] = pid_limits_available(&usage);
 }
 
 void runtime_machine_state(const struct runtime *r, struct machine_state *out)
@@ -140,7 +135,7 @@ void runtime_machine_state(const struct runtime *r, struct machine_state *out)
         out->available[SIGNAL_MEMORY] = left;
     disk_state(r->dir, out, SIGNAL_DISK, SIGNAL_INODES);
     if (r->own) disk_state(images, out, SIGNAL_IMAGE_DISK, SIGNALS);
-    process_state(out);
+    process_state(r, out);
 }
 
 void runtime_collect_images(struct runtime *r, bool all)

@@ -19,6 +19,13 @@ void runtime_collect_images(struct runtime *r, bool all);
 /* Updates the CPU shares of the Burstable and BestEffort cgroups, which compete as groups, and the limits of all pods
  * together. These cgroups also hold the pods of other nodes on this machine. */
 void runtime_update_cgroups(const struct runtime *r);
+/* Measures the process IDs of the machine and of all pods together. */
+void runtime_pid_usage(const struct runtime *r, struct pid_usage *out);
+/* Returns the number of the pod's processes and threads, or 0 if it is unknown. */
+int64_t runtime_pod_pids(const struct runtime *r, const struct pod_brief *p);
+/* Updates the pod's limit on process IDs. `largest` is as for pid_limits_of_pod. */
+void runtime_limit_pod_pids(const struct runtime *r, const struct pod_brief *p,
+                            const struct pid_usage *usage, int64_t largest);
 /* Deletes the data of persistent volumes whose claims are gone, if their reclaim policy requires it. */
 void runtime_reclaim_volumes(struct runtime *r);
 

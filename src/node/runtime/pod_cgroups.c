@@ -32,6 +32,7 @@ int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, 
     struct cgroup_limits limits = pod_cgroup_limits(mp_get(pod->body, "spec"));
     runtime_pod_cgroup(r, pod, &path);
     int rc = cgroup_make(&r->cgroups, path.data, &limits, err);
+    if (rc == 0) runtime_limit_new_pod_pids(r, path.data);
     runtime_update_cgroups(r);
     return rc;
 }
@@ -78,6 +79,7 @@ void runtime_update_cgroups(const struct runtime *r)
     cgroup_share_sum(&r->cgroups, burstable.data);
     cgroup_share_least(&r->cgroups, best_effort.data);
     bool fails = limit_all_pods(r, &err) < 0;
+    if (runtime_limit_all_pids(r, &err) < 0) fails = true;
     if (fails && !failed) trace_warn("node", "cannot limit all pods together: %s", err.text);
     failed = fails;
     pthread_mutex_unlock(&lock);

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/host/paths.h"
+#include "node/host/pids.h"
 #include "node/runtime/cgroup_driver.h"
 #include "node/runtime/conmon_pods.h"
 #include "node/runtime/housekeeping.h"
@@ -104,6 +105,11 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
     if (statvfs(r->dir, &disk) == 0) all->storage = (int64_t)(disk.f_blocks * disk.f_frsize);
     if (o->storage) quantity_value(str_of(o->storage), &all->storage);
     r->pods_memory = o->pods_memory;
+    r->pids = o->pids;
+    if (!pids_can_limit(&r->cgroups))
+        trace_warn(
+            "node",
+            "pods run without limits of process IDs: the cgroup controller pids cannot be used");
 }
 
 int runtime_open(struct runtime **out, const struct runtime_options *options, struct error *err)

@@ -15,6 +15,7 @@
 #include "node/cri/containerd.h"
 #include "node/cri/cri.h"
 #include "node/host/cgroup.h"
+#include "node/pod/pid_limits.h"
 #include "node/pod/pod_worker.h"
 #include "proto/object/doc.h"
 
@@ -35,6 +36,7 @@ struct runtime_options {
     const char *cpu, *memory, *storage;
     /* The memory limit of all pods together if memory is reserved (node/pod/reservation.h), and otherwise 0. */
     int64_t pods_memory;
+    struct pid_policy pids;
     struct node_api *api;
 };
 struct runtime;

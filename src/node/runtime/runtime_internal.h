@@ -33,6 +33,7 @@ struct runtime {
     struct node_offer offer;
     struct node_amounts allocatable;
     int64_t pods_memory; /* This is as in struct runtime_options. */
+    struct pid_policy pids;
     struct cgroups cgroups;
 };
 
@@ -85,6 +86,10 @@ void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p
 bool runtime_pods_memory_left(const struct runtime *r, int64_t *out);
 /* Creates the pod's cgroup or updates its limits, and then updates the cgroups of the QoS classes and of all pods. */
 int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err);
+/* Updates the limit on the process IDs of all pods together (pod_pids.c). */
+int runtime_limit_all_pids(const struct runtime *r, struct error *err);
+/* Gives the pod's cgroup at `path` its first limit on process IDs. */
+void runtime_limit_new_pod_pids(const struct runtime *r, const char *path);
 
 /* The arguments of image_volumes_mount (image_volumes.c), which mounts the image volumes that a container uses unless
  * its sandbox already has them. On failure, it sets *reason like runtime_start. */

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "node/host/paths.h"
+#include "node/host/pids.h"
 #include "node/runtime/allocatable.h"
 #include "node/runtime/runtime_internal.h"
 
@@ -188,6 +189,54 @@ static void a_lower_limit_waits_until_the_group_fits(void **state)
     assert_file(root, "kubepods/memory.max", "1048576");
 }
 
+static void the_smaller_kernel_limit_is_the_capacity_of_process_ids(void **state)
+{
+    const char *proc = *state;
+    assert_int_equal(pids_capacity(proc), 0);
+    put(proc, "sys/kernel/pid_max", "4194304\n");
+    assert_int_equal(pids_capacity(proc), 4194304);
+    put(proc, "sys/kernel/threads-max", "15637\n");
+    assert_int_equal(pids_capacity(proc), 15637);
+    put(proc, "sys/kernel/pid_max", "4096\n");
+    assert_int_equal(pids_capacity(proc), 4096);
+    put(proc, "loadavg", "0.10 0.20 0.30 2/403 9999\n");
+    assert_int_equal(pids_used(proc), 403);
+}
+
+static void process_ids_are_limited_with_both_versions(void **state)
+{
+    const char *root = *state;
+    for (int unified = 0; unified < 2; unified++) {
+        const struct cgroups c = {.root = root, .unified = unified};
+        assert_false(pids_can_limit(&c));
+        put(root, unified ? "cgroup.controllers" : "pids/tasks", "cpu memory pids\n");
+        assert_true(pids_can_limit(&c));
+        assert_int_equal(pids_cgroup_set_limit(&c, "/pod", 100, NULL), 0);
+        assert_int_equal(pids_cgroup_limit(&c, "/pod"), CGROUP_UNLIMITED);
+        put(root, unified ? "pod/memory.max" : "memory/pod/tasks", "");
+        assert_int_equal(pids_cgroup_set_limit(&c, "/pod", 100, NULL), 0);
+        put(root, unified ? "pod/pids.current" : "pids/pod/pids.current", "7\n");
+        assert_int_equal(pids_cgroup_used(&c, "/pod"), 7);
+        assert_int_equal(pids_cgroup_limit(&c, "/pod"), 100);
+        assert_int_equal(pids_cgroup_set_limit(&c, "/pod", CGROUP_UNLIMITED, NULL), 0);
+        assert_file(root, unified ? "pod/pids.max" : "pids/pod/pids.max", "max");
+    }
+}
+
+static void the_largest_reservation_of_process_ids_counts(void **state)
+{
+    const char *dir = *state;
+    assert_int_equal(allocatable_publish(dir, "/n1", (struct allocatable){1500, 300}, NULL), 0);
+    assert_int_equal(allocatable_reserve_pids(dir, "/n1", 100, NULL), 0);
+    assert_int_equal(allocatable_reserve_pids(dir, "/n2", 300, NULL), 0);
+    assert_int_equal(allocatable_pids(dir, 1000), 700);
+    assert_int_equal(allocatable_sum(dir, (struct allocatable){4000, 1000}).memory, 300);
+    allocatable_withdraw(dir, "/n2");
+    assert_int_equal(allocatable_pids(dir, 1000), 900);
+    assert_int_equal(allocatable_reserve_pids(dir, "/n1", 0, NULL), 0);
+    assert_int_equal(allocatable_pids(dir, 1000), 1000);
+}
+
 static void shares_become_weights(void **state)
 {
     static const int cases[][2] = {{2, 1}, {1024, 39}, {262144, 10000}, {1, 1}, {300000, 10000}};
@@ -306,6 +355,9 @@ int main(void)
         TEST(systemd_has_slices_for_pods_and_scopes_for_containers),
         TEST(all_pods_get_what_the_nodes_of_their_machine_offer),
         TEST(a_lower_limit_waits_until_the_group_fits),
+        TEST(the_smaller_kernel_limit_is_the_capacity_of_process_ids),
+        TEST(process_ids_are_limited_with_both_versions),
+        TEST(the_largest_reservation_of_process_ids_counts),
         TEST(shares_become_weights),
         TEST(groups_exist_where_limits_cannot_be_set),
         TEST(removal_takes_what_is_below),

@@ -39,13 +39,21 @@ static void other_resources_stay_allocatable(void **state)
     assert_int_equal(r.pods_memory, 0);
 }
 
+static void process_ids_are_added_up(void **state)
+{
+    (void)state;
+    struct reservation reserved;
+    assert_int_equal(reservation_parse("cpu=1,pid=1000", "pid=1k", &reserved, NULL), 0);
+    assert_int_equal(reserved.amount[RESERVED_PIDS], 2000);
+}
+
 static void bad_reservations_are_rejected(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
         {"memory", "not a reservation"},    {"memory=1GB", "not a reservation"},
         {"memory=-1", "not a reservation"}, {"gpu=1", "not a reservation"},
-        {"cpu=1,cpu=2", "twice"},           {"pid=1000", "pid.available"},
+        {"cpu=1,cpu=2", "twice"},           {"pid=many", "not a reservation"},
         {"cpu=2", "none for pods"},         {"memory=4046Mi", "eviction threshold"},
         {"memory=7Ei", "none for pods"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -61,6 +69,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(both_options_and_the_threshold_are_subtracted),
         cmocka_unit_test(other_resources_stay_allocatable),
+        cmocka_unit_test(process_ids_are_added_up),
         cmocka_unit_test(bad_reservations_are_rejected)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
