@@ -20,6 +20,7 @@ struct node_offer {
     bool apparmor, selinux;     /* Whether AppArmor and SELinux are enabled in the kernel. */
     /* Whether cgroup limits are unavailable, and whether the machine uses cgroup v2 (see struct cgroups). */
     bool no_limits, unified;
+    bool swap_accounting; /* Cgroups can limit swap. */
 };
 
 struct sandbox_plan {

@@ -168,6 +168,17 @@ static void add_huge_pages(const struct container_plan *plan, struct arena *aren
     }
 }
 
+/* Containers get no swap, as under a kubelet's default NoSwap. cgroup v1 can limit only the sum of memory and swap.
+ * Without swap accounting, a runtime would fail to start a container that has such a limit. */
+static void deny_swap(const struct node_offer *node, struct arena *arena, Cri__Resources *r)
+{
+    if (!node->swap_accounting) return;
+    if (node->unified)
+        CONFIG_ADD(arena, r, unified, config_entry(arena, STR("memory.swap.max"), STR("0")));
+    else
+        r->memory_swap_limit_in_bytes = r->memory_limit_in_bytes;
+}
+
 Cri__Resources *config_resources(const struct container_plan *plan, struct arena *arena)
 {
     Cri__Resources *r = CONFIG_NEW(arena, Cri__Resources, CRI__RESOURCES__INIT);
@@ -184,6 +195,7 @@ Cri__Resources *config_resources(const struct container_plan *plan, struct arena
     /* This makes the OOM killer kill the whole container, which is then restarted, rather than one of its processes. */
     if (plan->node->unified)
         CONFIG_ADD(arena, r, unified, config_entry(arena, STR("memory.oom.group"), STR("1")));
+    deny_swap(plan->node, arena, r);
     return r;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "base/trace.h"
+#include "node/host/paths.h"
 #include "node/runtime/allocatable.h"
 #include "node/runtime/housekeeping.h"
 
@@ -35,6 +36,18 @@ int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, 
     if (rc == 0) runtime_limit_new_pod_pids(r, path.data);
     runtime_update_cgroups(r);
     return rc;
+}
+
+/* The root cgroup of cgroup v2 has no limit files, so the check needs a child. */
+bool runtime_has_swap_accounting(const struct cgroups *c)
+{
+    mem_auto char *path = mem_printf("/logship-probe-%d", (int)getpid());
+    mem_auto char *file =
+        c->unified ? mem_printf("%s%s/memory.swap.max", c->root, path)
+                   : mem_printf("%s/memory%s/memory.memsw.limit_in_bytes", c->root, path);
+    bool found = cgroup_make(c, path, &(struct cgroup_limits){0}, NULL) == 0 && path_exists(file);
+    (void)cgroup_remove(c, path, NULL);
+    return found;
 }
 
 static struct allocatable machine_limits(const struct runtime *r)

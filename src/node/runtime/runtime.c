@@ -97,6 +97,7 @@ static void runtime_measure_machine(struct runtime *r, const struct runtime_opti
         .selinux = path_exists("/sys/fs/selinux/enforce"),
         .no_limits = r->cgroups.no_limits,
         .unified = r->cgroups.unified,
+        .swap_accounting = runtime_has_swap_accounting(&r->cgroups),
     };
     all->cpu_milli = 1000 * sysconf(_SC_NPROCESSORS_ONLN);
     all->memory = r->offer.memory;

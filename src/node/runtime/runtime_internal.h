@@ -84,6 +84,8 @@ void runtime_container_cgroup(const struct runtime *r, const struct pod_brief *p
 /* Stores how much more memory all pods together may use before they reach the limit of their cgroup. Returns false if
  * no memory is reserved or the cgroup does not exist. */
 bool runtime_pods_memory_left(const struct runtime *r, int64_t *out);
+/* Returns whether cgroups can limit swap. Call it before the cgroup driver is set. */
+bool runtime_has_swap_accounting(const struct cgroups *c);
 /* Creates the pod's cgroup or updates its limits, and then updates the cgroups of the QoS classes and of all pods. */
 int runtime_make_cgroup(const struct runtime *r, const struct pod_context *pod, struct error *err);
 /* Updates the limit on the process IDs of all pods together (pod_pids.c). */

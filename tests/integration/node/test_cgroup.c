@@ -237,6 +237,16 @@ static void the_largest_reservation_of_process_ids_counts(void **state)
     assert_int_equal(allocatable_pids(dir, 1000), 1000);
 }
 
+static void swap_accounting_is_detected_in_a_child_cgroup(void **state)
+{
+    mem_auto char *file = mem_printf("logship-probe-%d/memory.swap.max", (int)getpid());
+    const struct cgroups c = {.root = *state, .unified = true};
+    put(*state, "cgroup.controllers", "memory\n");
+    assert_false(runtime_has_swap_accounting(&c));
+    put(*state, file, "max\n");
+    assert_true(runtime_has_swap_accounting(&c));
+}
+
 static void shares_become_weights(void **state)
 {
     static const int cases[][2] = {{2, 1}, {1024, 39}, {262144, 10000}, {1, 1}, {300000, 10000}};
@@ -358,6 +368,7 @@ int main(void)
         TEST(the_smaller_kernel_limit_is_the_capacity_of_process_ids),
         TEST(process_ids_are_limited_with_both_versions),
         TEST(the_largest_reservation_of_process_ids_counts),
+        TEST(swap_accounting_is_detected_in_a_child_cgroup),
         TEST(shares_become_weights),
         TEST(groups_exist_where_limits_cannot_be_set),
         TEST(removal_takes_what_is_below),

@@ -51,6 +51,19 @@ static void with_cgroup_version_2_the_oom_killer_ends_whole_containers(void **st
     assert_int_equal(make(*state, "{}")->n_unified, 0); /* runc refuses them with version 1 */
 }
 
+static void containers_get_no_swap_where_it_can_be_limited(void **state)
+{
+    static const char limited[] = "{'resources':{'limits':{'memory':'64Mi'}}}";
+    struct node_offer node = {.swap_accounting = true};
+    assert_int_equal(make_on(*state, &node, "{}", limited)->memory_swap_limit_in_bytes, 64 << 20);
+    assert_int_equal(make(*state, limited)->memory_swap_limit_in_bytes, 0);
+    node.unified = true;
+    const Cri__Resources *r = make_on(*state, &node, "{}", "{}");
+    assert_int_equal(r->n_unified, 2);
+    assert_string_equal(r->unified[1]->key, "memory.swap.max");
+    assert_string_equal(r->unified[1]->value, "0");
+}
+
 static void extreme_amounts_stay_within_the_kernels_limits(void **state)
 {
     const Cri__Resources *r = make(*state, "{}");
@@ -190,6 +203,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(amounts_become_the_kernels_numbers),
         TEST(with_cgroup_version_2_the_oom_killer_ends_whole_containers),
+        TEST(containers_get_no_swap_where_it_can_be_limited),
         TEST(extreme_amounts_stay_within_the_kernels_limits),
         TEST(pods_limit_counts_for_containers_without_one),
         TEST(no_limits_are_sent_where_none_can_be_set),
