@@ -292,6 +292,7 @@ static void agent_free(struct agent *a)
     agent_dir_close(a);
     mem_free(a->dir), mem_free(a->pods_dir), mem_free(a->logs_dir), mem_free(a->seen_file);
     buf_free(&a->usage);
+    buf_free(&a->images);
     buf_free(&a->advice);
     buf_free(&a->manifest_problems);
     mem_free(a);

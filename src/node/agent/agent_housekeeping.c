@@ -44,6 +44,7 @@ struct housekeeping {
     struct pressures pressures;
     struct machine_state machine;
     struct pid_usage pids;
+    struct buf images; /* The Node's status.images. It is empty if they could not be listed. */
     enum eviction_signal scarce;
     uint64_t now_ms;
 };
@@ -120,6 +121,7 @@ static void housekeeping_run(uv_work_t *work)
         u->scarce = pressures_update(&u->pressures, &u->limits, &u->machine, u->now_ms);
     }
     if (u->disk || disk) measure_disk(u);
+    runtime_put_images(r, &u->images);
 }
 
 /* --- on the loop thread --- */
@@ -237,6 +239,15 @@ static void note_pressures(struct agent *a, const struct housekeeping *u)
     if (changed) agent_send_node_status(a);
 }
 
+static void note_images(struct agent *a, const struct housekeeping *u)
+{
+    if (!u->images.len || str_eq(buf_str(&u->images), buf_str(&a->images))) return;
+    buf_clear(&a->images);
+    buf_append(&a->images, u->images.data, u->images.len);
+    a->info.images = mp_read_buf(&a->images);
+    agent_send_node_status_unchanged(a);
+}
+
 static void take_stats(struct agent *a, struct housekeeping_pod *p)
 {
     struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
@@ -254,6 +265,7 @@ static void housekeeping_free(struct housekeeping *u)
         mem_free(u->pods[i].full_volume);
         mem_free(u->pods[i].stats.claims);
     }
+    buf_free(&u->images);
     mem_free(u->pods);
     mem_free(u);
 }
@@ -267,6 +279,7 @@ static void housekeeping_done(uv_work_t *work, int status)
     a->tidying = false;
     if (!a->stopping) {
         note_pressures(a, u);
+        note_images(a, u);
         for (size_t i = 0; i < u->count; i++) take_stats(a, &u->pods[i]);
         for (size_t i = 0; u->disk && i < u->count; i++) check_disk_limits(a, &u->pods[i]);
         if (!evict_pid_leak(a, u) && u->scarce != SIGNALS) evict_one(a, u);

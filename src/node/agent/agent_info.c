@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "node/host/paths.h"
 #include "node/host/pids.h"
+#include "node/runtime/housekeeping.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -77,7 +78,9 @@ void agent_info(struct agent *a)
     }
     line_value("/etc/os-release", "PRETTY_NAME", a->os_image, sizeof a->os_image);
     line_value("/etc/machine-id", "", a->machine_id, sizeof a->machine_id);
+    runtime_put_images(a->runtime, &a->images);
     a->info = (struct node_info){
+        .images = mp_read_buf(&a->images),
         .renewal = a->masters.renewal,
         .name = o->name,
         .address = a->network.address,

@@ -117,6 +117,6 @@ void node_put_status(const struct node_info *f, struct buf *out)
             FIELD_IF(!f->brief,
                      FIELD_ARRAY("declaredFeatures", FIELD_TEXT(NULL, FEATURE_RESIZE_POD_LEVEL),
                                  FIELD_TEXT(NULL, FEATURE_RESIZE_INIT_CONTAINERS))),
-            machine,
+            FIELD_IF(f->images.count, FIELD_VALUE("images", f->images)), machine,
             FIELD_IF(f->volumes_in_use.count, FIELD_VALUE("volumesInUse", f->volumes_in_use))));
 }

@@ -44,7 +44,8 @@ struct node_info {
     const char *renewal;
     /* The array for status.volumesInUse, or MP_END if there is none. */
     struct mp volumes_in_use;
-    bool brief; /* If set, the status omits the pressure conditions and declaredFeatures. */
+    struct mp images; /* The array for status.images, or MP_END if there is none. */
+    bool brief;       /* If set, the status omits the pressure conditions and declaredFeatures. */
 };
 /* Returns the quantity of a resource that the node offers to pods. */
 const char *node_allocatable(const struct node_info *f, enum reserved_resource resource);

@@ -151,6 +151,14 @@ void runtime_collect_images(struct runtime *r, bool all)
         trace_info("node", "removed unused images of %lld MiB", (long long)(freed >> 20));
 }
 
+void runtime_put_images(const struct runtime *r, struct buf *out)
+{
+    struct error err = {0};
+    /* The Node's Ready condition already reports a runtime that is down. */
+    if (images_list(r->images, out, &err) < 0)
+        trace_debug("node", "the runtime lists no images: %s", err.text);
+}
+
 void runtime_reclaim_volumes(struct runtime *r)
 {
     mem_auto char *storage = mem_printf("%s/storage", r->dir);

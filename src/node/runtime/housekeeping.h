@@ -16,6 +16,8 @@ void runtime_machine_state(const struct runtime *r, struct machine_state *out);
 /* Removes unused images if the disk is nearly full, or regardless of the disk usage if `all` is set, and trims
  * containerd's log. It does nothing unless the node runs its own containerd. */
 void runtime_collect_images(struct runtime *r, bool all);
+/* Appends the array for the Node's status.images, or nothing if the runtime does not respond. */
+void runtime_put_images(const struct runtime *r, struct buf *out);
 /* Updates the CPU shares of the Burstable and BestEffort cgroups, which compete as groups, and the limits of all pods
  * together. These cgroups also hold the pods of other nodes on this machine. */
 void runtime_update_cgroups(const struct runtime *r);

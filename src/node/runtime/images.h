@@ -43,6 +43,9 @@ void image_free(struct image *i);
  * the function provides that image from the node's image directory. It returns true if a retry can succeed now. */
 bool images_provide_sandbox(struct images *i, int cancel, struct error *err);
 
+/* Appends the array for the Node's status.images, or nothing on failure. */
+int images_list(const struct images *i, struct buf *out, struct error *err);
+
 /* Removes images that no container uses, least recently used first. Like the kubelet, it starts when the disk is 85%
  * full and stops at 80%; with `force`, it removes all unused images. It spares the pause image and images that arrived
  * or were used in the last two minutes. Returns the number of bytes freed or a negative error code, which is E_FULL if

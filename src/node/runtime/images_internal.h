@@ -32,6 +32,9 @@ enum { IMAGES_HIGH = 85, IMAGES_LOW = 80 };
  * IMAGES_HIGH percent full. */
 int64_t images_excess(int64_t capacity, int64_t available);
 
+/* Appends the 50 largest images as an array for the Node's status.images. It sorts the images and their names. */
+void images_put_list(Cri__Image **images, size_t count, struct buf *out);
+
 /* Looks up an image in the runtime by its full name or ID. `out` may be NULL. Returns E_NOTFOUND if the runtime does
  * not have the image. */
 int image_lookup(const struct images *i, const char *name, struct image *out, struct error *err);
