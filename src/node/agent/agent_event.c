@@ -7,13 +7,13 @@
 
 #include <stdio.h>
 
-enum { KNOWN_MAX = 2000, REPEAT_S = 3600 };
+enum { KNOWN_MAX = 2000, REPEAT_S = 3600, ROUTINE_REPEAT_S = 300 };
 
 /* An Event that was already sent. It is remembered so that a repeat can increment its count. */
 struct known_event {
     char *key, *name;
     unsigned count;
-    int64_t first_s, last_s;
+    int64_t first_s, last_s, sent_s;
 };
 
 struct queued_event {
@@ -45,10 +45,18 @@ static void known_clear(struct event_queue *q)
     q->known = (struct map){0};
 }
 
+/* A healthy pod can cause this Event with every probe, and with a new text each time. Its repeats are counted, but sent
+ * only every few minutes, so that they do not fill the log. */
+static bool is_routine(const struct queued_event *e)
+{
+    return strcmp(e->reason, "ProbeWarning") == 0;
+}
+
 static struct known_event *event_known(struct event_queue *q, const struct queued_event *e,
                                        const struct pod_event *event)
 {
-    mem_auto char *key = mem_printf("%s/%s/%s/%s", e->uid, e->container, e->reason, e->text);
+    mem_auto char *key =
+        mem_printf("%s/%s/%s/%s", e->uid, e->container, e->reason, is_routine(e) ? "" : e->text);
     struct known_event *known = map_get(&q->known, key, strlen(key));
     if (!known) {
         if (q->known.count >= KNOWN_MAX) known_clear(q);
@@ -82,7 +90,9 @@ static void event_send(struct agent *a, const struct queued_event *e)
         .warning = e->warning,
         .at_s = e->at_s,
     };
-    const struct known_event *known = event_known(a->events, e, &event);
+    struct known_event *known = event_known(a->events, e, &event);
+    if (is_routine(e) && known->count > 1 && e->at_s - known->sent_s < ROUTINE_REPEAT_S) return;
+    known->sent_s = e->at_s;
     event.count = known->count;
     event.first_s = known->first_s;
     pod_event_put(&event, &body);

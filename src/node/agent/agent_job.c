@@ -442,15 +442,13 @@ static void probe_job_done(struct agent_job *j, struct agent_pod *p)
 {
     struct worker_container *c = &p->worker.containers[j->step.container];
     if (strcmp(c->id, j->id) != 0 || c->state != CONTAINER_RUNNING) return;
-    const char *title = probe_titles[j->probe];
-    p->containers[j->step.container].probed[j->probe][j->result]++;
+    bool warns = j->result == PROBE_WARNING;
     if (j->result != PROBE_GOOD) {
-        mem_auto char *text =
-            mem_printf("%s probe %s: %s", title, j->result == PROBE_BAD ? "failed" : "errored",
-                       j->text.data ? j->text.data : "");
-        agent_event(p->agent, &p->brief, c->name, true,
-                    j->result == PROBE_BAD ? "Unhealthy" : "ProbeWarning", text);
+        mem_auto char *text = probe_event_message(j->probe, j->result, j->text.data);
+        agent_event(p->agent, &p->brief, c->name, true, warns ? "ProbeWarning" : "Unhealthy", text);
     }
+    if (warns) j->result = PROBE_GOOD;
+    p->containers[j->step.container].probed[j->probe][j->result]++;
     pod_worker_probed(&p->worker, j->step.container, j->probe, j->result, agent_now_ms(p->agent));
 }
 

@@ -1,5 +1,6 @@
 #include "node/pod/pod_probe.h"
 
+#include "base/mem.h"
 #include "node/host/seconds.h"
 
 #include <string.h>
@@ -113,4 +114,13 @@ bool container_probes_done(struct container_probes *p, enum probe_kind kind,
         return false;
     }
     return probe->held = !good && (was_good || kind == PROBE_STARTUP);
+}
+
+char *probe_event_message(enum probe_kind kind, enum probe_result result, const char *output)
+{
+    static const char *const outcomes[] = {[PROBE_BAD] = "failed",
+                                           [PROBE_ERROR] = "errored and resulted in unknown state",
+                                           [PROBE_WARNING] = "warning"};
+    return mem_printf("%s probe %s: %s", probe_titles[kind], outcomes[result],
+                      output ? output : "");
 }

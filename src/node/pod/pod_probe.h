@@ -14,7 +14,9 @@ enum probe_result {
     PROBE_BAD, /* The container is unhealthy, or did not respond in time. */
     /* The probe could not be run or was canceled, for example because the port is unknown or the runtime is down. This
      * says nothing about the container's health. */
-    PROBE_ERROR
+    PROBE_ERROR,
+    /* An HTTP probe ended at a redirect. Apart from its Event, the caller treats this as PROBE_GOOD. */
+    PROBE_WARNING
 };
 enum { PROBE_RESULTS = PROBE_ERROR + 1 };
 
@@ -40,6 +42,9 @@ struct container_probes {
 /* For each kind of probe, the name of its field in the spec ("startupProbe") and its name in Events ("Startup"). */
 extern const char *const probe_fields[PROBE_KINDS];
 extern const char *const probe_titles[PROBE_KINDS];
+
+/* Returns the message of the Event about a result other than PROBE_GOOD. The caller frees it with mem_free. */
+char *probe_event_message(enum probe_kind kind, enum probe_result result, const char *output);
 
 /* Reads the probe settings from the container's spec. */
 void container_probes_init(struct container_probes *p, struct mp container);

@@ -166,12 +166,14 @@ static enum probe_result http_judge(const struct probe_call *call,
 {
     if (!call->hook && (answer->status < 200 || answer->status >= 400))
         return bad(text, "HTTP probe failed with statuscode: %u", answer->status);
+    bool redirected = !call->hook && answer->status >= 300;
+    if (redirected) buf_puts(text, "Probe terminated redirects, Response body: ");
     text_add(text, buf_str(&answer->body));
-    return PROBE_GOOD;
+    return redirected ? PROBE_WARNING : PROBE_GOOD;
 }
 
 /* Updates `url` and returns true for a redirect to the same host. A redirect to another host is not followed, and
- * counts as success. */
+ * counts as success with a warning. */
 static bool http_follow(struct probe_url *url, const struct probe_answer *answer)
 {
     struct probe_url next;

@@ -176,8 +176,8 @@ static void redirects_to_other_hosts_are_good(void **state)
     server_open(&s, answers);
     snprintf(answer, sizeof answer, ANSWER("302", "Location: http://localhost:%d/\r\n", "there"),
              s.port);
-    assert_int_equal(run("{\"httpGet\":{\"port\":%}}", s.port, false, &text), PROBE_GOOD);
-    assert_string_equal(text.data, "there");
+    assert_int_equal(run("{\"httpGet\":{\"port\":%}}", s.port, false, &text), PROBE_WARNING);
+    assert_string_equal(text.data, "Probe terminated redirects, Response body: there");
     server_close(&s);
 }
 
