@@ -283,6 +283,9 @@ static void pod_take_status(struct agent_pod *p, const struct node_message *m)
     p->master_status = m->status.n ? doc_new(m->status.p, m->status.n) : NULL;
     p->revision = m->revision;
     p->info.generation = m->generation;
+    p->info.created_s = m->created_s;
+    p->info.deleted_s = m->deleted_s;
+    p->info.grace_s = m->grace_s;
     p->sync = p->agent->sync;
     /* The next status must be compared with the one that the masters have. */
     buf_clear(&p->reported);

@@ -1,6 +1,7 @@
 /* Implements the callbacks through which the node's server (node/server/server.h) gets data from the agent. */
 #include "node/agent/agent.h"
 
+#include "node/pod/pod_listing.h"
 #include "proto/node/reach.h"
 #include "proto/record/record.h"
 
@@ -181,10 +182,18 @@ static int source_pod_address(void *ctx, struct str ns, struct str pod, char ip[
 
 static void add_pod(const struct agent_pod *p, struct record_list *list)
 {
-    struct mp body = doc_root(p->brief.body);
-    record_list_add(
-        list, RECORD(FIELD_MAP("metadata", POD_NAMES(p), FIELD_ITEMS_OF(mp_get(body, "metadata"))),
-                     FIELD_COPY("spec", body), OMIT_EMPTY(FIELD_VALUE("status", &p->reported))));
+    buf_auto struct buf pod = BUF_INIT;
+    const struct pod_listing listing = {.ns = p->brief.ns,
+                                        .name = p->brief.name,
+                                        .uid = p->brief.uid,
+                                        .node = p->agent->options.name,
+                                        .info = &p->info,
+                                        .revision = p->revision,
+                                        .is_static = p->is_static,
+                                        .body = doc_root(p->brief.body),
+                                        .status = mp_read_buf(&p->reported)};
+    pod_listing_put(&listing, &pod);
+    record_list_add(list, FIELD_VALUE(NULL, &pod));
 }
 
 /* Adds a pod with only its names and images, which is what a kubelet reports from the runtime. */

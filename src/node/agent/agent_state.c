@@ -49,7 +49,8 @@ static const struct record_layout pod_layout = LAYOUT_MAP(
     POD_CONDITION(disrupted, "disrupted"), POD_CONDITION(initialized, "initialized"),
     POD_CONDITION(containers_ready, "containers ready"), POD_CONDITION(ready, "ready"),
     POD(worker.resize.due, "resizing"), POD(info.resize_generation, "resize generation"),
-    POD(info.resize_since_s, "resize since"),
+    POD(info.resize_since_s, "resize since"), POD(info.created_s, "created"),
+    POD(info.deleted_s, "deleted at"), POD(info.grace_s, "deletion grace"),
     MEMBER_STRUCT(agent_pod, worker.sizes.actual, &resources_layout, "resources"));
 
 #define FIELD_END_OF_RUN(name, end)                                                                \

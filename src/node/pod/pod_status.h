@@ -21,6 +21,8 @@ struct pod_info {
     int64_t started_s;     /* The time at which the node first received the pod. */
     /* The pod's generation as sent by the masters, or 0 if it is unknown. */
     uint64_t generation;
+    /* The pod's creation time, deletion time and grace period, as in struct node_message. */
+    int64_t created_s, deleted_s, grace_s;
     struct resize_pending resize_pending;
     /* The generation of the pod whose resources were allocated last. */
     uint64_t resize_generation;

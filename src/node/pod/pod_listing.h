@@ -1,0 +1,16 @@
+/* Builds a pod as a kubelet lists it at /pods. It does no I/O. */
+#ifndef LOGSHIP_NODE_POD_POD_LISTING_H
+#define LOGSHIP_NODE_POD_POD_LISTING_H
+
+#include "node/pod/pod_status.h"
+
+struct pod_listing {
+    const char *ns, *name, *uid, *node;
+    const struct pod_info *info;
+    uint64_t revision; /* The revision of the masters' last message about the pod. */
+    bool is_static;
+    struct mp body, status;
+};
+void pod_listing_put(const struct pod_listing *pod, struct buf *out);
+
+#endif
