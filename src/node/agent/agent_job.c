@@ -292,6 +292,7 @@ static void start_done(struct agent_job *j, struct agent_pod *p)
     uint64_t now_ms = agent_now_ms(p->agent);
     if (j->rc == 0) {
         snprintf(c->image, sizeof c->image, "%s", j->made.image);
+        snprintf(c->user, sizeof c->user, "%s", j->made.user);
         p->containers[i].since_ms = now_ms;
         pod_worker_started(&p->worker, i, j->made.id, j->made.image_id, clock_wall_s(), now_ms);
         note_start(p, now_ms);

@@ -39,6 +39,7 @@ static struct node_message pod_message(const struct agent_pod *p, enum node_mess
 static void pod_send_status(struct agent_pod *p)
 {
     struct buf buf_auto status = BUF_INIT;
+    p->info.other_host_ip = p->agent->info.other_address;
     if (p->refused)
         agent_put_refusal(p, &status);
     else

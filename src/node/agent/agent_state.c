@@ -25,12 +25,13 @@ static const struct record_layout resources_layout = LAYOUT_MAP(
     RESOURCE(pod_limit[RESIZABLE_MEMORY], "pod memory limit"));
 
 #define CONTAINER(member, name) MEMBER(worker_container, member, name)
-static const struct record_layout container_layout = LAYOUT_MAP(
-    worker_container, CONTAINER(name, "name"), CONTAINER(state, "state"),
-    CONTAINER(restarts, "restarts"), CONTAINER(id, "id"), CONTAINER(image_id, "image"),
-    CONTAINER(image, "image name"), CONTAINER(started_s, "started"), CONTAINER(reason, "reason"),
-    CONTAINER(wanted, "wanted image"), CONTAINER(again, "again"), CONTAINER(backoff_ms, "backoff"),
-    MEMBER_STRUCT(worker_container, sizes.actual, &resources_layout, "resources"));
+static const struct record_layout container_layout =
+    LAYOUT_MAP(worker_container, CONTAINER(name, "name"), CONTAINER(state, "state"),
+               CONTAINER(restarts, "restarts"), CONTAINER(id, "id"), CONTAINER(image_id, "image"),
+               CONTAINER(image, "image name"), CONTAINER(started_s, "started"),
+               CONTAINER(reason, "reason"), CONTAINER(wanted, "wanted image"),
+               CONTAINER(again, "again"), CONTAINER(backoff_ms, "backoff"), CONTAINER(user, "user"),
+               MEMBER_STRUCT(worker_container, sizes.actual, &resources_layout, "resources"));
 
 static const struct record_layout condition_layout = LAYOUT_MAP(
     pod_condition_state, MEMBER(pod_condition_state, set, "set"),

@@ -279,17 +279,46 @@ static void put_state(const struct pod_info *f, const struct worker_container *c
         put_waiting(f, c, state);
 }
 
+static void put_user(const struct worker_container *c, struct buf *out)
+{
+    record_list_auto struct record_list groups = {0};
+    struct str rest = str_of(c->user), word;
+    int64_t ids[2], group;
+    for (unsigned i = 0; i < COUNT_OF(ids); i++)
+        if (!str_split(&rest, ' ', &word) || !str_to_i64(word, &ids[i])) return;
+    while (str_split(&rest, ' ', &word) && str_to_i64(word, &group))
+        record_list_add(&groups, FIELD_INT(NULL, group));
+    record_write(out, RECORD(FIELD_MAP("linux", FIELD_INT("gid", ids[1]),
+                                       OMIT_EMPTY(FIELD_LIST("supplementalGroups", &groups)),
+                                       FIELD_INT("uid", ids[0]))));
+}
+
+/* No mount is recursively read-only, because the node does not support that. */
+static void list_mounts(struct mp container, struct record_list *list)
+{
+    for (struct mp_iter it = mp_items(mp_get(container, "volumeMounts")); mp_iter_next(&it);) {
+        bool readonly = mp_bool(mp_get(it.value, "readOnly"), false);
+        record_list_add(list,
+                        RECORD(FIELD_COPY("mountPath", it.value), FIELD_COPY("name", it.value),
+                               FIELD_IF(readonly, FIELD_BOOL("readOnly", true)),
+                               FIELD_IF(readonly, FIELD_TEXT("recursiveReadOnly", "Disabled"))));
+    }
+}
+
 static void add_container(const struct pod_info *f, const struct worker_container *c,
                           struct mp spec, struct record_list *list)
 {
     buf_auto struct buf id = BUF_INIT;
-    buf_auto struct buf last = BUF_INIT, state = BUF_INIT, resources = BUF_INIT;
+    buf_auto struct buf last = BUF_INIT, state = BUF_INIT, resources = BUF_INIT, user = BUF_INIT;
+    record_list_auto struct record_list mounts = {0};
     struct str image = mp_str(mp_get(spec, "image"));
     bool runs = c->state == CONTAINER_RUNNING;
     put_actual_resources(spec, &c->sizes.allocated, runs ? &c->sizes.actual : &c->sizes.allocated,
                          &resources);
     if (c->last.known && !shows_last_end(f->worker, c)) put_terminated(f, &c->last, &last);
     put_state(f, c, &state);
+    put_user(c, &user);
+    list_mounts(spec, &mounts);
     /* `restarts` already counts the next run; the status counts it only once it has started. */
     unsigned restarts = c->restarts - (c->state == CONTAINER_WAITING && c->last.known ? 1 : 0);
     record_list_add(
@@ -301,7 +330,8 @@ static void add_container(const struct pod_info *f, const struct worker_containe
             FIELD_TEXT("name", c->name), FIELD_BOOL("ready", worker_container_ready(c)),
             FIELD_VALUE("resources", &resources), FIELD_INT("restartCount", restarts),
             FIELD_IF(c->kind != CONTAINER_INIT, FIELD_BOOL("started", worker_container_started(c))),
-            FIELD_VALUE("state", &state)));
+            FIELD_VALUE("state", &state), OMIT_EMPTY(FIELD_VALUE("user", &user)),
+            OMIT_EMPTY(FIELD_LIST("volumeMounts", &mounts))));
 }
 
 /* Builds one of the three lists of container statuses, for the indexes from `from` up to but excluding `to`. `specs`
@@ -322,7 +352,7 @@ static const char *list_addresses(const struct pod_info *f, struct mp spec, stru
     const char *ip = host ? f->host_ip : f->worker->ip;
     if (!ip[0] || (host && f->worker->sandbox == SANDBOX_NONE)) return NULL;
     record_list_add(ips, RECORD(FIELD_TEXT("ip", ip)));
-    struct str more = str_of(host ? "" : f->worker->more_ips), next;
+    struct str more = str_of(host ? f->other_host_ip : f->worker->more_ips), next;
     while (more.n && str_split(&more, ' ', &next))
         record_list_add(ips, RECORD(FIELD_TEXT("ip", next)));
     return ip;
@@ -345,18 +375,21 @@ void pod_status_put(struct pod_info *f, struct mp body, struct mp told, int64_t 
     buf_auto struct buf resources = BUF_INIT;
     if (mp_get(spec, "resources").type == MP_MAP)
         put_actual_resources(spec, &w->sizes.allocated, &w->sizes.actual, &resources);
-    record_write(out, RECORD(allocated_resources(spec), FIELD_LIST("conditions", &conditions),
-                             OMIT_EMPTY(FIELD_LIST("containerStatuses", &mains)),
-                             OMIT_EMPTY(FIELD_LIST("ephemeralContainerStatuses", &ephemerals)),
-                             FIELD_TEXT("hostIP", f->host_ip), OMIT_EMPTY(FIELD_TEXT("podIP", ip)),
-                             OMIT_EMPTY(FIELD_LIST("podIPs", &ips)),
-                             OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
-                             FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("message", w->failed_message))),
-                             OMIT_EMPTY(FIELD_INT("observedGeneration", f->generation)),
-                             FIELD_TEXT("phase", pod_worker_phase(w)),
-                             FIELD_TEXT("qosClass",
-                                        qos.type == MP_STR ? qos.s : str_of(pod_qos_class(spec))),
-                             FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("reason", w->failed_reason))),
-                             OMIT_EMPTY(FIELD_VALUE("resources", &resources)),
-                             FIELD_TIME("startTime", f->started_s)));
+    record_write(
+        out,
+        RECORD(allocated_resources(spec), FIELD_LIST("conditions", &conditions),
+               OMIT_EMPTY(FIELD_LIST("containerStatuses", &mains)),
+               OMIT_EMPTY(FIELD_LIST("ephemeralContainerStatuses", &ephemerals)),
+               FIELD_TEXT("hostIP", f->host_ip),
+               FIELD_ARRAY("hostIPs", RECORD(FIELD_TEXT("ip", f->host_ip)),
+                           FIELD_IF(f->other_host_ip, RECORD(FIELD_TEXT("ip", f->other_host_ip)))),
+               OMIT_EMPTY(FIELD_TEXT("podIP", ip)), OMIT_EMPTY(FIELD_LIST("podIPs", &ips)),
+               OMIT_EMPTY(FIELD_LIST("initContainerStatuses", &inits)),
+               FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("message", w->failed_message))),
+               OMIT_EMPTY(FIELD_INT("observedGeneration", f->generation)),
+               FIELD_TEXT("phase", pod_worker_phase(w)),
+               FIELD_TEXT("qosClass", qos.type == MP_STR ? qos.s : str_of(pod_qos_class(spec))),
+               FIELD_IF(over, OMIT_EMPTY(FIELD_TEXT("reason", w->failed_reason))),
+               OMIT_EMPTY(FIELD_VALUE("resources", &resources)),
+               FIELD_TIME("startTime", f->started_s)));
 }

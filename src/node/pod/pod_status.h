@@ -15,6 +15,7 @@ struct pod_condition_state {
 struct pod_info {
     const struct pod_worker *worker;
     const char *host_ip;
+    const char *other_host_ip; /* The node's address in the other IP family, or NULL. */
     /* The runtime's name, such as "containerd", which is the prefix of container IDs. */
     const char *runtime;
     const char *full_name; /* The pod's name for messages, in the form "NAME_NAMESPACE(UID)". */

@@ -19,6 +19,7 @@ enum {
     /* At the start of a backoff, the status shows the container as terminated for this long. */
     END_SHOWN_MS = 3 * 1000,
     WORKER_ID = 96, /* The size of a buffer for a container or sandbox ID. */
+    WORKER_USER = 512,
 };
 
 enum container_state { CONTAINER_WAITING, CONTAINER_RUNNING, CONTAINER_ENDED };
@@ -72,6 +73,9 @@ struct worker_container {
     char id[WORKER_ID], image_id[256];
     /* The image that the container was started from. The spec may have changed since. */
     char image[256];
+    /* The UID, GID and supplemental groups of the last run, separated by spaces. It is empty if the runtime does not
+     * report them. */
+    char user[WORKER_USER];
     char wanted[256]; /* The image that the spec currently names. */
     int64_t started_s;
     /* The termination of the current run (valid in CONTAINER_ENDED) and of the previous run. */

@@ -298,6 +298,18 @@ static int launch_create(struct launch *l, struct container_made *out, const cha
     return 0;
 }
 
+static void take_user(const Cri__ContainerUser *user, struct container_made *out)
+{
+    buf_auto struct buf text = BUF_INIT;
+    const Cri__LinuxContainerUser *ids = user ? user->of_linux : NULL;
+    if (!ids) return;
+    buf_printf(&text, "%lld %lld", (long long)ids->uid, (long long)ids->gid);
+    for (size_t i = 0; i < ids->n_supplemental_groups; i++)
+        buf_printf(&text, " %lld", (long long)ids->supplemental_groups[i]);
+    /* No user is reported rather than one that lacks some of its groups. */
+    if (text.len < sizeof out->user) memcpy(out->user, text.data, text.len + 1);
+}
+
 static void read_image_id(const struct launch *l, struct container_made *out)
 {
     Cri__ContainerRequest request = CRI__CONTAINER_REQUEST__INIT;
@@ -306,6 +318,7 @@ static void read_image_id(const struct launch *l, struct container_made *out)
     int rc = cri_call(l->p->runtime->cri, CRI_CONTAINER_STATUS, &request, NULL, &answer, NULL);
     if (rc == 0 && answer->status)
         snprintf(out->image_id, sizeof out->image_id, "%s", answer->status->image_ref);
+    if (rc == 0 && answer->status) take_user(answer->status->user, out);
     cri_answer_free(answer);
 }
 

@@ -94,7 +94,8 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
 
 struct container_made {
     char id[WORKER_ID], image_id[256];
-    char image[256]; /* The image's name as written in the spec. */
+    char image[256];        /* The image's name as written in the spec. */
+    char user[WORKER_USER]; /* This is as in struct worker_container. */
 };
 /* Creates and starts a container. `attempt` is the number of its earlier restarts. On failure, *reason is set to a
  * value for pod_worker_start_failed. If the container starts but its postStart hook fails, the container is stopped

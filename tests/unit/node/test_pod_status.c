@@ -206,6 +206,26 @@ static void status_has_the_fields_of_the_kubelet(void **state)
     fixture_close(&f);
 }
 
+static void status_has_the_user_and_both_addresses_of_the_node(void **state)
+{
+    (void)state;
+    struct fixture f;
+    struct pod_info info = {.other_host_ip = "2001:db8::1"};
+    buf_auto struct buf json = BUF_INIT;
+    fixture_open(&f, ONE_CONTAINER);
+    set_up_sandbox(&f);
+    start_container(&f, 0);
+    status_json(&f, &info, ONE_BODY, "{}", &json);
+    assert_null(strstr(json.data, "\"user\""));
+    strcpy(f.w.containers[0].user, "1000 0 0 4000");
+    status_json(&f, &info, "{\"spec\":{\"hostNetwork\":true}}", "{}", &json);
+    expect_text(&json,
+                "\"user\":{\"linux\":{\"gid\":0,\"supplementalGroups\":[0,4000],\"uid\":1000}}");
+    expect_text(&json, "\"hostIPs\":[{\"ip\":\"192.0.2.1\"},{\"ip\":\"2001:db8::1\"}]");
+    expect_text(&json, "\"podIPs\":[{\"ip\":\"192.0.2.1\"},{\"ip\":\"2001:db8::1\"}]");
+    fixture_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +236,7 @@ int main(void)
         cmocka_unit_test(containers_share_the_space_for_messages),
         cmocka_unit_test(lost_files_do_not_reset_the_restart_count),
         cmocka_unit_test(status_has_the_fields_of_the_kubelet),
+        cmocka_unit_test(status_has_the_user_and_both_addresses_of_the_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
