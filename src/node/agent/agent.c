@@ -293,6 +293,7 @@ static void agent_free(struct agent *a)
     mem_free(a->dir), mem_free(a->pods_dir), mem_free(a->logs_dir), mem_free(a->seen_file);
     buf_free(&a->usage);
     buf_free(&a->images);
+    buf_free(&a->huge_pages);
     buf_free(&a->advice);
     buf_free(&a->manifest_problems);
     mem_free(a);

@@ -183,8 +183,8 @@ struct agent {
     struct runtime *runtime;
     struct csi *csi;
     uv_async_t csi_changed;
-    struct buf volumes_in_use; /* The storage for info.volumes_in_use. */
-    struct buf images;         /* The storage for info.images. */
+    struct buf volumes_in_use;     /* The storage for info.volumes_in_use. */
+    struct buf images, huge_pages; /* The storage for these fields of `info`. */
     struct node_server *server;
     struct agent_network network;
     char *dir, *pods_dir, *logs_dir;

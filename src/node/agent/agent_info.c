@@ -2,6 +2,7 @@
 #include "node/agent/agent.h"
 
 #include "base/clock.h"
+#include "node/host/huge_pages.h"
 #include "node/host/paths.h"
 #include "node/host/pids.h"
 #include "node/runtime/housekeeping.h"
@@ -78,8 +79,10 @@ void agent_info(struct agent *a)
     }
     line_value("/etc/os-release", "PRETTY_NAME", a->os_image, sizeof a->os_image);
     line_value("/etc/machine-id", "", a->machine_id, sizeof a->machine_id);
+    huge_pages_put(HUGE_PAGES_DIR, &a->huge_pages);
     runtime_put_images(a->runtime, &a->images);
     a->info = (struct node_info){
+        .huge_pages = mp_read_buf(&a->huge_pages),
         .images = mp_read_buf(&a->images),
         .renewal = a->masters.renewal,
         .name = o->name,

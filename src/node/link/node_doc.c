@@ -95,11 +95,13 @@ void node_put_status(const struct node_info *f, struct buf *out)
                     ADDRESS("Hostname", f->name));
     struct record_field resources =
         FIELD_GROUP(FIELD_TEXT("cpu", f->cpu), FIELD_TEXT("ephemeral-storage", f->storage),
-                    FIELD_TEXT("memory", f->memory), FIELD_DIGITS("pods", f->pods));
+                    FIELD_ITEMS_OF(f->huge_pages), FIELD_TEXT("memory", f->memory),
+                    FIELD_DIGITS("pods", f->pods));
     struct record_field allocatable = FIELD_GROUP(
         FIELD_TEXT("cpu", node_allocatable(f, RESERVED_CPU)),
         FIELD_TEXT("ephemeral-storage", node_allocatable(f, RESERVED_STORAGE)),
-        FIELD_TEXT("memory", node_allocatable(f, RESERVED_MEMORY)), FIELD_DIGITS("pods", f->pods));
+        FIELD_ITEMS_OF(f->huge_pages), FIELD_TEXT("memory", node_allocatable(f, RESERVED_MEMORY)),
+        FIELD_DIGITS("pods", f->pods));
     struct record_field machine = FIELD_MAP(
         "nodeInfo", FIELD_TEXT("architecture", f->architecture), FIELD_TEXT("bootID", f->boot_id),
         FIELD_TEXT("containerRuntimeVersion", f->runtime), FIELD_TEXT("kernelVersion", f->kernel),

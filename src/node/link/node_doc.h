@@ -18,6 +18,7 @@ struct node_info {
     /* The node's capacity for cpu, memory and ephemeral-storage. */
     const char *cpu, *memory, *storage;
     struct reservation_result reserved; /* The part of the capacity that is left for pods. */
+    struct mp huge_pages; /* A map with the capacity for each size of huge pages, or MP_END. */
     unsigned pods;
     /* The node's labels as a NULL-terminated array of "key=value" strings, or NULL. */
     const char *const *labels;

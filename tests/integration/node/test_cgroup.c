@@ -3,6 +3,7 @@
 #include "node/host/cgroup.h"
 
 #include "base/mem.h"
+#include "node/host/huge_pages.h"
 #include "node/host/paths.h"
 #include "node/host/pids.h"
 #include "node/runtime/allocatable.h"
@@ -247,6 +248,17 @@ static void swap_accounting_is_detected_in_a_child_cgroup(void **state)
     assert_true(runtime_has_swap_accounting(&c));
 }
 
+static void huge_pages_are_counted_by_size(void **state)
+{
+    buf_auto struct buf sizes = BUF_INIT;
+    put(*state, "hugepages-2048kB/nr_hugepages", "512\n");
+    put(*state, "hugepages-1048576kB/nr_hugepages", "0\n");
+    huge_pages_put(*state, &sizes);
+    assert_int_equal(mp_read_buf(&sizes).count, 2);
+    assert_true(mp_is(mp_get(mp_read_buf(&sizes), "hugepages-2Mi"), "1Gi"));
+    assert_true(mp_is(mp_get(mp_read_buf(&sizes), "hugepages-1Gi"), "0"));
+}
+
 static void shares_become_weights(void **state)
 {
     static const int cases[][2] = {{2, 1}, {1024, 39}, {262144, 10000}, {1, 1}, {300000, 10000}};
@@ -369,6 +381,7 @@ int main(void)
         TEST(process_ids_are_limited_with_both_versions),
         TEST(the_largest_reservation_of_process_ids_counts),
         TEST(swap_accounting_is_detected_in_a_child_cgroup),
+        TEST(huge_pages_are_counted_by_size),
         TEST(shares_become_weights),
         TEST(groups_exist_where_limits_cannot_be_set),
         TEST(removal_takes_what_is_below),
