@@ -162,7 +162,8 @@ bool agent_suits_pod(struct agent *a, const struct pod_brief *p)
 void agent_put_refusal(const struct agent_pod *p, struct buf *out)
 {
     record_write(out, RECORD(FIELD_OTHERS(doc_root(p->master_status)),
-                             FIELD_TEXT("message", p->refusal.text), FIELD_TEXT("phase", "Failed"),
-                             FIELD_TEXT("reason", p->refusal.reason),
+                             FIELD_TEXT("message", p->refusal.text),
+                             OMIT_EMPTY(FIELD_INT("observedGeneration", p->info.generation)),
+                             FIELD_TEXT("phase", "Failed"), FIELD_TEXT("reason", p->refusal.reason),
                              FIELD_TIME("startTime", p->info.started_s)));
 }

@@ -310,6 +310,10 @@ static void start_done(struct agent_job *j, struct agent_pod *p)
     bool image = strstr(j->reason, "Image") != NULL;
     mem_auto char *text = mem_printf("Error: %s", image ? j->reason : j->err.text);
     agent_event(p->agent, &p->brief, j->container, true, "Failed", text);
+    if (j->made.id[0]) { /* The container was created, but its command could not be started. */
+        snprintf(c->id, sizeof c->id, "%s", j->made.id);
+        snprintf(c->image_id, sizeof c->image_id, "%s", j->made.image_id);
+    }
     pod_worker_start_failed(&p->worker, i, j->reason, j->err.text, now_ms, clock_wall_s());
 }
 

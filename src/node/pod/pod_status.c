@@ -54,13 +54,11 @@ static void put_unready(const struct pod_worker *w, bool init, struct buf *out)
     buf_puts(out, "]");
 }
 
-static bool condition_is_true(struct mp told, struct mp type)
+static struct mp find_condition(struct mp told, struct mp type)
 {
-    for (struct mp_iter it = mp_items(mp_get(told, "conditions")); mp_iter_next(&it);) {
-        if (str_eq(mp_str(mp_get(it.value, "type")), mp_str(type)))
-            return mp_is(mp_get(it.value, "status"), "True");
-    }
-    return false;
+    for (struct mp_iter it = mp_items(mp_get(told, "conditions")); mp_iter_next(&it);)
+        if (str_eq(mp_str(mp_get(it.value, "type")), mp_str(type))) return it.value;
+    return (struct mp){0};
 }
 
 /* Returns a message about the first readiness gate that is not satisfied, or NULL if all are. */
@@ -68,10 +66,15 @@ static char *closed_gate(struct mp spec, struct mp told)
 {
     for (struct mp_iter it = mp_items(mp_get(spec, "readinessGates")); mp_iter_next(&it);) {
         struct mp type = mp_get(it.value, "conditionType");
-        if (condition_is_true(told, type)) continue;
-        struct str name = mp_str(type);
-        return mem_printf("the status of pod readiness gate \"%.*s\" is not \"True\", but False",
-                          STR_ARGS(name));
+        struct mp condition = find_condition(told, type);
+        struct str name = mp_str(type), status = mp_str(mp_get(condition, "status"));
+        if (str_is(status, "True")) continue;
+        if (condition.type == MP_END)
+            return mem_printf(
+                "corresponding condition of pod readiness gate \"%.*s\" does not exist.",
+                STR_ARGS(name));
+        return mem_printf("the status of pod readiness gate \"%.*s\" is not \"True\", but %.*s",
+                          STR_ARGS(name), STR_ARGS(status));
     }
     return NULL;
 }
@@ -126,7 +129,7 @@ static void list_conditions(struct pod_info *f, struct record_list *conditions, 
     const struct pod_worker *w = f->worker;
     mem_auto char *gate = closed_gate(spec, told);
     bool completed = !strcmp(pod_worker_phase(w), "Succeeded");
-    bool ready = pod_worker_ready(w) && !pod_worker_is_over(w);
+    bool over = pod_worker_is_over(w), ready = pod_worker_ready(w) && !over;
     condition_update(&f->sandbox, w->sandbox == SANDBOX_READY, now_s);
     condition_update(&f->initialized, pod_worker_initialized(w), now_s);
     condition_update(&f->containers_ready, ready, now_s);
@@ -135,8 +138,8 @@ static void list_conditions(struct pod_info *f, struct record_list *conditions, 
         condition_update(&f->disrupted, true, now_s);
     put_unready(w, true, &inits);
     put_unready(w, false, &unready);
-    const char *why = completed ? "PodCompleted" : "ContainersNotReady";
-    const char *text = completed ? NULL : unready.data;
+    const char *why = completed ? "PodCompleted" : over ? "PodFailed" : "ContainersNotReady";
+    const char *text = over ? NULL : unready.data;
     const struct condition list[] = {
         {.type = "PodReadyToStartContainers", .state = &f->sandbox},
         {.type = "Initialized",
@@ -262,7 +265,10 @@ static void put_waiting(const struct pod_info *f, const struct worker_container 
 {
     bool names_pod = f->full_name && !strcmp(c->reason, "CrashLoopBackOff");
     mem_auto char *text =
-        mem_printf("%s%s%s", c->message, names_pod ? " pod=" : "", names_pod ? f->full_name : "");
+        !strcmp(c->reason, "ImagePullBackOff")
+            ? mem_printf("Back-off pulling image \"%s\": ErrImagePull: %s", c->wanted, c->message)
+            : mem_printf("%s%s%s", c->message, names_pod ? " pod=" : "",
+                         names_pod ? f->full_name : "");
     record_write(state, RECORD(FIELD_MAP("waiting", OMIT_EMPTY(FIELD_TEXT("message", text)),
                                          FIELD_TEXT("reason", waiting_reason(f->worker, c)))));
 }
@@ -313,6 +319,8 @@ static void add_container(const struct pod_info *f, const struct worker_containe
     record_list_auto struct record_list mounts = {0};
     struct str image = mp_str(mp_get(spec, "image"));
     bool runs = c->state == CONTAINER_RUNNING;
+    bool created = c->state != CONTAINER_WAITING || c->last.known;
+    bool ephemeral = c->kind == CONTAINER_EPHEMERAL;
     put_actual_resources(spec, &c->sizes.allocated, runs ? &c->sizes.actual : &c->sizes.allocated,
                          &resources);
     if (c->last.known && !shows_last_end(f->worker, c)) put_terminated(f, &c->last, &last);
@@ -322,16 +330,16 @@ static void add_container(const struct pod_info *f, const struct worker_containe
     /* `restarts` already counts the next run; the status counts it only once it has started. */
     unsigned restarts = c->restarts - (c->state == CONTAINER_WAITING && c->last.known ? 1 : 0);
     record_list_add(
-        list,
-        RECORD(
-            allocated_resources(spec), container_id(f, c->id, &id),
-            FIELD_TEXT("image", c->image[0] ? str_of(c->image) : image),
-            FIELD_TEXT("imageID", c->image_id), FIELD_MAP("lastState", FIELD_ITEMS_OF(&last)),
-            FIELD_TEXT("name", c->name), FIELD_BOOL("ready", worker_container_ready(c)),
-            FIELD_VALUE("resources", &resources), FIELD_INT("restartCount", restarts),
-            FIELD_IF(c->kind != CONTAINER_INIT, FIELD_BOOL("started", worker_container_started(c))),
-            FIELD_VALUE("state", &state), OMIT_EMPTY(FIELD_VALUE("user", &user)),
-            OMIT_EMPTY(FIELD_LIST("volumeMounts", &mounts))));
+        list, RECORD(FIELD_IF(created, allocated_resources(spec)), container_id(f, c->id, &id),
+                     FIELD_TEXT("image", c->image[0] ? str_of(c->image) : image),
+                     FIELD_TEXT("imageID", c->image_id),
+                     FIELD_MAP("lastState", FIELD_ITEMS_OF(&last)), FIELD_TEXT("name", c->name),
+                     FIELD_BOOL("ready", !ephemeral && worker_container_ready(c)),
+                     FIELD_IF(created, FIELD_VALUE("resources", &resources)),
+                     FIELD_INT("restartCount", restarts),
+                     FIELD_IF(!ephemeral, FIELD_BOOL("started", worker_container_started(c))),
+                     FIELD_VALUE("state", &state), OMIT_EMPTY(FIELD_VALUE("user", &user)),
+                     OMIT_EMPTY(FIELD_LIST("volumeMounts", &mounts))));
 }
 
 /* Builds one of the three lists of container statuses, for the indexes from `from` up to but excluding `to`. `specs`

@@ -135,6 +135,7 @@ void pod_worker_start_failed(struct pod_worker *w, unsigned i, const char *reaso
         c->end = (struct container_end){.known = true, .code = 128, .finished_s = now_s};
         TEXT(c->end.reason, reason);
         TEXT(c->end.message, message);
+        TEXT(c->end.id, c->id);
         container_back_off(c, now_ms);
         break;
     }

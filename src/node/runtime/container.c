@@ -363,9 +363,9 @@ static int launch_start(struct launch *l, struct container_made *out, const char
     request.container_id = out->id;
     *reason = "StartError";
     int rc = cri_call(l->p->runtime->cri, CRI_START_CONTAINER, &request, NULL, NULL, err);
+    read_image_id(l, out);
     if (rc < 0) return rc;
     launch_event(l, false, "Started", "Started container %.*s", STR_ARGS(l->name));
-    read_image_id(l, out);
     run_post_start(l, out->id);
     return 0;
 }
