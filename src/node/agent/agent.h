@@ -425,6 +425,9 @@ void agent_events_close(struct agent *a);
  * earlier one. `container` may be NULL. Any thread may call it. */
 void agent_event(struct agent *a, const struct pod_brief *p, const char *container, bool warning,
                  const char *reason, const char *text);
+/* Records the Events about a failed start. Call it after pod_worker_start_failed. */
+void agent_event_start_failed(const struct agent_pod *p, const struct worker_container *c,
+                              const char *reason, const char *error);
 /* Makes the container's status show what its start is waiting for. Any thread may call it. */
 void agent_pod_waits(struct agent *a, const struct pod_brief *p, const char *container,
                      const char *text);

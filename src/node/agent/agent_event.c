@@ -21,6 +21,7 @@ struct queued_event {
     char *ns, *pod, *container, *text;
     /* The Event's reason. If it is NULL, this is not an Event, and `text` goes into the pod's status. */
     char *reason;
+    const char *list; /* This is as in struct pod_event. */
     char uid[40];
     bool warning;
     int64_t at_s;
@@ -84,6 +85,7 @@ static void event_send(struct agent *a, const struct queued_event *e)
         .pod = str_of(e->pod),
         .uid = str_of(e->uid),
         .container = str_of(e->container),
+        .list = e->list,
         .host = str_of(a->options.name),
         .message = str_of(e->text),
         .reason = e->reason,
@@ -167,6 +169,7 @@ static void queue_put(struct agent *a, const struct pod_brief *p, const char *co
     e->ns = mem_strdup(p->ns);
     e->pod = mem_strdup(p->name);
     e->container = mem_strdup(container ? container : "");
+    e->list = container ? pod_event_list_of(doc_path(p->body, "spec"), container) : NULL;
     e->reason = reason ? mem_strdup(reason) : NULL;
     e->text = mem_strdup(text);
     e->warning = warning;
@@ -183,6 +186,22 @@ void agent_event(struct agent *a, const struct pod_brief *p, const char *contain
                  const char *reason, const char *text)
 {
     queue_put(a, p, container, warning, reason, text);
+}
+
+void agent_event_start_failed(const struct agent_pod *p, const struct worker_container *c,
+                              const char *reason, const char *error)
+{
+    bool backs_off = strcmp(c->reason, "ImagePullBackOff") == 0;
+    /* For an image error, a separate Event has the full error text. */
+    bool image = strstr(reason, "Image") != NULL;
+    mem_auto char *text = mem_printf("Error: %s", image ? reason : error);
+    if (!strcmp(reason, "ErrImageNeverPull"))
+        agent_event(p->agent, &p->brief, c->name, true, reason, error);
+    agent_event(p->agent, &p->brief, c->name, true, "Failed", text);
+    if (!backs_off) return;
+    mem_auto char *waits = mem_printf("Back-off pulling image \"%s\"", c->wanted);
+    agent_event(p->agent, &p->brief, c->name, false, "BackOff", waits);
+    agent_event(p->agent, &p->brief, c->name, true, "Failed", "Error: ImagePullBackOff");
 }
 
 void agent_pod_waits(struct agent *a, const struct pod_brief *p, const char *container,

@@ -306,15 +306,12 @@ static void start_done(struct agent_job *j, struct agent_pod *p)
     }
     trace_warn("node", "%s/%s: container %s: %s: %s", p->brief.ns, p->brief.name, j->container,
                j->reason, j->err.text);
-    /* For an image error, a separate Event already has the full error text. */
-    bool image = strstr(j->reason, "Image") != NULL;
-    mem_auto char *text = mem_printf("Error: %s", image ? j->reason : j->err.text);
-    agent_event(p->agent, &p->brief, j->container, true, "Failed", text);
     if (j->made.id[0]) { /* The container was created, but its command could not be started. */
         snprintf(c->id, sizeof c->id, "%s", j->made.id);
         snprintf(c->image_id, sizeof c->image_id, "%s", j->made.image_id);
     }
     pod_worker_start_failed(&p->worker, i, j->reason, j->err.text, now_ms, clock_wall_s());
+    agent_event_start_failed(p, c, j->reason, j->err.text);
 }
 
 static void exit_take(struct agent_pod *p, unsigned i, const char *id,
@@ -331,9 +328,10 @@ static void exit_take(struct agent_pod *p, unsigned i, const char *id,
     };
     pod_worker_exited(&p->worker, i, &report, agent_now_ms(p->agent));
     bool again = !p->worker.stopping && worker_container_restarts(&p->worker, c);
-    if (again && c->retry_ms > agent_now_ms(p->agent))
-        agent_event(p->agent, &p->brief, c->name, true, "BackOff",
-                    "Back-off restarting failed container");
+    if (!again || c->retry_ms <= agent_now_ms(p->agent)) return;
+    mem_auto char *text =
+        mem_printf("Back-off restarting failed container %s in pod %s", c->name, p->info.full_name);
+    agent_event(p->agent, &p->brief, c->name, true, "BackOff", text);
 }
 
 static void step_done(struct agent_job *j, struct agent_pod *p)

@@ -6,7 +6,9 @@
 void pod_event_put(const struct pod_event *e, struct buf *out)
 {
     buf_auto struct buf path = BUF_INIT;
-    if (e->container.n) buf_printf(&path, "spec.containers{%.*s}", STR_ARGS(e->container));
+    if (e->container.n)
+        buf_printf(&path, "spec.%s{%.*s}", e->list ? e->list : "containers",
+                   STR_ARGS(e->container));
     struct record_field pod = FIELD_MAP("involvedObject", FIELD_TEXT("apiVersion", "v1"),
                                         OMIT_EMPTY(FIELD_TEXT("fieldPath", &path)),
                                         FIELD_TEXT("kind", "Pod"), FIELD_TEXT("name", e->pod),
@@ -21,6 +23,16 @@ void pod_event_put(const struct pod_event *e, struct buf *out)
                FIELD_TEXT("reportingInstance", e->host),
                FIELD_MAP("source", FIELD_TEXT("component", "kubelet"), FIELD_TEXT("host", e->host)),
                FIELD_TEXT("type", e->warning ? "Warning" : "Normal")));
+}
+
+const char *pod_event_list_of(struct mp spec, const char *container)
+{
+    static const char *const lists[] = {"initContainers", "ephemeralContainers"};
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
+        for (struct mp_iter it = mp_items(mp_get(spec, lists[i])); mp_iter_next(&it);)
+            if (mp_is(mp_get(it.value, "name"), container)) return lists[i];
+    }
+    return NULL;
 }
 
 char *pod_event_name(const struct pod_event *e, uint64_t number)

@@ -4,6 +4,7 @@
 
 #include "base/buf.h"
 #include "base/str.h"
+#include "proto/codec/mp.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,6 +13,7 @@ struct pod_event {
     struct str ns, pod, uid; /* The pod's namespace, name and UID. */
     /* The container's name, or empty if the Event is about the whole pod. */
     struct str container;
+    const char *list; /* The field of the spec that has the container, or NULL for "containers". */
     struct str host, message; /* The node's name, and the Event's message. */
     const char *reason;
     bool warning;
@@ -20,6 +22,8 @@ struct pod_event {
     int64_t first_s, at_s;
 };
 void pod_event_put(const struct pod_event *e, struct buf *out);
+/* Returns the value of `list` for the named container. It is a constant string. */
+const char *pod_event_list_of(struct mp spec, const char *container);
 
 /* Returns a name for the Event. It is unique for the pod as long as the caller increments `number` for each Event. The
  * caller frees the result with mem_free. */
