@@ -90,7 +90,7 @@ static void limit_pids(struct housekeeping *u)
         if (u->pods[i].pids > largest) largest = u->pods[i].pids;
     }
     for (size_t i = 0; i < u->count; i++)
-        runtime_limit_pod_pids(r, &u->pods[i].brief, &u->pids, largest);
+        runtime_limit_pod_pids(r, &u->pods[i].brief, &u->pids, u->pods[i].pids == largest);
 }
 
 static void housekeeping_run(uv_work_t *work)

@@ -53,11 +53,12 @@ static int64_t left_for_pods(const struct pid_policy *policy, const struct pid_u
 }
 
 int64_t pid_limits_of_pod(const struct pid_policy *policy, const struct pid_usage *usage,
-                          int64_t largest, int64_t current)
+                          struct pid_pod pod)
 {
     if (policy->pod_max) return policy->pod_max;
-    int64_t room = headroom(policy, usage);
-    return keep_if_near(current, larger(largest + left_for_pods(policy, usage) - room, room), room);
+    int64_t room = headroom(policy, usage), least = pod.is_largest ? room : pod.used + room;
+    return keep_if_near(pod.limit, larger(pod.used + left_for_pods(policy, usage) - room, least),
+                        room);
 }
 
 int64_t pid_limits_available(const struct pid_usage *usage)

@@ -30,10 +30,15 @@ struct pid_usage {
 /* Returns the limit for all pods together. A limit in effect that is nearly right is kept, because every change runs a
  * command with systemd. */
 int64_t pid_limits_of_all(const struct pid_policy *policy, const struct pid_usage *usage);
-/* Returns the limit for a pod whose limit is `current` now, and likewise keeps one that is nearly right. `largest` is
- * the usage of the pod that has the most IDs. Every pod may grow to that size, so the largest is stopped first. */
+
+struct pid_pod {
+    int64_t used, limit; /* The IDs that the pod uses, and its limit in effect or PIDS_UNLIMITED. */
+    /* The pod has the most IDs of the node's pods. Only the others may use the headroom that is left for pods. */
+    bool is_largest;
+};
+/* Returns the limit for a pod, and likewise keeps one that is nearly right. */
 int64_t pid_limits_of_pod(const struct pid_policy *policy, const struct pid_usage *usage,
-                          int64_t largest, int64_t current);
+                          struct pid_pod pod);
 /* Returns the value of the eviction signal pid.available. */
 int64_t pid_limits_available(const struct pid_usage *usage);
 /* Returns whether a pod that uses this many IDs is to blame for a shortage among the pods. Limits cannot prevent such a

@@ -25,9 +25,9 @@ void runtime_update_cgroups(const struct runtime *r);
 void runtime_pid_usage(const struct runtime *r, struct pid_usage *out);
 /* Returns the number of the pod's processes and threads, or 0 if it is unknown. */
 int64_t runtime_pod_pids(const struct runtime *r, const struct pod_brief *p);
-/* Updates the pod's limit on process IDs. `largest` is as for pid_limits_of_pod. */
+/* Updates the pod's limit on process IDs. `is_largest` is as in struct pid_pod. */
 void runtime_limit_pod_pids(const struct runtime *r, const struct pod_brief *p,
-                            const struct pid_usage *usage, int64_t largest);
+                            const struct pid_usage *usage, bool is_largest);
 /* Deletes the data of persistent volumes whose claims are gone, if their reclaim policy requires it. */
 void runtime_reclaim_volumes(struct runtime *r);
 

@@ -38,14 +38,16 @@ int runtime_limit_all_pids(const struct runtime *r, struct error *err)
 /* A pod that cannot be limited still runs. Only the first of a series of failures is logged, because the housekeeping
  * tries again for every pod. */
 static void limit_pod(const struct runtime *r, const char *path, const struct pid_usage *usage,
-                      int64_t largest)
+                      bool is_largest)
 {
     static atomic_bool failed;
     struct error err = {0};
     if (!pids_can_limit(&r->cgroups) || (!usage->capacity && !r->pids.pod_max)) return;
-    int64_t current = pids_cgroup_limit(&r->cgroups, path);
-    int64_t limit = pid_limits_of_pod(&r->pids, usage, largest, current);
-    if (limit == current) return;
+    const struct pid_pod pod = {.used = pids_cgroup_used(&r->cgroups, path),
+                                .limit = pids_cgroup_limit(&r->cgroups, path),
+                                .is_largest = is_largest};
+    int64_t limit = pid_limits_of_pod(&r->pids, usage, pod);
+    if (limit == pod.limit) return;
     bool fails = pids_cgroup_set_limit(&r->cgroups, path, limit, &err) < 0;
     if (!atomic_exchange(&failed, fails) && fails)
         trace_warn("node", "cannot limit the process IDs of a pod: %s", err.text);
@@ -57,7 +59,7 @@ void runtime_limit_new_pod_pids(const struct runtime *r, const char *path)
     /* A pod that is resized or gets a new sandbox already has a limit, which the housekeeping maintains. */
     if (pids_cgroup_limit(&r->cgroups, path) != CGROUP_UNLIMITED) return;
     runtime_pid_usage(r, &usage);
-    limit_pod(r, path, &usage, pids_cgroup_used(&r->cgroups, path));
+    limit_pod(r, path, &usage, false);
 }
 
 static void brief_cgroup(const struct runtime *r, const struct pod_brief *p, struct buf *out)
@@ -74,9 +76,9 @@ int64_t runtime_pod_pids(const struct runtime *r, const struct pod_brief *p)
 }
 
 void runtime_limit_pod_pids(const struct runtime *r, const struct pod_brief *p,
-                            const struct pid_usage *usage, int64_t largest)
+                            const struct pid_usage *usage, bool is_largest)
 {
     buf_auto struct buf path = BUF_INIT;
     brief_cgroup(r, p, &path);
-    limit_pod(r, path.data, usage, largest);
+    limit_pod(r, path.data, usage, is_largest);
 }

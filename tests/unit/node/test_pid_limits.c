@@ -1,6 +1,8 @@
 /* Tests the limits on the process IDs of pods, with pods that take all that the limits allow. */
 #include "node/pod/pid_limits.h"
 
+#include "base/mem.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -21,7 +23,9 @@ static void update_limits(struct machine *m)
     m->usage.pods_limit = pid_limits_of_all(&m->policy, &m->usage);
     for (unsigned i = 0; i < PODS; i++) largest = m->used[i] > largest ? m->used[i] : largest;
     for (unsigned i = 0; i < PODS; i++)
-        m->limits[i] = pid_limits_of_pod(&m->policy, &m->usage, largest, m->limits[i]);
+        m->limits[i] =
+            pid_limits_of_pod(&m->policy, &m->usage,
+                              (struct pid_pod){m->used[i], m->limits[i], m->used[i] == largest});
 }
 
 /* Starts as many of the wanted threads as the kernel would allow, and returns that number. */
@@ -122,7 +126,8 @@ static void reservations_and_the_option_apply_exactly(void **state)
     static const char *const none[] = {"-1", "0"}, *const bad[] = {"", "-2", "1k", "4194305"};
     for (unsigned i = 0; i < COUNT_OF(none); i++) {
         assert_int_equal(pid_limits_parse(none[i], &m.policy.pod_max, NULL), 0);
-        assert_int_equal(pid_limits_of_pod(&m.policy, &m.usage, 0, 4096), PIDS_UNLIMITED);
+        assert_int_equal(pid_limits_of_pod(&m.policy, &m.usage, (struct pid_pod){.limit = 4096}),
+                         PIDS_UNLIMITED);
     }
     for (unsigned i = 0; i < COUNT_OF(bad); i++)
         assert_int_equal(pid_limits_parse(bad[i], &m.policy.pod_max, NULL), E_INVALID);
