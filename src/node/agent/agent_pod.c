@@ -318,6 +318,13 @@ void agent_pod_mirrored(struct agent_pod *p, const struct node_message *m)
     agent_pod_step(p);
 }
 
+/* Returns the message for the Event about a rejection, which lacks the first words of the message in the status. */
+static const char *refusal_cause(const struct pod_refusal *why)
+{
+    static const char prefix[] = "Pod was rejected: ";
+    return why->text + (str_starts(str_of(why->text), prefix) ? strlen(prefix) : 0);
+}
+
 void agent_pod_on_desired_state(struct agent *a, const struct node_message *m)
 {
     if (agent_static_on_desired_state(a, m)) return;
@@ -330,7 +337,7 @@ void agent_pod_on_desired_state(struct agent *a, const struct node_message *m)
         p->ended_elsewhere = mp_is(phase, "Succeeded") || mp_is(phase, "Failed");
         p->refused = refused;
         p->refusal = why;
-        if (refused) agent_event(a, &p->brief, NULL, true, why.reason, why.text);
+        if (refused) agent_event(a, &p->brief, NULL, true, why.reason, refusal_cause(&why));
         if (p->ended_elsewhere || p->refused)
             p->worker.sandbox = SANDBOX_REMOVED;
         else

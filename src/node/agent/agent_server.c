@@ -216,7 +216,7 @@ static void put_pod_list(struct agent *a, bool running, struct buf *json)
     record_list_auto struct record_list items = {0};
     struct agent_pod *p;
     for (size_t i = 0; (p = map_next(&a->pods, &i));) {
-        if (!running && !p->cleaned_up) add_pod(p, &items);
+        if (!running && !(p->cleaned_up && p->object_removed)) add_pod(p, &items);
         if (running && p->worker.sandbox == SANDBOX_READY) add_running_pod(p, &items);
     }
     record_write_json(json, RECORD(FIELD_TEXT("kind", "PodList"), FIELD_TEXT("apiVersion", "v1"),

@@ -130,7 +130,7 @@ static void list_conditions(struct pod_info *f, struct record_list *conditions, 
     mem_auto char *gate = closed_gate(spec, told);
     bool completed = !strcmp(pod_worker_phase(w), "Succeeded");
     bool over = pod_worker_is_over(w), ready = pod_worker_ready(w) && !over;
-    condition_update(&f->sandbox, w->sandbox == SANDBOX_READY, now_s);
+    condition_update(&f->sandbox, w->sandbox == SANDBOX_READY && !over, now_s);
     condition_update(&f->initialized, pod_worker_initialized(w), now_s);
     condition_update(&f->containers_ready, ready, now_s);
     condition_update(&f->ready, ready && !gate && !f->shutting_down, now_s);
