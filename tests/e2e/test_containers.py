@@ -147,6 +147,9 @@ def create_pods():
     create("late", box(FOREVER), activeDeadlineSeconds=4)
     create("full", box("head -c 3000000 /dev/zero >/disk/x; " + FOREVER, volumeMounts=on_disk),
            volumes=[{"name": "disk", "emptyDir": {"sizeLimit": "1Mi"}}])
+    redirect = r"""printf '#!/bin/sh\nprintf "%s"' 'Status: 300 Choices\r\n\r\nprocess $$$$' >go"""
+    create("redirects", box(f"mkdir /tmp/cgi-bin; cd /tmp/cgi-bin; {redirect}; chmod +x go; httpd -h /tmp; {SLEEP}",
+                            readinessProbe={"httpGet": {"port": 80, "path": "/cgi-bin/go"}, "periodSeconds": 1}))
     create("renewed", box(POLITE), restartPolicy="Never")
     mounts = [{"name": "data", "mountPath": "/whole"}, {"name": "data", "mountPath": "/sub", "subPath": "part"}]
     create("images", box("cat /whole/part/kept; echo; ls /sub; touch /whole/x /sub/x 2>&1; " + SLEEP,
@@ -313,6 +316,18 @@ class Containers(unittest.TestCase):
         self.assertEqual((container("slow")["started"], container("slow")["restartCount"]), (False, 0))
         cluster.kubectl("exec", "slow", "--", "touch", "/up")
         eventually(lambda: container("slow")["started"] and container("slow")["ready"])
+
+    def test_warnings_of_a_successful_probe_do_not_fill_the_log(self):
+        def successes():
+            text = cluster.call("GET", "/api/v1/nodes/n1/proxy/metrics/probes")[1]
+            return sum(map(int, re.findall(r'pod="redirects".*result="successful".* (\d+)$', text, re.MULTILINE)))
+        eventually(lambda: successes() >= 4)
+        event, = eventually(lambda: cluster.get("/api/v1/events?fieldSelector=reason=ProbeWarning")["items"])
+        self.assertLess(event["count"], successes() - 2)
+
+    def test_node_lists_images_that_arrive(self):
+        eventually(lambda: [image for image in cluster.get("/api/v1/nodes/n1")["status"]["images"]
+                            if "docker.io/library/data:latest" in image["names"]])
 
     def test_readiness_gate_holds_the_pod_back(self):
         eventually(lambda: condition("gated", "ContainersReady")["status"] == "True")

@@ -107,7 +107,9 @@ static void http_probes_judge_by_status(void **state)
         bool hook;
     } cases[] = {
         {ANSWER("200", "Content-Length: 2\r\n", "ok"), "ok", PROBE_GOOD, false},
-        {ANSWER("399", "", "until the end"), "until the end", PROBE_GOOD, false},
+        {ANSWER("299", "", "until the end"), "until the end", PROBE_GOOD, false},
+        {ANSWER("399", "", "a"), "Probe terminated redirects, Response body: a", PROBE_WARNING,
+         false},
         {ANSWER("100", "", "") ANSWER("204", "", ""), "", PROBE_GOOD, false},
         {ANSWER("400", "", ""), "HTTP probe failed with statuscode: 400", PROBE_BAD, false},
         {ANSWER("503", "Content-Length: 0\r\n", ""), "HTTP probe failed with statuscode: 503",
