@@ -102,12 +102,12 @@ void sim_pod_put_status(const struct sim_pod *pod, struct buf *out)
     int64_t ready_s = pod->started_s + (ready ? play.ready_ms / 1000 : 0);
     /* The conditions repeat the pod's other timestamps, so they enlarge only the part that pods share in the masters'
      * memory and log (proto/object/object_status.h). */
-    struct record_field conditions = FIELD_ARRAY(
-        "conditions", CONDITION("Initialized", true, pod->started_s),
-        CONDITION("Ready", ready, ready_s), CONDITION("ContainersReady", ready, ready_s),
-        pod->scheduled ? FIELD_VALUE(NULL, doc_root(pod->scheduled))
-                       : CONDITION("PodScheduled", true, pod->started_s),
-        FIELD_ITEMS_OF(more_conditions));
+    struct record_field conditions =
+        FIELD_ARRAY("conditions", CONDITION("Ready", ready, ready_s),
+                    pod->scheduled ? FIELD_VALUE(NULL, doc_root(pod->scheduled))
+                                   : CONDITION("PodScheduled", true, pod->started_s),
+                    CONDITION("Initialized", true, pod->started_s),
+                    CONDITION("ContainersReady", ready, ready_s), FIELD_ITEMS_OF(more_conditions));
     const char *phase = runs ? "Running" : play.exit_code ? "Failed" : "Succeeded";
     record_write(
         out,

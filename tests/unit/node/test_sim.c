@@ -62,7 +62,8 @@ static void on_running(struct fake_master *f, struct link *l, const struct node_
     assert_true(mp_is(mp_get(status, "phase"), "Running"));
     assert_true(mp_is(mp_get(mp_at(mp_get(status, "containerStatuses"), 0), "name"), "main"));
     assert_int_equal(mp_i64(mp_get(status, "observedGeneration"), 0), 4);
-    static const char *const conditions[] = {"Initialized", "Ready", "ContainersReady"};
+    static const char *const conditions[] = {"Ready", "PodScheduled", "Initialized",
+                                             "ContainersReady"};
     for (unsigned i = 0; i < COUNT_OF(conditions); i++) {
         struct mp condition = mp_at(mp_get(status, "conditions"), i);
         assert_true(mp_is(mp_get(condition, "type"), conditions[i]));
