@@ -25,4 +25,4 @@ class Parity(unittest.TestCase):
 
 
 for each in comparison.observers():
-    setattr(Parity, f"test_{each}", lambda self, observer=each: self.check(observer))
+    setattr(Parity, f"test_{comparison.stage(each)}_{each}", lambda self, observer=each: self.check(observer))

@@ -13,7 +13,12 @@ KINDS = ("missing", "extra", "different")
 
 
 def observers():
-    return sorted(file.stem for file in (HERE / "observers").glob("*.py"))
+    return sorted((file.stem for file in (HERE / "observers").glob("*.py")), key=lambda name: (stage(name), name))
+
+
+def stage(observer):
+    """The observer of statuses adds pods to the node, so it runs after the others."""
+    return 2 if observer == "statuses" else 1
 
 
 def recording_file(observer):

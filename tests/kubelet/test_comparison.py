@@ -28,5 +28,5 @@ class Comparison(unittest.TestCase):
     def test_every_recording_and_list_of_differences_has_an_observer(self):
         files = {folder: sorted(file.stem for file in (comparison.HERE / folder).glob("*.yaml"))
                  for folder in ("recordings", "accepted")}
-        self.assertEqual(files["recordings"], comparison.observers())
+        self.assertEqual(files["recordings"], sorted(comparison.observers()))
         self.assertLessEqual(set(files["accepted"]), set(comparison.observers()))
