@@ -94,7 +94,8 @@ def node_fields(found: Json) -> Iterator[tuple[str, Any]]:
             yield from ((f"status.conditions[{each['type']}].{field}", each[field]) for each in value for field in each)
         elif key == "images":
             busybox, = (each for each in value if "docker.io/library/busybox:latest" in each["names"])
-            yield "status.images[busybox]", {"fields": sorted(busybox), "plausible size": 0 < busybox["sizeBytes"] < 10**7}
+            plausible = 0 < busybox["sizeBytes"] < 10**7
+            yield "status.images[busybox]", {"fields": sorted(busybox), "plausible size": plausible}
         elif isinstance(value, dict):
             yield from ((f"status.{key}.{field}", each) for field, each in value.items())
         else:
