@@ -1,7 +1,7 @@
 /* Decides how many process IDs pods may use. Every thread takes one. It does no I/O.
  *
  * A fixed default would break workloads that need many threads. The limits therefore follow what the machine has left:
- * all pods together must leave some headroom for the system, and one pod must leave as much again for the other pods. */
+ * all pods together must leave some headroom for the system, and the largest pod as much again for the others. */
 #ifndef LOGSHIP_NODE_POD_PID_LIMITS_H
 #define LOGSHIP_NODE_POD_PID_LIMITS_H
 
