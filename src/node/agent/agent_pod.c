@@ -302,7 +302,7 @@ static void pod_update(struct agent_pod *p, const struct node_message *m)
     struct doc *body = doc_new(m->body.p, m->body.n);
     bool changed = needs && p->brief.needs && !doc_equal(needs, p->brief.needs);
     bool first = p->brief.needs == NULL;
-    if (changed || pod_files_changed(p->brief.body, body)) p->refresh = true;
+    if (changed || (first && needs) || pod_files_changed(p->brief.body, body)) p->refresh = true;
     doc_unref(p->brief.needs);
     p->brief.needs = needs;
     pod_take_status(p, m);

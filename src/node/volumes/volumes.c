@@ -128,6 +128,18 @@ int volumes_make(const struct volumes *v, struct error *err)
     return rc;
 }
 
+/* Returns whether the volume contains a ConfigMap or Secret that the masters have not sent to this agent yet. That is
+ * the case right after a restart, and must not be mistaken for the deletion of an optional one. */
+static bool awaits_masters(const struct volumes *v, const struct volume *vol)
+{
+    if (v->pod->needs.type != MP_END) return false;
+    for (struct mp_iter it = mp_items(mp_get(vol->source, "sources")); mp_iter_next(&it);)
+        if (mp_get(it.value, "configMap").type == MP_MAP ||
+            mp_get(it.value, "secret").type == MP_MAP)
+            return true;
+    return str_is(vol->type, "configMap") || str_is(vol->type, "secret");
+}
+
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err)
 {
     int result = 0;
@@ -135,7 +147,8 @@ int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err)
     for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes")); mp_iter_next(&it);) {
         struct volume vol = volume_read(it.value);
         struct error own = {0};
-        if (!volume_has_files(&vol) || name_check_dns_label(vol.name)) continue;
+        if (!volume_has_files(&vol) || name_check_dns_label(vol.name) || awaits_masters(v, &vol))
+            continue;
         int rc = make_files(v, &vol, next_s, &own);
         if (rc == 0 || result < 0) continue;
         /* The remaining volumes are still updated. */

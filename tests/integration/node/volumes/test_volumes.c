@@ -94,6 +94,28 @@ static void a_refresh_writes_what_has_changed(void **state)
     fixture_close(&s);
 }
 
+static void a_restarted_agent_keeps_optional_files_until_the_masters_answer(void **state)
+{
+    (void)state;
+    static const char pod[] =
+        POD("{\"name\":\"c\",\"configMap\":{\"name\":\"conf\",\"optional\":true}},"
+            "{\"name\":\"p\",\"projected\":{\"sources\":[{\"configMap\":{\"name\":\"conf\","
+            "\"optional\":true}}]}}",
+            "");
+    struct fixture s;
+    int64_t next;
+    fixture_open(&s, pod, "[[\"configmaps\",\"conf\",{\"data\":{\"x\":\"1\"}}]]");
+    fixture_make(&s);
+    s.pod.needs = (struct mp){0};
+    assert_int_equal(volumes_refresh(&s.v, &next, &s.err), 0);
+    expect_text(fixture_path(&s, "memory/volumes/c/x"), "1");
+    expect_text(fixture_path(&s, "memory/volumes/p/x"), "1");
+    fixture_set(&s, pod, "[[\"configmaps\",\"conf\",null]]");
+    assert_int_equal(volumes_refresh(&s.v, &next, &s.err), 0);
+    assert_false(files_exists(fixture_path(&s, "memory/volumes/c/x")));
+    fixture_close(&s);
+}
+
 static void host_paths_are_checked_and_made(void **state)
 {
     (void)state;
@@ -432,6 +454,7 @@ int main(void)
         cmocka_unit_test(config_maps_secrets_and_fields_become_files),
         cmocka_unit_test(what_is_missing_is_said_as_a_kubelet_does),
         cmocka_unit_test(a_refresh_writes_what_has_changed),
+        cmocka_unit_test(a_restarted_agent_keeps_optional_files_until_the_masters_answer),
         cmocka_unit_test(host_paths_are_checked_and_made),
         cmocka_unit_test(empty_directories_keep_what_containers_did),
         cmocka_unit_test(memory_volumes_are_never_swapped_out),
