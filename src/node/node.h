@@ -55,6 +55,8 @@ struct node_options {
     const char *manifests; /* A directory of static pod manifests, or NULL. */
     /* The kubelet directory that CSI drivers use. If it is NULL, csi_root_open chooses one. */
     const char *kubelet_dir;
+    /* The directory for the logs of pods. If it is NULL, node_files_open chooses one. */
+    const char *pod_logs_dir;
     /* The hard eviction thresholds in the kubelet's syntax, or NULL for the kubelet's defaults. */
     const char *eviction_hard;
     /* The limit on each pod's processes and threads, or NULL for the default (pod/pid_limits.h). */
@@ -72,8 +74,8 @@ struct node_options {
 int node_run(const struct node_options *options, struct error *err);
 
 /* Removes what a stopped node left on this machine: its containers with their mounts, cgroups, iptables rules,
- * addresses and bridge, and the saved state of its pods. Images and logs are kept. The call blocks and requires
- * root. */
+ * addresses and bridge, and the saved state of its pods. Images, and the logs in its own directory, are kept. The
+ * call blocks and requires root. */
 int node_wipe(const char *dir, struct error *err);
 
 /* Removes everything of a stopped node except the remaining files in its directory. `cri` is the node's --cri option,

@@ -1,7 +1,8 @@
 """Machines with a network, processes, mounts, a host name and a systemd of their own. Needs root.
 
-They share this machine's programs. /etc, /usr and /var/lib are overlays, so nothing that a host writes or installs
-there is seen outside. Its systemd knows no units but those of Logship's package, and has a control group of its own."""
+They share this machine's programs. /etc, /usr, /var/lib and /var/log are overlays, so nothing that a host writes or
+installs there is seen outside. Its systemd knows no units but those of Logship's package, and has a control group of
+its own."""
 import http.client
 import os
 import pathlib
@@ -24,7 +25,7 @@ HIERARCHIES = [CGROUPS] if UNIFIED else [p for p in (CGROUPS / "systemd", CGROUP
 BOOT = """
 set -e
 mount --bind -o ro /proc/sys/fs /proc/sys/fs  # systemd would raise limits of the whole machine
-for dir in etc usr var/lib; do
+for dir in etc usr var/lib var/log; do
   mkdir -p {dir}/upper/$dir {dir}/work/$dir
   mount -t overlay overlay -o lowerdir=/$dir,upperdir={dir}/upper/$dir,workdir={dir}/work/$dir /$dir
 done

@@ -231,6 +231,8 @@ class Upgrade(HostsTest):
         self.wait_for_service()
         self.assertFalse(set(self.processes()) & set(processes))
         self.assertEqual(self.containers(first), containers)
+        for host in hosts:
+            eventually(lambda: host.run("sh", "-c", "ls -L /var/log/containers/web-*_default_main-*.log"))
         self.wait_until_well(first)
         self.assert_nothing_lost(first)
 

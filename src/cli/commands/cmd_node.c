@@ -93,6 +93,10 @@ static const struct option_row node_rows[] = {
      OPTION_IN(node.kubelet_dir),
      .help = "DIR  directory where storage drivers register and mount volumes (default: "
              "/var/lib/kubelet if --dir is under /var/lib, otherwise 'kubelet' in --dir)"},
+    {.name = "pod-logs-dir",
+     OPTION_IN(node.pod_logs_dir),
+     .help = "DIR  directory for the logs of pods (default: /var/log/pods after 'logship init' or "
+             "'join', or if --dir is under /var/lib; otherwise 'logs' in --dir)"},
     {.name = "eviction-hard",
      OPTION_IN(node.eviction_hard),
      .help =

@@ -250,6 +250,7 @@ static int agent_prepare(struct agent *a, struct error *err)
     const struct runtime_options runtime = {
         .dir = o->dir,
         .node = o->name,
+        .installed = o->certificate_file != NULL,
         .address = a->network.address,
         .cri = o->cri,
         .cgroup_driver = o->cgroup_driver,

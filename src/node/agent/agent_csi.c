@@ -4,6 +4,8 @@
 
 #include "base/trace.h"
 #include "node/csi/csi.h"
+#include "node/host/paths.h"
+#include "node/runtime/node_files.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -53,10 +55,26 @@ static void csi_on_async(uv_async_t *async)
     agent_csi_poll(async->data);
 }
 
+/* Prepares the kubelet directory, which holds the published files of pods as well as their CSI volumes. */
+static int kubelet_dir_open(struct agent *a, char **root, struct error *err)
+{
+    const char *wanted = a->options.kubelet_dir;
+    mem_auto char *present = mem_printf("%s/kubelet", a->dir);
+    int rc = wanted && !path_is_same(present, wanted) ? node_files_withdraw(a->dir, err) : 0;
+    if (rc < 0)
+        return error_wrap(
+            err, rc, "--kubelet-dir cannot change: start without it, and drain the node first");
+    rc = csi_root_open(a->dir, wanted, root, err);
+    if (rc < 0) return rc;
+    const struct node_files_options files = {.root = *root,
+                                             .pod_logs_dir = a->options.pod_logs_dir};
+    return node_files_open(a->runtime, &files, err);
+}
+
 int agent_csi_open(struct agent *a, struct error *err)
 {
     mem_auto char *root = NULL;
-    int rc = csi_root_open(a->dir, a->options.kubelet_dir, &root, err);
+    int rc = kubelet_dir_open(a, &root, err);
     if (rc < 0) return rc;
     trace_info("node", "storage drivers register in %s/plugins_registry", root);
     uv_async_init(&a->loop, &a->csi_changed, csi_on_async);

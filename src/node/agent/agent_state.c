@@ -6,6 +6,7 @@
 
 #include "base/trace.h"
 #include "node/host/paths.h"
+#include "node/runtime/node_files.h"
 #include "proto/record/layout.h"
 
 #include <dirent.h>
@@ -103,6 +104,7 @@ void agent_pod_forget(struct agent_pod *p)
 {
     mem_auto char *file = state_file(p), *logs = agent_log_dir(p, NULL);
     (void)remove(file);
+    node_files_forget(p->agent->dir, p->brief.uid);
     path_remove_tree(logs);
 }
 

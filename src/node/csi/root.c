@@ -21,19 +21,13 @@
 /* This file in ROOT contains the directory of the node that owns the ROOT. */
 #define OWNER_FILE "logship-node"
 
-static bool same_place(const char *a, const char *b)
-{
-    char x[PATH_MAX], y[PATH_MAX];
-    return realpath(a, x) && realpath(b, y) && strcmp(x, y) == 0;
-}
-
 static int root_take(const char *dir, const char *root, struct error *err)
 {
     mem_auto char *file = mem_printf("%s/" OWNER_FILE, root);
     struct buf buf_auto owner = BUF_INIT;
-    if (path_read(file, &owner, NULL) == 0 && !same_place(owner.data, dir)) {
+    if (path_read(file, &owner, NULL) == 0 && !path_is_same(owner.data, dir)) {
         mem_auto char *theirs = mem_printf("%s/kubelet", owner.data);
-        if (same_place(theirs, root))
+        if (path_is_same(theirs, root))
             return error_set(err, E_LOCKED,
                              "%s belongs to the node in %s: give each node a --kubelet-dir of its "
                              "own",
@@ -59,7 +53,7 @@ static int root_move(const char *dir, const char *own, const char *wanted, struc
     char real[PATH_MAX];
     struct stat st;
     /* The two directories must differ, because each has its own subdirectory "pods". */
-    if (same_place(dir, wanted))
+    if (path_is_same(dir, wanted))
         return error_set(err, E_INVALID, "--kubelet-dir must be another directory than --dir");
     if (root_has_mounts(own))
         return error_set(err, E_BUSY,
@@ -67,7 +61,7 @@ static int root_move(const char *dir, const char *own, const char *wanted, struc
                          "without it, and drain the node first",
                          own);
     int rc = root_take(dir, wanted, err);
-    if (rc < 0 || same_place(own, wanted)) return rc;
+    if (rc < 0 || path_is_same(own, wanted)) return rc;
     if (!realpath(wanted, real)) return files_errno(err, "find", wanted);
     if (lstat(own, &st) == 0 && S_ISDIR(st.st_mode)) mount_detach(own);
     path_remove_tree(own);
@@ -77,7 +71,7 @@ static int root_move(const char *dir, const char *own, const char *wanted, struc
 static int root_choose(const char *dir, const char *own, const char *wanted, struct error *err)
 {
     char target[PATH_MAX] = "";
-    if (wanted) return same_place(own, wanted) ? 0 : root_move(dir, own, wanted, err);
+    if (wanted) return path_is_same(own, wanted) ? 0 : root_move(dir, own, wanted, err);
     if (readlink(own, target, sizeof target - 1) > 0) return root_take(dir, target, err);
     bool installed = !path_exists(own) && str_starts(str_of(dir), "/var/lib/");
     if (installed && root_move(dir, own, USUAL_ROOT, NULL) == 0) return 0;
@@ -154,7 +148,7 @@ void csi_root_remove(const char *dir)
     struct buf buf_auto owner = BUF_INIT;
     struct error ignored;
     mem_auto char *own = mem_printf("%s/kubelet", dir), *file = mem_printf("%s/" OWNER_FILE, own);
-    if (!realpath(own, root) || path_read(file, &owner, NULL) < 0 || !same_place(owner.data, dir))
+    if (!realpath(own, root) || path_read(file, &owner, NULL) < 0 || !path_is_same(owner.data, dir))
         return;
     for (size_t i = 0; i < COUNT_OF(root_parts); i++) {
         mem_auto char *path = mem_printf("%s/%s", root, root_parts[i]);

@@ -16,6 +16,8 @@ int path_write(const char *path, struct str bytes, mode_t mode, struct error *er
 /* Writes a temporary file and renames it, so that readers see either the old or the new contents, never a part. */
 int path_replace(const char *path, struct str bytes, mode_t mode, struct error *err);
 bool path_exists(const char *path);
+/* Returns whether both paths exist and are equal once their symbolic links are resolved. */
+bool path_is_same(const char *a, const char *b);
 /* Creates the directory and any missing parents. */
 int path_make_dir(const char *path, mode_t mode, struct error *err);
 /* Removes a directory tree like tree_erase, but does not report errors. */

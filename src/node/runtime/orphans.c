@@ -46,7 +46,9 @@ void runtime_find_pods(struct runtime *r, struct map *uids)
 {
     mem_auto char *pods = mem_printf("%s/pods", r->dir), *logs = mem_printf("%s/logs", r->dir);
     mem_auto char *memory = mem_printf("%s/run/volumes", r->dir);
+    mem_auto char *published = mem_printf("%s/" NODE_FILES_RECORDS, r->dir);
     struct runtime_list list;
+    each_entry(published, entry_add, uids);
     each_entry(pods, entry_add, uids);
     each_entry(logs, entry_add, uids);
     each_entry(memory, entry_add, uids);
@@ -93,6 +95,7 @@ int runtime_remove_pod(struct runtime *r, const char *uid, struct error *err)
     if (rc < 0) return rc;
     pod_environment_open(&pod, &v);
     volumes_remove(&v.volumes);
+    node_files_remove(r->dir, uid);
     path_remove_tree(v.dir);
     pod_environment_close(&v);
     mem_auto char *logs = mem_printf("%s/logs", r->dir);

@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "node/api/node_api.h"
+#include "node/host/relocate.h"
 #include "proto/record/record.h"
 
 #include <stdio.h>
@@ -18,10 +19,17 @@ void pod_environment_addresses(struct pod_environment *v, const char *ip, const 
     v->context.pod_ips = v->ips;
 }
 
+char *pod_logs_entry(const struct runtime_pod *p)
+{
+    const struct pod_brief *b = p->brief;
+    return mem_printf("%s/logs/%s_%s_%s", p->runtime->dir, b->ns, b->name, b->uid);
+}
+
 void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v)
 {
     const struct runtime *r = p->runtime;
     const struct pod_brief *b = p->brief;
+    mem_auto char *logs = pod_logs_entry(p);
     *v = (struct pod_environment){
         .context =
             {
@@ -36,10 +44,11 @@ void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v
                 .allocatable = r->allocatable,
             },
         .dir = mem_printf("%s/pods/%s", r->dir, b->uid),
-        .log_dir = mem_printf("%s/logs/%s_%s_%s", r->dir, b->ns, b->name, b->uid),
+        .log_dir = relocate_resolve(logs),
         .disk = mem_printf("%s/pods/%s/volumes", r->dir, b->uid),
         .memory = mem_printf("%s/run/volumes/%s", r->dir, b->uid),
         .storage = mem_printf("%s/storage", r->dir),
+        .kubelet = r->files.volumes ? mem_printf("%s/pods/%s", r->files.root, b->uid) : NULL,
     };
     pod_environment_addresses(v, b->ip[0] ? b->ip : r->address, b->more_ips);
     v->volumes = (struct volumes){
@@ -50,13 +59,14 @@ void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v
         .disk = v->disk,
         .memory = v->memory,
         .storage = v->storage,
+        .kubelet = v->kubelet,
     };
 }
 
 void pod_environment_close(struct pod_environment *v)
 {
     mem_free(v->dir), mem_free(v->log_dir), mem_free(v->disk), mem_free(v->memory);
-    mem_free(v->storage);
+    mem_free(v->storage), mem_free(v->kubelet);
     buf_free(&v->services);
 }
 

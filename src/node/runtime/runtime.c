@@ -125,6 +125,7 @@ int runtime_open(struct runtime **out, const struct runtime_options *options, st
         return error_set(err, E_IO, "%s: cannot resolve the path", options->dir);
     struct runtime *r = mem_new(struct runtime);
     r->dir = mem_strdup(real);
+    r->installed = options->installed || str_starts(str_of(real), "/var/lib/");
     r->node = mem_strdup(options->node);
     r->address = istr_of(options->address);
     pthread_mutex_init(&r->lock, NULL);
@@ -163,6 +164,7 @@ void runtime_close(struct runtime *r)
     for (size_t i = 0; i < COUNT_OF(r->texts); i++) mem_free(r->texts[i]);
     mem_free(r->dir), mem_free(r->node), mem_free(r->version);
     mem_free(r->name), mem_free(r->resolv_conf);
+    mem_free(r->files.root), mem_free(r->files.logs);
     pthread_mutex_destroy(&r->lock);
     mem_free(r);
 }

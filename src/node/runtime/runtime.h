@@ -8,7 +8,9 @@
  *   DIR/pods/UID/                 a pod's files: hosts, termination messages, emptyDir volumes
  *   DIR/logs/NS_POD_UID/NAME/     a container's logs, N.log for run N
  *   DIR/run/ (tmpfs)              data that must not be written to disk: Secrets, tokens
- *   DIR/storage/                  dynamically provisioned persistent volumes */
+ *   DIR/storage/                  dynamically provisioned persistent volumes
+ *
+ * Parts of the first two move to the paths of a kubelet, and leave links behind (node_files.h). */
 #ifndef LOGSHIP_NODE_RUNTIME_RUNTIME_H
 #define LOGSHIP_NODE_RUNTIME_RUNTIME_H
 
@@ -25,6 +27,8 @@ struct node_api;
 struct runtime_options {
     const char *dir; /* The node's directory. */
     const char *node, *address;
+    /* `logship init` or `join` has set up the node. Like a node under /var/lib, it uses the standard paths. */
+    bool installed;
     /* The socket of an existing runtime, or NULL to have the node start its own containerd. */
     const char *cri;
     /* The values of --images, --cni-conf, --cni-bin and --runtime, or NULL. node/node.h describes them. */
@@ -130,8 +134,8 @@ int runtime_release(const struct runtime_pod *p, struct error *err);
 /* Removes everything that belongs to the pod except its logs. */
 int runtime_teardown(const struct runtime_pod *p, struct error *err);
 
-/* Updates the contents of the pod's volumes. *next_s is set to the Unix time at which a token must be renewed next, or
- * to 0 if there is none. */
+/* Updates the contents of the pod's volumes, and publishes its files (node_files.h). *next_s is set to the Unix time at
+ * which the next call is due, for example to renew a token, or to 0 if none is. */
 int runtime_refresh(const struct runtime_pod *p, int64_t *next_s, struct error *err);
 
 /* --- listing sandboxes and containers --- */

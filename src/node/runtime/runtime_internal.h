@@ -8,6 +8,7 @@
 #include "node/pod/pod_env.h"
 #include "node/runtime/config.h"
 #include "node/runtime/images.h"
+#include "node/runtime/node_files.h"
 #include "node/runtime/runtime.h"
 #include "node/volumes/volumes.h"
 
@@ -27,6 +28,8 @@ struct runtime {
     struct containerd_options containerd;
     char *texts[3];
     bool own;
+    bool installed; /* The node uses the machine's standard paths, such as /var/log/pods. */
+    struct node_files files;
     struct images *images;
     struct node_api *api;
     struct csi *csi; /* The node's CSI drivers, or NULL. */
@@ -46,11 +49,14 @@ bool runtime_conditions_hold(const Cri__Conditions *status, struct buf *why, str
 struct pod_environment {
     struct pod_context context;
     struct volumes volumes;
-    char *dir, *log_dir, *disk, *memory, *storage;
+    char *dir, *log_dir, *disk, *memory, *storage, *kubelet;
     char ips[240];
     struct buf services;
 };
 void pod_environment_open(const struct runtime_pod *p, struct pod_environment *v);
+/* Returns DIR/logs/NS_POD_UID, which is the directory of the pod's logs or a link to it. The caller frees the result
+ * with mem_free. */
+char *pod_logs_entry(const struct runtime_pod *p);
 /* Fetches the Services from which the pod's environment variables are generated. */
 int pod_environment_read_services(const struct runtime_pod *p, struct pod_environment *v,
                                   struct error *err);

@@ -1,6 +1,7 @@
 /* Creates and removes what the containers of a pod share: the sandbox, the volumes and the cgroup. */
 #include "node/runtime/runtime_internal.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "node/api/node_api.h"
@@ -63,6 +64,7 @@ int runtime_teardown(const struct runtime_pod *p, struct error *err)
     if (rc == 0) rc = runtime_release(p, err);
     if (rc < 0) return rc;
     mem_auto char *dir = mem_printf("%s/pods/%s", p->runtime->dir, p->brief->uid);
+    node_files_remove_pod_dir(p->runtime->dir, p->brief->uid);
     path_remove_tree(dir);
     return 0;
 }
@@ -208,11 +210,11 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
     *out = (struct pod_sandbox_made){0};
     *reason = "FailedCreatePodSandBox";
     int rc = sandboxes_stop(p, false, err);
+    if (rc == 0) rc = node_files_prepare(p, err);
     if (rc < 0) return rc;
     pod_environment_open(p, &v);
     strays_remove(p, &v);
     rc = path_make_dir(v.dir, 0755, err);
-    if (rc == 0) rc = path_make_dir(v.log_dir, 0755, err);
     if (rc == 0) rc = runtime_make_cgroup(p->runtime, &v.context, err);
     if (rc == 0) {
         *reason = "FailedMount";
@@ -235,6 +237,9 @@ int runtime_refresh(const struct runtime_pod *p, int64_t *next_s, struct error *
     pod_environment_open(p, &v);
     int rc = volumes_refresh(&v.volumes, next_s, err);
     pod_environment_close(&v);
+    int retry_s = node_files_publish(p);
+    int64_t due_s = clock_wall_s() + retry_s;
+    if (retry_s && (!*next_s || due_s < *next_s)) *next_s = due_s;
     return rc;
 }
 

@@ -101,6 +101,7 @@ int node_uninstall(const char *dir, const char *cri, struct error *err)
         if (cri) pod_cgroups_remove(&uids, true);
         if (cri) slice_drop_ins_remove();
         csi_root_remove(real);
+        node_files_remove_log_dirs();
         if (!cri) network_remove_host_port_chains();
         for (size_t i = 0; !cri && i < COUNT_OF(shared); i++) (void)rmdir(shared[i]);
     }

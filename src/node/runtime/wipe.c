@@ -10,6 +10,7 @@
 #include "node/node.h"
 #include "node/runtime/allocatable.h"
 #include "node/runtime/conmon_pods.h"
+#include "node/runtime/node_files.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -25,6 +26,7 @@ int node_wipe(const char *dir, struct error *err)
     int rc = containerd_stop(real, err);
     if (rc == E_NOTFOUND) rc = 0;
     conmon_pods_remove(real);
+    node_files_wipe(real);
     mount_detach(run);
     csi_root_wipe(real);
     network_remove(real);

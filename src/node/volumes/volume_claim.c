@@ -24,15 +24,22 @@ static bool is_owned_by(struct mp object, struct str uid)
     return false;
 }
 
-static int read_claim(const struct volumes *v, struct str name, bool ephemeral, struct buf *claim,
-                      struct error *err)
+static int fetch_claim(const struct volumes *v, struct str name, struct buf *claim,
+                       struct error *err)
 {
     struct str ns = v->pod->ns;
     if (name_check_dns_subdomain(name)) return error_set(err, E_INVALID, "invalid name of a claim");
     mem_auto char *path = mem_printf("/api/v1/namespaces/%.*s/persistentvolumeclaims/%.*s",
                                      STR_ARGS(ns), STR_ARGS(name));
     int rc = api_get(v->api, path, claim, err);
-    if (rc < 0) return error_wrap(err, rc, "failed to fetch PVC from API server");
+    return rc < 0 ? error_wrap(err, rc, "failed to fetch PVC from API server") : 0;
+}
+
+static int read_claim(const struct volumes *v, struct str name, bool ephemeral, struct buf *claim,
+                      struct error *err)
+{
+    int rc = fetch_claim(v, name, claim, err);
+    if (rc < 0) return rc;
     struct mp root = mp_read_buf(claim);
     if (ephemeral && !is_owned_by(root, v->pod->uid)) {
         return error_set(err, E_CONFLICT, "not the ephemeral PVC for the pod");
@@ -62,6 +69,16 @@ static int read_volume(const struct volumes *v, struct mp claim, struct buf *pv,
         err, E_CONFLICT,
         "found PV object %.*s but its pv.Spec.ClaimRef.UID does not point to the claim",
         STR_ARGS(name));
+}
+
+int volume_read_bound(const struct volumes *v, const struct volume *vol, struct buf *pv,
+                      struct error *err)
+{
+    char name[CLAIM_NAME] = "";
+    struct buf buf_auto claim = BUF_INIT;
+    (void)pod_claim_name(v->pod->name, vol->spec, name);
+    int rc = fetch_claim(v, str_of(name), &claim, err);
+    return rc < 0 ? rc : read_volume(v, mp_read_buf(&claim), pv, err);
 }
 
 /* Checks the volume's node affinity. The scheduler enforces it too, but a pod that sets nodeName bypasses the
@@ -102,5 +119,6 @@ int volume_make_claim(const struct volumes *v, const struct volume *vol, struct 
     }
     struct mp volume = mp_read_buf(&pv);
     rc = check_node(v, volume, err);
+    if (rc == 0) rc = volume_note_claim(v, vol, volume, err);
     return rc < 0 ? rc : volume_make_persistent(v, vol, volume, err);
 }

@@ -2,6 +2,7 @@
 #include "base/files.h"
 #include "base/mem.h"
 #include "node/host/paths.h"
+#include "node/host/relocate.h"
 #include "node/host/tree_walk.h"
 #include "node/volumes/volumes_internal.h"
 #include "proto/object/pod_resources.h"
@@ -19,6 +20,7 @@ static int make_on_disk(const struct volumes *v, struct str name, int64_t group,
     mem_auto char *path = mem_printf("%s/%.*s", v->disk, STR_ARGS(name));
     mem_auto char *unfinished = mem_printf("%s/.%.*s", v->disk, STR_ARGS(name));
     struct stat st;
+    relocate_drop_broken_link(path);
     if (lstat(path, &st) == 0) return 0;
     int rc = tree_erase(unfinished, err);
     if (rc < 0) return rc;

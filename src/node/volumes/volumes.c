@@ -6,6 +6,7 @@
 #include "node/host/inside.h"
 #include "node/host/mounts.h"
 #include "node/host/paths.h"
+#include "node/host/relocate.h"
 #include "node/host/tree_walk.h"
 #include "node/volumes/volumes_internal.h"
 #include "proto/scalar/names.h"
@@ -13,7 +14,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <unistd.h>
 
 /* --- a volume in the pod's spec --- */
@@ -45,6 +45,16 @@ bool volume_has_files(const struct volume *vol)
            str_is(vol->type, "downwardAPI") || str_is(vol->type, "projected");
 }
 
+bool volume_is_on_disk(const struct volume *vol)
+{
+    return str_is(vol->type, "emptyDir") && !mp_str(mp_get(vol->source, "medium")).n;
+}
+
+bool volume_is_claim(const struct volume *vol)
+{
+    return str_is(vol->type, "persistentVolumeClaim") || str_is(vol->type, "ephemeral");
+}
+
 bool volume_is_readonly(const struct volume *vol)
 {
     return volume_has_files(vol) || str_is(vol->type, "image") ||
@@ -62,15 +72,10 @@ char *volume_host_path(const struct volumes *v, const struct volume *vol)
         struct str path = mp_str(mp_get(vol->source, "path"));
         return mem_strndup(path.p ? path.p : "", path.n);
     }
-    int n = (int)vol->name.n;
-    if (str_is(vol->type, "emptyDir") && !mp_str(mp_get(vol->source, "medium")).n) {
-        return mem_printf("%s/%.*s", v->disk, n, vol->name.p);
-    }
-    char *path = volumes_path(v, vol->name), target[PATH_MAX];
-    ssize_t length = readlink(path, target, sizeof target);
-    if (length <= 0 || length == sizeof target) return path;
-    mem_free(path);
-    return mem_strndup(target, (size_t)length);
+    mem_auto char *path = volume_is_on_disk(vol)
+                              ? mem_printf("%s/%.*s", v->disk, STR_ARGS(vol->name))
+                              : volumes_path(v, vol->name);
+    return relocate_resolve(path);
 }
 
 /* --- creating --- */
@@ -95,9 +100,7 @@ static int make_one(const struct volumes *v, const struct volume *vol, struct er
     if (str_is(type, "emptyDir")) return volume_make_empty(v, vol, err);
     if (str_is(type, "hostPath")) return volume_check_host_path(vol->source, err);
     if (volume_has_files(vol)) return make_files(v, vol, &next_s, err);
-    if (str_is(type, "persistentVolumeClaim") || str_is(type, "ephemeral")) {
-        return volume_make_claim(v, vol, err);
-    }
+    if (volume_is_claim(vol)) return volume_make_claim(v, vol, err);
     if (str_is(type, "image")) return 0; /* The runtime mounts it when a container starts. */
     if (str_is(type, "csi")) return volume_make_csi(v, vol, (struct mp){0}, err);
     if (str_is(type, "nfs")) {
@@ -180,30 +183,39 @@ static void detach_below(const char *dir)
     close(root);
 }
 
-/* Calls `call` for each entry in the subdirectory `sub` of v->memory. */
-static void each_in(const struct volumes *v, const char *sub,
-                    void (*call)(const struct volumes *v, struct str name))
+/* The volumes are unmounted without being opened, because one may belong to a file server that is down. */
+static void detach_volumes(const char *dir)
 {
-    mem_auto char *dir = mem_printf("%s/%s", v->memory, sub);
     DIR *d = opendir(dir);
-    struct dirent *entry;
-    while (d && (entry = readdir(d))) {
-        if (entry->d_name[0] != '.') call(v, str_of(entry->d_name));
+    for (struct dirent *entry; d && (entry = readdir(d));) {
+        mem_auto char *path = mem_printf("%s/%s", dir, entry->d_name);
+        if (entry->d_name[0] != '.') mount_remove(path);
     }
     if (d) closedir(d);
 }
 
-static void detach_volume(const struct volumes *v, struct str name)
+void volume_dir_remove(const char *dir)
 {
-    mem_auto char *path = mem_printf("%s/volumes/%s", v->memory, name.p);
-    char target[1];
-    if (readlink(path, target, sizeof target) < 0) mount_remove(path);
+    detach_volumes(dir);
+    detach_below(dir);
+    (void)tree_erase(dir, NULL);
+}
+
+static void release_sub_paths(const struct volumes *v)
+{
+    mem_auto char *dir = mem_printf("%s/subpaths", v->memory);
+    DIR *d = opendir(dir);
+    for (struct dirent *entry; d && (entry = readdir(d));)
+        if (entry->d_name[0] != '.') volumes_release(v, str_of(entry->d_name));
+    if (d) closedir(d);
 }
 
 void volumes_remove(const struct volumes *v)
 {
-    each_in(v, "subpaths", volumes_release);
-    each_in(v, "volumes", detach_volume);
+    mem_auto char *volumes = mem_printf("%s/volumes", v->memory);
+    release_sub_paths(v);
+    if (v->kubelet) volumes_unpublish(v->kubelet);
+    detach_volumes(volumes);
     detach_below(v->memory);
     detach_below(v->disk);
     (void)tree_erase(v->memory, NULL);
@@ -227,8 +239,7 @@ int64_t volumes_measure(const struct volumes *v, char **over)
     *over = NULL;
     for (struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes")); mp_iter_next(&it);) {
         struct volume vol = volume_read(it.value);
-        bool on_disk = str_is(vol.type, "emptyDir") && !mp_str(mp_get(vol.source, "medium")).n;
-        if (!on_disk || name_check_dns_label(vol.name)) continue;
+        if (!volume_is_on_disk(&vol) || name_check_dns_label(vol.name)) continue;
         mem_auto char *path = volume_host_path(v, &vol);
         int64_t size = 0;
         int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);

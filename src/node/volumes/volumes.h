@@ -20,13 +20,16 @@ struct volumes {
     struct csi *csi; /* The node's CSI drivers, or NULL if there are none. */
     /* A file descriptor that becomes readable to cancel a wait for a CSI driver, or 0 for none. */
     int cancel;
-    /* The directory for the pod's emptyDir volumes. It is removed with the pod. */
+    /* The directory for the pod's emptyDir volumes, or for links to them once they have been published. It is removed
+     * with the pod. */
     const char *disk;
     /* The pod's directory on a tmpfs, for everything that must not be written to disk. The directories of the node's
      * other pods have the same parent. */
     const char *memory;
     /* The node's directory for dynamically provisioned persistent volumes. */
     const char *storage;
+    /* The pod's directory ROOT/pods/UID in the node's kubelet directory. It may be NULL if nothing is published. */
+    const char *kubelet;
 };
 
 /* Creates all of the pod's volumes that do not exist yet, so it can be called again after a failure. The error is
@@ -36,8 +39,14 @@ int volumes_make(const struct volumes *v, struct error *err);
  * the Unix time of the next renewal, or to 0 if there is none. */
 int volumes_refresh(const struct volumes *v, int64_t *next_s, struct error *err);
 /* Unmounts and removes the pod's volumes. The data of persistent volumes is kept, and CSI drivers unmount their volumes
- * in the background. It uses only `disk`, `memory`, `csi` and the pod's UID. */
+ * in the background. It uses only `disk`, `memory`, `kubelet`, `csi` and the pod's UID. */
 void volumes_remove(const struct volumes *v);
+
+/* Makes the pod's existing volumes appear in `kubelet`, in the kubelet's layout. Containers may be using them. It can
+ * be called again, and returns E_BUSY if it has to wait for the masters. */
+int volumes_publish(const struct volumes *v, struct error *err);
+/* Removes what volumes_publish has put into this directory, including the data of emptyDir volumes that moved there. */
+void volumes_unpublish(const char *kubelet);
 
 /* Returns the path for a volume that the caller mounts itself, such as an image volume. volumes_remove unmounts it. The
  * caller frees the result with mem_free. */

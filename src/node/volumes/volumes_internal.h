@@ -4,6 +4,7 @@
  *   volumes/NAME              each volume except a disk-backed emptyDir or a hostPath; it is a directory, a
  *                             mount point, or a link to the directory of a persistent volume
  *   subpaths/CONTAINER/INDEX  the bind mounts of subPaths
+ *   claims/NAME               the type and name of a claim's PersistentVolume (volume_publish.c)
  *   tokens/NAME.INDEX         cached tokens with their renewal and expiration times
  *
  * Pods can write only inside the volumes, not to these directories. */
@@ -27,10 +28,16 @@ bool volume_find(const struct volumes *v, struct str name, struct volume *out);
 /* Returns whether the volume is written with volume_files_write, which is true for configMap, secret, downwardAPI and
  * projected volumes. */
 bool volume_has_files(const struct volume *vol);
+/* Returns whether the volume is an emptyDir on disk. */
+bool volume_is_on_disk(const struct volume *vol);
+/* Returns whether the volume refers to a PersistentVolumeClaim, which an ephemeral volume also does. */
+bool volume_is_claim(const struct volume *vol);
 /* Returns the volume's path on the host. The caller frees the result with mem_free. */
 char *volume_host_path(const struct volumes *v, const struct volume *vol);
 /* Returns whether containers must mount the volume read-only. */
 bool volume_is_readonly(const struct volume *vol);
+/* Unmounts the volumes in a directory, and then removes it with everything that was not mounted. */
+void volume_dir_remove(const char *dir);
 
 /* --- the pod's security context --- */
 
@@ -50,6 +57,12 @@ int volume_make_empty(const struct volumes *v, const struct volume *vol, struct 
  * pod's volume or of a PersistentVolume. */
 int volume_check_host_path(struct mp source, struct error *err);
 int volume_make_claim(const struct volumes *v, const struct volume *vol, struct error *err);
+/* Fetches the PersistentVolume of a claim that the pod already uses, even if the claim is being deleted. */
+int volume_read_bound(const struct volumes *v, const struct volume *vol, struct buf *pv,
+                      struct error *err);
+/* Stores what volumes_publish needs to know about the PersistentVolume of a claim. */
+int volume_note_claim(const struct volumes *v, const struct volume *vol, struct mp pv,
+                      struct error *err);
 int volume_make_persistent(const struct volumes *v, const struct volume *vol, struct mp pv,
                            struct error *err);
 /* Returns whether any pod has a link to the persistent volume at `target`. `pods` is the parent of the pods'

@@ -1,6 +1,7 @@
 /* Tests of claims and persistent volumes. */
 #include "node/volumes/api_table.h"
 
+#include "node/host/paths.h"
 #include "proto/schema/schema.h"
 
 #include <sys/sysmacros.h>
@@ -302,6 +303,74 @@ static void devices_are_mounted_or_given_as_they_are(void **state)
     api_close(&s);
 }
 
+#define PUBLISHED(rest) "kubelet/volumes/kubernetes.io~" rest
+
+static void publish(struct fixture *s)
+{
+    static char kubelet[100];
+    snprintf(kubelet, sizeof kubelet, "%s/kubelet", s->dir);
+    s->v.kubelet = kubelet;
+    if (volumes_publish(&s->v, &s->err) < 0) fail_msg("%s", s->err.text);
+}
+
+static void claims_are_published_under_the_name_of_their_volume(void **state)
+{
+    (void)state;
+    struct fixture s;
+    need_mounts();
+    api_open(&s, CLAIM_POD(""), NULL);
+    write_text(fixture_path(&s, "storage/file"), "data");
+    assert_int_equal(make_from(&s, PV(LOCAL("storage")), "{}"), 0);
+    publish(&s);
+    publish(&s);
+    expect_text(fixture_path(&s, PUBLISHED("local-volume/pvc-1/file")), "data");
+    volumes_remove(&s.v);
+    assert_false(files_exists(fixture_path(&s, "kubelet/volumes")));
+    expect_text(fixture_path(&s, "storage/file"), "data");
+
+    assert_int_equal(make_from(&s, PV("\"hostPath\":{\"path\":\"%s/storage\"}"), "{}"), 0);
+    publish(&s);
+    assert_false(files_exists(fixture_path(&s, "kubelet/volumes")));
+    volumes_remove(&s.v);
+
+    /* Nobody opens this device. */
+    assert_int_equal(mknod(fixture_path(&s, "disk0"), S_IFBLK | 0600, makedev(240, 1)), 0);
+    assert_int_equal(make_from(&s, PV(LOCAL("disk0") ",\"volumeMode\":\"Block\""), "{}"), 0);
+    publish(&s);
+    struct stat st;
+    assert_int_equal(
+        stat(fixture_path(&s, "kubelet/volumeDevices/kubernetes.io~local-volume/pvc-1"), &st), 0);
+    assert_true(S_ISBLK(st.st_mode));
+    api_close(&s);
+}
+
+static void the_claim_of_an_older_agent_is_published_once_the_masters_answer(void **state)
+{
+    (void)state;
+    static const struct answer silent[] = {{GET_CLAIM, E_BUSY, NULL}, {0}};
+    static const struct answer table[] = {
+        {GET_CLAIM, 200,
+         "{\"metadata\":{\"uid\":\"u1\",\"deletionTimestamp\":\"2026-01-01T00:00:00Z\"},"
+         "\"spec\":{\"volumeName\":\"pvc-1\"}}"},
+        {GET_PV, 200, PV("\"nfs\":{\"server\":\"nas\",\"path\":\"/x\"}")},
+        {0}};
+    struct fixture s;
+    need_mounts();
+    api_open(&s, CLAIM_POD(""), silent);
+    assert_int_equal(mount_tmpfs(fixture_path(&s, "memory/volumes/d"), "mode=0755", NULL), 0);
+    write_text(fixture_path(&s, "memory/volumes/d/file"), "data");
+    assert_int_equal(volumes_publish(&s.v, &s.err), E_BUSY);
+    answers = table;
+    publish(&s);
+    expect_text(fixture_path(&s, PUBLISHED("nfs/pvc-1/file")), "data");
+    /* The directory of a CSI volume is left to its driver. */
+    assert_int_equal(path_make_dir(fixture_path(&s, PUBLISHED("csi/pv/mount")), 0750, NULL), 0);
+    volumes_remove(&s.v);
+    assert_false(files_exists(fixture_path(&s, PUBLISHED("nfs"))));
+    assert_true(files_exists(fixture_path(&s, PUBLISHED("csi/pv/mount"))));
+    api_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -313,6 +382,8 @@ int main(void)
         cmocka_unit_test(local_volumes_belong_to_the_group),
         cmocka_unit_test(nfs_is_mounted_with_its_options),
         cmocka_unit_test(devices_are_mounted_or_given_as_they_are),
+        cmocka_unit_test(claims_are_published_under_the_name_of_their_volume),
+        cmocka_unit_test(the_claim_of_an_older_agent_is_published_once_the_masters_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
