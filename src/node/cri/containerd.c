@@ -7,6 +7,7 @@
 #include "node/cri/pause_image.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
+#include "node/host/relocate.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -96,6 +97,16 @@ static void socket_link(const struct containerd *c)
     if (symlink(c->socket, link) < 0) trace_debug("node", "%s: %s", link, strerror(errno));
 }
 
+/* Gives the socket a path that is the same on every machine, for the manifests of DaemonSets. The link is relative, so
+ * that it also works in a container that mounts its directory. The first node of a machine keeps it. */
+static void stable_socket_link(const struct containerd *c)
+{
+    mem_auto char *target = mem_printf("%s/containerd.sock", strrchr(c->run, '/') + 1);
+    relocate_drop_broken_link(STABLE_SOCKET);
+    if (symlink(target, STABLE_SOCKET) < 0 && errno != EEXIST)
+        trace_warn("node", "%s: %s", STABLE_SOCKET, strerror(errno));
+}
+
 static int containerd_run(const struct containerd *c, const struct containerd_options *options,
                           struct error *err)
 {
@@ -112,6 +123,7 @@ static int containerd_run(const struct containerd *c, const struct containerd_op
         rc = containerd_start(c, err);
         if (rc == 0) socket_link(c);
     }
+    if (rc == 0 && options->installed) stable_socket_link(c);
     return rc < 0 ? rc : pause_image_import(c, err);
 }
 

@@ -18,6 +18,7 @@ struct pod_network {
 };
 struct containerd_options {
     const char *dir; /* The node's directory. containerd's files are in DIR/containerd. */
+    bool installed;  /* The socket is also offered as /run/logship/containerd.sock. */
     /* The OCI runtime: "runc", "crun" or a path. NULL selects the first of runc and crun that works. */
     const char *runtime;
     struct pod_network network;

@@ -5,7 +5,9 @@
  *   DIR/cni           the IP addresses in use, with one directory for each network
  *   DIR/certs.d       the certificates and mirrors of registries, which users provide
  *   /run/logship/ID   the socket, the PID file and the state of containers; ID is a hash of DIR, because
- *                     the path of a socket must be short */
+ *                     the path of a socket must be short
+ *
+ * On an installed node, STABLE_SOCKET is a link to the socket. */
 #ifndef LOGSHIP_NODE_CRI_CONTAINERD_INTERNAL_H
 #define LOGSHIP_NODE_CRI_CONTAINERD_INTERNAL_H
 
@@ -15,6 +17,8 @@
 
 #include <stdbool.h>
 #include <sys/types.h>
+
+#define STABLE_SOCKET "/run/logship/containerd.sock"
 
 struct containerd {
     char *node, *dir, *run; /* The directories DIR, DIR/containerd and /run/logship/ID. */

@@ -9,6 +9,7 @@
 #include "node/host/exec.h"
 #include "node/host/paths.h"
 #include "node/host/pod_network/network_wipe.h"
+#include "node/host/relocate.h"
 
 #include <dirent.h>
 #include <pthread.h>
@@ -155,6 +156,7 @@ int containerd_stop(const char *dir, struct error *err)
     mem_auto char *addresses = mem_printf("%s/cni", c.node);
     path_remove_tree(addresses);
     path_remove_tree(c.run);
+    relocate_drop_broken_link(STABLE_SOCKET);
     (void)rmdir("/run/logship"); /* This succeeds only if no other node uses the directory. */
     (void)unlink(c.config);
     containerd_close(&c);

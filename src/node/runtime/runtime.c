@@ -67,6 +67,7 @@ static void runtime_keep_options(struct runtime *r, const struct runtime_options
     }
     r->containerd = (struct containerd_options){
         .dir = r->dir,
+        .installed = r->installed,
         .runtime = r->texts[0],
         .network = o->network,
         .cni_conf = r->texts[1],
