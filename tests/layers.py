@@ -268,6 +268,7 @@ FOLDERS = {
         "probes",
         "runtime",
         "sim",
+        "stats",
         "server",
         "agent",
     ],

@@ -374,6 +374,8 @@ class Containers(unittest.TestCase):
         wait_for_phase("says", "Failed")
         ends = [container("says", i)["state"]["terminated"] for i in range(2)]
         self.assertEqual([(e["exitCode"], e["message"].strip()) for e in ends], [(7, "why"), (1, "logged")])
+        self.assertIn('kubelet_terminated_containers_total{container_type="container",exit_code="7",reason="Error"}',
+                      cluster.get("/api/v1/nodes/n1/proxy/metrics"))
 
     def test_pod_that_takes_too_long_has_failed(self):
         self.assertEqual(wait_for_phase("late", "Failed")["reason"], "DeadlineExceeded")
@@ -383,6 +385,8 @@ class Containers(unittest.TestCase):
         self.assertEqual((status["reason"], status["message"]),
                          ("Evicted", 'Usage of EmptyDir volume "disk" exceeds the limit "1Mi". '))
         self.assertEqual(condition("full", "DisruptionTarget")["reason"], "TerminationByKubelet")
+        self.assertIn('\nkubelet_evictions{eviction_signal="emptydirfs.limit"} 1\n',
+                      cluster.get("/api/v1/nodes/n1/proxy/metrics"))
 
     def test_new_image_restarts_the_container_whatever_the_policy(self):
         eventually(lambda: "running" in container("renewed")["state"])
@@ -539,6 +543,8 @@ class Disturbances(unittest.TestCase):
         eventually(lambda: any(p["status"].get("reason") == "Evicted"
                                and "low on resource: memory" in p["status"]["message"]
                                for p in cluster.get(PODS)["items"]))
+        eventually(lambda: re.search(r'\nkubelet_evictions{eviction_signal="memory.available"} [1-9]',
+                                     cluster.get("/api/v1/nodes/n1/proxy/metrics")))
         create("unwanted", box(FOREVER), nodeName="n1")
         self.assertEqual(wait_for_phase("unwanted", "Failed")["reason"], "Evicted")
 

@@ -164,6 +164,7 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     a->tidied_ms = agent_now_ms(a);
     agent_masters_save(a);
     agent_housekeeping(a);
+    agent_measure_disks(a);
     agent_certificate_check(a);
     agent_network_retry(a);
     agent_remove_orphans(a);
@@ -223,8 +224,7 @@ static void agent_start(struct agent *a)
 static int agent_prepare(struct agent *a, struct error *err)
 {
     struct node_options *o = &a->options;
-    a->counts.pod_starts.scale = &histogram_waits;
-    a->counts.relists.scale = a->counts.intervals.scale = &histogram_requests;
+    agent_counts_open(a);
     a->dir = mem_strdup(o->dir);
     a->pods_dir = mem_printf("%s/state", o->dir);
     a->logs_dir = mem_printf("%s/logs", o->dir);

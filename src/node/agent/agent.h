@@ -19,11 +19,13 @@
  *   agent_info.c          reads the capacity and description of the machine
  *   agent_event.c         records Events about pods
  *   agent_server.c        implements the callbacks of the node's server
- *   agent_metrics.c       writes Prometheus metrics
+ *   agent_metrics.c       writes the Prometheus metrics of the agent and of probes
+ *   agent_counts.c        counts the steps, exits and evictions of pods
  *   agent_usage.c         measures the CPU and memory usage of containers and of the machine
- *   agent_stats.c         writes that usage in the kubelet's summary format
+ *   agent_stats.c         makes the pages about resource usage on a worker thread
+ *   agent_disks.c         measures the volumes, logs and writable layers of pods
  *   agent_access.c        authenticates and authorizes clients of the node's server through the masters
- *   agent_pod_stats.c     writes metrics of pods' network traffic and PersistentVolumeClaims
+ *   agent_pod_stats.c     writes the metrics of pods' volumes and logs
  *   agent_certificate.c   renews the certificate of the node's server
  *   agent_loopback.c      lets pods reach masters that listen on loopback addresses
  *
@@ -63,6 +65,8 @@ struct agent_container {
     unsigned run;
     /* The number of times that each kind of probe had each result. */
     unsigned probed[PROBE_KINDS][PROBE_RESULTS];
+    /* The durations of each kind of probe. The scale is NULL until the first one has run. */
+    struct histogram probe_times[PROBE_KINDS];
 };
 
 /* The reason why the node rejected a pod. */
@@ -70,9 +74,8 @@ struct pod_refusal {
     char reason[48], text[400]; /* `reason` is empty if the pod was admitted. */
 };
 
-/* A pod's network traffic and the disk usage of its PersistentVolumeClaims, as of the last housekeeping run. */
+/* The disk usage of a pod's PersistentVolumeClaims, as of the last housekeeping run. */
 struct agent_stats {
-    struct pod_traffic traffic;
     struct claim_stats *claims;
     size_t claim_count;
 };
@@ -86,6 +89,18 @@ struct agent_counts {
     /* The time between two listings of the runtime's sandboxes and containers. */
     struct histogram intervals;
     uint64_t relisted_us; /* The time at which the last listing started. */
+    /* The Unix time of the last successful listing, and the number of exited containers in it. */
+    int64_t listed_s;
+    unsigned exited_containers;
+};
+
+/* The periodic measurement of the pods' disk usage (agent_disks.c). */
+struct agent_disks {
+    bool measuring;      /* A job is measuring. */
+    uint64_t began_ms;   /* The time at which the last measurement began. */
+    uint64_t pause_ms;   /* The earliest time of the next measurement. */
+    uint64_t started_ms; /* The time at which a container last started. */
+    struct image_disk images;
 };
 
 struct agent_pod {
@@ -129,6 +144,7 @@ struct agent_pod {
     /* The time at which the agent learned of the pod. It is 0 once the pod has run, or if it was loaded from disk. */
     uint64_t told_ms;
     struct agent_stats stats;
+    struct pod_disks disks; /* The result of the last measurement by agent_disks.c. */
     /* The last contents of the pod's state file, and the last status that was sent to the masters. */
     struct buf saved, reported;
     uv_timer_t wake;        /* Fires when the next step or probe is due. */
@@ -215,6 +231,7 @@ struct agent {
     char problem[512];   /* The reason why the runtime cannot run pods, or an empty string. */
     struct buf advice;   /* The last warning from a runtime that otherwise works. */
     struct agent_counts counts;
+    struct agent_disks disks;
     /* The problem with the certificate of the node's server, or an empty string. */
     char certificate[512];
     bool tidying; /* A housekeeping job is running. */
@@ -242,6 +259,19 @@ struct agent {
 static inline uint64_t agent_now_ms(const struct agent *a)
 {
     return uv_now(&a->loop) + 1; /* The result is never 0, so 0 can mean "not set". */
+}
+
+/* Returns whether none of the pod's containers will run again. */
+static inline bool agent_pod_is_finished(const struct agent_pod *p)
+{
+    return p->refused || p->ended_elsewhere || p->cleaned_up || pod_worker_is_over(&p->worker);
+}
+
+/* Returns whether the pod may appear in series that are labeled only with its name. After a forced deletion, a new pod
+ * with the same name can run beside it, and both would have the same series. */
+static inline bool agent_pod_owns_name(const struct agent_pod *p)
+{
+    return !p->object_removed;
 }
 
 /* Sends the Node's status to the masters, and sets the timestamps of its conditions to the current time (agent.c). */
@@ -395,24 +425,30 @@ int agent_info_resources(struct agent *a, struct error *err);
 void agent_info(struct agent *a);
 /* Starts the node's server, and stores its port in a->info (agent_server.c). */
 int agent_server_start(struct agent *a, struct error *err);
-/* Appends one page of Prometheus metrics (agent_metrics.c). */
-void agent_put_metrics(struct agent *a, enum metrics_page page, struct buf *text);
-/* Appends the metrics of the pods' network traffic (agent_pod_stats.c). */
-void agent_put_traffic(const struct agent *a, struct buf *text);
-/* Appends the metrics of the disk usage of the pods' PersistentVolumeClaims. */
-void agent_put_claims(const struct agent *a, struct buf *text);
+/* Appends PAGE_METRICS, PAGE_PROBES or PAGE_SLIS (agent_metrics.c). */
+void agent_put_metrics(const struct agent *a, enum stats_page page, struct buf *text);
+/* Appends the metrics of the pods' volumes and logs (agent_pod_stats.c). */
+void agent_put_storage(const struct agent *a, struct buf *text);
+/* Prepares the agent's histograms and counters (agent_counts.c). */
+void agent_counts_open(struct agent *a);
+/* Counts a finished step. `failure` is the reason why it has failed, or NULL. */
+void agent_count_step(struct agent_pod *p, struct pod_step step, const char *failure,
+                      uint64_t took_us);
+/* Records the pod's startup time when the pod first reaches the Running phase. */
+void agent_time_pod_start(struct agent_pod *p, uint64_t now_ms);
+void agent_count_exit(const struct worker_container *c, const struct container_exit *e);
+/* `signal` is the kubelet's name for the cause, such as "memory.available". */
+void agent_count_evictions(const char *signal, unsigned count);
+void agent_time_probe(struct agent_container *c, enum probe_kind kind, uint64_t took_us);
+/* Starts measuring the pods' disk usage if that is due (agent_disks.c). It is called periodically. */
+void agent_measure_disks(struct agent *a);
 /* Returns a report of the CPU and memory usage since the previous call (agent_usage.c). The first report is empty. The
  * result is valid until the next call. */
 struct str agent_usage(struct agent *a);
 /* Returns the index by which usage reports identify this container of the pod worker. */
 uint32_t agent_usage_index(const struct pod_worker *w, unsigned container);
-struct machine_usage {
-    /* The CPU time since the machine booted, and the working set and total memory in bytes. */
-    uint64_t cpu_us, memory, memory_total;
-};
-void agent_measure_machine(struct machine_usage *out);
-/* Appends the JSON response for /stats/summary (agent_stats.c). */
-void agent_put_stats(struct agent *a, struct buf *json);
+/* Makes a page about resource usage on a worker thread, and then calls `then` on the loop thread (agent_stats.c). */
+void agent_make_usage_page(struct agent *a, enum stats_page page, page_then *then, void *arg);
 /* Asks the masters whether a client of the node's server is allowed to make a request, and later calls `then` on the
  * loop thread (agent_access.c). This implements `review` of struct server_source. */
 void agent_review(struct agent *a, const struct access_question *question, access_then *then,

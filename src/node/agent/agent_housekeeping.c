@@ -104,7 +104,6 @@ static void housekeeping_run(uv_work_t *work)
             const struct housekeeping_container *c = &p->containers[k];
             runtime_rotate_log(&pod, c->name, c->attempt, c->id);
         }
-        if (p->count) runtime_pod_traffic(&pod, p->containers[0].id, &p->stats.traffic);
         p->stats.claim_count = runtime_pod_claims(&pod, &p->stats.claims);
     }
     runtime_update_cgroups(r);
@@ -180,7 +179,12 @@ static void check_disk_limits(struct agent *a, const struct housekeeping_pod *p)
                           (long long)limit);
     else
         text = container_over_limit(p);
-    if (text) pod_evict(pod, 0, text);
+    if (!text) return;
+    agent_count_evictions(p->full_volume             ? "emptydirfs.limit"
+                          : limit && p->disk > limit ? "ephemeralpodfs.limit"
+                                                     : "ephemeralcontainerfs.limit",
+                          1);
+    pod_evict(pod, 0, text);
 }
 
 static struct eviction_candidate candidate_of(const struct housekeeping_pod *p,
@@ -200,8 +204,10 @@ static void evict_for(struct agent *a, const struct housekeeping_pod *p,
 {
     struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
     const struct eviction_candidate candidate = candidate_of(p, signal);
+    if (!pod || pod->worker.failed_reason[0]) return;
     mem_auto char *text = eviction_message(signal, &candidate);
-    if (pod && !pod->worker.failed_reason[0]) pod_evict(pod, EVICT_GRACE_MS, text);
+    agent_count_evictions(eviction_signal_name(signal), 1);
+    pod_evict(pod, EVICT_GRACE_MS, text);
 }
 
 static void evict_one(struct agent *a, const struct housekeeping *u)

@@ -17,7 +17,8 @@ struct agent_job {
     struct agent_pod *pod;
     struct agent *agent;
     struct pod_brief brief;
-    int cancel; /* An eventfd that interrupts the job. */
+    int cancel;       /* An eventfd that interrupts the job. */
+    uint64_t took_us; /* The duration of `run`. */
     void (*run)(struct agent_job *j);
     void (*done)(struct agent_job *j, struct agent_pod *p);
     struct pod_step step;
@@ -100,7 +101,9 @@ static void job_free(struct agent_job *j)
 static void job_work(uv_work_t *work)
 {
     struct agent_job *j = work->data;
+    uint64_t began_us = clock_now_us();
     j->run(j);
+    j->took_us = clock_now_us() - began_us;
 }
 
 static void job_done(uv_work_t *work, int status)
@@ -277,14 +280,6 @@ static void setup_done(struct agent_job *j, struct agent_pod *p)
         agent_pod_fail(p, CSI_LIMIT_EXCEEDED, j->err.text, 0);
 }
 
-/* Records the pod's startup time in the metrics when the pod first reaches the Running phase. */
-static void note_start(struct agent_pod *p, uint64_t now_ms)
-{
-    if (!p->told_ms || strcmp(pod_worker_phase(&p->worker), "Running") != 0) return;
-    histogram_add(&p->agent->counts.pod_starts, now_ms - p->told_ms);
-    p->told_ms = 0;
-}
-
 static void start_done(struct agent_job *j, struct agent_pod *p)
 {
     unsigned i = j->step.container;
@@ -295,7 +290,7 @@ static void start_done(struct agent_job *j, struct agent_pod *p)
         snprintf(c->user, sizeof c->user, "%s", j->made.user);
         p->containers[i].since_ms = now_ms;
         pod_worker_started(&p->worker, i, j->made.id, j->made.image_id, clock_wall_s(), now_ms);
-        note_start(p, now_ms);
+        agent_time_pod_start(p, now_ms);
         return;
     }
     if (j->rc == E_GONE || j->lost) {
@@ -326,6 +321,7 @@ static void exit_take(struct agent_pod *p, unsigned i, const char *id,
         .started_s = e->started_s,
         .finished_s = e->finished_s ? e->finished_s : clock_wall_s(),
     };
+    agent_count_exit(c, e);
     pod_worker_exited(&p->worker, i, &report, agent_now_ms(p->agent));
     bool again = !p->worker.stopping && worker_container_restarts(&p->worker, c);
     if (!again || c->retry_ms <= agent_now_ms(p->agent)) return;
@@ -339,6 +335,9 @@ static void step_done(struct agent_job *j, struct agent_pod *p)
     uint64_t now_ms = agent_now_ms(p->agent);
     if (j->refresh) p->renew_s = j->renew_s;
     p->guarded = j->guarded;
+    /* A step that was canceled, or has not begun for lack of the pod's Secrets, says nothing about the node. */
+    if (j->rc != E_GONE && !j->awaits_masters)
+        agent_count_step(p, j->step, j->rc < 0 ? j->reason : NULL, j->took_us);
     if (j->rc < 0 && (j->step.kind == STEP_RELEASE || j->step.kind == STEP_TEARDOWN)) {
         trace_warn("node", "%s/%s: %s", p->brief.ns, p->brief.name, j->err.text);
         agent_event(p->agent, &p->brief, NULL, true, "FailedKillPod", j->err.text);
@@ -453,6 +452,7 @@ static void probe_job_done(struct agent_job *j, struct agent_pod *p)
     if (warns) j->result = PROBE_GOOD;
     p->containers[j->step.container].probed[j->probe][j->result]++;
     pod_worker_probed(&p->worker, j->step.container, j->probe, j->result, agent_now_ms(p->agent));
+    agent_time_probe(&p->containers[j->step.container], j->probe, j->took_us);
 }
 
 void agent_job_probe(struct agent_pod *p, unsigned container, enum probe_kind kind)

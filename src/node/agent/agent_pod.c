@@ -256,6 +256,7 @@ static void pod_on_closed(uv_handle_t *handle)
     buf_free(&p->reported);
     mem_free(p->containers);
     mem_free(p->stats.claims);
+    mem_free(p->disks.items);
     mem_free(p);
 }
 

@@ -1,48 +1,15 @@
-/* Writes metrics of the pods' network traffic and PersistentVolumeClaims, as measured by the last housekeeping run. */
+/* Writes the metrics of the pods' volumes and logs. Their sizes are those of the last periodic measurement. */
 #include "node/agent/agent.h"
 
 #include "base/metric_text.h"
+#include "node/volumes/volume_usage.h"
 
 #include <inttypes.h>
 
-static void put_traffic(const struct agent *a, bool sent, enum traffic_counter which,
-                        struct buf *text)
-{
-    static const struct {
-        const char *name, *help;
-    } stats[] = {
-        [TRAFFIC_BYTES] = {.name = "bytes", .help = "bytes"},
-        [TRAFFIC_PACKETS] = {.name = "packets", .help = "packets"},
-        [TRAFFIC_ERRORS] = {.name = "errors", .help = "errors"},
-        [TRAFFIC_DROPPED] = {.name = "packets_dropped", .help = "packets that were dropped"},
-    };
-    const struct agent_pod *p;
-    const char *way = sent ? "transmit" : "receive";
-    buf_auto struct buf name = BUF_INIT, help = BUF_INIT;
-    buf_printf(&name, "container_network_%s_%s_total", way, stats[which].name);
-    buf_printf(&help, "Cumulative count of %s, %s", stats[which].help,
-               sent ? "transmitted" : "received");
-    metric_begin(text, name.data, "counter", help.data);
-    for (size_t i = 0; (p = map_next(&a->pods, &i));) {
-        const struct pod_traffic *t = &p->stats.traffic;
-        if (!t->interface[0]) continue;
-        buf_printf(text, "%s{interface=\"%s\",namespace=\"%s\",pod=\"%s\"} %" PRIu64 "\n",
-                   name.data, t->interface, p->brief.ns, p->brief.name,
-                   (sent ? t->sent : t->received)[which]);
-    }
-}
-
-void agent_put_traffic(const struct agent *a, struct buf *text)
-{
-    for (int sent = 0; sent < 2; sent++)
-        for (int i = 0; i < TRAFFIC_COUNTERS; i++)
-            put_traffic(a, sent, (enum traffic_counter)i, text);
-}
-
 static uint64_t claim_stat(const struct claim_stats *c, unsigned which)
 {
-    const uint64_t all[] = {c->size,   c->free,        c->used,
-                            c->inodes, c->inodes_free, c->inodes - c->inodes_free};
+    const struct fs_usage *u = &c->usage;
+    const uint64_t all[] = {u->size, u->free, u->used, u->inodes, u->inodes_free, u->inodes_used};
     return all[which];
 }
 
@@ -60,7 +27,7 @@ static size_t find_claims(const struct agent *a, struct shared_claim **out)
     size_t count = 0, cap = 0;
     *out = NULL;
     for (size_t i = 0; (p = map_next(&a->pods, &i));)
-        for (size_t k = 0; k < p->stats.claim_count; k++) {
+        for (size_t k = 0; p->worker.sandbox == SANDBOX_READY && k < p->stats.claim_count; k++) {
             const struct claim_stats *c = &p->stats.claims[k];
             char *key = mem_printf("%s/%s", p->brief.ns, c->name);
             if (map_get(&known, key, strlen(key))) {
@@ -75,7 +42,7 @@ static size_t find_claims(const struct agent *a, struct shared_claim **out)
     return count;
 }
 
-void agent_put_claims(const struct agent *a, struct buf *text)
+static void put_claims(const struct agent *a, struct buf *text)
 {
     static const struct {
         const char *name, *help;
@@ -99,4 +66,51 @@ void agent_put_claims(const struct agent *a, struct buf *text)
     }
     for (size_t i = 0; i < count; i++) mem_free(claims[i].key);
     mem_free(claims);
+}
+
+static void put_log_sizes(const struct agent *a, struct buf *text)
+{
+    static const char name[] = "kubelet_container_log_filesystem_used_bytes";
+    const struct agent_pod *p;
+    metric_begin(text, name, "gauge", "Disk space that the logs of a container take.");
+    for (size_t i = 0; (p = map_next(&a->pods, &i));) {
+        for (size_t k = 0; p->worker.sandbox == SANDBOX_READY && k < p->disks.count; k++) {
+            const struct pod_disk *disk = &p->disks.items[k];
+            if (disk->kind != POD_DISK_LOGS) continue;
+            buf_printf(
+                text, "%s{container=\"%s\",namespace=\"%s\",pod=\"%s\",uid=\"%s\"} %" PRIu64 "\n",
+                name, disk->name, p->brief.ns, p->brief.name, p->brief.uid, disk->usage.used);
+        }
+    }
+}
+
+/* A pod's volumes are set up together with its sandbox, and count as actual once that has succeeded. */
+static void put_volume_counts(const struct agent *a, struct buf *text)
+{
+    static const char name[] = "volume_manager_total_volumes";
+    unsigned desired[VOLUME_PLUGINS] = {0}, actual[VOLUME_PLUGINS] = {0};
+    const struct agent_pod *p;
+    for (size_t i = 0; (p = map_next(&a->pods, &i));) {
+        for (struct mp_iter it = mp_items(doc_path(p->brief.body, "spec.volumes"));
+             mp_iter_next(&it);) {
+            unsigned plugin = volume_plugin_of(it.value);
+            desired[plugin] += !agent_pod_is_finished(p);
+            actual[plugin] += p->worker.sandbox == SANDBOX_READY;
+        }
+    }
+    metric_begin(text, name, "gauge", "Volumes that pods have, and volumes that they need.");
+    for (unsigned i = 0; i < VOLUME_PLUGINS; i++) {
+        if (!desired[i] && !actual[i]) continue;
+        buf_printf(text, "%s{plugin_name=\"%s\",state=\"actual_state_of_world\"} %u\n", name,
+                   volume_plugin_name(i), actual[i]);
+        buf_printf(text, "%s{plugin_name=\"%s\",state=\"desired_state_of_world\"} %u\n", name,
+                   volume_plugin_name(i), desired[i]);
+    }
+}
+
+void agent_put_storage(const struct agent *a, struct buf *text)
+{
+    put_claims(a, text);
+    put_log_sizes(a, text);
+    put_volume_counts(a, text);
 }

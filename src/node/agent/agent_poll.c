@@ -117,6 +117,10 @@ static void poll_done(uv_work_t *work, int status)
         }
         if (l->rc < 0) trace_debug("node", "the runtime lists no containers: %s", l->err.text);
         poll_index(l);
+        if (l->rc == 0) {
+            a->counts.listed_s = clock_wall_s();
+            a->counts.exited_containers = (unsigned)(l->list.container_count - l->running.count);
+        }
         for (size_t i = 0; l->rc == 0 && (p = map_next(&a->pods, &i));) pod_compare(l, p);
         agent_resize_retry(a);
     }

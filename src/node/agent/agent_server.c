@@ -233,20 +233,21 @@ static void source_put_running(void *ctx, struct buf *json)
     put_pod_list(ctx, true, json);
 }
 
-static void source_put_stats(void *ctx, struct buf *json)
-{
-    agent_put_stats(ctx, json);
-}
-
 static void source_review(void *ctx, const struct access_question *question, access_then *then,
                           void *arg)
 {
     agent_review(ctx, question, then, arg);
 }
 
-static void source_put_metrics(void *ctx, enum metrics_page page, struct buf *text)
+static void source_make_page(void *ctx, enum stats_page page, page_then *then, void *arg)
 {
-    agent_put_metrics(ctx, page, text);
+    buf_auto struct buf text = BUF_INIT;
+    if (page != PAGE_METRICS && page != PAGE_PROBES && page != PAGE_SLIS) {
+        agent_make_usage_page(ctx, page, then, arg);
+        return;
+    }
+    agent_put_metrics(ctx, page, &text);
+    then(arg, buf_str(&text));
 }
 
 int agent_server_start(struct agent *a, struct error *err)
@@ -265,9 +266,8 @@ int agent_server_start(struct agent *a, struct error *err)
                    .pod_address = source_pod_address,
                    .put_pods = source_put_pods,
                    .put_running = source_put_running,
-                   .put_stats = source_put_stats,
                    .review = source_review,
-                   .put_metrics = source_put_metrics},
+                   .make_page = source_make_page},
     };
     int rc = node_server_start(&a->server, &options, err);
     if (rc) return rc;

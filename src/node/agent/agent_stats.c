@@ -1,113 +1,161 @@
-/* Writes the resource usage of the node, its pods and their containers in the format of the kubelet's
- * /stats/summary. */
+/* Makes the pages about resource usage. The loop thread only describes the pods in a snapshot (node/stats/snapshot.h).
+ * A worker thread reads their cgroups, which takes thousands of system calls on a full node, and writes the page. */
 #include "node/agent/agent.h"
 
-#include "base/clock.h"
+#include "node/stats/snapshot.h"
 #include "proto/node/usage.h"
-#include "proto/record/record.h"
 
-#include <sys/statvfs.h>
-
-/* The resource usage of a container, a pod or the node. */
-struct amounts {
-    /* The cumulative CPU time, and the current working set in bytes. */
-    uint64_t cpu_us, memory;
-    /* The average CPU usage during the last heartbeat interval, in millionths of a core. */
-    uint64_t cpu_rate;
-    bool has_rate;
+struct stats_job {
+    uv_work_t work;
+    struct agent *agent;
+    struct stats_snapshot *snapshot;
+    enum stats_page page;
+    struct buf text;
+    page_then *then;
+    void *arg;
 };
 
-/* Expands to the "cpu" and "memory" fields. `total` is the memory capacity in bytes, or 0 to omit availableBytes. */
-#define AMOUNTS(used, total, now_s)                                                                \
-    FIELD_MAP(                                                                                     \
-        "cpu", FIELD_TIME("time", now_s),                                                          \
-        FIELD_IF((used).has_rate, FIELD_INT("usageNanoCores", (int64_t)(used).cpu_rate * 1000)),   \
-        FIELD_INT("usageCoreNanoSeconds", (used).cpu_us * 1000)),                                  \
-        FIELD_MAP("memory", FIELD_TIME("time", now_s), available_memory(total, (used).memory),     \
-                  FIELD_INT("workingSetBytes", (used).memory))
-
-static struct record_field available_memory(uint64_t total, uint64_t used)
+static void describe_group(struct stats_snapshot *s, const struct agent_pod *p, const char *id,
+                           struct stats_group *g)
 {
-    return FIELD_IF(total > used, FIELD_INT("availableBytes", total - used));
+    buf_auto struct buf cgroup = BUF_INIT;
+    runtime_cgroup_of(p->agent->runtime, &p->brief, id, &cgroup);
+    g->cgroup = stats_text(s, cgroup.data);
+    g->ns = stats_text(s, p->brief.ns);
+    g->pod = stats_text(s, p->brief.name);
+    g->id = id ? stats_text(s, id) : NULL;
 }
 
-static void put_disk(const char *dir, int64_t now_s, struct buf *out)
+static void add_rate(struct stats_group *g, uint64_t micro_cores)
 {
-    struct statvfs disk;
-    if (statvfs(dir, &disk) != 0) return;
-    record_write(out,
-                 RECORD(FIELD_TIME("time", now_s),
-                        FIELD_INT("availableBytes", disk.f_bavail * disk.f_frsize),
-                        FIELD_INT("capacityBytes", disk.f_blocks * disk.f_frsize),
-                        FIELD_INT("usedBytes", (disk.f_blocks - disk.f_bfree) * disk.f_frsize),
-                        FIELD_INT("inodesFree", disk.f_favail), FIELD_INT("inodes", disk.f_files),
-                        FIELD_INT("inodesUsed", disk.f_files - disk.f_ffree)));
+    g->has_rate = true;
+    g->nano_cores += micro_cores * 1000;
 }
 
-static void put_node(const struct agent *a, const struct usage_report *report, int64_t now_s,
-                     struct buf *out)
+static struct fs_usage disk_usage(const struct agent_pod *p, enum pod_disk_kind kind,
+                                  const char *name)
 {
-    static const struct uid none;
+    const struct pod_disk *disk = pod_disks_find(&p->disks, kind, name);
+    return disk ? disk->usage : (struct fs_usage){0};
+}
+
+static void describe_containers(struct stats_snapshot *s, const struct agent_pod *p,
+                                const struct usage_report *report, struct stats_pod *pod)
+{
+    const struct usage_sample *rates = NULL;
+    size_t rate_count = report ? usage_find(report, &p->uid, &rates) : 0;
+    for (unsigned i = 0; i < p->worker.count; i++) {
+        const struct worker_container *c = &p->worker.containers[i];
+        if (c->state != CONTAINER_RUNNING) continue;
+        struct stats_group *g = stats_add_container(s);
+        describe_group(s, p, c->id, g);
+        g->container = stats_text(s, c->name);
+        g->image = stats_text(s, c->image);
+        g->started_s = c->started_s;
+        g->rootfs = disk_usage(p, POD_DISK_ROOTFS, c->id);
+        g->logs = disk_usage(p, POD_DISK_LOGS, c->name);
+        for (size_t k = 0; k < rate_count; k++) {
+            if (rates[k].container != agent_usage_index(&p->worker, i)) continue;
+            add_rate(g, rates[k].cpu);
+            add_rate(pod->own, rates[k].cpu);
+            add_rate(&s->groups[GROUP_ALL_PODS], rates[k].cpu);
+        }
+    }
+}
+
+static void describe_storage(struct stats_snapshot *s, const struct agent_pod *p,
+                             struct stats_pod *pod)
+{
+    pod->volumes =
+        arena_array(s->arena, struct stats_volume, p->disks.count + p->stats.claim_count + 1);
+    for (size_t i = 0; i < p->disks.count; i++) {
+        const struct pod_disk *disk = &p->disks.items[i];
+        if (disk->kind == POD_DISK_VOLUME)
+            pod->volumes[pod->volume_count++] =
+                (struct stats_volume){.name = stats_text(s, disk->name), .usage = disk->usage};
+        if (!disk->ephemeral) continue;
+        pod->ephemeral.time_s = disk->usage.time_s;
+        pod->ephemeral.used += disk->usage.used;
+        pod->ephemeral.inodes_used += disk->usage.inodes_used;
+    }
+    for (size_t i = 0; i < p->stats.claim_count; i++) {
+        const struct claim_stats *claim = &p->stats.claims[i];
+        pod->volumes[pod->volume_count++] =
+            (struct stats_volume){.name = stats_text(s, claim->volume),
+                                  .claim = stats_text(s, claim->name),
+                                  .usage = claim->usage};
+    }
+}
+
+static void describe_pod(struct stats_snapshot *s, const struct agent_pod *p,
+                         const struct usage_report *report)
+{
+    struct stats_pod *pod = stats_add_pod(s);
+    pod->uid = stats_text(s, p->brief.uid);
+    pod->host_network = mp_bool(doc_path(p->brief.body, "spec.hostNetwork"), false);
+    describe_group(s, p, NULL, pod->own);
+    pod->own->started_s = p->info.started_s;
+    describe_group(s, p, p->brief.sandbox, pod->sandbox);
+    pod->sandbox->image = runtime_sandbox_image(p->agent->runtime);
+    describe_containers(s, p, report, pod);
+    describe_storage(s, p, pod);
+}
+
+static struct stats_snapshot *describe_node(const struct agent *a, enum stats_page page)
+{
+    static const struct uid of_node;
+    const struct agent_pod *p;
     const struct usage_sample *own;
-    struct machine_usage machine;
-    agent_measure_machine(&machine);
-    struct amounts used = {.cpu_us = machine.cpu_us, .memory = machine.memory};
-    used.has_rate = report && usage_find(report, &none, &own);
-    if (used.has_rate) used.cpu_rate = own->cpu;
-    buf_auto struct buf disk = BUF_INIT;
-    put_disk(a->dir, now_s, &disk);
-    record_write(out, RECORD(FIELD_TEXT("nodeName", a->options.name),
-                             FIELD_TIME("startTime", now_s - clock_uptime_s()),
-                             AMOUNTS(used, machine.memory_total, now_s),
-                             OMIT_EMPTY(FIELD_VALUE("fs", &disk))));
-}
-
-static void add_container(const struct agent_pod *p, unsigned i, const struct usage_report *report,
-                          int64_t now_s, struct record_list *list, struct amounts *pod)
-{
-    const struct worker_container *c = &p->worker.containers[i];
-    const struct usage_sample *stats;
-    struct container_usage now;
-    if (c->state != CONTAINER_RUNNING ||
-        !runtime_measure(p->agent->runtime, &p->brief, c->id, &now))
-        return;
-    struct amounts used = {.cpu_us = now.cpu_us, .memory = now.memory};
-    size_t count = report ? usage_find(report, &p->uid, &stats) : 0;
-    for (size_t k = 0; k < count; k++)
-        if (stats[k].container == agent_usage_index(&p->worker, i))
-            used.cpu_rate = stats[k].cpu, used.has_rate = true;
-    record_list_add(list, RECORD(FIELD_TEXT("name", c->name), FIELD_TIME("startTime", c->started_s),
-                                 AMOUNTS(used, 0, now_s)));
-    pod->cpu_us += used.cpu_us;
-    pod->memory += used.memory;
-    pod->cpu_rate += used.cpu_rate;
-    pod->has_rate = pod->has_rate || used.has_rate;
-}
-
-static void add_pod(const struct agent_pod *p, const struct usage_report *report, int64_t now_s,
-                    struct record_list *list)
-{
-    struct amounts sum = {0};
-    record_list_auto struct record_list containers = {0};
-    for (unsigned i = 0; i < p->worker.count; i++)
-        add_container(p, i, report, now_s, &containers, &sum);
-    record_list_add(list, RECORD(FIELD_MAP("podRef", FIELD_TEXT("name", p->brief.name),
-                                           FIELD_TEXT("namespace", p->brief.ns),
-                                           FIELD_TEXT("uid", p->brief.uid)),
-                                 FIELD_TIME("startTime", p->info.started_s),
-                                 FIELD_LIST("containers", &containers), AMOUNTS(sum, 0, now_s)));
-}
-
-void agent_put_stats(struct agent *a, struct buf *json)
-{
-    buf_auto struct buf node = BUF_INIT;
-    record_list_auto struct record_list pods = {0};
+    size_t containers = 0;
+    for (size_t i = 0; (p = map_next(&a->pods, &i));) containers += p->worker.count;
+    struct stats_snapshot *s = stats_new(runtime_cgroups(a->runtime), a->pods.count, containers);
+    s->node = stats_text(s, a->options.name);
+    s->dir = stats_text(s, a->dir);
+    s->boot_id = stats_text(s, a->info.boot_id);
+    s->machine_id = stats_text(s, a->machine_id);
+    s->image_disk = a->disks.images.whole;
+    s->images = a->disks.images.snapshots;
     struct usage_report *report = usage_read(mp_read_buf(&a->usage));
-    struct agent_pod *p;
-    int64_t now_s = clock_wall_s();
-    put_node(a, report, now_s, &node);
+    if (report && usage_find(report, &of_node, &own)) add_rate(&s->groups[GROUP_MACHINE], own->cpu);
     for (size_t i = 0; (p = map_next(&a->pods, &i));)
-        if (p->worker.sandbox == SANDBOX_READY) add_pod(p, report, now_s, &pods);
+        if (p->worker.sandbox == SANDBOX_READY && (page != PAGE_RESOURCE || agent_pod_owns_name(p)))
+            describe_pod(s, p, report);
     usage_report_unref(report);
-    record_write_json(json, RECORD(FIELD_VALUE("node", &node), FIELD_LIST("pods", &pods)));
+    return s;
+}
+
+static void stats_run(uv_work_t *work)
+{
+    struct stats_job *j = work->data;
+    stats_measure(j->snapshot, j->page == PAGE_CADVISOR ? FIGURES_ALL : FIGURES_SUMMARY);
+    if (j->page == PAGE_CADVISOR)
+        stats_put_cadvisor(j->snapshot, &j->text);
+    else if (j->page == PAGE_RESOURCE)
+        stats_put_resource(j->snapshot, &j->text);
+    else
+        stats_put_summary(j->snapshot, j->page == PAGE_BRIEF_SUMMARY, &j->text);
+    stats_free(j->snapshot);
+}
+
+static void stats_done(uv_work_t *work, int status)
+{
+    (void)status;
+    struct stats_job *j = work->data;
+    j->agent->jobs--;
+    j->then(j->arg, buf_str(&j->text));
+    buf_free(&j->text);
+    mem_free(j);
+}
+
+void agent_make_usage_page(struct agent *a, enum stats_page page, page_then *then, void *arg)
+{
+    struct stats_job *j = mem_new(struct stats_job);
+    *j = (struct stats_job){.work.data = j,
+                            .agent = a,
+                            .snapshot = describe_node(a, page),
+                            .page = page,
+                            .then = then,
+                            .arg = arg};
+    a->jobs++;
+    uv_queue_work(&a->loop, &j->work, stats_run, stats_done);
 }

@@ -2,10 +2,8 @@
  * report, so a container first appears in the second report after its start. */
 #include "node/agent/agent.h"
 
-#include "node/host/paths.h"
+#include "node/stats/figures.h"
 #include "proto/node/usage.h"
-
-#include <unistd.h>
 
 /* Returns the average CPU usage during the window, in millionths of a core. */
 static uint32_t cpu_rate(uint64_t before_us, uint64_t now_us, uint64_t window_ms)
@@ -13,54 +11,6 @@ static uint32_t cpu_rate(uint64_t before_us, uint64_t now_us, uint64_t window_ms
     uint64_t rate = now_us > before_us ? (now_us - before_us) * 1000 / window_ms : 0;
     return rate > UINT32_MAX ? UINT32_MAX : (uint32_t)rate;
 }
-
-/* --- the machine --- */
-
-/* Returns the sum of the CPU times in /proc/stat, except "idle" and "iowait", which are the fourth and fifth
- * numbers. */
-static uint64_t machine_cpu_us(void)
-{
-    enum { IDLE = 4, IO_WAIT = 5, LAST = 8 };
-    buf_auto struct buf text = BUF_INIT;
-    struct str rest, word;
-    uint64_t ticks = 0, number;
-    if (path_read("/proc/stat", &text, NULL)) return 0;
-    rest = buf_str(&text);
-    str_split(&rest, ' ', &word); /* Skip the word "cpu". */
-    for (int i = 0; i < LAST && str_split(&rest, ' ', &word);) {
-        if (!str_to_u64(word, &number)) continue;
-        i++;
-        if (i != IDLE && i != IO_WAIT) ticks += number;
-    }
-    return ticks * 1000000 / (uint64_t)sysconf(_SC_CLK_TCK);
-}
-
-static uint64_t memory_kib(struct str text, const char *name)
-{
-    struct str line, word;
-    uint64_t number = 0;
-    while (str_split(&text, '\n', &line)) {
-        if (!str_starts(line, name)) continue;
-        while (str_split(&line, ' ', &word))
-            if (str_to_u64(word, &number)) return number;
-    }
-    return 0;
-}
-
-/* As for containers, the memory usage is the working set, which excludes the inactive file cache. */
-void agent_measure_machine(struct machine_usage *out)
-{
-    buf_auto struct buf text = BUF_INIT;
-    *out = (struct machine_usage){.cpu_us = machine_cpu_us()};
-    if (path_read("/proc/meminfo", &text, NULL)) return;
-    struct str all = {text.data, text.len};
-    uint64_t total = memory_kib(all, "MemTotal:"),
-             free = memory_kib(all, "MemFree:") + memory_kib(all, "Inactive(file):");
-    out->memory = total > free ? (total - free) * 1024 : 0;
-    out->memory_total = total * 1024;
-}
-
-/* --- containers --- */
 
 /* Usage reports number the main containers first, then the init containers, and then the ephemeral ones. The pod worker
  * has the init containers first. */
@@ -97,9 +47,9 @@ static void pod_measure(struct agent_pod *p, uint64_t window_ms, struct usage_sa
 
 struct str agent_usage(struct agent *a)
 {
-    struct machine_usage machine;
-    agent_measure_machine(&machine);
-    uint64_t now_ms = uv_now(&a->loop), cpu_us = machine.cpu_us;
+    struct figures machine;
+    figures_of_machine("/proc", FIGURES_USAGE, &machine);
+    uint64_t now_ms = uv_now(&a->loop), cpu_us = machine.values[FIGURE_CPU_NS] / 1000;
     uint64_t window_ms = now_ms > a->measured_ms ? now_ms - a->measured_ms : 1;
     bool first = !a->measured_ms;
     size_t count = 0, cap = 0;
@@ -107,7 +57,7 @@ struct str agent_usage(struct agent *a)
     struct agent_pod *p;
     mem_grow(stats, count, cap, 64);
     stats[count++] = (struct usage_sample){.cpu = cpu_rate(a->machine_cpu_us, cpu_us, window_ms),
-                                           .memory = machine.memory};
+                                           .memory = machine.values[FIGURE_WORKING_SET]};
     for (size_t i = 0; (p = map_next(&a->pods, &i));)
         pod_measure(p, window_ms, &stats, &count, &cap);
     buf_clear(&a->usage);

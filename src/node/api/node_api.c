@@ -1,10 +1,13 @@
 #include "node/api/node_api.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "net/http_client/http_client.h"
+#include "node/host/counters.h"
 #include "proto/codec/json.h"
 
 #include <pthread.h>
+#include <stdio.h>
 
 struct node_api {
     struct tls_config *tls;
@@ -133,6 +136,17 @@ static int parse_answer(const struct buf *json, struct buf *out, struct error *e
     return rc ? error_wrap(err, rc, "the master's answer") : 0;
 }
 
+/* `rc` is the status of the response, or a negative error code if there was none. */
+static void count_request(const char *address, const char *method, int rc, uint64_t began_us)
+{
+    char code[16] = "<error>";
+    if (rc >= 0) snprintf(code, sizeof code, "%d", rc);
+    counter_add(COUNTER_API_REQUESTS, 1, "code=\"%s\",host=\"%s\",method=\"%s\"", code, address,
+                method);
+    counter_add(COUNTER_API_REQUEST_US, clock_now_us() - began_us, "host=\"%s\",verb=\"%s\"",
+                address, method);
+}
+
 int node_api_call(struct node_api *api, const char *method, const char *path, struct str json_body,
                   unsigned timeout_ms, struct buf *answer_msgpack, struct error *err)
 {
@@ -151,8 +165,10 @@ int node_api_call(struct node_api *api, const char *method, const char *path, st
         struct str text = mp_str(mp_at(addresses, at));
         mem_auto char *address = mem_strndup(text.p ? text.p : "", text.n);
         buf_clear(&json);
+        uint64_t began_us = clock_now_us();
         rc = http_fetch(address, api->tls, method, path, a.headers.data, json_body.p, json_body.n,
                         timeout_ms, &json, err);
+        count_request(address, method, rc, began_us);
         if (may_ask_another(method, rc)) continue;
         api_prefer(api, at + (rc == 503));
         break;

@@ -1,6 +1,8 @@
 #include "node/host/cgroup.h"
 
+#include "base/clock.h"
 #include "base/mem.h"
+#include "node/host/counters.h"
 #include "node/host/paths.h"
 #include "node/host/slice.h"
 
@@ -44,6 +46,11 @@ static int64_t weight_of_shares(int64_t shares)
     if (shares < SHARES_MIN) shares = SHARES_MIN;
     if (shares > SHARES_MAX) shares = SHARES_MAX;
     return 1 + (shares - SHARES_MIN) * (WEIGHT_MAX - 1) / (SHARES_MAX - SHARES_MIN);
+}
+
+uint64_t cgroup_shares_of_weight(uint64_t weight)
+{
+    return SHARES_MIN + (weight ? weight - 1 : 0) * (SHARES_MAX - SHARES_MIN) / (WEIGHT_MAX - 1);
 }
 
 static int limit_v2(const struct cgroups *c, const char *path, const struct cgroup_limits *l,
@@ -133,13 +140,21 @@ static int limit_group(const struct cgroups *c, const char *path, const struct c
     return c->unified ? limit_v2(c, path, l, err) : limit_v1(c, path, l, err);
 }
 
+static void time_operation(const char *operation, uint64_t began_us)
+{
+    counter_add(COUNTER_CGROUP_US, clock_now_us() - began_us, "operation_type=\"%s\"", operation);
+}
+
 int cgroup_make(const struct cgroups *c, const char *path, const struct cgroup_limits *limits,
                 struct error *err)
 {
+    uint64_t began_us = clock_now_us();
     int rc = c->systemd   ? slice_start(path, err)
              : c->unified ? make_v2(c, path, err)
                           : make_v1(c, path, err);
-    return rc < 0 ? rc : limit_group(c, path, limits, err);
+    if (rc >= 0) rc = limit_group(c, path, limits, err);
+    time_operation("create", began_us);
+    return rc;
 }
 
 int cgroups_open(struct cgroups *c, const char *root, struct error *err)
@@ -231,8 +246,11 @@ static int remove_with(int (*remove)(const char *dir, struct error *err), const 
 
 int cgroup_remove(const struct cgroups *c, const char *path, struct error *err)
 {
+    uint64_t began_us = clock_now_us();
     int rc = c->systemd ? slice_stop(path, err) : 0;
-    return rc < 0 ? rc : remove_with(remove_tree, c, path, err);
+    if (rc >= 0) rc = remove_with(remove_tree, c, path, err);
+    time_operation("destroy", began_us);
+    return rc;
 }
 
 int cgroup_clear(const struct cgroups *c, const char *path, struct error *err)
@@ -371,15 +389,8 @@ void cgroup_read_details(const struct cgroups *c, const char *path, struct cgrou
     mem_auto char *cpu = mem_printf("%s%s%s", c->root, v2 ? "" : "/cpu", path),
                   *memory = mem_printf("%s%s%s", c->root, v2 ? "" : "/memory", path);
     *out = (struct cgroup_details){0};
-    read_entry(memory, v2 ? "memory.current" : "memory.usage_in_bytes", NULL, &out->memory_used);
     read_entry(memory, v2 ? "memory.max" : "memory.limit_in_bytes", NULL, &out->memory_limit);
     /* cgroup v1 reports the absence of a limit as a huge number. */
     if (out->memory_limit >= INT64_MAX / 2) out->memory_limit = 0;
-    read_entry(memory, "memory.stat", v2 ? "anon" : "total_rss", &out->anonymous);
-    read_entry(memory, "memory.stat", v2 ? "file" : "total_cache", &out->cache);
-    read_entry(cpu, "cpu.stat", "nr_periods", &out->periods);
-    read_entry(cpu, "cpu.stat", "nr_throttled", &out->throttled);
-    read_entry(cpu, "cpu.stat", v2 ? "throttled_usec" : "throttled_time", &out->throttled_us);
-    if (!v2) out->throttled_us /= 1000;
     out->cpu_quota = read_cpu_quota(cpu, v2 ? "cpu.max" : "cpu.cfs_quota_us");
 }

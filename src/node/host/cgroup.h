@@ -68,17 +68,15 @@ bool cgroup_measure(const struct cgroups *c, const char *path, struct cgroup_usa
 /* Returns the PID of one process in the cgroup, or 0 if there is none. */
 int64_t cgroup_process(const struct cgroups *c, const char *path);
 
-/* Additional statistics of a cgroup for metrics. A value that cannot be read is 0. */
+/* The limits of a cgroup. A value that cannot be read is 0. */
 struct cgroup_details {
-    /* The memory usage and limit in bytes. The limit is 0 if there is none. */
-    uint64_t memory_used, memory_limit;
-    uint64_t anonymous, cache; /* The anonymous memory and the page cache within memory_used. */
-    /* The number of elapsed periods of CPU_PERIOD_US, and the number of those in which the cgroup was throttled. */
-    uint64_t periods, throttled;
-    uint64_t throttled_us;
+    uint64_t memory_limit; /* The memory limit in bytes, or 0 if there is none. */
     /* The microseconds of CPU time allowed in each period, or 0 if there is no limit. */
     uint64_t cpu_quota;
 };
 void cgroup_read_details(const struct cgroups *c, const char *path, struct cgroup_details *out);
+
+/* Converts a cgroup v2 weight back to the CPU shares that it stands for. */
+uint64_t cgroup_shares_of_weight(uint64_t weight);
 
 #endif

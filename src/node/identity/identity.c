@@ -5,6 +5,7 @@
 #include "base/trace.h"
 #include "net/tls/authority.h"
 #include "net/tls/csr.h"
+#include "node/host/counters.h"
 #include "proto/node/join_token.h"
 #include "proto/record/record.h"
 
@@ -50,6 +51,7 @@ static int identity_renew(struct node_identity *i, const char *address, struct t
         rc = join_call(address, tls, JOIN_PATH, buf_str(&json), IDENTITY_CALL_MS, &answer, err);
     if (!rc) rc = join_save_certificate(&own, mp_read_buf(&answer), i->files.certificate, err);
     if (!rc) trace_info("node", "%s has renewed its certificate", i->files.name);
+    if (rc) counter_add_plain(COUNTER_CERTIFICATE_ERRORS, 1);
     return rc;
 }
 

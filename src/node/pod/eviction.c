@@ -66,6 +66,11 @@ int eviction_limits_parse(const char *text, struct eviction_limits *out, struct 
     return rc;
 }
 
+const char *eviction_signal_name(enum eviction_signal signal)
+{
+    return signals[signal].name;
+}
+
 int64_t eviction_threshold(const struct eviction_limits *limits, enum eviction_signal signal,
                            int64_t capacity)
 {

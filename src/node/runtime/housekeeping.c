@@ -188,6 +188,7 @@ int runtime_list_disk(struct runtime *r, struct container_disk **out, size_t *co
         struct container_disk *d = &(*out)[(*count)++];
         snprintf(d->id, sizeof d->id, "%s", s->attributes->id);
         d->bytes = (int64_t)s->writable_layer->used_bytes->value;
+        if (s->writable_layer->inodes_used) d->inodes = s->writable_layer->inodes_used->value;
     }
     cri_answer_free(answer);
     return 0;

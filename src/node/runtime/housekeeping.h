@@ -35,6 +35,7 @@ void runtime_reclaim_volumes(struct runtime *r);
 struct container_disk {
     char id[WORKER_ID];
     int64_t bytes;
+    uint64_t inodes;
 };
 /* Returns the disk usage of this node's containers. The caller frees *out with mem_free. */
 int runtime_list_disk(struct runtime *r, struct container_disk **out, size_t *count,

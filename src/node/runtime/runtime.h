@@ -195,9 +195,5 @@ struct container_usage {
  * failure, for example if the container has just exited. */
 bool runtime_measure(const struct runtime *r, const struct pod_brief *p, const char *id,
                      struct container_usage *out);
-void runtime_read_details(const struct runtime *r, const struct pod_brief *p, const char *id,
-                          struct cgroup_details *out);
-/* Returns the PID of one of the container's processes, or 0 if it has none. */
-int64_t runtime_process(const struct runtime *r, const struct pod_brief *p, const char *id);
 
 #endif

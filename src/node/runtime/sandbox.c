@@ -253,18 +253,3 @@ bool runtime_measure(const struct runtime *r, const struct pod_brief *p, const c
     *out = (struct container_usage){used.cpu_us, used.memory};
     return true;
 }
-
-void runtime_read_details(const struct runtime *r, const struct pod_brief *p, const char *id,
-                          struct cgroup_details *out)
-{
-    struct buf buf_auto path = BUF_INIT;
-    runtime_container_cgroup(r, p, id, &path);
-    cgroup_read_details(&r->cgroups, path.data, out);
-}
-
-int64_t runtime_process(const struct runtime *r, const struct pod_brief *p, const char *id)
-{
-    struct buf buf_auto path = BUF_INIT;
-    runtime_container_cgroup(r, p, id, &path);
-    return cgroup_process(&r->cgroups, path.data);
-}

@@ -206,6 +206,7 @@ int node_server_start(struct node_server **out, const struct node_server_options
     s->options = *options;
     s->source = options->source;
     list_init(&s->logs);
+    for (int i = 0; i < STATS_PAGES; i++) list_init(&s->readers[i].waiting);
     int rc = tls_config_load(&s->pod_tls, NULL, NULL, NULL, TLS_PEER_NONE, err);
     if (rc == 0) rc = server_load_certificate(s, err);
     if (rc == 0) rc = server_listen(s, &s->http, err);

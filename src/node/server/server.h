@@ -52,15 +52,21 @@ struct stream_request {
  * an error. */
 typedef void stream_url_then(void *arg, const char *url, const struct error *err);
 
-/* The metrics endpoints, which all use the Prometheus text format. */
-enum metrics_page {
-    METRICS_AGENT, /* The metrics of the node agent itself. */
+/* The pages that monitoring agents read. The summaries are JSON, and the others use the Prometheus text format. */
+enum stats_page {
+    PAGE_METRICS, /* The metrics of the node agent itself. */
     /* The resource usage of containers, pods and the node, for metrics-server. */
-    METRICS_RESOURCE,
+    PAGE_RESOURCE,
     /* More detailed resource usage, under the cAdvisor names that dashboards expect. */
-    METRICS_CADVISOR,
-    METRICS_PROBES, /* The results of the pods' probes. */
+    PAGE_CADVISOR,
+    PAGE_PROBES, /* The results of the pods' probes. */
+    PAGE_SLIS,   /* As on a kubelet, this has only the start time of the process. */
+    PAGE_SUMMARY,
+    PAGE_BRIEF_SUMMARY, /* The summary with only_cpu_and_memory. */
+    STATS_PAGES
 };
+/* Called exactly once, with a page that is valid during the call. */
+typedef void page_then(void *arg, struct str page);
 
 /* Identifies the run of a container whose log is read. */
 struct log_run {
@@ -87,9 +93,8 @@ struct server_source {
     void (*put_pods)(void *ctx, struct buf *json); /* Appends a PodList of the node's pods. */
     /* Appends a PodList that names the pods and containers that are running. */
     void (*put_running)(void *ctx, struct buf *json);
-    /* Appends a Summary in the format of the kubelet's stats API. */
-    void (*put_stats)(void *ctx, struct buf *json);
-    void (*put_metrics)(void *ctx, enum metrics_page page, struct buf *text);
+    /* Makes a page. It calls `then` immediately or later, on the event loop thread. */
+    void (*make_page)(void *ctx, enum stats_page page, page_then *then, void *arg);
     /* Sends an access review to the masters. It calls `then` immediately or later, on the event loop thread. `question`
      * stays valid until then. */
     void (*review)(void *ctx, const struct access_question *question, access_then *then, void *arg);
@@ -120,6 +125,8 @@ void node_server_accept_tunnel(struct node_server *s, struct conn *tunnel);
  * time at which the certificate expires. If the new certificate cannot be used, it returns a negative error code and
  * the server keeps the previous one. */
 int64_t node_server_renew(struct node_server *s, struct error *err);
+/* Returns the Unix time at which the server's certificate expires. */
+int64_t node_server_expiry(const struct node_server *s);
 /* Closes the listener and all connections. Responses that follow a log are aborted. */
 void node_server_stop(struct node_server *s);
 /* Frees the server after the event loop has ended. `s` may be NULL. */

@@ -49,3 +49,8 @@ int64_t node_server_renew(struct node_server *s, struct error *err)
     int rc = ends ? server_load_certificate(s, err) : tls_config_refresh(s->tls, err);
     return rc < 0 ? rc : tls_config_expiry(s->tls).certificate_s;
 }
+
+int64_t node_server_expiry(const struct node_server *s)
+{
+    return tls_config_expiry(s->tls).certificate_s;
+}

@@ -20,6 +20,13 @@
 
 enum { SERVER_IDLE_MS = 4 * 3600 * 1000, PATH_PARTS = 6 };
 
+/* The requests that wait for one page. They all get the same response, so that no number of clients makes the node
+ * measure its pods more than once at a time for a page. */
+struct page_readers {
+    struct list waiting;
+    bool making;
+};
+
 struct node_server {
     struct node_server_options options;
     struct server_source source;
@@ -31,6 +38,7 @@ struct node_server {
     /* The number of access reviews that wait for a response from the masters. */
     unsigned asked;
     unsigned port;
+    struct page_readers readers[STATS_PAGES];
 };
 
 /* The segments of a request path. part[0] selects the handler. */

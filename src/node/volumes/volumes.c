@@ -1,5 +1,6 @@
 #include "node/volumes/volumes.h"
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "node/csi/csi.h"
@@ -8,6 +9,7 @@
 #include "node/host/paths.h"
 #include "node/host/relocate.h"
 #include "node/host/tree_walk.h"
+#include "node/volumes/volume_usage.h"
 #include "node/volumes/volumes_internal.h"
 #include "proto/scalar/names.h"
 #include "proto/scalar/quantity.h"
@@ -125,7 +127,9 @@ int volumes_make(const struct volumes *v, struct error *err)
     struct mp_iter it = mp_items(mp_path(v->pod->body, "spec.volumes"));
     while (rc == 0 && mp_iter_next(&it)) {
         struct volume vol = volume_read(it.value);
+        uint64_t began_ms = clock_now_ms();
         rc = make_one(v, &vol, err);
+        volume_count_setup(it.value, rc, clock_now_ms() - began_ms);
         if (rc < 0) set_up_failed(err, rc, vol.name);
     }
     return rc;

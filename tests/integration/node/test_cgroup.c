@@ -7,6 +7,7 @@
 #include "node/host/paths.h"
 #include "node/host/pids.h"
 #include "node/runtime/allocatable.h"
+#include "node/runtime/pod_stats.h"
 #include "node/runtime/runtime_internal.h"
 
 #include <setjmp.h>
@@ -154,9 +155,11 @@ static void systemd_has_slices_for_pods_and_scopes_for_containers(void **state)
             mem_printf("kubepods.slice/kubepods-besteffort.slice/"
                        "kubepods-besteffort-podu_1.slice/%sc1.scope/%scgroup.procs",
                        runtimes[i][1], i ? "container/" : "");
-        assert_int_equal(runtime_process(&r, &pod, "c1"), 0);
+        struct buf buf_auto path = BUF_INIT;
+        runtime_cgroup_of(&r, &pod, "c1", &path);
+        assert_int_equal(cgroup_process(&r.cgroups, path.data), 0);
         put(*state, file, "4711\n");
-        assert_int_equal(runtime_process(&r, &pod, "c1"), 4711);
+        assert_int_equal(cgroup_process(&r.cgroups, path.data), 4711);
     }
     doc_unref(pod.body);
 }

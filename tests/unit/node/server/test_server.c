@@ -4,8 +4,9 @@
 #include "net/conn/conn.h"
 #include "net/http_client/http_client.h"
 #include "net/http_server/http_server.h"
-#include "node/server/server.h"
+#include "node/server/server_internal.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -25,6 +26,9 @@ struct fixture {
     int answer;
     access_then *review_then; /* an answer that they owe */
     void *review_arg;
+    unsigned pages_made;
+    page_then *page_then;
+    void *page_arg;
 };
 
 static struct fixture *fixture;
@@ -86,10 +90,18 @@ static void on_pods(void *ctx, struct buf *json)
     buf_puts(json, "{\"kind\":\"PodList\"}");
 }
 
-static void on_metrics(void *ctx, enum metrics_page page, struct buf *text)
+static void on_make_page(void *ctx, enum stats_page page, page_then *then, void *arg)
 {
     (void)ctx;
-    buf_puts(text, page == METRICS_RESOURCE ? "resource 1\n" : "all 1\n");
+    static const char *const texts[STATS_PAGES] = {[PAGE_METRICS] = "all 1\n",
+                                                   [PAGE_RESOURCE] = "resource 1\n",
+                                                   [PAGE_SLIS] = "slis 1\n",
+                                                   [PAGE_SUMMARY] = "{}",
+                                                   [PAGE_BRIEF_SUMMARY] = "{\"brief\":1}"};
+    fixture->pages_made++;
+    fixture->page_then = then;
+    fixture->page_arg = arg;
+    if (!fixture->late) then(arg, str_of(texts[page]));
 }
 
 static void on_page(void *ctx, struct buf *json)
@@ -165,9 +177,8 @@ static int setup(void **state)
                    .pod_address = on_pod_address,
                    .put_pods = on_pods,
                    .put_running = on_page,
-                   .put_stats = on_page,
                    .review = on_review,
-                   .put_metrics = on_metrics},
+                   .make_page = on_make_page},
     };
     if (node_server_start(&fixture->server, &options, &err)) fail_msg("%s", err.text);
     return 0;
@@ -412,6 +423,49 @@ static void pages_are_also_below_a_path_that_allows_nothing_else(void **state)
     ask("GET", "/pages/proxy/http/ns/p/80/", NULL, 404);
     ask("GET", "/pages/pages/exec/ns/p/c?command=a&output=1", upgrade, 404);
     ask("GET", "/metrics/nothing", NULL, 404);
+    assert_string_equal(ask("GET", "/metrics/slis", NULL, 200), "slis 1\n");
+    assert_string_equal(ask("GET", "/stats/summary", NULL, 200), "{}");
+    assert_string_equal(ask("GET", "/stats/summary?only_cpu_and_memory=true", NULL, 200),
+                        "{\"brief\":1}");
+}
+
+static void wait_for_readers(unsigned wanted)
+{
+    for (unsigned count = UINT_MAX; count != wanted;) {
+        uv_run(&fixture->loop, UV_RUN_ONCE);
+        count = 0;
+        list_each(it, &fixture->server->readers[PAGE_CADVISOR].waiting) count++;
+    }
+}
+
+static void clients_share_a_page_that_is_being_made_until_the_server_stops(void **state)
+{
+    (void)state;
+    struct result results[3];
+    struct http_client *clients[3];
+    fixture->answer = 200;
+    fixture->late = true;
+    for (unsigned i = 0; i < 3; i++) {
+        clients[i] = begin("GET", "/metrics/cadvisor", TOKEN("t"), fixture->nobody, &results[i]);
+        wait_for_readers(i + 1);
+    }
+    fixture->page_then(fixture->page_arg, STR("page"));
+    for (unsigned i = 0; i < 3; i++) {
+        fixture_wait(&fixture->loop, &results[i].done, "the page");
+        assert_string_equal(results[i].body.data, "page");
+        http_client_close(clients[i]);
+        buf_free(&results[i].body);
+    }
+    assert_int_equal(fixture->pages_made, 1);
+    clients[0] = begin("GET", "/metrics/cadvisor", TOKEN("t"), fixture->nobody, &results[0]);
+    wait_for_readers(1);
+    assert_int_equal(fixture->pages_made, 2);
+    node_server_stop(fixture->server);
+    fixture_wait(&fixture->loop, &results[0].done, "the end of the connection");
+    fixture->page_then(fixture->page_arg, STR("too late"));
+    assert_int_equal(results[0].body.len, 0);
+    http_client_close(clients[0]);
+    buf_free(&results[0].body);
 }
 
 /* --- logs --- */
@@ -520,6 +574,7 @@ int main(void)
         TEST(clients_get_what_the_masters_allow_them),
         TEST(answers_about_clients_are_kept),
         TEST(a_client_may_leave_before_the_masters_answer),
+        TEST(clients_share_a_page_that_is_being_made_until_the_server_stops),
         TEST(exec_goes_to_the_url_of_the_runtime),
         TEST(streams_that_cannot_be_are_refused),
         TEST(a_client_may_leave_before_the_runtime_answers),

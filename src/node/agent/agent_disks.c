@@ -1,0 +1,120 @@
+/* Measures what pods keep on the node's disks, for its statistics. This is a job of its own, because walking a volume
+ * with millions of files must not delay the housekeeping that evicts pods. */
+#include "node/agent/agent.h"
+
+#include "node/runtime/housekeeping.h"
+
+#include <stdio.h>
+
+enum {
+    /* The interval between measurements. While a container is younger than this, every housekeeping run has one. */
+    DISKS_MS = 60 * 1000,
+    /* The pause after a measurement is at least so many times its duration. */
+    DISKS_PAUSE_FACTOR = 20,
+};
+
+struct disks_pod {
+    struct uid uid;
+    struct pod_brief brief;
+    char (*ids)[WORKER_ID]; /* The IDs of the running containers. */
+    size_t id_count;
+    struct pod_disks disks;
+};
+
+struct disks_job {
+    uv_work_t work;
+    struct agent *agent;
+    struct disks_pod *pods;
+    size_t count;
+    struct image_disk images;
+};
+
+static void measure_layers(struct disks_job *j)
+{
+    mem_auto struct container_disk *layers = NULL;
+    size_t count = 0;
+    struct map by_id = {0};
+    if (!runtime_image_disk(j->agent->runtime, &j->images) || !j->count ||
+        runtime_list_disk(j->agent->runtime, &layers, &count, NULL) < 0)
+        return;
+    for (size_t i = 0; i < count; i++)
+        map_put(&by_id, layers[i].id, strlen(layers[i].id), &layers[i]);
+    for (struct disks_pod *p = j->pods; p < j->pods + j->count; p++) {
+        for (size_t i = 0; i < p->id_count; i++) {
+            const struct container_disk *layer = map_get(&by_id, p->ids[i], strlen(p->ids[i]));
+            if (!layer) continue;
+            struct fs_usage usage = j->images.whole;
+            usage.used = (uint64_t)layer->bytes;
+            usage.inodes_used = layer->inodes;
+            pod_disks_add(&p->disks, POD_DISK_ROOTFS, str_of(layer->id), true, &usage);
+        }
+    }
+    map_free(&by_id);
+}
+
+static void disks_run(uv_work_t *work)
+{
+    struct disks_job *j = work->data;
+    for (struct disks_pod *p = j->pods; p < j->pods + j->count; p++) {
+        const struct runtime_pod pod = {.runtime = j->agent->runtime, .brief = &p->brief};
+        runtime_pod_disks(&pod, &p->disks);
+    }
+    measure_layers(j);
+}
+
+static void disks_done(uv_work_t *work, int status)
+{
+    (void)status;
+    struct disks_job *j = work->data;
+    struct agent *a = j->agent;
+    uint64_t now_ms = agent_now_ms(a);
+    a->jobs--;
+    a->disks.measuring = false;
+    a->disks.pause_ms = now_ms + (now_ms - a->disks.began_ms) * DISKS_PAUSE_FACTOR;
+    a->disks.images = j->images;
+    for (struct disks_pod *p = j->pods; p < j->pods + j->count; p++) {
+        struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
+        mem_free(pod ? pod->disks.items : p->disks.items);
+        if (pod) pod->disks = p->disks;
+        pod_brief_free(&p->brief);
+        mem_free(p->ids);
+    }
+    mem_free(j->pods);
+    mem_free(j);
+}
+
+static void disks_add_pod(struct disks_job *j, const struct agent_pod *p)
+{
+    struct disks_pod *to = &j->pods[j->count++];
+    to->uid = p->uid;
+    pod_brief_copy(&p->brief, &to->brief);
+    to->ids = mem_zalloc((p->worker.count + 1) * sizeof *to->ids);
+    for (unsigned i = 0; i < p->worker.count; i++)
+        if (p->worker.containers[i].state == CONTAINER_RUNNING)
+            snprintf(to->ids[to->id_count++], WORKER_ID, "%s", p->worker.containers[i].id);
+}
+
+static bool disks_are_due(const struct agent *a, uint64_t now_ms)
+{
+    const struct agent_disks *d = &a->disks;
+    if (d->measuring || now_ms < d->pause_ms) return false;
+    return !d->began_ms || now_ms - d->began_ms >= DISKS_MS ||
+           (d->started_ms && now_ms - d->started_ms < DISKS_MS);
+}
+
+void agent_measure_disks(struct agent *a)
+{
+    uint64_t now_ms = agent_now_ms(a);
+    const struct agent_pod *p;
+    if (a->stopping || !disks_are_due(a, now_ms)) return;
+    struct disks_job *j = mem_new(struct disks_job);
+    j->work.data = j;
+    j->agent = a;
+    j->pods = mem_zalloc((a->pods.count + 1) * sizeof *j->pods);
+    for (size_t i = 0; (p = map_next(&a->pods, &i));)
+        if (p->worker.sandbox == SANDBOX_READY && !p->worker.stopping) disks_add_pod(j, p);
+    a->disks.measuring = true;
+    a->disks.began_ms = now_ms;
+    a->jobs++;
+    uv_queue_work(&a->loop, &j->work, disks_run, disks_done);
+}
