@@ -1,0 +1,263 @@
+kubelet: v1.34.3
+observation:
+  node.cpu.psi.full.avg10: number
+  node.cpu.psi.full.avg300: number
+  node.cpu.psi.full.avg60: number
+  node.cpu.psi.full.total: number
+  node.cpu.psi.some.avg10: number
+  node.cpu.psi.some.avg300: number
+  node.cpu.psi.some.avg60: number
+  node.cpu.psi.some.total: number
+  node.cpu.time: string
+  node.cpu.usageCoreNanoSeconds: number
+  node.cpu.usageNanoCores: number
+  node.fs.availableBytes: number
+  node.fs.capacityBytes: number
+  node.fs.inodes: number
+  node.fs.inodesFree: number
+  node.fs.inodesUsed: number
+  node.fs.time: string
+  node.fs.usedBytes: number
+  node.io.psi.full.avg10: number
+  node.io.psi.full.avg300: number
+  node.io.psi.full.avg60: number
+  node.io.psi.full.total: number
+  node.io.psi.some.avg10: number
+  node.io.psi.some.avg300: number
+  node.io.psi.some.avg60: number
+  node.io.psi.some.total: number
+  node.io.time: string
+  node.memory.availableBytes: number
+  node.memory.majorPageFaults: number
+  node.memory.pageFaults: number
+  node.memory.psi.full.avg10: number
+  node.memory.psi.full.avg300: number
+  node.memory.psi.full.avg60: number
+  node.memory.psi.full.total: number
+  node.memory.psi.some.avg10: number
+  node.memory.psi.some.avg300: number
+  node.memory.psi.some.avg60: number
+  node.memory.psi.some.total: number
+  node.memory.rssBytes: number
+  node.memory.time: string
+  node.memory.usageBytes: number
+  node.memory.workingSetBytes: number
+  node.network.interfaces[].name: string
+  node.network.interfaces[].rxBytes: number
+  node.network.interfaces[].rxErrors: number
+  node.network.interfaces[].txBytes: number
+  node.network.interfaces[].txErrors: number
+  node.network.name: string
+  node.network.rxBytes: number
+  node.network.rxErrors: number
+  node.network.time: string
+  node.network.txBytes: number
+  node.network.txErrors: number
+  node.nodeName: string
+  node.rlimit.curproc: number
+  node.rlimit.maxpid: number
+  node.rlimit.time: string
+  node.runtime.containerFs.availableBytes: number
+  node.runtime.containerFs.capacityBytes: number
+  node.runtime.containerFs.inodes: number
+  node.runtime.containerFs.inodesFree: number
+  node.runtime.containerFs.inodesUsed: number
+  node.runtime.containerFs.time: string
+  node.runtime.containerFs.usedBytes: number
+  node.runtime.imageFs.availableBytes: number
+  node.runtime.imageFs.capacityBytes: number
+  node.runtime.imageFs.inodes: number
+  node.runtime.imageFs.inodesFree: number
+  node.runtime.imageFs.inodesUsed: number
+  node.runtime.imageFs.time: string
+  node.runtime.imageFs.usedBytes: number
+  node.startTime: string
+  node.swap.swapAvailableBytes: number
+  node.swap.swapUsageBytes: number
+  node.swap.time: string
+  node.systemContainers[].cpu.psi.full.avg10: number
+  node.systemContainers[].cpu.psi.full.avg300: number
+  node.systemContainers[].cpu.psi.full.avg60: number
+  node.systemContainers[].cpu.psi.full.total: number
+  node.systemContainers[].cpu.psi.some.avg10: number
+  node.systemContainers[].cpu.psi.some.avg300: number
+  node.systemContainers[].cpu.psi.some.avg60: number
+  node.systemContainers[].cpu.psi.some.total: number
+  node.systemContainers[].cpu.time: string
+  node.systemContainers[].cpu.usageCoreNanoSeconds: number
+  node.systemContainers[].cpu.usageNanoCores: number
+  node.systemContainers[].io.psi.full.avg10: number
+  node.systemContainers[].io.psi.full.avg300: number
+  node.systemContainers[].io.psi.full.avg60: number
+  node.systemContainers[].io.psi.full.total: number
+  node.systemContainers[].io.psi.some.avg10: number
+  node.systemContainers[].io.psi.some.avg300: number
+  node.systemContainers[].io.psi.some.avg60: number
+  node.systemContainers[].io.psi.some.total: number
+  node.systemContainers[].io.time: string
+  node.systemContainers[].memory.availableBytes: number
+  node.systemContainers[].memory.majorPageFaults: number
+  node.systemContainers[].memory.pageFaults: number
+  node.systemContainers[].memory.psi.full.avg10: number
+  node.systemContainers[].memory.psi.full.avg300: number
+  node.systemContainers[].memory.psi.full.avg60: number
+  node.systemContainers[].memory.psi.full.total: number
+  node.systemContainers[].memory.psi.some.avg10: number
+  node.systemContainers[].memory.psi.some.avg300: number
+  node.systemContainers[].memory.psi.some.avg60: number
+  node.systemContainers[].memory.psi.some.total: number
+  node.systemContainers[].memory.rssBytes: number
+  node.systemContainers[].memory.time: string
+  node.systemContainers[].memory.usageBytes: number
+  node.systemContainers[].memory.workingSetBytes: number
+  node.systemContainers[].name: string
+  node.systemContainers[].startTime: string
+  node.systemContainers[].swap.swapUsageBytes: number
+  node.systemContainers[].swap.time: string
+  'only_cpu_and_memory: container': cpu memory name startTime
+  'only_cpu_and_memory: node': cpu memory nodeName startTime systemContainers
+  'only_cpu_and_memory: pod': containers cpu memory podRef startTime
+  pod app: containers cpu ephemeral-storage memory network podRef process_stats startTime volume
+  'pod app: containers main': cpu logs memory name rootfs startTime
+  'pod app: containers sidecar': cpu logs memory name rootfs startTime
+  'pod app: volume config': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  'pod app: volume data': availableBytes capacityBytes inodes inodesFree inodesUsed name pvcRef time usedBytes
+  'pod app: volume downward': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  'pod app: volume kube-api-access': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  'pod app: volume memory': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  'pod app: volume projected': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  'pod app: volume scratch': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  'pod app: volume secret': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  pod host: containers cpu ephemeral-storage memory network podRef process_stats startTime
+  'pod host: containers main': cpu logs memory name rootfs startTime
+  pod load: containers cpu ephemeral-storage memory network podRef process_stats startTime volume
+  'pod load: containers main': cpu logs memory name rootfs startTime
+  'pod load: volume kube-api-access': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  pod restarted: containers cpu ephemeral-storage memory network podRef process_stats startTime volume
+  'pod restarted: containers main': cpu logs memory name rootfs startTime
+  'pod restarted: volume kube-api-access': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  'pod restarted: volume scratch': availableBytes capacityBytes inodes inodesFree inodesUsed name time usedBytes
+  pods[].containers[].cpu.psi.full.avg10: number
+  pods[].containers[].cpu.psi.full.avg300: number
+  pods[].containers[].cpu.psi.full.avg60: number
+  pods[].containers[].cpu.psi.full.total: number
+  pods[].containers[].cpu.psi.some.avg10: number
+  pods[].containers[].cpu.psi.some.avg300: number
+  pods[].containers[].cpu.psi.some.avg60: number
+  pods[].containers[].cpu.psi.some.total: number
+  pods[].containers[].cpu.time: string
+  pods[].containers[].cpu.usageCoreNanoSeconds: number
+  pods[].containers[].cpu.usageNanoCores: number
+  pods[].containers[].io.psi.full.avg10: number
+  pods[].containers[].io.psi.full.avg300: number
+  pods[].containers[].io.psi.full.avg60: number
+  pods[].containers[].io.psi.full.total: number
+  pods[].containers[].io.psi.some.avg10: number
+  pods[].containers[].io.psi.some.avg300: number
+  pods[].containers[].io.psi.some.avg60: number
+  pods[].containers[].io.psi.some.total: number
+  pods[].containers[].io.time: string
+  pods[].containers[].logs.availableBytes: number
+  pods[].containers[].logs.capacityBytes: number
+  pods[].containers[].logs.inodes: number
+  pods[].containers[].logs.inodesFree: number
+  pods[].containers[].logs.inodesUsed: number
+  pods[].containers[].logs.time: string
+  pods[].containers[].logs.usedBytes: number
+  pods[].containers[].memory.availableBytes: number
+  pods[].containers[].memory.majorPageFaults: number
+  pods[].containers[].memory.pageFaults: number
+  pods[].containers[].memory.psi.full.avg10: number
+  pods[].containers[].memory.psi.full.avg300: number
+  pods[].containers[].memory.psi.full.avg60: number
+  pods[].containers[].memory.psi.full.total: number
+  pods[].containers[].memory.psi.some.avg10: number
+  pods[].containers[].memory.psi.some.avg300: number
+  pods[].containers[].memory.psi.some.avg60: number
+  pods[].containers[].memory.psi.some.total: number
+  pods[].containers[].memory.rssBytes: number
+  pods[].containers[].memory.time: string
+  pods[].containers[].memory.usageBytes: number
+  pods[].containers[].memory.workingSetBytes: number
+  pods[].containers[].name: string
+  pods[].containers[].rootfs.availableBytes: number
+  pods[].containers[].rootfs.capacityBytes: number
+  pods[].containers[].rootfs.inodes: number
+  pods[].containers[].rootfs.inodesFree: number
+  pods[].containers[].rootfs.inodesUsed: number
+  pods[].containers[].rootfs.time: string
+  pods[].containers[].rootfs.usedBytes: number
+  pods[].containers[].startTime: string
+  pods[].containers[].swap.swapAvailableBytes: number
+  pods[].containers[].swap.swapUsageBytes: number
+  pods[].containers[].swap.time: string
+  pods[].cpu.psi.full.avg10: number
+  pods[].cpu.psi.full.avg300: number
+  pods[].cpu.psi.full.avg60: number
+  pods[].cpu.psi.full.total: number
+  pods[].cpu.psi.some.avg10: number
+  pods[].cpu.psi.some.avg300: number
+  pods[].cpu.psi.some.avg60: number
+  pods[].cpu.psi.some.total: number
+  pods[].cpu.time: string
+  pods[].cpu.usageCoreNanoSeconds: number
+  pods[].cpu.usageNanoCores: number
+  pods[].ephemeral-storage.availableBytes: number
+  pods[].ephemeral-storage.capacityBytes: number
+  pods[].ephemeral-storage.inodes: number
+  pods[].ephemeral-storage.inodesFree: number
+  pods[].ephemeral-storage.inodesUsed: number
+  pods[].ephemeral-storage.time: string
+  pods[].ephemeral-storage.usedBytes: number
+  pods[].io.psi.full.avg10: number
+  pods[].io.psi.full.avg300: number
+  pods[].io.psi.full.avg60: number
+  pods[].io.psi.full.total: number
+  pods[].io.psi.some.avg10: number
+  pods[].io.psi.some.avg300: number
+  pods[].io.psi.some.avg60: number
+  pods[].io.psi.some.total: number
+  pods[].io.time: string
+  pods[].memory.availableBytes: number
+  pods[].memory.majorPageFaults: number
+  pods[].memory.pageFaults: number
+  pods[].memory.psi.full.avg10: number
+  pods[].memory.psi.full.avg300: number
+  pods[].memory.psi.full.avg60: number
+  pods[].memory.psi.full.total: number
+  pods[].memory.psi.some.avg10: number
+  pods[].memory.psi.some.avg300: number
+  pods[].memory.psi.some.avg60: number
+  pods[].memory.psi.some.total: number
+  pods[].memory.rssBytes: number
+  pods[].memory.time: string
+  pods[].memory.usageBytes: number
+  pods[].memory.workingSetBytes: number
+  pods[].network.interfaces[].name: string
+  pods[].network.interfaces[].rxBytes: number
+  pods[].network.interfaces[].rxErrors: number
+  pods[].network.interfaces[].txBytes: number
+  pods[].network.interfaces[].txErrors: number
+  pods[].network.name: string
+  pods[].network.rxBytes: number
+  pods[].network.rxErrors: number
+  pods[].network.time: string
+  pods[].network.txBytes: number
+  pods[].network.txErrors: number
+  pods[].podRef.name: string
+  pods[].podRef.namespace: string
+  pods[].podRef.uid: string
+  pods[].process_stats.process_count: number
+  pods[].startTime: string
+  pods[].swap.swapUsageBytes: number
+  pods[].swap.time: string
+  pods[].volume[].availableBytes: number
+  pods[].volume[].capacityBytes: number
+  pods[].volume[].inodes: number
+  pods[].volume[].inodesFree: number
+  pods[].volume[].inodesUsed: number
+  pods[].volume[].name: string
+  pods[].volume[].pvcRef.name: string
+  pods[].volume[].pvcRef.namespace: string
+  pods[].volume[].time: string
+  pods[].volume[].usedBytes: number
