@@ -15,7 +15,8 @@ class Placeholders(ClusterTest):
         built_in = eventually(lambda: self.cluster.get(f"{CRDS}/{plural}.{GROUP}"))
         metadata = built_in["metadata"]
         return {"apiVersion": built_in["apiVersion"], "kind": built_in["kind"], "spec": built_in["spec"],
-                "metadata": {"name": metadata["name"], "annotations": metadata["annotations"], "labels": {"from": "us"}}}
+                "metadata": {"name": metadata["name"], "annotations": metadata["annotations"],
+                             "labels": {"from": "us"}}}
 
     def helm_sees(self, crd):
         return self.cluster.call("GET", f"{CRDS}/{crd['metadata']['name']}", headers=HELM)[0] == 200

@@ -2,7 +2,7 @@
 
 #include "kube/gateway/gateway.h"
 
-/* The only field manager of a built-in CRD (tools/custom_kinds.py). Any write by a client adds another. */
+/* The only field manager of a built-in CRD. Any write by a client adds another. */
 #define BUILT_IN_MANAGER "logship"
 
 bool placeholder_crd_is_hidden_from(const struct request *r)

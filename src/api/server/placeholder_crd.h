@@ -1,8 +1,9 @@
 /* Lets a chart or manifest that brings the Gateway API install as it would on Kubernetes, where those CRDs are missing.
  *
- * A built-in CRD is a placeholder while nobody has changed it and nobody uses its kind. Creating a CRD of that name then
- * replaces it. Helm refuses to install over an object that it does not own, so it is told that a placeholder does not
- * exist. A CRD that is in use is protected like any other, since uninstalling the chart would delete its objects. */
+ * A built-in CRD is a placeholder while nobody has changed it and nobody uses its kind. Creating a CRD of that name
+ * then replaces it. Helm refuses to install over an object that it does not own, so it is told that a placeholder does
+ * not exist. A CRD that is in use is protected like any other, since uninstalling the chart would delete its
+ * objects. */
 #ifndef LOGSHIP_API_SERVER_PLACEHOLDER_CRD_H
 #define LOGSHIP_API_SERVER_PLACEHOLDER_CRD_H
 

@@ -64,7 +64,7 @@ void create_over_placeholder(struct request *r, struct str name, struct mp doc,
     request_clear_state(r);
     r->state = p;
     r->state_free = replacement_free;
-    r->route.name = str_of(defined->key); /* The key of a custom kind is the name of its CRD. */
+    r->route.name = str_of(defined->key); /* A custom resource's key is its CRD's name. */
     fetch_start(r, defined, (struct str){0}, (struct str){0}, FRESH_LINEARIZABLE,
                 replacement_with_objects);
 }

@@ -25,7 +25,7 @@
 
 enum {
     /* The maximum length of a request target. It is as large as in Kubernetes, because `kubectl exec` puts whole
-     * scripts in the query. The path and the number of parameters have lower limits, since more work depends on them. */
+     * scripts in the query. The path and the number of parameters have lower limits, since they cost more work. */
     HTTP_TARGET_MAX = 1024 * 1024,
     HTTP_PATH_MAX = 32 * 1024,
     HTTP_PARAMS_MAX = 16 * 1024,
