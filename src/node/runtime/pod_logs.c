@@ -133,6 +133,23 @@ static int dir_transfer(const char *from, const char *to, struct error *err)
     return rc;
 }
 
+/* Creates the containers' directories of `from` in `to`. CRI-O's monitor exits if it reopens a log without one. */
+static int dirs_mirror(const char *from, const char *to, struct error *err)
+{
+    DIR *d = opendir(from);
+    if (!d) return files_errno(err, "read", from);
+    int rc = 0;
+    for (struct dirent *entry; rc == 0 && (entry = readdir(d));) {
+        struct stat st;
+        mem_auto char *below = mem_printf("%s/%s", to, entry->d_name);
+        if (entry->d_name[0] != '.' && fstatat(dirfd(d), entry->d_name, &st, 0) == 0 &&
+            S_ISDIR(st.st_mode))
+            rc = path_make_dir(below, 0755, err);
+    }
+    closedir(d);
+    return rc;
+}
+
 static int check_space(const char *target, struct error *err)
 {
     mem_auto char *pods = mem_strndup(target, (size_t)(strrchr(target, '/') - target) + 1);
@@ -162,7 +179,8 @@ int pod_logs_move(const struct pod_logs_move *m, struct error *err)
         if (rc < 0) return rc;
     }
     if (lstat(m->waiting, &st) < 0 || !S_ISDIR(st.st_mode) || rmdir(m->waiting) == 0) return 0;
-    int rc = m->reopen(m->ctx, err);
+    int rc = dirs_mirror(m->waiting, m->target, err);
+    if (rc == 0) rc = m->reopen(m->ctx, err);
     return rc < 0 ? rc : dir_transfer(m->waiting, m->target, err);
 }
 

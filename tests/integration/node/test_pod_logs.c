@@ -30,8 +30,9 @@ static void container_prints(const char *text)
 
 static int log_open(void)
 {
-    assert_int_equal(path_make_dir(at(ENTRY "/main"), 0755, NULL), 0);
-    return open(at(ENTRY "/main/1.log"), O_WRONLY | O_CREAT | O_APPEND, 0640);
+    int fd = open(at(ENTRY "/main/1.log"), O_WRONLY | O_CREAT | O_APPEND, 0640);
+    assert_true(fd >= 0); /* Like CRI-O, this runtime creates no directory. */
+    return fd;
 }
 
 static int reopen(void *ctx, struct error *err)
@@ -70,6 +71,7 @@ static int setup(void **state)
     memset(&node, 0, sizeof node);
     (void)may_mount();
     fixture_open(&node.s, "{}", "[]");
+    assert_int_equal(path_make_dir(at(ENTRY "/main"), 0755, NULL), 0);
     node.log = log_open();
     write_text(at(ENTRY "/main/0.log"), "earlier run\n");
     write_text(at(ENTRY "/main/1.log.20200101-000000"), "1\n");
