@@ -46,11 +46,11 @@ static void known_clear(struct event_queue *q)
     q->known = (struct map){0};
 }
 
-/* A healthy pod can cause this Event with every probe, and with a new text each time. Its repeats are counted, but sent
- * only every few minutes, so that they do not fill the log. */
+/* A healthy pod can cause these Events for as long as it runs, and with a new text each time. Their repeats are
+ * counted, but sent only every few minutes, so that they do not fill the log. */
 static bool is_routine(const struct queued_event *e)
 {
-    return strcmp(e->reason, "ProbeWarning") == 0;
+    return strcmp(e->reason, "ProbeWarning") == 0 || strcmp(e->reason, "FailedPublishFiles") == 0;
 }
 
 static struct known_event *event_known(struct event_queue *q, const struct queued_event *e,

@@ -5,6 +5,7 @@
 #include "base/trace.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
+#include "node/runtime/pod_logs.h"
 #include "node/runtime/runtime_internal.h"
 
 #include <dirent.h>
@@ -194,27 +195,11 @@ int runtime_list_disk(struct runtime *r, struct container_disk **out, size_t *co
     return 0;
 }
 
-static int64_t logs_size(const char *dir)
-{
-    DIR *d = opendir(dir);
-    struct dirent *entry;
-    int64_t bytes = 0;
-    while (d && (entry = readdir(d))) {
-        struct stat st;
-        if (!strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..")) continue;
-        mem_auto char *path = mem_printf("%s/%s", dir, entry->d_name);
-        if (lstat(path, &st) < 0) continue;
-        bytes += S_ISDIR(st.st_mode) ? logs_size(path) : (int64_t)st.st_blocks * 512;
-    }
-    if (d) closedir(d);
-    return bytes;
-}
-
 int64_t runtime_pod_disk(const struct runtime_pod *p, char **over)
 {
     struct pod_environment v;
     pod_environment_open(p, &v);
-    int64_t bytes = volumes_measure(&v.volumes, over) + logs_size(v.log_dir);
+    int64_t bytes = volumes_measure(&v.volumes, over) + pod_logs_size(v.log_dir);
     pod_environment_close(&v);
     return bytes;
 }

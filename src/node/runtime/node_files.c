@@ -227,11 +227,8 @@ static int failure_report(const struct runtime_pod *p, int rc, const char *what,
 {
     if (rc == 0) return 0;
     mem_auto char *text = mem_printf("%s: %s", what, err->text);
-    if (rc == E_BUSY) {
-        trace_debug("node", "%s/%s: %s", p->brief->ns, p->brief->name, text);
-        return RETRY_BUSY_S;
-    }
-    trace_warn("node", "%s/%s: %s", p->brief->ns, p->brief->name, text);
+    trace_debug("node", "%s/%s: %s", p->brief->ns, p->brief->name, text);
+    if (rc == E_BUSY) return RETRY_BUSY_S;
     p->event(p->ctx, NULL, true, "FailedPublishFiles", text);
     return RETRY_S;
 }

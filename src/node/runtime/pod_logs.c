@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/sendfile.h>
@@ -18,11 +19,27 @@
 #include <unistd.h>
 
 enum {
-    /* Logs are created on or copied to a file system only if it has this much space, enough for one container. */
+    /* Logs are created on or copied to a file system only if this much space remains, enough for one container. */
     FREE_MIN = 64 << 20,
     CLOSE_TRIES = 20,
     CLOSE_STEP_MS = 50,
 };
+
+int64_t pod_logs_size(const char *dir)
+{
+    DIR *d = opendir(dir);
+    struct dirent *entry;
+    int64_t bytes = 0;
+    while (d && (entry = readdir(d))) {
+        struct stat st;
+        if (!strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..")) continue;
+        mem_auto char *path = mem_printf("%s/%s", dir, entry->d_name);
+        if (lstat(path, &st) < 0) continue;
+        bytes += S_ISDIR(st.st_mode) ? pod_logs_size(path) : (int64_t)st.st_blocks * 512;
+    }
+    if (d) closedir(d);
+    return bytes;
+}
 
 /* --- copying to another file system --- */
 
@@ -150,38 +167,56 @@ static int dirs_mirror(const char *from, const char *to, struct error *err)
     return rc;
 }
 
-static int check_space(const char *target, struct error *err)
+static int check_space(const char *target, int64_t more, struct error *err)
 {
     mem_auto char *pods = mem_strndup(target, (size_t)(strrchr(target, '/') - target) + 1);
     struct statvfs disk;
     if (statvfs(pods, &disk) < 0) return files_errno(err, "read", pods);
-    if (!disk.f_blocks || (uint64_t)disk.f_bavail * disk.f_frsize >= FREE_MIN) return 0;
-    return error_set(err, E_FULL, "%s has less than %d MiB of free space", pods, FREE_MIN >> 20);
+    uint64_t needed = FREE_MIN + (uint64_t)more;
+    if (!disk.f_blocks || (uint64_t)disk.f_bavail * disk.f_frsize >= needed) return 0;
+    return error_set(err, E_FULL,
+                     "%s has less than %d MiB of free space; make room there, or give the node "
+                     "another --pod-logs-dir",
+                     pods, (int)(needed >> 20));
 }
 
 /* Unlike a directory that is moved there, a new one inherits the group, the ACL and the SELinux label of PODS. */
 static int target_create(const struct pod_logs_move *m, struct error *err)
 {
-    int rc = check_space(m->target, err);
+    int rc = check_space(m->target, 0, err);
     if (rc == 0) rc = path_make_dir(m->target, 0755, err);
     if (rc == 0 && symlink(m->target, m->entry) < 0) rc = files_errno(err, "create", m->entry);
     return rc;
 }
 
-int pod_logs_move(const struct pod_logs_move *m, struct error *err)
+static int copy_begin(const struct pod_logs_move *m, struct error *err)
 {
-    struct stat st;
-    if (lstat(m->entry, &st) < 0) return target_create(m, err);
-    if (S_ISDIR(st.st_mode) && relocate_move(m->entry, m->target, m->target, NULL) < 0) {
-        int rc = check_space(m->target, err);
-        if (rc == 0) rc = path_make_dir(m->target, 0755, err);
-        if (rc == 0) rc = relocate_move(m->entry, m->waiting, m->target, err);
-        if (rc < 0) return rc;
-    }
-    if (lstat(m->waiting, &st) < 0 || !S_ISDIR(st.st_mode) || rmdir(m->waiting) == 0) return 0;
+    int rc = check_space(m->target, pod_logs_size(m->entry), err);
+    if (rc == 0) rc = path_make_dir(m->target, 0755, err);
+    return rc < 0 ? rc : relocate_move(m->entry, m->waiting, m->target, err);
+}
+
+static int copy_finish(const struct pod_logs_move *m, struct error *err)
+{
+    if (rmdir(m->waiting) == 0) return 0;
     int rc = dirs_mirror(m->waiting, m->target, err);
     if (rc == 0) rc = m->reopen(m->ctx, err);
     return rc < 0 ? rc : dir_transfer(m->waiting, m->target, err);
+}
+
+int pod_logs_move(const struct pod_logs_move *m, struct error *err)
+{
+    /* After an upgrade, all pods move at once. They take turns, so that each sees the space that the others left. */
+    static pthread_mutex_t copying = PTHREAD_MUTEX_INITIALIZER;
+    struct stat st;
+    if (lstat(m->entry, &st) < 0) return target_create(m, err);
+    bool begins = S_ISDIR(st.st_mode) && relocate_move(m->entry, m->target, m->target, NULL) < 0;
+    if (!begins && (lstat(m->waiting, &st) < 0 || !S_ISDIR(st.st_mode))) return 0;
+    pthread_mutex_lock(&copying);
+    int rc = begins ? copy_begin(m, err) : 0;
+    if (rc == 0) rc = copy_finish(m, err);
+    pthread_mutex_unlock(&copying);
+    return rc;
 }
 
 /* --- the links --- */

@@ -10,6 +10,11 @@
 
 #include "base/error.h"
 
+#include <stdint.h>
+
+/* Returns the bytes that the files below `dir` take on the disk. */
+int64_t pod_logs_size(const char *dir);
+
 /* A pod's logs on their way from the node's directory to PODS. */
 struct pod_logs_move {
     const char *entry;  /* DIR/logs/NS_POD_UID, which a new pod does not have yet. */

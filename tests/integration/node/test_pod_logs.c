@@ -136,6 +136,16 @@ static void logs_stay_if_the_other_file_system_is_nearly_full(void **state)
     assert_false(files_exists(at(TARGET)));
 }
 
+static void logs_stay_if_their_copy_would_fill_the_other_file_system(void **state)
+{
+    (void)state;
+    need_mounts();
+    assert_int_equal(mount_tmpfs(at("pods"), "size=66m", NULL), 0);
+    assert_int_equal(posix_fallocate(node.log, 0, 4 << 20), 0);
+    assert_int_equal(move(), E_FULL);
+    assert_false(files_exists(at(TARGET)));
+}
+
 static bool has_link(const char *name)
 {
     struct stat st;
@@ -182,6 +192,7 @@ int main(void)
         TEST(open_files_move_within_a_file_system),
         TEST(a_copy_waits_until_the_runtime_has_closed_the_file),
         TEST(logs_stay_if_the_other_file_system_is_nearly_full),
+        TEST(logs_stay_if_their_copy_would_fill_the_other_file_system),
         TEST(each_log_has_one_link_as_long_as_it_exists),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
