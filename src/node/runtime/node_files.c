@@ -41,7 +41,7 @@ static int logs_dir_choose(struct runtime *r, const char *given, bool beside_kub
     /* If the default cannot be created, each pod reports that and keeps its logs in the node's directory. */
     int rc = path_make_dir(dir, 0750, err);
     if (rc < 0 && given) return error_wrap(err, rc, "--pod-logs-dir");
-    if (path_is_same(dir, own)) return 0;
+    if (given && path_is_same(dir, own)) return 0;
     (void)path_make_dir(LOG_LINKS, 0755, NULL);
     size_t length = strlen(dir);
     while (length > 0 && dir[length - 1] == '/') length--;
@@ -176,10 +176,10 @@ static int logs_link_all(const struct runtime_pod *p, const char *dir, struct er
 void node_files_link_log(const struct runtime_pod *p, const char *container, unsigned attempt,
                          const char *id)
 {
-    mem_auto char *entry = pod_logs_entry(p), *dir = relocate_resolve(entry);
+    mem_auto char *dir = record_read_logs(p->runtime->dir, p->brief->uid);
     const struct pod_logs_run run = {dir, p->brief->ns, p->brief->name, container, id, attempt};
     struct error err = {0};
-    if (strcmp(dir, entry) == 0) return;
+    if (!dir) return;
     pod_logs_unlink_earlier(LOG_LINKS, &run);
     if (pod_logs_link(LOG_LINKS, &run, &err) < 0)
         p->event(p->ctx, container, true, "FailedPublishFiles", err.text);

@@ -180,12 +180,21 @@ static int check_space(const char *target, int64_t more, struct error *err)
                      pods, (int)(needed >> 20));
 }
 
+/* An administrator may have mounted or linked the node's own log directory at PODS. */
+static bool is_in_place(const struct pod_logs_move *m)
+{
+    struct stat entry, target;
+    return lstat(m->entry, &entry) == 0 && stat(m->target, &target) == 0 &&
+           entry.st_dev == target.st_dev && entry.st_ino == target.st_ino;
+}
+
 /* Unlike a directory that is moved there, a new one inherits the group, the ACL and the SELinux label of PODS. */
 static int target_create(const struct pod_logs_move *m, struct error *err)
 {
     int rc = check_space(m->target, 0, err);
     if (rc == 0) rc = path_make_dir(m->target, 0755, err);
-    if (rc == 0 && symlink(m->target, m->entry) < 0) rc = files_errno(err, "create", m->entry);
+    if (rc == 0 && !is_in_place(m) && symlink(m->target, m->entry) < 0)
+        rc = files_errno(err, "create", m->entry);
     return rc;
 }
 
@@ -210,6 +219,7 @@ int pod_logs_move(const struct pod_logs_move *m, struct error *err)
     static pthread_mutex_t copying = PTHREAD_MUTEX_INITIALIZER;
     struct stat st;
     if (lstat(m->entry, &st) < 0) return target_create(m, err);
+    if (is_in_place(m)) return 0;
     bool begins = S_ISDIR(st.st_mode) && relocate_move(m->entry, m->target, m->target, NULL) < 0;
     if (!begins && (lstat(m->waiting, &st) < 0 || !S_ISDIR(st.st_mode))) return 0;
     pthread_mutex_lock(&copying);

@@ -2,6 +2,7 @@
 #include "node/runtime/pod_logs.h"
 
 #include "node/host/paths.h"
+#include "node/host/relocate.h"
 #include "node/server/log_files.h"
 #include "node/volumes/volumes_fixture.h"
 
@@ -146,6 +147,20 @@ static void logs_stay_if_their_copy_would_fill_the_other_file_system(void **stat
     assert_false(files_exists(at(TARGET)));
 }
 
+static void logs_stay_if_their_directory_is_mounted_for_collectors(void **state)
+{
+    (void)state;
+    need_mounts();
+    mem_auto char *own = mem_strdup(at("logs"));
+    assert_int_equal(relocate_bind(own, at("pods"), NULL), 0);
+    assert_int_equal(move(), 0);
+    container_prints("3\n");
+    expect_moved();
+    path_remove_tree(at(ENTRY));
+    assert_int_equal(move(), 0);
+    assert_int_equal(path_make_dir(at(ENTRY "/main"), 0755, NULL), 0);
+}
+
 static bool has_link(const char *name)
 {
     struct stat st;
@@ -193,6 +208,7 @@ int main(void)
         TEST(a_copy_waits_until_the_runtime_has_closed_the_file),
         TEST(logs_stay_if_the_other_file_system_is_nearly_full),
         TEST(logs_stay_if_their_copy_would_fill_the_other_file_system),
+        TEST(logs_stay_if_their_directory_is_mounted_for_collectors),
         TEST(each_log_has_one_link_as_long_as_it_exists),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
