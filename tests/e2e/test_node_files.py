@@ -233,6 +233,12 @@ class NodeFiles(unittest.TestCase):
         self.delete("elsewhere", host)
         eventually(lambda: shell(host, "ls /var/lib/logs /var/lib/other/pods | grep -e - || true"), equals="")
 
+    def clean_var_log(self, host):
+        shell(host, f"rm -r /var/log/pods/default_app-{host.name}_*")
+        eventually(lambda: shell(host, f"grep -q stdout /var/log/containers/app-{host.name}_*-"
+                                       f"{self.container('app', host)[0]}.log") == "")
+        self.assertTrue(self.kubectl("logs", f"app-{host.name}").split())
+
     def test_life(self):
         self.set_up_cluster()
         self.start_pods()
@@ -244,6 +250,7 @@ class NodeFiles(unittest.TestCase):
         self.reboot()
         self.make_way_for_a_kubelet(self.joined)
         self.change_directories(self.joined)
+        self.clean_var_log(self.joined)
         events = self.joined.get(f"{DEFAULT}/events")["items"]
         self.assertNotIn("FailedPublishFiles", json.dumps(events))
         # The reboot has emptied /var/log on the second machine.

@@ -5,6 +5,7 @@
 #include "base/trace.h"
 #include "node/host/exec.h"
 #include "node/host/paths.h"
+#include "node/host/relocate.h"
 #include "node/runtime/pod_logs.h"
 #include "node/runtime/runtime_internal.h"
 
@@ -15,6 +16,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <time.h>
+#include <unistd.h>
 
 enum { LOG_MAX = 10 << 20, LOG_FILES = 5 };
 
@@ -59,6 +61,22 @@ static void rotated_tidy(const char *dir, const char *prefix)
     mem_free(names);
 }
 
+/* A container whose log was deleted, as by a cleaner of /var/log, would write to an invisible file without a limit. */
+static void log_restore(const struct runtime_pod *p, const char *container, const char *id)
+{
+    struct stat st;
+    mem_auto char *entry = pod_logs_entry(p), *pod_dir = relocate_resolve(entry);
+    mem_auto char *dir = mem_printf("%s/%s", pod_dir, container);
+    Cri__ContainerRequest request = CRI__CONTAINER_REQUEST__INIT;
+    request.container_id = (char *)id;
+    if (lstat(entry, &st) < 0 || path_make_dir(dir, 0755, NULL) < 0 ||
+        cri_call(p->runtime->cri, CRI_REOPEN_CONTAINER_LOG, &request, NULL, NULL, NULL) == 0)
+        return;
+    /* The container has ended meanwhile, and its pod may be gone. */
+    (void)rmdir(dir);
+    if (S_ISLNK(st.st_mode) && lstat(entry, &st) < 0) (void)rmdir(pod_dir);
+}
+
 void runtime_rotate_log(const struct runtime_pod *p, const char *container, unsigned attempt,
                         const char *id)
 {
@@ -71,7 +89,8 @@ void runtime_rotate_log(const struct runtime_pod *p, const char *container, unsi
         mem_printf("%s/logs/%s_%s_%s/%s", p->runtime->dir, b->ns, b->name, b->uid, container);
     mem_auto char *log = mem_printf("%s/%u.log", dir, attempt),
                   *prefix = mem_printf("%u.log.", attempt);
-    if (stat(log, &st) < 0 || st.st_size <= LOG_MAX || !gmtime_r(&now, &t)) return;
+    if (stat(log, &st) < 0) return log_restore(p, container, id);
+    if (st.st_size <= LOG_MAX || !gmtime_r(&now, &t)) return;
     strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", &t);
     mem_auto char *old = mem_printf("%s.%s", log, stamp);
     Cri__ContainerRequest request = CRI__CONTAINER_REQUEST__INIT;

@@ -7,7 +7,7 @@
 #include "node/runtime/runtime.h"
 
 /* Rotates the log of a running container if it has grown beyond 10 MiB. Old files are renamed to N.log.YYYYMMDD-HHMMSS,
- * and all but the newest of them are compressed. Five files are kept in total. */
+ * and all but the newest of them are compressed. Five files are kept in total. A deleted log is begun again. */
 void runtime_rotate_log(const struct runtime_pod *p, const char *container, unsigned attempt,
                         const char *id);
 /* Measures the machine's memory, disks and process IDs for eviction. A resource that cannot be measured gets a capacity
