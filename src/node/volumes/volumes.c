@@ -136,10 +136,11 @@ int volumes_make(const struct volumes *v, struct error *err)
 }
 
 /* Returns whether the volume contains a ConfigMap or Secret that the masters have not sent to this agent yet. That is
- * the case right after a restart, and must not be mistaken for the deletion of an optional one. */
+ * the case after a restart, until a master that can decrypt the Secrets answers. It must not be mistaken for the
+ * deletion of an optional one. */
 static bool awaits_masters(const struct volumes *v, const struct volume *vol)
 {
-    if (v->pod->needs.type != MP_END) return false;
+    if (v->pod->needs.count) return false;
     for (struct mp_iter it = mp_items(mp_get(vol->source, "sources")); mp_iter_next(&it);)
         if (mp_get(it.value, "configMap").type == MP_MAP ||
             mp_get(it.value, "secret").type == MP_MAP)

@@ -108,6 +108,8 @@ static void a_restarted_agent_keeps_optional_files_until_the_masters_answer(void
     fixture_make(&s);
     s.pod.needs = (struct mp){0};
     assert_int_equal(volumes_refresh(&s.v, &next, &s.err), 0);
+    fixture_set(&s, pod, "[]");
+    assert_int_equal(volumes_refresh(&s.v, &next, &s.err), 0);
     expect_text(fixture_path(&s, "memory/volumes/c/x"), "1");
     expect_text(fixture_path(&s, "memory/volumes/p/x"), "1");
     fixture_set(&s, pod, "[[\"configmaps\",\"conf\",null]]");
