@@ -223,12 +223,14 @@ static void evict_one(struct agent *a, const struct housekeeping *u)
 static bool evict_pid_leak(struct agent *a, const struct housekeeping *u)
 {
     const struct housekeeping_pod *largest = NULL;
+    int64_t evictable = 0;
     for (size_t i = 0; i < u->count; i++) {
         const struct housekeeping_pod *p = &u->pods[i];
         if (candidate_of(p, SIGNAL_PROCESSES).priority >= POD_CRITICAL_PRIORITY) continue;
         if (!largest || p->pids > largest->pids) largest = p;
+        evictable += p->pids;
     }
-    if (!largest || !pid_limits_blames(&a->pids, &u->pids, largest->pids, u->count)) return false;
+    if (!largest || !pid_limits_blames(&a->pids, &u->pids, largest->pids, evictable)) return false;
     evict_for(a, largest, SIGNAL_PROCESSES);
     return true;
 }

@@ -67,10 +67,10 @@ int64_t pid_limits_available(const struct pid_usage *usage)
 }
 
 bool pid_limits_blames(const struct pid_policy *policy, const struct pid_usage *usage, int64_t used,
-                       size_t pod_count)
+                       int64_t evictable)
 {
     bool exhausted = left_for_pods(policy, usage) <= headroom(policy, usage) / 8;
     /* A leak outside the pods is not their fault, and neither is one in a larger pod that cannot be evicted. */
     return usage->capacity && exhausted && usage->pods > usage->allocatable / 2 &&
-           used * (int64_t)pod_count >= usage->pods;
+           used >= usage->pods - evictable;
 }

@@ -42,9 +42,9 @@ int64_t pid_limits_of_pod(const struct pid_policy *policy, const struct pid_usag
 /* Returns the value of the eviction signal pid.available. */
 int64_t pid_limits_available(const struct pid_usage *usage);
 /* Returns whether a pod that uses this many IDs is to blame for a shortage among the pods. Limits cannot prevent such a
- * shortage when several pods leak, because a pod that starts to leak looks like any other that grows. `pod_count`
- * is the number of the node's pods. */
+ * shortage when several pods leak, because a pod that starts to leak looks like any other that grows. `evictable`
+ * is the number of IDs of all pods that could be evicted, of which this pod is the largest. */
 bool pid_limits_blames(const struct pid_policy *policy, const struct pid_usage *usage, int64_t used,
-                       size_t pod_count);
+                       int64_t evictable);
 
 #endif

@@ -50,9 +50,12 @@ static struct machine machine_of(int64_t capacity, int64_t system)
     return m;
 }
 
+/* The pods that are larger than this one count as critical, since the agent asks about the largest of the others. */
 static bool is_blamed(const struct machine *m, unsigned pod)
 {
-    return pid_limits_blames(&m->policy, &m->usage, m->used[pod], PODS);
+    int64_t evictable = 0;
+    for (unsigned i = 0; i < PODS; i++) evictable += m->used[i] <= m->used[pod] ? m->used[i] : 0;
+    return pid_limits_blames(&m->policy, &m->usage, m->used[pod], evictable);
 }
 
 static void a_leak_stops_late_and_leaves_room_for_the_others(void **state)
@@ -82,7 +85,7 @@ static void several_leaks_spare_the_system_and_are_blamed(void **state)
 {
     (void)state;
     struct machine m = machine_of(32768, 300);
-    grow(&m, 2, 2000);
+    grow(&m, 2, 5000);
     grow(&m, 0, 15000), grow(&m, 1, 32768);
     update_limits(&m);
     assert_int_equal(pid_limits_available(&m.usage), 1000);
