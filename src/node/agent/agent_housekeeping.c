@@ -2,6 +2,7 @@
  * pressure, and evicts pods to relieve it. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "base/trace.h"
 #include "node/runtime/housekeeping.h"
 #include "proto/object/pod_resources.h"
@@ -12,6 +13,7 @@ enum {
     COLLECT_MS = 5 * 60 * 1000, /* The interval between image garbage collections. */
     RECLAIM_MS = 60 * 1000,
     EVICT_GRACE_MS = 1000,
+    PID_LIMITS_MS = 500, /* The time that one run spends on the limits of smaller pods. */
 };
 
 struct housekeeping_container {
@@ -89,8 +91,13 @@ static void limit_pids(struct housekeeping *u)
         u->pods[i].pids = runtime_pod_pids(r, &u->pods[i].brief);
         if (u->pods[i].pids > largest) largest = u->pods[i].pids;
     }
-    for (size_t i = 0; i < u->count; i++)
-        runtime_limit_pod_pids(r, &u->pods[i].brief, &u->pids, u->pods[i].pids == largest);
+    /* With systemd, each change runs a command. The pods that miss their turn are likely to have it next time. */
+    uint64_t began_ms = clock_now_ms();
+    for (size_t i = 0; i < u->count; i++) {
+        const struct housekeeping_pod *p = &u->pods[(began_ms + i) % u->count];
+        if (p->pids == largest || clock_now_ms() - began_ms < PID_LIMITS_MS)
+            runtime_limit_pod_pids(r, &p->brief, &u->pids, p->pids == largest);
+    }
 }
 
 static void housekeeping_run(uv_work_t *work)
