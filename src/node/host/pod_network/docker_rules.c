@@ -44,6 +44,14 @@ static unsigned count_lines(struct str rules, const char *text)
     return count;
 }
 
+/* Docker never sets the policy of INPUT, so a machine that drops there has an administrator's firewall. */
+static bool docker_owns_policy(struct str rules)
+{
+    return count_lines(rules, "-P FORWARD DROP") && count_lines(rules, "-N DOCKER-USER") &&
+           !count_lines(rules, "-P INPUT DROP") && !count_lines(rules, "-N ufw-user-forward") &&
+           !count_lines(rules, "-N ufw6-user-forward");
+}
+
 void docker_rules_change(struct str rules, const char *device, const struct ip_range *pods,
                          struct buf *out)
 {
@@ -52,9 +60,7 @@ void docker_rules_change(struct str rules, const char *device, const struct ip_r
     mem_auto char *jump = mem_printf("-A FORWARD -j %s", chain);
     struct buf buf_auto wanted = BUF_INIT, present = BUF_INIT;
     unsigned jumps = count_lines(rules, jump);
-    bool needed =
-        pods && count_lines(rules, "-P FORWARD DROP") && count_lines(rules, "-N DOCKER-USER") &&
-        !count_lines(rules, "-N ufw-user-forward") && !count_lines(rules, "-N ufw6-user-forward");
+    bool needed = pods && docker_owns_policy(rules);
     if (needed) put_wanted(rules, chain, *pods, &wanted);
     for (struct str rest = rules, line; text_line(&rest, &line);)
         if (str_starts(line, own)) buf_printf(&present, "%.*s\n", STR_ARGS(line));

@@ -4,7 +4,8 @@
  * The jump to that chain comes last in FORWARD, and so replaces only the policy: the rules of Docker, and those of an
  * administrator in DOCKER-USER, still come first. Docker before version 28 relies on the policy to protect unpublished
  * ports, so the chain accepts nothing that goes to one of Docker's bridges. NetworkPolicies drop packets in a table of
- * their own, and are not affected. If ufw is active, the policy is the administrator's, and the node adds nothing. */
+ * their own, and are not affected. If ufw is active or INPUT drops by default, the policy is the administrator's, and
+ * the node adds nothing. */
 #ifndef LOGSHIP_NODE_HOST_POD_NETWORK_DOCKER_RULES_H
 #define LOGSHIP_NODE_HOST_POD_NETWORK_DOCKER_RULES_H
 

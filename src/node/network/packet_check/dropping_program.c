@@ -15,6 +15,7 @@ struct table_reading {
     bool drops_by_policy; /* No rule drops all packets before they reach the chain's policy. */
     bool accepts_from, accepts_to;
     bool has_ufw, has_docker, has_own_chain;
+    bool drops_input; /* The policy of INPUT is to drop, so the table is not only Docker's. */
 };
 
 static const char *const hook_names[WAYS] = {[WAY_FORWARD] = "forward", [WAY_INPUT] = "input"};
@@ -110,7 +111,7 @@ static enum firewall_program program_of(const struct table_reading *t, bool is_l
     if (!t->dropping.n || (t->accepts_from && (t->accepts_to || t->way == WAY_INPUT)))
         return FIREWALL_NONE;
     if (t->has_ufw) return FIREWALL_UFW;
-    if (t->has_docker && t->way == WAY_FORWARD && t->drops_by_policy)
+    if (t->has_docker && t->way == WAY_FORWARD && t->drops_by_policy && !t->drops_input)
         return t->has_own_chain ? FIREWALL_NONE : FIREWALL_DOCKER;
     return is_legacy     ? FIREWALL_IPTABLES_LEGACY
            : is_iptables ? FIREWALL_IPTABLES
@@ -139,6 +140,7 @@ static void read_ruleset(struct str text, const struct table_reading *blank,
     bool is_base = false;
     while (text_line(&text, &line)) {
         if (!line.n) continue;
+        t.drops_input |= str_starts(line, hooks[WAY_INPUT]) && holds(line, "policy drop");
         if (opens(line, "table ", &name)) {
             table_end(&t, false, found);
             t = *blank;
@@ -164,6 +166,7 @@ static void read_legacy(struct str text, const struct table_reading *blank,
     for (struct str line, command, chain; text_line(&text, &line);) {
         if (!str_split(&line, ' ', &command) || !str_split(&line, ' ', &chain)) continue;
         bool is_base = str_is(chain, builtin_chains[t.way]);
+        t.drops_input |= str_is(command, "-P") && str_is(chain, "INPUT") && str_is(line, "DROP");
         if (str_is(command, "-N")) note_chain(&t, chain);
         if (str_is(command, "-P") && is_base && str_is(line, "DROP")) note_policy(&t, chain);
         if (str_is(command, "-A")) note_rule(&t, chain, is_base, line);

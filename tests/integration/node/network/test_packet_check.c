@@ -31,6 +31,9 @@ static void dropping_programs_are_named(void **state)
          "rules of Docker (chain ip filter FORWARD). To let them pass: iptables -I DOCKER-USER -s "
          "10.244.1.0/24 -j ACCEPT && iptables -I DOCKER-USER -d 10.244.1.0/24 -j ACCEPT"},
         {TABLE("ip filter", DOCKER CHAIN("LOGSHIP-ls0af40100", "")), "", NULL},
+        {TABLE("ip filter", DOCKER BASE("INPUT", "input", "drop", FROM)), "",
+         "iptables -I FORWARD -s"},
+        {"", "-P INPUT DROP\n-P FORWARD DROP\n-N DOCKER-USER\n", "iptables-legacy -I FORWARD -s"},
         {TABLE("ip filter", DOCKER), "-P INPUT DROP\n",
          "iptables-legacy -I INPUT -s 10.244.1.0/24"},
         {TABLE("ip filter", DOCKER) TABLE("inet mine", BASE("pass", "forward", "drop", FROM)), "",

@@ -95,12 +95,14 @@ static void pods_pass_beside_docker(void **state)
     machine_close(&m);
 }
 
-static void a_drop_policy_without_docker_is_left_alone(void **state)
+static void a_drop_policy_that_is_not_dockers_is_left_alone(void **state)
 {
     struct buf buf_auto change = BUF_INIT;
     (void)state;
     docker_rules_change(STR("-P FORWARD DROP\n"), DEVICE, ranges, &change);
     docker_rules_change(STR("-P FORWARD ACCEPT\n-N DOCKER-USER\n"), DEVICE, ranges, &change);
+    docker_rules_change(STR("-P INPUT DROP\n-P FORWARD DROP\n-N DOCKER-USER\n"), DEVICE, ranges,
+                        &change);
     assert_int_equal(change.len, 0);
 }
 
@@ -173,7 +175,7 @@ int main(void)
         {.name = "pods_pass_beside_docker_with_legacy",
          .test_func = pods_pass_beside_docker,
          .initial_state = "legacy"},
-        cmocka_unit_test(a_drop_policy_without_docker_is_left_alone),
+        cmocka_unit_test(a_drop_policy_that_is_not_dockers_is_left_alone),
         cmocka_unit_test(forwarding_and_the_loopback_guard_return),
         cmocka_unit_test(conntrack_keeps_what_an_administrator_chose),
     };
