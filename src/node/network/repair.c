@@ -17,13 +17,14 @@ enum {
     PASSES_PER_RETRY = 30,
 };
 
-static void settings_repair(const struct network_repair *r, struct error *err)
+static void settings_repair(struct network_repair *r, struct error *err)
 {
     if (pod_settings_forward(r->ranges, r->range_count, err) > 0)
         trace_warn(
             "network",
             "another program has turned IP forwarding off, which pods need: turning it on again");
-    pod_settings_conntrack(POD_SETTINGS_CONNTRACK, (unsigned)sysconf(_SC_NPROCESSORS_ONLN));
+    pod_settings_conntrack(POD_SETTINGS_CONNTRACK, (unsigned)sysconf(_SC_NPROCESSORS_ONLN),
+                           &r->conntrack_seen);
 }
 
 /* Returns 1 if the device's table with this suffix exists, 0 if it does not, or an error. */

@@ -14,7 +14,7 @@ struct network_repair {
     struct node_host_ports *host_ports;
     /* The remaining fields start as zero, and are managed by repair.c. */
     struct nft *nft;
-    unsigned passes;
+    unsigned passes, conntrack_seen;
     uint32_t generation; /* The generation of nftables at which Docker's rules were last read. */
     struct error logged; /* The last failure, which is kept so that it is logged only once. */
 };

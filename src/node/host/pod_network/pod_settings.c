@@ -1,6 +1,7 @@
 #include "node/host/pod_network/pod_settings.h"
 
 #include "base/mem.h"
+#include "base/trace.h"
 #include "node/host/setting.h"
 
 #include <inttypes.h>
@@ -43,15 +44,15 @@ int pod_settings_forward(const struct ip_range *ranges, unsigned count, struct e
     return changed;
 }
 
-void pod_settings_conntrack(const char *dir, unsigned cpus)
+void pod_settings_conntrack(const char *dir, unsigned cpus, unsigned *seen)
 {
     int64_t connections = (int64_t)cpus * CONNECTIONS_PER_CPU;
     if (connections < CONNECTIONS_MIN) connections = CONNECTIONS_MIN;
     const struct {
         const char *name;
         int64_t wanted;
-        int64_t
-            kernel_default; /* If this is set, only this value is replaced. Otherwise, any lower one is. */
+        /* If this is set, only this value is replaced. Otherwise, any lower one is. */
+        int64_t kernel_default;
     } settings[] = {
         {.name = "max", .wanted = connections},
         {.name = "buckets", .wanted = connections / CONNECTIONS_PER_BUCKET},
@@ -59,11 +60,14 @@ void pod_settings_conntrack(const char *dir, unsigned cpus)
         {.name = "tcp_timeout_close_wait", .wanted = 3600, .kernel_default = 60},
     };
     for (size_t i = 0; i < COUNT_OF(settings); i++) {
+        if (*seen & 1u << i) continue;
         mem_auto char *file = mem_printf("%s/nf_conntrack_%s", dir, settings[i].name);
         mem_auto char *wanted = mem_printf("%" PRId64, settings[i].wanted);
         int64_t now = setting_read(file), usual = settings[i].kernel_default;
+        if (now >= 0) *seen |= 1u << i;
         /* A maximum of 0 means that there is no limit. */
-        if (usual ? now == usual : now > 0 && now < settings[i].wanted)
-            (void)setting_write(file, wanted, NULL);
+        if ((usual ? now == usual : now > 0 && now < settings[i].wanted) &&
+            setting_write(file, wanted, NULL) == 0)
+            trace_info("network", "changed %s from %" PRId64 " to %s", file, now, wanted);
     }
 }

@@ -12,8 +12,9 @@ int pod_settings_forward(const struct ip_range *ranges, unsigned count, struct e
 
 /* Sizes the connection tracking table and sets its timeouts as kube-proxy does. It never lowers a size, and keeps a
  * timeout that differs from the kernel's default. `dir` is the directory of the settings. Failures are ignored, because
- * the sizes are read-only in a container, and all settings are missing until a rule tracks connections. */
+ * the sizes are read-only in a container, and all settings are missing until a rule tracks connections. Each setting is
+ * changed only when it is first found; `*seen` starts as 0 and remembers that. */
 #define POD_SETTINGS_CONNTRACK "/proc/sys/net/netfilter"
-void pod_settings_conntrack(const char *dir, unsigned cpus);
+void pod_settings_conntrack(const char *dir, unsigned cpus, unsigned *seen);
 
 #endif

@@ -160,8 +160,12 @@ static void conntrack_keeps_what_an_administrator_chose(void **state)
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         mem_auto char *file = mem_printf("%s/%s", dir, cases[i].name);
         assert_int_equal(path_write(file, str_of(cases[i].before), 0600, NULL), 0);
-        pod_settings_conntrack(dir, cases[i].cpus);
+        unsigned seen = 0;
+        pod_settings_conntrack(dir, cases[i].cpus, &seen);
         assert_setting(dir, cases[i].name, cases[i].after);
+        assert_int_equal(path_write(file, str_of(cases[i].before), 0600, NULL), 0);
+        pod_settings_conntrack(dir, cases[i].cpus, &seen);
+        assert_setting(dir, cases[i].name, strtol(cases[i].before, NULL, 10));
     }
     path_remove_tree(dir);
 }
