@@ -22,7 +22,10 @@ enum {
     /* How long the server list is used before resolv.conf is read again. */
     SERVERS_FRESH_MS = 5000,
     LOOPS_SEEN = 3,
-    PROBE_EVERY = 10, /* While queries loop back to us, only one in this many is forwarded. */
+    /* After so many timeouts in a row, queries begin with the second server. */
+    SILENCES_SEEN = 3,
+    /* While queries loop back to us or the first server is silent, one in this many is still sent there. */
+    PROBE_EVERY = 10,
 };
 
 struct dns_forward {
@@ -33,6 +36,8 @@ struct dns_forward {
     /* How many of our own queries have looped back since a server last answered. */
     unsigned loops;
     unsigned held_back; /* The number of queries that arrived while ours were looping back. */
+    unsigned silences;  /* How many queries in a row the first server has not answered. */
+    unsigned diverted;  /* The number of queries that arrived while it was silent. */
     /* The pending queries. Maps a cache key to its struct forward_question. */
     struct map under_way;
     unsigned waiters;
@@ -81,7 +86,7 @@ static void forward_read_servers(struct dns_forward *f)
     if (count == f->server_count && memcmp(servers, f->servers, sizeof servers) == 0) return;
     memcpy(f->servers, servers, sizeof servers);
     f->server_count = count;
-    f->loops = 0;
+    f->loops = f->silences = 0;
 }
 
 /* --- questions --- */
@@ -142,11 +147,20 @@ static bool question_needs_remote_server(const struct forward_question *q, struc
            dns_answer_is_loopback(answer);
 }
 
+static void forward_note_first_server(struct dns_forward *f, bool answered)
+{
+    f->silences = answered ? 0 : f->silences + 1;
+    if (f->silences == SILENCES_SEEN && f->server_count > 1)
+        trace_warn("dns", "the first name server of this machine does not answer, so the others "
+                          "are asked first until it does");
+}
+
 static void question_on_answer(void *arg, struct str answer)
 {
     struct forward_question *q = arg;
     struct dns_forward *f = q->forward;
     q->attempt = NULL;
+    if (q->tries == 1) forward_note_first_server(f, answer.n > 0);
     if (question_simplify(q, answer) || question_needs_remote_server(q, answer)) {
         question_try(q);
         return;
@@ -157,7 +171,9 @@ static void question_on_answer(void *arg, struct str answer)
     }
     struct str key = {q->key.data, q->key.len};
     if (is_useful(answer)) {
-        dns_cache_put(f->cache, key, answer, uv_now(f->options.loop));
+        /* A later server may not know the private names of the first, so its denial is not kept. */
+        if (q->tries == 1 || ((unsigned char)answer.p[3] & 15u) == DNS_OK)
+            dns_cache_put(f->cache, key, answer, uv_now(f->options.loop));
         f->loops = 0;
     }
     question_end(q, answer);
@@ -201,6 +217,8 @@ static struct forward_question *question_new(struct dns_forward *f, struct str m
     q->forward = f;
     q->end = end;
     q->over_tcp = over_tcp;
+    if (f->silences >= SILENCES_SEEN && f->server_count > 1 && ++f->diverted % PROBE_EVERY)
+        q->tries = 1;
     list_init(&q->waiters);
     buf_append(&q->key, f->key.data, f->key.len);
     buf_append(&q->message, message.p, message.n);

@@ -411,6 +411,50 @@ static void a_bounded_number_of_clients_waits(void **state)
     assert_int_equal(answered, FLOOD);
 }
 
+/* Returns the number of queries that the socket has received since the last call. */
+static unsigned queries_take(int fd)
+{
+    char query[512];
+    unsigned count = 0;
+    while (recv(fd, query, sizeof query, MSG_DONTWAIT) > 0) count++;
+    return count;
+}
+
+/* Asks for the addresses of the names, which have one letter each, and waits for the answers. */
+static void forward_names(struct fixture *s, struct dns_forward *f, const char *names)
+{
+    char message[] = "\0\7\1\0\0\1\0\0\0\0\0\0\1a\0\0\1\0\1";
+    struct str text = {message, sizeof message - 1};
+    struct dns_question q;
+    unsigned answered = 0;
+    for (const char *name = names; *name; name++) {
+        message[DNS_HEADER + 1] = *name;
+        assert_int_equal(dns_question_read(text, &q), DNS_OK);
+        dns_forward_query(f, &q, text, false, count_answer, &answered);
+    }
+    while (answered < strlen(names)) uv_run(&s->loop, UV_RUN_ONCE);
+}
+
+static void a_silent_first_server_is_only_probed(void **state)
+{
+    struct fixture *s = *state;
+    struct dns_forward_options options = {.loop = &s->loop, .port = THEIRS};
+    struct sockaddr_in at;
+    int silent = socket(AF_INET, SOCK_DGRAM, 0);
+    uv_ip4_addr("127.0.0.3", THEIRS, &at);
+    assert_int_equal(bind(silent, (void *)&at, sizeof at), 0);
+    assert_true(ip_parse(STR("127.0.0.3"), &options.servers[0]));
+    assert_true(ip_parse(STR("127.0.0.2"), &options.servers[1]));
+    struct dns_forward *f = dns_forward_open(&options);
+    forward_names(s, f, "abc");
+    assert_int_equal(queries_take(silent), 3);
+    forward_names(s, f, "defghijklm");
+    assert_int_equal(queries_take(silent), 1);
+    assert_int_equal(s->asked, 13);
+    dns_forward_close(f);
+    close(silent);
+}
+
 static void a_cached_answer_grows_old(void **state)
 {
     (void)state;
@@ -507,6 +551,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(single_questions_that_come_back_do_no_harm, fixture_open,
                                         fixture_close),
         cmocka_unit_test_setup_teardown(a_bounded_number_of_clients_waits, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(a_silent_first_server_is_only_probed, fixture_open,
                                         fixture_close),
         cmocka_unit_test(a_cached_answer_grows_old),
         cmocka_unit_test(a_negative_answer_is_kept_as_its_zone_says),
