@@ -2,6 +2,7 @@
  * with millions of files must not delay the housekeeping that evicts pods. */
 #include "node/agent/agent.h"
 
+#include "base/clock.h"
 #include "node/runtime/housekeeping.h"
 
 #include <stdio.h>
@@ -9,8 +10,9 @@
 enum {
     /* The interval between measurements. While a container is younger than this, every housekeeping run has one. */
     DISKS_MS = 60 * 1000,
-    /* The pause after a measurement is at least so many times its duration. */
+    /* The pause after a measurement is so many times the duration of its walks, up to a maximum. */
     DISKS_PAUSE_FACTOR = 20,
+    DISKS_PAUSE_MAX_MS = 60 * 60 * 1000,
 };
 
 struct disks_pod {
@@ -27,16 +29,19 @@ struct disks_job {
     struct disks_pod *pods;
     size_t count;
     struct image_disk images;
+    bool
+        has_layers; /* The runtime has answered. Otherwise the previous figures of images and layers remain. */
+    uint64_t walks_ms; /* The time that the walks of directories took. */
 };
 
-static void measure_layers(struct disks_job *j)
+static bool measure_layers(struct disks_job *j)
 {
     mem_auto struct container_disk *layers = NULL;
     size_t count = 0;
     struct map by_id = {0};
-    if (!runtime_image_disk(j->agent->runtime, &j->images) || !j->count ||
-        runtime_list_disk(j->agent->runtime, &layers, &count, NULL) < 0)
-        return;
+    if (!runtime_image_disk(j->agent->runtime, &j->images) ||
+        (j->count && runtime_list_disk(j->agent->runtime, &layers, &count, NULL) < 0))
+        return false;
     for (size_t i = 0; i < count; i++)
         map_put(&by_id, layers[i].id, strlen(layers[i].id), &layers[i]);
     for (struct disks_pod *p = j->pods; p < j->pods + j->count; p++) {
@@ -50,16 +55,28 @@ static void measure_layers(struct disks_job *j)
         }
     }
     map_free(&by_id);
+    return true;
 }
 
 static void disks_run(uv_work_t *work)
 {
     struct disks_job *j = work->data;
+    uint64_t began_ms = clock_now_ms();
     for (struct disks_pod *p = j->pods; p < j->pods + j->count; p++) {
         const struct runtime_pod pod = {.runtime = j->agent->runtime, .brief = &p->brief};
         runtime_pod_disks(&pod, &p->disks);
     }
-    measure_layers(j);
+    j->walks_ms = clock_now_ms() - began_ms;
+    j->has_layers = measure_layers(j);
+}
+
+static void keep_layers(const struct pod_disks *previous, struct pod_disks *next)
+{
+    for (size_t i = 0; i < previous->count; i++) {
+        const struct pod_disk *d = &previous->items[i];
+        if (d->kind == POD_DISK_ROOTFS)
+            pod_disks_add(next, d->kind, str_of(d->name), d->ephemeral, &d->usage);
+    }
 }
 
 static void disks_done(uv_work_t *work, int status)
@@ -67,13 +84,15 @@ static void disks_done(uv_work_t *work, int status)
     (void)status;
     struct disks_job *j = work->data;
     struct agent *a = j->agent;
-    uint64_t now_ms = agent_now_ms(a);
+    uint64_t pause_ms = j->walks_ms * DISKS_PAUSE_FACTOR;
     a->jobs--;
     a->disks.measuring = false;
-    a->disks.pause_ms = now_ms + (now_ms - a->disks.began_ms) * DISKS_PAUSE_FACTOR;
-    a->disks.images = j->images;
+    a->disks.pause_ms =
+        agent_now_ms(a) + (pause_ms < DISKS_PAUSE_MAX_MS ? pause_ms : DISKS_PAUSE_MAX_MS);
+    if (j->has_layers) a->disks.images = j->images;
     for (struct disks_pod *p = j->pods; p < j->pods + j->count; p++) {
         struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
+        if (pod && !j->has_layers) keep_layers(&pod->disks, &p->disks);
         mem_free(pod ? pod->disks.items : p->disks.items);
         if (pod) pod->disks = p->disks;
         pod_brief_free(&p->brief);
