@@ -280,6 +280,24 @@ static void put_io(struct cadvisor_page *p, enum io_counter counter)
     }
 }
 
+static void put_block_io(struct cadvisor_page *p)
+{
+    static const char name[] = "container_blkio_device_usage_total";
+    metric_begin(p->text, name, "counter", "Bytes read from and written to the device.");
+    each_group(g, p)
+    {
+        for (size_t i = 0; i < g->figures.io.count * 2; i++) {
+            const struct device_io *io = &g->figures.io.items[i / 2];
+            bool writes = i % 2;
+            device_label(p, io->device);
+            buf_printf(&p->more, ",major=\"%u\",minor=\"%u\",operation=\"%s\"", major(io->device),
+                       minor(io->device), writes ? "Write" : "Read");
+            group_put(p, name, g, buf_str(&p->more),
+                      io->counts[writes ? IO_WRITTEN_BYTES : IO_READ_BYTES], 0);
+        }
+    }
+}
+
 static void put_file_systems(struct cadvisor_page *p)
 {
     const struct fs_usage *own = &p->snapshot->disk, *images = &p->snapshot->image_disk;
@@ -384,6 +402,7 @@ void stats_put_cadvisor(const struct stats_snapshot *s, struct buf *text)
         put_traffic(&page, (enum traffic_counter)i, true);
     }
     for (int i = 0; i < IO_COUNTERS; i++) put_io(&page, (enum io_counter)i);
+    put_block_io(&page);
     put_file_systems(&page);
     put_machine(s, text);
     for (size_t i = 0; i < s->group_count; i++) buf_free(&page.labels[i]);

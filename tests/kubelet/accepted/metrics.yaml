@@ -98,6 +98,7 @@
 - reason: The kernel of the recording counted no I/O for cgroups.
   depends-on-machine: true
   extra:
+  - /metrics/cadvisor container_blkio_device_usage_total*
   - /metrics/cadvisor container_fs_reads_*
   - /metrics/cadvisor container_fs_writes_*
 

@@ -66,6 +66,8 @@ static const struct fake_file files_v2[] = {
     {CGROUP "/pids.current", "7\n"},
     {CGROUP "/pids.max", "max\n"},
     {CGROUP "/io.stat", "4000:1 rbytes=4096 wbytes=8192 rios=1 wios=2 dbytes=0 dios=0\n"},
+    {CGROUP "/cpu.pressure", "some avg10=0.00 avg60=0.00 avg300=0.00 total=3000000\n"},
+    {CGROUP "/memory.pressure", "some avg10=0.00 avg60=0.00 avg300=0.00 total=4000000\n"},
     {CGROUP "/io.pressure", "some avg10=1.50 avg60=0.25 avg300=0.00 total=2500000\n"
                             "full avg10=0.50 avg60=0.00 avg300=0.00 total=1000001\n"},
     {0},
@@ -155,6 +157,8 @@ static void check_cadvisor(const struct buf *page)
         {"start_time_seconds", "", "1000"},
         {"fs_reads_bytes_total", ",device=\"4000:1\"", "4096"},
         {"fs_writes_bytes_total", ",device=\"4000:1\"", "8192"},
+        {"blkio_device_usage_total",
+         ",device=\"4000:1\",major=\"4000\",minor=\"1\",operation=\"Write\"", "8192"},
         {"fs_reads_total", ",device=\"4000:1\"", "1"},
         {"fs_writes_total", ",device=\"4000:1\"", "2"},
     };
@@ -176,9 +180,14 @@ static void check_pages(const char *root, const struct fake_file *files, struct 
     check_cadvisor(page);
     assert_has(page,
                "container_swap_limit_bytes{container=\"main\",namespace=\"ns\",pod=\"p\"} 400\n");
-    assert_has(page, "\"usageCoreNanoSeconds\":1500007000}");
-    assert_has(page, "\"availableBytes\":3000,\"usageBytes\":9000,\"workingSetBytes\":7000,"
-                     "\"rssBytes\":5000,\"pageFaults\":61,\"majorPageFaults\":6}");
+    const char *end = files == files_v2 ? ",\"psi\":{" : "}";
+    mem_auto char *cpu = mem_printf("\"usageCoreNanoSeconds\":1500007000%s", end);
+    assert_has(page, cpu);
+    mem_auto char *memory =
+        mem_printf("\"availableBytes\":3000,\"usageBytes\":9000,\"workingSetBytes\":7000,"
+                   "\"rssBytes\":5000,\"pageFaults\":61,\"majorPageFaults\":6%s",
+                   end);
+    assert_has(page, memory);
     assert_has(page, "\"swapAvailableBytes\":300,\"swapUsageBytes\":100}");
     assert_has(page, "\"process_count\":2}");
     assert_null(strstr(page->data, "\"gone\""));
@@ -196,6 +205,8 @@ static void cgroup_v2_has_the_same_figures_and_pressure(void **state)
     buf_auto struct buf page = BUF_INIT;
     check_pages(*state, files_v2, &page);
     assert_has(&page, "container_pressure_io_waiting_seconds_total{" LABELS "} 2.500000\n");
+    assert_has(&page, "container_pressure_cpu_waiting_seconds_total{" LABELS "} 3\n");
+    assert_has(&page, "container_pressure_memory_waiting_seconds_total{" LABELS "} 4\n");
     assert_has(&page, "container_pressure_io_stalled_seconds_total{" LABELS "} 1.000001\n");
     assert_has(&page, "\"some\":{\"total\":2500000,\"avg10\":1.5,\"avg60\":0.25,");
 }
