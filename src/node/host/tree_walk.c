@@ -53,6 +53,15 @@ static bool look(int dir, const char *name, struct statx *st, uint64_t *mount)
     return (st->stx_mask & STATX_MNT_ID) || mount_of(dir, name, mount);
 }
 
+/* Recognizes a mount point without asking its file system, which may hang if it is served by a pod or the network. */
+static bool is_other_mount(const struct tree_walk *w, const struct dirent *entry)
+{
+    struct statx st;
+    int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC;
+    return entry->d_type == DT_DIR && statx(w->fd, entry->d_name, flags, STATX_MNT_ID, &st) == 0 &&
+           (st.stx_mask & STATX_MNT_ID) && st.stx_mnt_id != w->mount;
+}
+
 static bool is_dot(const char *name)
 {
     return !strcmp(name, ".") || !strcmp(name, "..");
@@ -71,8 +80,8 @@ static int walk_read(struct tree_walk *w, struct level *level, struct error *err
     while (rc == 0 && (entry = readdir(d))) {
         struct statx st;
         uint64_t mount;
-        if (is_dot(entry->d_name) || !look(w->fd, entry->d_name, &st, &mount)) continue;
-        if (mount != w->mount) continue;
+        if (is_dot(entry->d_name) || is_other_mount(w, entry)) continue;
+        if (!look(w->fd, entry->d_name, &st, &mount) || mount != w->mount) continue;
         if (S_ISDIR(st.stx_mode)) {
             buf_append(&level->names, entry->d_name, strlen(entry->d_name) + 1);
         } else {

@@ -96,6 +96,27 @@ static void deep_trees_are_removed(void **state)
     scratch_close(&f);
 }
 
+static void a_hung_mount_does_not_stop_the_walk(void **state)
+{
+    (void)state;
+    need_mounts();
+    int server = open("/dev/fuse", O_RDWR | O_CLOEXEC); /* Nobody answers on it. */
+    if (server < 0) skip();
+    struct scratch f;
+    struct buf buf_auto seen = BUF_INIT;
+    scratch_open(&f);
+    mkdirat(f.fd, "hung", 0755);
+    put_file(f.fd, "file");
+    mem_auto char *dir = mem_printf("%s/hung", f.dir);
+    mem_auto char *options = mem_printf("fd=%d,rootmode=40000,user_id=0,group_id=0", server);
+    assert_int_equal(mount("none", dir, "fuse", 0, options), 0);
+    assert_int_equal(tree_walk(f.fd, note, &seen, NULL), 0);
+    assert_string_equal(seen.data, "file ");
+    close(server);
+    assert_int_equal(umount2(dir, MNT_DETACH), 0);
+    scratch_close(&f);
+}
+
 static void mounts_are_not_entered(void **state)
 {
     (void)state;
@@ -184,6 +205,7 @@ int main(void)
         cmocka_unit_test(links_are_removed_but_not_followed),
         cmocka_unit_test(deep_trees_are_removed),
         cmocka_unit_test(mounts_are_not_entered),
+        cmocka_unit_test(a_hung_mount_does_not_stop_the_walk),
         cmocka_unit_test(removal_stays_inside_while_links_change),
         cmocka_unit_test(mount_points_are_read_with_their_escapes),
         cmocka_unit_test(network_file_systems_are_known_without_touching_them),
