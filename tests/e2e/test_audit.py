@@ -5,6 +5,7 @@ import pathlib
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import tempfile
 import threading
@@ -161,6 +162,15 @@ class Audit(ClusterTest):
         self.assertEqual(complete["user"]["extra"],
                          {"authentication.kubernetes.io/credential-id": [caller["credential"]]})
         self.assertEqual((complete["sourceIPs"], complete["userAgent"]), ([caller["address"]], caller["agent"]))
+
+    def test_the_long_uri_of_a_stranger_is_cut(self):
+        path = "/api?x=" + "y" * 500000
+        connection = self.cluster.connect(tls=ssl._create_unverified_context())
+        self.addCleanup(connection.close)
+        connection.request("GET", path)
+        event = self.events(connection.getresponse().headers["Audit-Id"], 1)[0]
+        self.assertEqual((event["requestURI"], event["annotations"]["audit.k8s.io/truncated"]), (path[:32768], "true"))
+        self.assertEqual(self.events(self.request("GET", path), 2)[0]["requestURI"], path)
 
     def test_admission_webhooks_add_annotations(self):
         server = WebhookServer(self, look=lambda request: {"allowed": True, "auditAnnotations": {"why": "it is fine"}})

@@ -8,8 +8,9 @@
 #include "proto/record/record.h"
 
 enum {
-    AGENT_MAX = 1024,        /* The length limit of the User-Agent in bytes, as in Kubernetes. */
-    DOCUMENT_MAX = 10 << 20, /* The size limit of the response in an event, in bytes. */
+    AGENT_MAX = 1024, /* The length limit of the User-Agent in bytes, as in Kubernetes. */
+    NAMELESS_URI_MAX = 32 << 10, /* The length limit of the URI of a client without an identity. */
+    DOCUMENT_MAX = 10 << 20,     /* The size limit of the response in an event, in bytes. */
     ANNOTATIONS_MAX = 256 << 10, /* The limit on the total size of the annotations, in bytes. */
     ANNOTATION_COUNT_MAX = 500,
 };
@@ -26,7 +27,7 @@ struct request_audit {
     struct buf request, answer, status, annotations, reason;
     bool is_long, decided, allowed, too_long, failed;
     bool is_answered; /* `answer` holds a complete document. */
-    bool lacks_annotations;
+    bool lacks_annotations, is_uri_cut;
     unsigned annotation_count;
     bool is_stranger; /* The client could not be authenticated. */
 };
@@ -79,7 +80,7 @@ static void send_event(struct request_audit *a, enum audit_stage stage)
                        a->allowed ? STR("allow") : STR("forbid"));
         put_annotation(&notes, "authorization.k8s.io/reason", buf_str(&a->reason));
     }
-    if (a->too_long || a->lacks_annotations || (a->answer.len && !a->is_answered))
+    if (a->too_long || a->lacks_annotations || a->is_uri_cut || (a->answer.len && !a->is_answered))
         put_annotation(&notes, "audit.k8s.io/truncated", STR("true"));
     buf_append(&notes, a->annotations.data, a->annotations.len);
     a->event.annotations = buf_str(&notes);
@@ -147,6 +148,13 @@ static struct str keep_agent(struct request_audit *a, struct str agent)
     return keep_foreign(a, str_of(cut));
 }
 
+/* Anyone who reaches the port could otherwise fill the audit log a megabyte at a time. */
+static struct str keep_uri(struct request_audit *a, struct str uri, struct str user)
+{
+    a->is_uri_cut = uri.n > NAMELESS_URI_MAX && (!user.n || str_is(user, "system:anonymous"));
+    return keep_foreign(a, a->is_uri_cut ? (struct str){uri.p, NAMELESS_URI_MAX} : uri);
+}
+
 static struct str keep_document(struct request_audit *a, struct mp document)
 {
     buf_auto struct buf json = BUF_INIT;
@@ -201,7 +209,7 @@ void request_audit_begin(struct request *r, struct audit_subject *s, struct mp u
     request_id_text(r, id);
     a->event = (struct audit_event){.level = how.level,
                                     .id = keep(a, str_of(id)),
-                                    .uri = keep_foreign(a, http_target(r->x)),
+                                    .uri = keep_uri(a, http_target(r->x), s->user),
                                     .verb = keep(a, s->verb),
                                     .agent = keep_agent(a, http_header(r->x, "User-Agent")),
                                     .user = keep_document(a, user),

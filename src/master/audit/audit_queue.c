@@ -22,6 +22,12 @@ void audit_queue_change(struct audit_queue *q, size_t events_max)
     pthread_cond_signal(&q->changed);
 }
 
+/* A few large events must not fill the queue while the backend waits for more. A pause wants SIZE_MAX events. */
+static bool has_enough(const struct audit_queue *q)
+{
+    return q->waiting >= q->wanted || (q->wanted != SIZE_MAX && q->lines.len >= AUDIT_BATCH_BYTES);
+}
+
 bool audit_queue_put(struct audit_queue *q, struct str line)
 {
     pthread_mutex_lock(&q->lock);
@@ -32,7 +38,7 @@ bool audit_queue_put(struct audit_queue *q, struct str line)
         q->events++;
         q->waiting++;
     }
-    bool wakes = q->sleeps && q->waiting >= q->wanted;
+    bool wakes = q->sleeps && has_enough(q);
     if (wakes) q->sleeps = false;
     pthread_mutex_unlock(&q->lock);
     if (wakes) pthread_cond_signal(&q->changed);
@@ -45,7 +51,7 @@ static void sleep_until(struct audit_queue *q, size_t wanted, const struct times
 {
     int rc = 0;
     q->wanted = wanted;
-    while (q->waiting < wanted && !q->closing && !(end && q->hurries) && !rc) {
+    while (!has_enough(q) && !q->closing && !(end && q->hurries) && !rc) {
         q->sleeps = true;
         rc = end ? pthread_cond_timedwait(&q->changed, &q->lock, end)
                  : pthread_cond_wait(&q->changed, &q->lock);

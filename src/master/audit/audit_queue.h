@@ -9,6 +9,9 @@
 #include <pthread.h>
 #include <stdbool.h>
 
+/* A batch is complete once its events have this size, however few they are. */
+enum { AUDIT_BATCH_BYTES = 8 << 20 };
+
 struct audit_queue {
     pthread_mutex_t lock;
     pthread_cond_t changed;

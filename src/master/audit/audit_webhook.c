@@ -71,11 +71,12 @@ static int post(struct webhook *w, struct str lines, struct error *err)
                      c->url.address, w->err.text);
 }
 
-/* Returns the first `batch_max` lines, or all of them if there are fewer. */
+/* Returns the first `batch_max` lines, or fewer if the lines end or are large. */
 static struct str next_batch(struct str lines, size_t batch_max)
 {
     const char *end = lines.p;
-    for (size_t i = 0; i < batch_max && end < lines.p + lines.n; i++)
+    for (size_t i = 0;
+         i < batch_max && end < lines.p + lines.n && end - lines.p < AUDIT_BATCH_BYTES; i++)
         end = (const char *)memchr(end, '\n', (size_t)(lines.p + lines.n - end)) + 1;
     return (struct str){lines.p, (size_t)(end - lines.p)};
 }
