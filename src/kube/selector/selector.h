@@ -11,6 +11,8 @@ struct selector; /* A list of requirements that must all hold. */
 /* The maximum number of requirements in a label or field selector that is given as a string. Each of them may be
  * evaluated for every object of a list. The values of a set do not count, because they are searched in sorted order. */
 enum { SELECTOR_REQUIREMENTS_MAX = 16 * 1024 };
+/* The maximum number of values in all sets of such a label selector, which a watch keeps in memory. */
+enum { SELECTOR_VALUES_MAX = 32 * 1024 };
 
 /* Compiles a selector in the string form of ?labelSelector=, such as "app=web,tier in (a,b),!old,x!=y,n>5". An empty
  * string selects everything. */

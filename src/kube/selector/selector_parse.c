@@ -7,6 +7,7 @@
 struct parser {
     struct str rest;
     struct error *err;
+    size_t values; /* The number of values in the sets that have been read. */
 };
 
 /* `in` and `notin` are keywords only where an operator is expected. Everywhere else they are ordinary names. */
@@ -39,6 +40,10 @@ static int parser_list(struct parser *p, struct requirement *r)
     }
     for (;; t = parser_next(p, false)) {
         struct token after = parser_peek(p);
+        if (p->values + r->count >= SELECTOR_VALUES_MAX)
+            return error_set(p->err, E_INVALID,
+                             "the sets of a selector may have at most %d values; split the request",
+                             SELECTOR_VALUES_MAX);
         if (t.type == TOKEN_NAME) {
             requirement_add(r, t.text);
             if (after.type != TOKEN_COMMA && after.type != TOKEN_CLOSE)
@@ -51,6 +56,7 @@ static int parser_list(struct parser *p, struct requirement *r)
         }
         if (after.type == TOKEN_CLOSE) {
             parser_next(p, false);
+            p->values += r->count;
             return 0;
         }
     }
@@ -150,7 +156,7 @@ static int parser_selector(struct parser *p, struct selector *s)
 int selector_parse(struct str text, struct selector **out, struct error *err)
 {
     struct selector *s = selector_new(text);
-    struct parser p = {{s->text, text.n}, err};
+    struct parser p = {.rest = {s->text, text.n}, .err = err};
     int rc = parser_selector(&p, s);
     if (rc)
         selector_free(s);

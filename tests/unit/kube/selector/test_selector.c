@@ -201,10 +201,28 @@ static void the_number_of_requirements_is_limited(void **state)
     }
 }
 
+static void the_number_of_values_is_limited(void **state)
+{
+    (void)state;
+    for (int count = 32768; count <= 32769; count++) {
+        buf_auto struct buf text = BUF_INIT;
+        struct error err = {0};
+        buf_puts(&text, "a in (x,y),b in (0");
+        for (int i = 3; i < count; i++) buf_printf(&text, ",%d", i);
+        buf_putc(&text, ')');
+        struct selector *s = NULL;
+        int rc = selector_parse(buf_str(&text), &s, &err);
+        assert_int_equal(rc, count == 32768 ? 0 : E_INVALID);
+        if (rc) assert_non_null(strstr(err.text, "at most 32768 values"));
+        selector_free(s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_number_of_requirements_is_limited),
+        cmocka_unit_test(the_number_of_values_is_limited),
         cmocka_unit_test(equality_and_sets_select_as_kubernetes_does),
         cmocka_unit_test(errors_are_worded_as_in_apimachinery),
         cmocka_unit_test(a_label_selector_object_selects),
