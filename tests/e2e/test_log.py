@@ -198,6 +198,9 @@ class Log(ClusterTest):
         c.kubectl(*old)
         eventually(lambda: "ann read the past: secrets" in str(c.get("/api/v1/namespaces/kube-system/events")))
 
+    def test_a_query_with_a_huge_parameter_is_refused(self):
+        self.assertEqual(self.cluster.call("GET", "/logship/past/undo?user=" + "," * 40000)[0], 414)
+
     def test_filters(self):
         for word in ("pod", "pods", "po", "Pod"):
             self.assertEqual([e for e in self.events if e["kind"] == "pods"],

@@ -31,6 +31,12 @@ bool params_are_known(struct http_exchange *x, const char *known)
 {
     static const char always[] = " pretty timeout ";
     struct str name;
+    /* History queries compare some values with every event that they read. */
+    if (http_target(x).n > 32 * 1024) {
+        plain_path_refuse(x, 414,
+                          "the path and query may have at most 32 KiB here; split the request");
+        return false;
+    }
     for (unsigned i = 0; (name = http_param_name(x, i)).p; i++) {
         mem_auto char *word = mem_printf(" %.*s ", STR_ARGS(name));
         if (strstr(known, word) || strstr(always, word)) continue;

@@ -51,7 +51,7 @@ void log_endpoint_stream(const struct endpoints *e, struct http_exchange *x, str
 
 /* Returns whether all query parameters are known. If one is not, it responds with 400, because the client would
  * otherwise assume that the parameter had been applied. The parameters that clients add to every request are ignored.
- * `known` lists the names, each with a space before and after it. */
+ * `known` lists the names, each with a space before and after it. An overlong query gets 414. */
 bool params_are_known(struct http_exchange *x, const char *known);
 /* Returns a copy of a query parameter's value, or NULL if it is absent. The caller frees the result with mem_free. */
 char *params_text(struct http_exchange *x, const char *name);
