@@ -2,6 +2,8 @@
 
 #include "base/mem.h"
 
+#include <ctype.h>
+
 enum { NOT_UTF8 = 0x110000 };
 
 struct code_range {
@@ -130,4 +132,20 @@ void printable_put_word(struct str text, struct buf *out)
                 !code_is_in(code, blank_codes, COUNT_OF(blank_codes));
     }
     (plain ? printable_put : printable_put_quoted)(text, out);
+}
+
+void printable_put_argument(struct str word, struct buf *out)
+{
+    buf_auto struct buf printable = BUF_INIT;
+    bool plain = word.n > 0;
+    for (size_t i = 0; i < word.n; i++)
+        plain &= isalnum((unsigned char)word.p[i]) || (word.p[i] && strchr("./-_:@", word.p[i]));
+    printable_put(word, &printable);
+    if (!plain) buf_putc(out, '\'');
+    for (size_t i = 0; i < printable.len; i++)
+        if (printable.data[i] == '\'')
+            buf_puts(out, "'\\''");
+        else
+            buf_putc(out, printable.data[i]);
+    if (!plain) buf_putc(out, '\'');
 }

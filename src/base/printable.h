@@ -30,5 +30,7 @@ void printable_put_quoted(struct str text, struct buf *out);
 /* Appends one field of a space-separated line. The field is quoted and escaped if it contains a blank character, a
  * double quote, or a character that needs escaping. */
 void printable_put_word(struct str text, struct buf *out);
+/* Appends one word of a command, escaped as PRINTABLE_LINE and quoted for a shell if necessary. */
+void printable_put_argument(struct str word, struct buf *out);
 
 #endif

@@ -70,7 +70,8 @@ class LegacyBehavior(unittest.TestCase):
 
     def test_the_option_counts_only_for_a_cluster_without_the_label(self):
         self.start(masters=1)
-        self.assertIn(f"kubectl label namespace kube-system {LABEL}=disabled\n", self.cluster.up().stdout)
+        self.assertIn(f"kubectl --kubeconfig {self.cluster.kubeconfig} label namespace kube-system {LABEL}=disabled\n",
+                      self.cluster.up().stdout)
         self.assertNotIn(LABEL, self.restart("--legacy-behavior", "disabled"))
         self.wait_until(enabled=False)
         self.assertNotIn(LABEL, self.cluster.up().stdout)

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "proto/object/legacy_behavior.h"
 #include "proto/record/record.h"
 
@@ -94,7 +95,11 @@ void settings_call_note_legacy(const struct access_options *access)
     if (rc || (a.status != 200 && a.status != 404)) return;
     struct mp labels = mp_path(mp_read_buf(&a.packed), "metadata.labels");
     if (mp_get(labels, LEGACY_BEHAVIOR_LABEL).type != MP_END) return;
-    puts("Legacy behavior is on by default. To match today's Kubernetes:  kubectl label "
-         "namespace " LEGACY_BEHAVIOR_NAMESPACE " " LEGACY_BEHAVIOR_LABEL
-         "=" LEGACY_BEHAVIOR_DISABLED);
+    buf_auto struct buf kubeconfig = BUF_INIT;
+    printable_put_argument(str_of(access->kubeconfig), &kubeconfig);
+    printf("Legacy behavior is on by default. To match today's Kubernetes:  kubectl --kubeconfig "
+           "%s label "
+           "namespace " LEGACY_BEHAVIOR_NAMESPACE " " LEGACY_BEHAVIOR_LABEL
+           "=" LEGACY_BEHAVIOR_DISABLED "\n",
+           kubeconfig.data);
 }

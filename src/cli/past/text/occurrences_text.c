@@ -2,6 +2,7 @@
 
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/printable.h"
 #include "cli/past/text/changes_text.h"
 #include "cli/past/text/local_time.h"
 #include "cli/past/text/suggestions.h"
@@ -28,9 +29,9 @@ static void put_object_key(struct mp item, struct buf *key)
     buf_auto struct buf name = BUF_INIT;
     struct str ns = mp_str(mp_get(item, "namespace"));
     put_object_name(item, &name);
-    suggestions_put_word(buf_str(&name), key);
+    printable_put_argument(buf_str(&name), key);
     if (ns.n) buf_puts(key, " -n ");
-    if (ns.n) suggestions_put_word(ns, key);
+    if (ns.n) printable_put_argument(ns, key);
 }
 
 static void add_stretch(struct found_object *o, struct mp item)
@@ -127,7 +128,7 @@ static void put_field_option(struct str field, struct buf *options)
 {
     buf_auto struct buf option = BUF_INIT;
     buf_puts(&option, " --field ");
-    suggestions_put_word(field, &option);
+    printable_put_argument(field, &option);
     buf_putc(&option, ' ');
     if (options->len && strstr(options->data, option.data)) return;
     if (options->len) options->len--;

@@ -10,7 +10,5 @@
 void suggestions_set_cluster(const char *kubeconfig, const char *context);
 /* Appends the options that select that cluster, each after a space, or nothing if none is set. */
 void suggestions_put_cluster(struct buf *out);
-/* Appends the word, quoted for a shell if necessary. */
-void suggestions_put_word(struct str word, struct buf *out);
 
 #endif
