@@ -260,7 +260,7 @@
 
 - what: Pod and Service proxies
   group: deliberate
-  logship: Request bodies are [limited](limits.md#api-requests); links in compressed HTML are not rewritten
+  logship: Links in compressed HTML are not rewritten
   reason: Request memory is bounded
 
 - what: Node proxy

@@ -47,7 +47,7 @@ struct authentication_config {
     bool limits_anonymous;
     struct mp anonymous_conditions;
     /* The secret of the web UI's client, or NULL. It is not part of the file, but is set before the configuration is
-     * shared. It thus changes together with the issuers, and never reaches another provider than its own. */
+     * shared. Settings that change both the issuers and the secret thus take effect together. */
     const char *web_ui_client_secret;
 };
 
