@@ -63,7 +63,8 @@ static const struct option_row replay_rows[] = {
      .help = "MEANING=HEADER  the same for --node-list"},
     {.name = "time-unit",
      OPTION_IN(replay_asked.time_unit),
-     .help = "UNIT  unit of the numeric times in a CSV trace: h, m, s, ms, us or ns (default: s)"},
+     .help =
+         "UNIT  unit of the numeric times in a CSV trace: d, h, m, s, ms, us or ns (default: s)"},
     {.name = "since",
      OPTION_IN(replay_asked.since),
      .help = "REV  start the log's period at this revision or time, such as 1d or "
@@ -181,12 +182,13 @@ static int replay_parse_time_unit(const char *text, double *out_s, struct error 
     static const struct {
         const char *name;
         double seconds;
-    } units[] = {{"h", 3600}, {"m", 60}, {"s", 1}, {"ms", 1e-3}, {"us", 1e-6}, {"ns", 1e-9}};
+    } units[] = {{"d", 86400}, {"h", 3600},  {"m", 60},   {"s", 1},
+                 {"ms", 1e-3}, {"us", 1e-6}, {"ns", 1e-9}};
     for (size_t i = 0; text && i < COUNT_OF(units); i++)
         if (strcmp(text, units[i].name) == 0) *out_s = units[i].seconds;
     return !text || *out_s
                ? 0
-               : error_set(err, E_INVALID, "--time-unit %s: write h, m, s, ms, us or ns", text);
+               : error_set(err, E_INVALID, "--time-unit %s: write d, h, m, s, ms, us or ns", text);
 }
 
 /* --- reading the arrivals --- */

@@ -97,6 +97,11 @@ static int row_add_nodes(struct csv_reading *r, struct error *err)
     buf_auto struct buf model = BUF_INIT, labels = BUF_INIT, allocatable = BUF_INIT;
     double gpus = row_number(t, CSV_GPU, 0);
     struct str name = t->texts[CSV_NAME];
+    if (!t->texts[CSV_CPU].n && !t->texts[CSV_MEMORY].n && !t->texts[CSV_GPU].n)
+        return error_set(err, E_INVALID,
+                         "line %zu has no CPU, memory or GPU; fill them in, or remove it if it is "
+                         "a row of units",
+                         t->csv.line);
     if (gpus != floor(gpus)) return csv_table_refuse(t, CSV_GPU, "is not a whole number", err);
     if (name.n && map_put(&r->names, name.p, name.n, r))
         return csv_table_refuse(t, CSV_NAME, "is also the name of an earlier node; rename one",
@@ -264,12 +269,25 @@ int csv_arrivals_read_nodes(struct arrivals *a, const char *file, struct str tex
     return csv_read_rows(&r, file, text, CSV_NODES, options, err);
 }
 
+/* Spreadsheets store a date as a number of days since 1899. These bounds are the years 2000 and 2100. */
+static bool pods_have_serial_dates(const struct arrivals *a)
+{
+    for (size_t i = 0; i < a->pod_count; i++)
+        if (a->pods[i].created_s < 36526 || a->pods[i].created_s > 73051) return false;
+    return true;
+}
+
 int csv_arrivals_read_pods(struct arrivals *a, const char *file, struct str text,
                            const struct csv_options *options, struct error *err)
 {
     struct csv_reading r = {.arrivals = a};
     int rc = csv_read_rows(&r, file, text, CSV_PODS, options, err);
     if (rc) return rc;
+    if (!options->time_unit_s && pods_have_serial_dates(a))
+        arrivals_note(a,
+                      "%s: the times are read as seconds; if they are a spreadsheet's dates, give "
+                      "--time-unit d",
+                      file);
     pods_add_events(a);
     a->has_recorded_times = r.table.fields[CSV_SCHEDULED].meaning != NULL;
     if (!r.table.fields[CSV_CREATED].meaning)

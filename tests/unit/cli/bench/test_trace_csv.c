@@ -103,6 +103,26 @@ static void events_are_ordered_and_changes_are_noted(void **state)
     arrivals_free(a);
 }
 
+static void serial_dates_are_pointed_out(void **state)
+{
+    (void)state;
+    struct arrivals *a = read_pods("cpu,created\n1,46023.5\n1,46035.25\n", NULL, NULL);
+    assert_true(a->notes.len && strstr(a->notes.data, "--time-unit d"));
+    arrivals_free(a);
+}
+
+static void a_row_of_units_is_no_node(void **state)
+{
+    (void)state;
+    struct arrivals *a = arrivals_new();
+    struct error err = {0};
+    struct str text = STR("name,cpu,memory\n,-,-\nbig,64,1Ti\n");
+    assert_int_equal(csv_arrivals_read_nodes(a, "n.csv", text, &(struct csv_options){0}, &err),
+                     E_INVALID);
+    assert_non_null(strstr(err.text, "line 2 has no CPU, memory or GPU"));
+    arrivals_free(a);
+}
+
 static void nodes_are_counted_and_resized(void **state)
 {
     (void)state;
@@ -131,6 +151,8 @@ int main(void)
         cmocka_unit_test(the_same_pod_is_read_from_many_formats),
         cmocka_unit_test(a_refusal_names_the_place_and_the_fix),
         cmocka_unit_test(events_are_ordered_and_changes_are_noted),
+        cmocka_unit_test(serial_dates_are_pointed_out),
+        cmocka_unit_test(a_row_of_units_is_no_node),
         cmocka_unit_test(nodes_are_counted_and_resized),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
