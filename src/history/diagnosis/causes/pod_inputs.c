@@ -427,9 +427,10 @@ void compare_pods(struct analysis *a, struct pod_run good)
     for (size_t i = 0; i < a->verdict.count; i++)
         used |= a->verdict.suspects[i].evidence > EVIDENCE_WEAK;
     if (good.worked && !used && !a->verdict.explanation && s->pod->node)
-        a->verdict.explanation =
-            window_printf(w, "nothing that these pods %s has changed; look %soutside the cluster",
-                          a->verdict.count ? "are known to use" : "receive",
-                          good.pod->node != s->pod->node ? "at their node, or " : "");
+        a->verdict.explanation = window_printf(
+            w, "%s look %soutside the cluster",
+            a->verdict.count ? "the evidence against each suspect is weak; if none did it,"
+                             : "nothing that these pods receive has changed;",
+            good.pod->node != s->pod->node ? "at their node, or " : "");
     comparison_free(&p);
 }
