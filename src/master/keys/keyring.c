@@ -173,6 +173,8 @@ static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
     int rc = renewal_renew_master(k->options, &k->authority, renewed, err);
     if (!rc && kubeconfig)
         rc = renewal_renew_administrator(kubeconfig, &k->authority, &k->spare, &admin, err);
+    /* keyring_open must not start this thread, because the store forks a process while it opens. */
+    if (kubeconfig) spare_key_prepare(&k->spare);
     if (!rc && kubeconfig)
         rc = renewal_write_kubeconfig(kubeconfig, &k->authority, &admin, &k->places,
                                       (unsigned)k->core->members.self,

@@ -111,7 +111,6 @@ int renewal_renew_administrator(const char *kubeconfig, const struct authority *
         if (!rc) rc = key_list_save(admin, file, err);
         if (!rc) trace_info("core", "has made a new certificate for %s", kubeconfig);
     }
-    spare_key_prepare(spare);
     return rc;
 }
 
