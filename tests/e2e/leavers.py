@@ -216,8 +216,9 @@ class Leavers:
 
     def read(self, rnd, s, wanted):
         s.settimeout(0.001 + rnd.random() ** 5)
+        end = time.monotonic() + 3  # The pod's log trickles, and would take ten minutes for the largest amount.
         with contextlib.suppress(TimeoutError):
-            while wanted > 0:
+            while wanted > 0 and time.monotonic() < end:
                 got = s.recv(wanted)
                 wanted = wanted - len(got) if got else 0
 

@@ -87,7 +87,8 @@ class Leaving(unittest.TestCase):
         finally:
             leavers.stop()
             ordinary.stop()
-            print(f"{leavers.counts.total():,} requests on {len(leavers.counts)} of {len(leavers.routes)} routes")
+            print(f"{leavers.counts.total():,} requests on {len(leavers.counts)} of {len(leavers.routes)} routes",
+                  flush=True)
             if "LEAVE_SECONDS" in os.environ:
                 for (method, path), count in sorted(leavers.counts.items(), key=lambda route: route[0][1]):
                     print(f"{count:8,} {method:6} {path}")
