@@ -23,7 +23,7 @@ function(add_test_program target module)
   target_include_directories(${target} PRIVATE unit integration support)
   target_link_libraries(${target} PRIVATE module_${module} PkgConfig::CMOCKA)
   target_link_options(${target} PRIVATE -Wl,--wrap=_cmocka_run_group_tests)
-  target_compile_options(${target} PRIVATE -O0) # optimizing the tests takes longer than running them
+  target_compile_options(${target} PRIVATE -O0 "SHELL:-U _FORTIFY_SOURCE") # Optimizing takes longer than running.
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
   add_dependencies(unit_tests ${target})
 endfunction()

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* mem_free. Compiler caches make __FILE__ relative to the build folder, in which test programs lie one
+/* The caller frees the result. __FILE__ is relative to the build folder, in which test programs lie one
  * level down. */
 static inline char *source_tree(void)
 {
