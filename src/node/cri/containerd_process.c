@@ -136,7 +136,7 @@ void containerd_trim_log(const char *dir)
     struct buf buf_auto text = BUF_INIT;
     struct stat st;
     if (stat(log, &st) < 0 || st.st_size < LOG_MAX || path_read(log, &text, NULL) < 0) return;
-    if (path_write(old, buf_str(&text), 0600, NULL) == 0) (void)truncate(log, 0);
+    if (path_write(old, buf_str(&text), 0600, NULL) == 0) (void)!truncate(log, 0);
 }
 
 static int process_run(const struct containerd *c, const char *program, struct error *err)
