@@ -50,6 +50,17 @@ class Certificates(ClusterTest):
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("signer with system:masters group is not allowed", refused.stderr)
 
+    def test_nobody_gets_the_name_of_a_master(self):
+        self.ask("fake-master", "/O=devs/CN=logship-master-2")
+        self.cluster.kubectl("certificate", "approve", "fake-master")
+
+        def decided():
+            status = self.status("fake-master")
+            return status if "certificate" in status or len(status["conditions"]) > 1 else None
+        status = eventually(decided)
+        self.assertNotIn("certificate", status)
+        self.assertIn("reserved for masters", status["conditions"][1]["message"])
+
     def test_a_request_that_its_signer_does_not_allow_fails(self):
         self.ask("fake-node", "/O=devs/CN=system:node:x", "kubernetes.io/kube-apiserver-client-kubelet")
         self.cluster.kubectl("certificate", "approve", "fake-node")

@@ -19,6 +19,9 @@ static bool in_group(const struct csr_info *f, const char *group)
 
 static const char *client_objection(const struct csr_info *f)
 {
+    /* The Raft port knows a master by this name alone. */
+    if (str_starts(str_of(f->subject.common_name), "logship-master-"))
+        return "common names that begin with logship-master- are reserved for masters";
     return in_group(f, "system:masters") ? "the organization system:masters is not allowed" : NULL;
 }
 
