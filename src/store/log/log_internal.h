@@ -18,6 +18,9 @@ enum {
 };
 
 /* --- segment_env.c: opening LMDB environments and creating segments --- */
+/* If root reads the directory of another user, creates a missing lock file of the segment as that user. One that
+ * belonged to root, even for a moment, would keep a running master from opening the segment. */
+void segment_create_lock_file(const char *segment);
 int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out,
                      struct error *err);
 int segment_create(struct store *s, const struct record_base *base, const char *suffix,

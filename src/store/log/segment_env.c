@@ -4,8 +4,11 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/fsuid.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 int lmdb_code(int rc)
@@ -43,6 +46,23 @@ int lmdb_write_code(const char *dir, int rc)
     return rc == EIO && space_is_exhausted(dir) ? E_FULL : code;
 }
 
+void segment_create_lock_file(const char *segment)
+{
+    mem_auto char *path = mem_printf("%s-lock", segment);
+    const char *name = strrchr(path, '/') + 1;
+    mem_auto char *parent = mem_strndup(path, (size_t)(name - path));
+    struct stat st;
+    int dir = geteuid() == 0 ? open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (dir < 0) return;
+    if (!fstat(dir, &st) && st.st_uid != 0) {
+        setfsuid(st.st_uid); /* This affects only the calling thread. */
+        int fd = openat(dir, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+        setfsuid(0);
+        if (fd >= 0) close(fd);
+    }
+    close(dir);
+}
+
 int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out, struct error *err)
 {
     MDB_env *env = NULL;
@@ -50,6 +70,7 @@ int segment_env_open(const char *path, unsigned flags, size_t map, MDB_env **out
     if (rc) return error_set(err, E_IO, "cannot set up LMDB: %s", mdb_strerror(rc));
     mdb_env_set_mapsize(env, map);
     map_guard_attach(env);
+    if (!(flags & MDB_NOLOCK)) segment_create_lock_file(path);
     rc = mdb_env_open(env, path, MDB_NOSUBDIR | MDB_NORDAHEAD | MDB_NOTLS | flags, 0600);
     MDB_txn *txn = NULL;
     MDB_dbi dbi;

@@ -19,7 +19,8 @@ enum { LOCK_FILE_BYTES = 12 << 10 }; /* LMDB needs space for a header and 126 re
 static int segment_reserve_lock_file(const struct segment *seg, struct error *err)
 {
     mem_auto char *path = mem_printf("%s-lock", seg->path);
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    segment_create_lock_file(seg->path);
+    int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) return files_errno(err, "open", path);
     int rc = 0;
     if ((errno = posix_fallocate(fd, 0, LOCK_FILE_BYTES)))
