@@ -190,6 +190,7 @@ FOLDERS = {
         "sites",
         "core",
         "audit",
+        "broker",
         "nodes",
         "endpoints",
         "keys",
@@ -234,6 +235,7 @@ FOLDERS = {
         "machine",
         "machine/checks",
         "machine/reset",
+        "confinement",
         "sites",
         "ui",
         "fork",
@@ -290,7 +292,7 @@ FOLDERS = {
 PURE = ("proto/", "kube/", "history/versions/")
 # Functions that reach files, sockets, clocks or the environment: our own, libuv's and the C library's.
 INPUT_OUTPUT = re.compile(
-    r"(zone_)?files_.*|text_file_.*|trace_.*|uv_.*|(__)?("
+    r"(zone_)?files?_.*|text_file_.*|trace_.*|uv_.*|(__)?("
     r"[fp]?(open|read|write)(at|v|dir)?|[fl]?stat(at)?|access|mmap|v?[fd]?printf|f?puts|socket|connect|getaddrinfo|"
     r"time|clock_gettime|gettimeofday|localtime(_r)?|mktime|tzset|(u|nano)?sleep|getenv|fork|system|syscall"
     r")(64)?(_chk|_2)?")

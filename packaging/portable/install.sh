@@ -36,6 +36,13 @@ reload_systemd() {
   if [ -d /run/systemd/system ] && [ "$(id -u)" = 0 ]; then systemctl daemon-reload; fi
 }
 
+# The master's unit also starts without this user, but then under a user ID that systemd may give to another service.
+create_user() {
+  if [ -d /run/systemd/system ] && [ "$(id -u)" = 0 ] && command -v systemd-sysusers >/dev/null; then
+    systemd-sysusers "$prefix/lib/sysusers.d/logship.conf"
+  fi
+}
+
 remove() {
   [ -d "$prefix/lib/logship" ] || fail "no release is installed under $prefix; pass the PREFIX that you installed to"
   for unit in "$release"/systemd/*; do
@@ -67,6 +74,7 @@ install() {
     # Under SELinux, a renamed file keeps the label of the directory that it was created in.
     if command -v restorecon >/dev/null; then restorecon -R "$prefix/$entry"; fi
   done
+  create_user
   reload_systemd
   echo "Installed Logship ${version##*build } as $prefix/bin/logship."
 }

@@ -1,5 +1,7 @@
 #include "base/files.h"
 
+#include "base/broker_protocol.h"
+#include "base/file_calls.h"
 #include "base/mem.h"
 #include "base/str.h"
 
@@ -19,18 +21,23 @@ bool files_is_full(int number)
 int files_errno(struct error *err, const char *what, const char *path)
 {
     int number = errno;
-    int code = files_is_full(number)                                    ? E_FULL
-               : number == EACCES || number == EPERM || number == EROFS ? E_DENIED
-               : number == ENOENT                                       ? E_NOTFOUND
-                                                                        : E_IO;
+    bool is_denied =
+        number == EACCES || number == EPERM || number == EROFS || number == BROKER_REFUSED;
+    int code = files_is_full(number) ? E_FULL
+               : is_denied           ? E_DENIED
+               : number == ENOENT    ? E_NOTFOUND
+                                     : E_IO;
     char text[128];
-    return error_set(err, code, "cannot %s %s: %s", what, path,
-                     strerror_r(number, text, sizeof text));
+    const char *reason = file_calls_explain(number);
+    error_set(err, code, "cannot %s %s: %s", what, path,
+              reason ? reason : strerror_r(number, text, sizeof text));
+    errno = number;
+    return code;
 }
 
 int files_make_dir(const char *path, struct error *err)
 {
-    if (mkdir(path, 0700) == 0 || errno == EEXIST) return 0;
+    if (file_mkdir(path, 0700) == 0 || errno == EEXIST) return 0;
     return files_errno(err, "create directory", path);
 }
 
@@ -41,7 +48,7 @@ int files_make_dirs(const char *path, struct error *err)
         if (*p && *p != '/') continue;
         char kept = *p;
         *p = '\0';
-        if (mkdir(copy, 0755) != 0 && errno != EEXIST)
+        if (file_mkdir(copy, 0755) != 0 && errno != EEXIST)
             return files_errno(err, "create directory", copy);
         if (!kept) return 0;
         *p = kept;
@@ -50,17 +57,13 @@ int files_make_dirs(const char *path, struct error *err)
 
 int files_sync_dir(const char *path, struct error *err)
 {
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) return files_errno(err, "open", path);
-    int rc = fsync(fd) ? files_errno(err, "sync", path) : 0;
-    close(fd);
-    return rc;
+    return file_sync_dir(path) ? files_errno(err, "sync", path) : 0;
 }
 
 bool files_exists(const char *path)
 {
     struct stat st;
-    return stat(path, &st) == 0;
+    return file_stat(path, &st) == 0;
 }
 
 int files_write_at(int fd, const void *bytes, size_t n, uint64_t offset)
@@ -110,6 +113,10 @@ int files_create_locked(const char *path, unsigned mode)
 int files_replace(const char *path, const void *bytes, size_t n, unsigned mode, bool sync,
                   struct error *err)
 {
+    if (file_is_brokered(path))
+        return file_replace_brokered(path, (struct str){bytes, n}, mode, sync)
+                   ? files_errno(err, "write", path)
+                   : 0;
     mem_auto char *temporary = mem_printf("%s.tmp", path);
     int fd = files_create_locked(temporary, mode);
     if (fd < 0) return files_errno(err, "create", temporary);
@@ -130,7 +137,7 @@ int files_replace(const char *path, const void *bytes, size_t n, unsigned mode, 
 
 int files_read(const char *path, void *bytes, size_t n, size_t *out_n, struct error *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = file_open_to_read(path);
     if (fd < 0) return files_errno(err, "open", path);
     size_t have = 0;
     while (have < n) {
@@ -151,7 +158,7 @@ int files_read(const char *path, void *bytes, size_t n, size_t *out_n, struct er
 
 int files_read_all(const char *path, struct buf *out, struct error *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = file_open_to_read(path);
     if (fd < 0) return files_errno(err, "open", path);
     ssize_t n;
     do {
@@ -166,7 +173,7 @@ int files_read_all(const char *path, struct buf *out, struct error *err)
 
 int files_remove(const char *path, struct error *err)
 {
-    if (unlink(path) == 0 || errno == ENOENT) return 0;
+    if (file_unlink(path) == 0 || errno == ENOENT) return 0;
     return files_errno(err, "remove", path);
 }
 

@@ -1,10 +1,10 @@
 #include "base/text_file.h"
 
+#include "base/file_calls.h"
 #include "base/files.h"
 #include "base/mem.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -62,7 +62,7 @@ int text_file_read_bytes(const char *path, size_t max, struct buf *out, struct e
     enum { PIECE = 4096 };
     struct stat st;
     size_t begin = out->len;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = file_open_to_read(path);
     if (fd < 0) return files_errno(err, "open", path);
     bool fits = fstat(fd, &st) || !S_ISREG(st.st_mode) || (uint64_t)st.st_size <= max;
     ssize_t n = 1;

@@ -50,10 +50,17 @@ def this_build():
 
 
 def earlier_release(folder):
-    """Its program in today's package, with a lower version: its own packaging was the same for what tests do."""
+    """Its program and units in today's package, with a lower version and without the master's user."""
     tree, package = folder / "earlier", folder / "earlier.deb"
     run("dpkg-deb", "--raw-extract", this_build(), tree)
     shutil.copy(earlier_program(), tree / "usr/bin/logship")
+    commit = run(tree / "usr/bin/logship", "--version").split("commit ")[1][:8]
+    for name, source in (("usr/lib/systemd/system/logship-master.service", "logship-master.service.in"),
+                         ("usr/lib/systemd/system/logship-node.service", "logship-node.service.in"),
+                         ("DEBIAN/postinst", "debian/postinst")):
+        text = run("git", "-C", TOP, "show", f"{commit}:packaging/{source}")
+        (tree / name).write_text(text.replace("@CMAKE_INSTALL_FULL_BINDIR@", "/usr/bin"))
+    (tree / "usr/lib/sysusers.d/logship.conf").unlink()
     (tree / "DEBIAN/md5sums").unlink()
     run("sed", "-i", "s/^Version: .*/Version: 0.1.0/", tree / "DEBIAN/control")
     run("dpkg-deb", "-Znone", "--build", tree, package)

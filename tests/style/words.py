@@ -21,7 +21,7 @@ def names_and_comments(source: str) -> str:
     """Splits names into words. Leaves out strings, and the output and the tests that a comment quotes."""
     def keep_comment(found: re.Match[str]) -> str:
         return re.sub(r'"[^"]*"|test_\w+', blank, found[1]) if found[1] else ""
-    return COMMENT_OR_STRING.sub(keep_comment, source).replace("_", " ")
+    return COMMENT_OR_STRING.sub(keep_comment, source).replace("SCM_RIGHTS", "").replace("_", " ")
 
 
 def violations(path: str, content: str) -> Iterator[str]:

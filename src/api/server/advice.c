@@ -153,6 +153,8 @@ static const char *const texts[ADVICE_COUNT] = {
         "Make that file and its directory writable; the master tries again by itself",
     /* test_join.Mistakes.test_a_restore_needs_the_right_key_and_stopped_masters */
     [ADVICE_PUT_KEY_BACK] = "Put back your copy, or that of another master",
+    /* test_confinement.Installation.test_features_that_need_privileges */
+    [ADVICE_RESTART_BROKER] = "Run 'systemctl restart logship-master' on its machine",
     /* test_audit.Audit.test_a_changed_policy_is_used_without_a_restart */
     [ADVICE_CORRECT_FILE] = "Correct the file: it is read again within seconds",
     /* test_logins.Logins.test_an_outage_of_the_provider */

@@ -2,6 +2,7 @@
 
 #include "base/files.h"
 #include "base/mem.h"
+#include "cli/master/received_args.h"
 #include "history/archive/key_bundle.h"
 #include "master/backups/bundled_seal_keys.h"
 
@@ -59,8 +60,7 @@ int restored_keys_install(struct mp bundles, const struct restored_keys *where,
         option_list_add(options, f->option);
         option_list_add(options, istr_of(path));
     }
-    for (struct mp_iter it = mp_items(mp_get(newest, "options")); mp_iter_next(&it);)
-        option_list_add(options, istr_get(mp_str(it.value)));
+    received_args_add(mp_get(newest, "options"), options);
     return rc;
 }
 

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "cli/machine/master_setup.h"
+#include "cli/master/received_args.h"
 
 #include <stdio.h>
 
@@ -67,10 +68,8 @@ void join_take_options(struct machine *m, struct mp answer, bool is_new)
     /* The response includes --peer options if this master replaces one in a cluster that still uses its original list
      * of masters. */
     bool has_peers = false;
-    for (struct mp_iter it = mp_items(mp_get(answer, "options")); is_new && mp_iter_next(&it);) {
-        option_list_add(&words, istr_get(mp_str(it.value)));
-        has_peers = has_peers || mp_is(it.value, "--peer");
-    }
+    if (is_new) received_args_add(mp_get(answer, "options"), &words);
+    for (size_t i = 0; i < words.count; i++) has_peers |= strcmp(words.items[i], "--peer") == 0;
     options_file_merge(&m->master.options, &words);
     if (is_new && !has_peers) options_file_set(&m->master.options, "--join", NULL);
     options_file_merge(&m->master.options, &m->master_words);

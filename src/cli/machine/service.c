@@ -109,8 +109,8 @@ static int background_start(const struct machine *m, const struct service *s, st
     /* Without a PID file, no later command could find the process. */
     if (rc) kill(pid, SIGKILL);
     if (!rc)
-        printf("  the %s runs without systemd, so nothing starts it again; its log: %s\n", s->verb,
-               data_file(m, s, "log"));
+        printf("  the %s runs without systemd, so nothing restarts or confines it; its log: %s\n",
+               s->verb, data_file(m, s, "log"));
     return rc;
 }
 

@@ -118,15 +118,28 @@ static int read_option_file(struct master_options *o, enum setting which, struct
 }
 
 /* A relative path in an option refers to the working directory, but one in a setting to the data directory. */
-static int read_log_path(struct settings *s, const char *path, struct error *err)
+static istr full_log_path(const char *path)
 {
     mem_auto char *directory = getcwd(NULL, 0);
-    bool is_relative = *path != '/' && strcmp(path, "-") != 0;
-    if (!*path || (is_relative && !directory))
-        return error_set(err, E_INVALID, "--audit-log-path: cannot open '%s'", path);
-    mem_auto char *full =
-        is_relative ? mem_printf("%s/%s", directory[1] ? directory : "", path) : mem_strdup(path);
+    if (*path == '/' || strcmp(path, "-") == 0) return istr_of(path);
+    if (!*path || !directory) return NULL;
+    mem_auto char *full = mem_printf("%s/%s", directory[1] ? directory : "", path);
+    return istr_of(full);
+}
+
+static int read_log_path(struct settings *s, const char *path, struct error *err)
+{
+    istr full = full_log_path(path);
+    if (!full) return error_set(err, E_INVALID, "--audit-log-path: cannot open '%s'", path);
     return parse_option(s, SETTING_AUDIT_LOG_PATH, full, err);
+}
+
+const char *setting_args_file(enum setting which)
+{
+    istr text = given_text(which);
+    if (text && which == SETTING_AUDIT_LOG_PATH)
+        return strcmp(text, "-") == 0 ? NULL : full_log_path(text);
+    return setting_rows[which].traits & SETTING_IS_FILE ? text : NULL;
 }
 
 static int read_option(struct master_options *o, enum setting which, const char *text,

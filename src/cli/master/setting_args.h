@@ -3,6 +3,7 @@
 #define LOGSHIP_CLI_MASTER_SETTING_ARGS_H
 
 #include "cli/options/options.h"
+#include "master/settings/settings.h"
 
 struct master_options;
 
@@ -16,5 +17,7 @@ bool setting_args_check(const char *verb, const char *(*value)(const void *ctx, 
                         const void *ctx);
 /* Appends the options that a joining master inherits, as they were given. */
 void setting_args_put_shared(struct arg_list *out);
+/* Returns the path that the option of a setting names, or NULL if it names none. It does not open the file. */
+const char *setting_args_file(enum setting which);
 
 #endif

@@ -139,7 +139,7 @@ static int archive_check_owner(struct archive *a, const char *cluster, struct er
 
 int archive_probe(struct archive *a, const char *cluster, struct error *err)
 {
-    mem_auto char *name = mem_printf("logship-probe-%08x", randombytes_random());
+    mem_auto char *name = mem_printf(ARCHIVE_PROBE_PREFIX "%08x", randombytes_random());
     buf_auto struct buf read = BUF_INIT;
     int rc = archive_check_owner(a, cluster, err);
     if (!rc) rc = location_put(a->location, name, str_of(name), err);

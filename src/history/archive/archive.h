@@ -20,6 +20,9 @@
 
 #include <stdatomic.h>
 
+/* archive_probe stores a file whose name begins so, and which holds that name. */
+#define ARCHIVE_PROBE_PREFIX "logship-probe-"
+
 struct known_parts;
 
 struct archive {

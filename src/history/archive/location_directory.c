@@ -1,22 +1,19 @@
 #include "history/archive/location_directory.h"
 
+#include "base/broker_protocol.h"
 #include "base/digest.h"
+#include "base/file_calls.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "history/archive/location.h"
 #include "store/store.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
-#include <unistd.h>
 
 static int directory_check_root(const char *root, struct error *err)
 {
-    DIR *d = opendir(root);
-    if (d) return closedir(d), 0;
+    if (!file_list(root, NULL, NULL)) return 0;
     if (errno == ENOENT)
         return error_set(err, E_IO, "the directory %s does not exist: mount or create it", root);
     files_errno(err, "open", root);
@@ -26,11 +23,10 @@ static int directory_check_root(const char *root, struct error *err)
 /* The directory may share its disk with a master, which stops creating objects when space is low. */
 static int directory_check_space(const char *root, size_t bytes, struct error *err)
 {
-    struct statvfs disk;
-    if (statvfs(root, &disk) || !disk.f_blocks) return 0;
-    uint64_t free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    uint64_t free_bytes, total_bytes;
+    if (file_space(root, &free_bytes, &total_bytes) || !total_bytes) return 0;
     uint64_t left = free_bytes > bytes ? free_bytes - bytes : 0;
-    if (!store_space_is_low(left, (uint64_t)disk.f_blocks * disk.f_frsize)) return 0;
+    if (!store_space_is_low(left, total_bytes)) return 0;
     return error_set(err, E_FULL, "the disk of %s is nearly full", root);
 }
 
@@ -63,7 +59,8 @@ int directory_get(const char *root, const char *name, struct buf *out, struct er
     int rc = text_file_read_bytes(path, LOCATION_FILE_MAX, out, err);
     if (rc == E_TOOBIG) return error_wrap(err, E_CORRUPT, "this is no file of a backup");
     if (rc == E_NOTFOUND) return directory_check_root(root, err) ? E_IO : rc;
-    if (!rc) return 0;
+    /* A call that got no reply says nothing about the file. */
+    if (!rc || (rc == E_IO && errno == BROKER_UNREACHABLE)) return rc;
     return directory_check_root(root, err)
                ? E_IO
                : error_wrap(err, E_UNREADABLE, "the file is unreadable");
@@ -73,10 +70,10 @@ int directory_get(const char *root, const char *name, struct buf *out, struct er
 int directory_remove(const char *root, const char *name, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/%s", root, name);
-    int rc = rmdir(path) ? files_remove(path, err) : 0;
+    int rc = file_rmdir(path) ? files_remove(path, err) : 0;
     for (char *slash; !rc && (slash = strrchr(path + strlen(root) + 1, '/'));) {
         *slash = '\0';
-        if (rmdir(path)) break;
+        if (file_rmdir(path)) break;
     }
     return rc;
 }
@@ -85,39 +82,49 @@ static int directory_explain_list(const char *root, const char *folder, const ch
                                   struct error *err)
 {
     int rc = files_errno(err, "list", path);
-    if (!*folder) return rc;
+    if (!*folder || errno == BROKER_UNREACHABLE) return rc;
     return directory_check_root(root, err)
                ? E_IO
                : error_wrap(err, E_UNREADABLE, "the folder is unreadable");
+}
+
+struct directory_listing {
+    void (*each)(void *ctx, struct str name);
+    void *ctx;
+};
+
+static void directory_list_visible(void *ctx, const char *name)
+{
+    const struct directory_listing *l = ctx;
+    if (*name != '.') l->each(l->ctx, str_of(name));
 }
 
 int directory_list(const char *root, const char *folder, void (*each)(void *ctx, struct str name),
                    void *ctx, struct error *err)
 {
     mem_auto char *path = mem_printf("%s/%s", root, folder);
-    DIR *d = opendir(path);
-    if (!d && errno == ENOENT) return directory_check_root(root, err);
-    if (!d) return directory_explain_list(root, folder, path, err);
-    const struct dirent *entry;
-    while (errno = 0, entry = readdir(d))
-        if (entry->d_name[0] != '.') each(ctx, str_of(entry->d_name));
-    int rc = errno ? directory_explain_list(root, folder, path, err) : 0;
-    closedir(d);
-    return rc;
+    if (!file_list(path, directory_list_visible, &(struct directory_listing){each, ctx})) return 0;
+    return errno == ENOENT ? directory_check_root(root, err)
+                           : directory_explain_list(root, folder, path, err);
 }
 
 struct directory_stamping {
     const char *root, *folder;
     void (*each)(void *ctx, struct str name, uint64_t stamp);
     void *ctx;
+    int rc;
+    struct error *err;
 };
 
 static void directory_stamp(void *ctx, struct str name)
 {
-    const struct directory_stamping *s = ctx;
+    struct directory_stamping *s = ctx;
     mem_auto char *path = mem_printf("%s/%s/%.*s", s->root, s->folder, STR_ARGS(name));
     struct stat st = {0};
-    if (stat(path, &st) && errno == ENOENT) return;
+    if (file_stat(path, &st) && (errno == ENOENT || errno == BROKER_UNREACHABLE)) {
+        if (errno != ENOENT) s->rc = files_errno(s->err, "look at", path);
+        return;
+    }
     const int64_t values[] = {st.st_size, st.st_mtim.tv_sec, st.st_mtim.tv_nsec, st.st_mode};
     s->each(s->ctx, name, digest_of(values, sizeof values).lane[0]);
 }
@@ -126,6 +133,8 @@ int directory_list_stamps(const char *root, const char *folder,
                           void (*each)(void *ctx, struct str name, uint64_t stamp), void *ctx,
                           struct error *err)
 {
-    struct directory_stamping s = {.root = root, .folder = folder, .each = each, .ctx = ctx};
-    return directory_list(root, folder, directory_stamp, &s, err);
+    struct directory_stamping s = {
+        .root = root, .folder = folder, .each = each, .ctx = ctx, .err = err};
+    int rc = directory_list(root, folder, directory_stamp, &s, err);
+    return rc ? rc : s.rc;
 }

@@ -41,7 +41,8 @@ static int request_send(const union netlink_request *r, mnl_cb_t read, void *dat
 static int kernel_refusal(const struct floating_ip *f, int number, struct error *err)
 {
     if (number == EPERM)
-        return error_set(err, E_DENIED, "changing the addresses of %s needs root", f->interface);
+        return error_set(err, E_DENIED, "changing the addresses of %s needs CAP_NET_ADMIN",
+                         f->interface);
     return error_set(err, E_IO, "%s: %s", f->interface, strerror(number));
 }
 

@@ -1,5 +1,6 @@
 #include "master/audit/audit_path.h"
 
+#include "base/file_calls.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "master/settings/settings_options.h"
@@ -30,18 +31,29 @@ static int check_log_place(const char *path, const char *data_dir, struct error 
     return error_set(err, E_DENIED, "%s is among the master's own data", path);
 }
 
-static int check_log_content(const char *path, struct error *err)
+bool audit_path_holds_events(int fd)
 {
     static const char event[] = "{\"kind\":\"Event\"";
     char start[sizeof event - 1];
-    struct stat st;
-    if (!lstat(path, &st) && !S_ISREG(st.st_mode))
-        return error_set(err, E_DENIED, "%s is not a regular file", path);
-    int fd = open(path, O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
-    if (fd < 0) return files_errno(err, "open", path);
     ssize_t n = pread(fd, start, sizeof start, 0);
+    return n >= 0 && memcmp(start, event, (size_t)n) == 0;
+}
+
+/* The file broker makes the same checks for the files that it opens. */
+static int check_log_content(const char *path, struct error *err)
+{
+    struct stat st;
+    bool is_brokered = file_is_brokered(path);
+    if (!is_brokered && !lstat(path, &st) && !S_ISREG(st.st_mode))
+        return error_set(err, E_DENIED, "%s is not a regular file", path);
+    int fd =
+        is_brokered
+            ? file_open_to_append(path)
+            : open(path, O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+    if (fd < 0) return files_errno(err, "open", path);
+    bool is_log = audit_path_holds_events(fd);
     close(fd);
-    if (n >= 0 && memcmp(start, event, (size_t)n) == 0) return 0;
+    if (is_log) return 0;
     return error_set(err, E_DENIED, "%s exists and is not an audit log", path);
 }
 

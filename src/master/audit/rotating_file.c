@@ -1,14 +1,14 @@
 #include "master/audit/rotating_file.h"
 
 #include "base/clock.h"
+#include "base/file_calls.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "base/trace.h"
 #include "proto/scalar/timefmt.h"
 
-#include <dirent.h>
+#include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -45,7 +45,21 @@ static struct str stamp_of(const struct names *n, struct str file)
         memcmp(file.p, n->stem.p, n->stem.n) != 0 ||
         memcmp(file.p + before + STAMP_LENGTH, n->extension.p, n->extension.n) != 0)
         return (struct str){0};
+    for (size_t i = 0; i < STAMP_LENGTH; i++) {
+        unsigned char c = (unsigned char)file.p[before + i];
+        if (isdigit((unsigned char)STAMP[i]) ? !isdigit(c) : c != (unsigned char)STAMP[i])
+            return (struct str){0};
+    }
     return (struct str){file.p + before, STAMP_LENGTH};
+}
+
+bool rotating_file_is_rotation(const char *path, const char *other)
+{
+    struct names n = names_of(path);
+    bool is_rotation =
+        str_starts(str_of(other), n.dir) && stamp_of(&n, str_of(other + strlen(n.dir))).p;
+    mem_free(n.dir);
+    return is_rotation;
 }
 
 static int64_t stamp_time_s(struct str stamp)
@@ -62,19 +76,27 @@ static int by_name(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
+struct rotated_files {
+    const struct names *of;
+    char **files;
+    size_t count, cap;
+};
+
+static void add_if_rotated(void *ctx, const char *name)
+{
+    struct rotated_files *r = ctx;
+    if (!stamp_of(r->of, str_of(name)).p) return;
+    mem_grow(r->files, r->count, r->cap, 16);
+    r->files[r->count++] = mem_strdup(name);
+}
+
 /* Deletes the rotated files that exceed the count or age limit. Sorting them by name also sorts them by time. */
 static void remove_old(const struct rotating_file *f, const struct names *n)
 {
-    size_t count = 0, cap = 0;
-    char **files = NULL;
-    DIR *dir = opendir(n->dir);
-    if (!dir) return;
-    for (const struct dirent *e; (e = readdir(dir));) {
-        if (!stamp_of(n, str_of(e->d_name)).p) continue;
-        mem_grow(files, count, cap, 16);
-        files[count++] = mem_strdup(e->d_name);
-    }
-    closedir(dir);
+    struct rotated_files found = {.of = n};
+    file_list(n->dir, add_if_rotated, &found);
+    char **files = found.files;
+    const size_t count = found.count;
     if (count) qsort(files, count, sizeof *files, by_name);
     for (size_t i = 0; i < count; i++) {
         int64_t made_s = stamp_time_s(stamp_of(n, str_of(files[i])));
@@ -82,7 +104,7 @@ static void remove_old(const struct rotating_file *f, const struct names *n)
         bool too_old =
             f->days_max && made_s && made_s + (int64_t)f->days_max * DAY_S < clock_wall_s();
         mem_auto char *path = mem_printf("%s%s", n->dir, files[i]);
-        if (too_many || too_old) unlink(path);
+        if (too_many || too_old) file_unlink(path);
         mem_free(files[i]);
     }
     mem_free(files);
@@ -105,20 +127,17 @@ static char *backup_path(struct rotating_file *f, const struct names *n)
 
 /* --- the current file --- */
 
-static int open_file(const char *path)
-{
-    return open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-}
-
 /* If rotation fails, writing continues in the old file, and rotation is retried once it has grown by another
  * size_max. */
 static void rotate(struct rotating_file *f)
 {
     struct names n = names_of(f->path);
     mem_auto char *backup = backup_path(f, &n);
-    int fd = rename(f->path, backup) ? -1 : open_file(f->path);
+    int fd = file_rotate(f->path, backup) ? -1 : file_open_to_append(f->path);
     if (fd < 0) {
-        trace_warn("audit", "%s cannot be renamed, and goes on: %s", f->path, strerror(errno));
+        struct error why;
+        files_errno(&why, "rotate", f->path);
+        trace_warn("audit", "%s; still writing to it", why.text);
         if (!files_exists(f->path)) (void)!rename(backup, f->path);
     } else {
         close(f->fd);
@@ -148,7 +167,7 @@ static off_t last_line_start(int fd, off_t size)
 static int end_last_line(struct rotating_file *f, struct error *err)
 {
     char first = 0;
-    int fd = open(f->path, O_RDONLY | O_CLOEXEC);
+    int fd = file_open_to_read(f->path);
     if (fd < 0) return 0;
     off_t start = last_line_start(fd, (off_t)f->size);
     bool cut = (uint64_t)start < f->size && pread(fd, &first, 1, start) == 1;
@@ -169,7 +188,7 @@ int rotating_file_open(struct rotating_file *f, struct error *err)
     if (strcmp(f->path, "-") == 0) return 0;
     struct names n = names_of(f->path);
     int rc = files_make_dirs(n.dir, err);
-    if (!rc) f->fd = open_file(f->path);
+    if (!rc) f->fd = file_open_to_append(f->path);
     if (!rc && f->fd < 0) rc = files_errno(err, "open", f->path);
     if (!rc) remove_old(f, &n);
     mem_free(n.dir);

@@ -26,5 +26,7 @@ int rotating_file_open(struct rotating_file *f, struct error *err);
  * the rest. */
 int rotating_file_write(struct rotating_file *f, struct str lines, size_t *at, struct error *err);
 void rotating_file_close(struct rotating_file *f);
+/* Returns whether `other` is a path to which the file at `path` could be rotated. */
+bool rotating_file_is_rotation(const char *path, const char *other);
 
 #endif

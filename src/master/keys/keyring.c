@@ -1,6 +1,8 @@
 #include "master/keys/keyring.h"
 
 #include "api/server/advice.h"
+#include "base/broker_protocol.h"
+#include "base/file_calls.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "master/keys/renewal.h"
@@ -157,10 +159,16 @@ static void keyring_check_files(struct keyring *k)
     k->files_due_ms = core_now_ms(k->core) + FILES_LOOK_MS;
     const char *const files[] = {o->seal_key_file, o->account_key_file, o->ca_key_file, o->ca_file};
     for (size_t i = 0; i < COUNT_OF(files); i++) {
-        if (!files[i] || files_exists(files[i])) continue;
-        health_problem_set(&k->core->health_problems, HEALTH_KEY_FILES, HEALTH_NOTICE,
-                           ADVICE(ADVICE_PUT_KEY_BACK),
-                           "%s is missing, so it could not start again", files[i]);
+        if (!files[i] || !file_stat(files[i], &(struct stat){0})) continue;
+        if (errno == BROKER_UNREACHABLE)
+            health_problem_set(&k->core->health_problems, HEALTH_KEY_FILES, HEALTH_NOTICE,
+                               ADVICE(ADVICE_RESTART_BROKER),
+                               "its file broker does not respond, so it cannot use the files "
+                               "outside its data directory");
+        else
+            health_problem_set(&k->core->health_problems, HEALTH_KEY_FILES, HEALTH_NOTICE,
+                               ADVICE(ADVICE_PUT_KEY_BACK),
+                               "%s is missing, so it could not start again", files[i]);
         return;
     }
     health_problem_clear(&k->core->health_problems, HEALTH_KEY_FILES);

@@ -1,5 +1,6 @@
 #include "master/nodes/node_tokens.h"
 
+#include "base/file_calls.h"
 #include "base/mem.h"
 #include "base/text_file.h"
 #include "base/trace.h"
@@ -21,7 +22,7 @@ static int tokens_read(struct node_tokens *t, struct error *err)
 {
     struct stat st;
     buf_clear(&t->text);
-    if (stat(t->file, &st) == 0) {
+    if (file_stat(t->file, &st) == 0) {
         t->changed = st.st_mtim;
         t->size = st.st_size;
     }
@@ -35,7 +36,7 @@ static int tokens_read(struct node_tokens *t, struct error *err)
 static void tokens_refresh(struct node_tokens *t)
 {
     struct stat st;
-    bool there = stat(t->file, &st) == 0;
+    bool there = file_stat(t->file, &st) == 0;
     if (there && st.st_size == t->size && st.st_mtim.tv_sec == t->changed.tv_sec &&
         st.st_mtim.tv_nsec == t->changed.tv_nsec) {
         return;

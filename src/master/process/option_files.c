@@ -2,6 +2,7 @@
 
 #include "api/auth/oidc/oidc_shared.h"
 #include "api/server/advice.h"
+#include "base/file_calls.h"
 #include "base/text_file.h"
 #include "base/trace.h"
 
@@ -30,7 +31,7 @@ static bool reload_option_file(struct master_options *o, enum setting which, str
     const char *path = o->setting_files[which];
     struct stat st;
     /* Reading a pipe a second time would block forever. */
-    if (!path || (stat(path, &st) == 0 && S_ISFIFO(st.st_mode))) return false;
+    if (!path || (file_stat(path, &st) == 0 && S_ISFIFO(st.st_mode))) return false;
     int rc = text_file_read(path, &text, wrong);
     if (!rc && o->spelled.of[which] && str_is(buf_str(&text), o->spelled.of[which])) return false;
     settings_set(&o->spelled, which, rc ? NULL : text.data);

@@ -1,5 +1,6 @@
 #include "net/tls/pem.h"
 
+#include "base/file_calls.h"
 #include "base/files.h"
 #include "base/text_file.h"
 #include "net/tls/pki.h"
@@ -33,7 +34,7 @@ int pem_file_open(struct pem_file *f, const char *path, struct error *err)
     size_t length = text.len;
     text_decode(&text);
     /* OpenSSL can read the original file. */
-    if (text.len == length && !is_read_once(path)) return 0;
+    if (text.len == length && !file_is_brokered(path) && !is_read_once(path)) return 0;
     int fd = memfd_create("pem", MFD_CLOEXEC);
     if (fd < 0) return 0;
     if (files_write_at(fd, text.data, text.len, 0)) {

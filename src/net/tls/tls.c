@@ -1,6 +1,7 @@
 /* Loads and reloads TLS configurations, and creates TLS sessions from them. */
 #include "net/tls/tls_internal.h"
 
+#include "base/file_calls.h"
 #include "base/files.h"
 #include "base/mem.h"
 #include "net/tls/pem.h"
@@ -53,7 +54,8 @@ int tls_file_error(struct error *err, const char *path, const char *wanted)
         (ERR_GET_LIB(code) == ERR_LIB_OSSL_DECODER && ERR_GET_REASON(code) == ERR_R_UNSUPPORTED) ||
         (ERR_GET_LIB(code) == ERR_LIB_X509 &&
          ERR_GET_REASON(code) == X509_R_NO_CERTIFICATE_OR_CRL_FOUND);
-    if (access(path, R_OK) != 0) {
+    struct stat st;
+    if (file_is_brokered(path) ? file_stat(path, &st) : access(path, R_OK)) {
         int rc = files_errno(err, "open", path);
         ERR_clear_error();
         return rc;
@@ -179,7 +181,7 @@ static bool tls_files_look(struct tls_file files[TLS_FILES])
     for (unsigned i = 0; i < TLS_FILES; i++) {
         struct tls_file *f = &files[i];
         struct stat st;
-        if (!f->path || stat(f->path, &st) != 0 || !S_ISREG(st.st_mode)) continue;
+        if (!f->path || file_stat(f->path, &st) != 0 || !S_ISREG(st.st_mode)) continue;
         changed = changed || f->inode != st.st_ino || f->changed.tv_sec != st.st_ctim.tv_sec ||
                   f->changed.tv_nsec != st.st_ctim.tv_nsec;
         f->inode = st.st_ino;

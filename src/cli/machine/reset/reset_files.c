@@ -44,7 +44,7 @@ static const char *const master_dir_names[] = {"m+([0-9])?(.before-+([0-9]))", "
 static const char *const master_names[] = {"log",
                                            "keyframes",
                                            "past-index",
-                                           "backup-check-+([0-9]).partial",
+                                           "backup-check-@(??????|+([0-9]).partial)",
                                            "ballast",
                                            "slots",
                                            "committed",
@@ -86,6 +86,11 @@ static bool name_is_among(const char *const *patterns, const char *name)
 {
     while (*patterns && !name_matches(*patterns, name)) patterns++;
     return *patterns != NULL;
+}
+
+bool reset_files_is_masters(const char *name)
+{
+    return name_is_among(master_names, name);
 }
 
 static bool has_any_file(const char *dir, const char *const *names)

@@ -23,5 +23,7 @@ void reset_files_free(struct reset_files *f);
 int reset_files_delete(struct reset_files *f, struct error *err);
 /* Returns the directory in which the options place the data of the master or the node, or NULL if they name none. */
 const char *reset_files_data_dir(const struct machine *m);
+/* Returns whether a master creates an entry with this name in its data directory. */
+bool reset_files_is_masters(const char *name);
 
 #endif

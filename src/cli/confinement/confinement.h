@@ -1,0 +1,22 @@
+/* Lets a master run as an unprivileged user in the sandbox of logship-master.service, wherever its options put its
+ * files. docs/operations/confinement.md describes the result. */
+#ifndef LOGSHIP_CLI_CONFINEMENT_CONFINEMENT_H
+#define LOGSHIP_CLI_CONFINEMENT_CONFINEMENT_H
+
+#include "base/error.h"
+#include "master/master.h"
+
+/* The unit sets this variable to the directory that holds the broker's socket and its grants. */
+#define CONFINEMENT_VARIABLE "LOGSHIP_FILE_BROKER"
+#define CONFINEMENT_SOCKET   "socket"
+#define CONFINEMENT_GRANTS   "grants"
+
+/* Runs as root before each start of the master. It gives the data directory to the master's user, makes it visible in
+ * the sandbox, and starts the file broker for the other files. */
+int confinement_prepare(const struct master_options *o, struct error *err);
+/* Runs the file broker on the socket that systemd has passed. Returns only if that fails. */
+int confinement_run_broker(struct error *err);
+/* Makes the master use the file broker, if its unit has one. Call it before the master opens any file. */
+int confinement_enter(const struct master_options *o, struct error *err);
+
+#endif

@@ -1,0 +1,259 @@
+"""A master under systemd is not root, and still does all that it did as root (docs/operations/confinement.md)."""
+import base64
+import json
+import pathlib
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import unittest
+
+import hosts
+import packages
+import systemd_hosts
+from advice import TEXTS
+from cluster import eventually
+from machines import make_keys
+from test_machines import KUBECONFIG
+
+CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
+POLICY = """apiVersion: audit.k8s.io/v1
+kind: Policy
+rules: [{level: Request, resources: [{resources: [configmaps]}]}]
+"""
+NET_BIND_SERVICE, NET_ADMIN, NET_RAW, DAC_OVERRIDE = (1 << number for number in (10, 12, 13, 1))
+
+
+@unittest.skipIf(systemd_hosts.missing(), systemd_hosts.missing())
+class OneHost(unittest.TestCase):
+    def setUp(self):
+        self.network = systemd_hosts.Network(1)
+        self.addCleanup(self.network.close)
+        self.host, = self.network.all
+        self.sh("mount -t tmpfs -o mode=755 none /srv; mount -t tmpfs -o mode=755 none /home")
+        self.addCleanup(self.show_log)
+
+    def show_log(self):
+        print(self.host.run("tail", "-n", "30", "/var/lib/logship/master.log", check=False).stdout)
+
+    def sh(self, script):
+        return self.host.run("sh", "-ec", f"umask 077; {script}").stdout.strip()
+
+    def file(self, path):
+        return pathlib.Path(f"/proc/{self.host.pid}/root{path}")
+
+    def logship(self, *args, **options):
+        return self.host.run("logship", *args, "--kubeconfig", "/etc/logship/admin.conf", **options)
+
+    def pid_of(self, unit):
+        return self.sh(f"systemctl show --value --property=MainPID {unit}")
+
+    def status_of(self, unit):
+        lines = self.file(f"/proc/{self.pid_of(unit)}/status").read_text().splitlines()
+        return {name: value.split() for name, _, value in (line.partition(":") for line in lines)}
+
+    def create(self, name, size=0):
+        body = {"metadata": {"name": name}, "data": {"text": "x" * size}}
+        self.assertEqual(self.host.call("POST", CONFIGMAPS, body)[0], 201)
+
+    def restart(self):
+        self.sh("systemctl restart logship-master")
+        eventually(lambda: self.host.get(CONFIGMAPS))
+
+    def concerns(self):
+        concerns = json.loads(self.logship("status", "-o", "json", check=False).stdout)["concerns"]
+        return [text for text in concerns if not re.search("of the disk with its data is free|no node", text)]
+
+    def assert_confined(self):
+        status = self.status_of("logship-master")
+        self.assertNotIn("0", status["Uid"] + status["Gid"] + status["Groups"])
+        for capabilities in "CapEff", "CapBnd":
+            self.assertEqual(int(status[capabilities][0], 16), NET_BIND_SERVICE | NET_ADMIN | NET_RAW)
+        self.assertEqual((status["NoNewPrivs"], status["Seccomp"]), (["1"], ["2"]))
+        self.assertEqual(int(self.status_of("logship-file-broker")["CapEff"][0], 16), DAC_OVERRIDE)
+        rating = re.search(r"logship-master.service: (\d+\.\d)", self.sh(
+            "systemd-analyze security --offline=true logship-master.service"))
+        self.assertLessEqual(float(rating[1]), 2.5)
+
+    def as_master(self, script):
+        """Runs a shell with the master's user and its view of the file system."""
+        user = self.status_of("logship-master")["Uid"][0]
+        return self.host.run("nsenter", "--mount", "--target", self.pid_of("logship-master"), "--setuid", user,
+                             "--setgid", user, "sh", "-c", script, check=False)
+
+    def schedule_backups(self, location):
+        self.sh(f"mkdir -p {location}; echo correct-horse-battery >/srv/passphrase")
+        self.logship("backup", "schedule", "--to", location, "--passphrase-file", "/srv/passphrase")
+
+    def assert_backups_work(self, location):
+        def complete():
+            return set(self.sh(f"ls {location}/*/verified").split())
+        before = eventually(complete)
+        self.logship("backup", "now")
+        eventually(lambda: complete() - before)
+        self.host.run("logship", "backup", "verify", "--from", location, "--passphrase-file", "/srv/passphrase")
+
+
+class Installation(OneHost):
+    def setUp(self):
+        super().setUp()
+        self.host.install(packages.this_build())
+
+    def apply_settings(self, log_path):
+        self.file("/srv/policy.yaml").write_text(POLICY)
+        self.file("/srv/settings.yaml").write_text(json.dumps({
+            "audit-policy-file": "policy.yaml", "audit-log-path": log_path, "audit-log-maxsize": 1,
+            "audit-log-maxbackup": 1}))
+        return self.logship("settings", "apply", "-f", "/srv/settings.yaml", check=False)
+
+    def test_features_that_need_privileges(self):
+        self.host.run("logship", "init", "--no-node", "--api-address", "192.0.2.200:443")
+        self.assert_confined()
+        self.assertEqual(self.status_of("logship-master")["Uid"][0], self.sh("id -u logship"))
+        with self.subTest("a floating address with a low port"):
+            eventually(lambda: "192.0.2.200:443" in self.host.run("kubectl", "cluster-info").stdout)
+        with self.subTest("the master reaches no file of root's, not even its own options"):
+            for script in ("cat /etc/logship/ca.key", "touch /etc/logship/node", "touch /var/lib/logship/x",
+                           "touch /var/lib/x", "touch /run/systemd/system/x"):
+                self.assertNotEqual(self.as_master(script).returncode, 0, script)
+            self.assertEqual(self.as_master("cat /var/lib/logship/m1/identity >/dev/null").returncode, 0)
+        with self.subTest("an audit log that a setting puts elsewhere is rotated"):
+            self.assertEqual(self.apply_settings("/srv/new/audit/api.log").returncode, 0)
+            for number in range(8):
+                self.create(f"large-{number}", 400_000)
+            eventually(lambda: "large-7" in self.file("/srv/new/audit/api.log").read_text())
+            self.assertEqual(len(self.sh("ls /srv/new/audit").split()), 2)
+        with self.subTest("a setting cannot make root run a file"):
+            self.assertEqual(self.apply_settings("/etc/profile.d/api.log").returncode, 1)
+            eventually(lambda: "create the empty file as root" in " ".join(self.concerns()))
+            self.assertFalse(self.file("/etc/profile.d/api.log").exists())
+            self.assertEqual(self.apply_settings("audit.log").returncode, 0)
+        with self.subTest("backups to a directory of root's"):
+            self.schedule_backups("/srv/closed/backups")
+            self.assert_backups_work("/srv/closed/backups")
+        with self.subTest("the broker comes back after a crash"):
+            master = self.pid_of("logship-master")
+            self.sh(f"kill -9 {self.pid_of('logship-file-broker')}")
+            self.host.run("logship", "keys", "rotate", "seal")
+            self.assertEqual(self.pid_of("logship-master"), master)
+        with self.subTest("the status reports a broker that is gone"):
+            self.sh("systemctl stop logship-file-broker.socket logship-file-broker")
+            eventually(lambda: TEXTS["RESTART_BROKER"] in self.logship("status", check=False).stdout)
+            self.restart()
+        eventually(lambda: not self.concerns())
+        with self.subTest("root's commands leave nothing that the master cannot open"):
+            data = "/var/lib/logship/m1"
+            self.sh(f"systemctl stop logship-master; rm {data}/log/*-lock; logship log --dir {data} >/dev/null")
+            self.sh(f"logship verify --dir {data}; logship backup --dir {data} --to /srv/copy")
+            self.assertEqual(self.sh(f"find {data} -user root"), "")
+
+    def test_a_program_and_no_user_installed_by_hand(self):
+        """systemd then provides a user, and the unit is only linked from a directory that the user cannot pass."""
+        prefix = "/srv/closed/logship"
+        self.sh(f"""userdel logship; mkdir -p {prefix}/bin {prefix}/lib/systemd/system; mv /usr/bin/logship {prefix}/bin
+            for unit in /usr/lib/systemd/system/logship-*.service; do
+              sed s,/usr/bin/,{prefix}/bin/, $unit >{prefix}/lib/systemd/system/${{unit##*/}}; rm $unit
+            done; ln -s {prefix}/bin/logship /usr/bin/logship; systemctl daemon-reload""")
+        self.sh("chmod 700 /var/lib/logship; logship init --no-node")
+        self.assert_confined()
+        self.create("first")
+        self.sh(f"""mv {prefix}/bin {prefix}/moved; cd {prefix}/lib/systemd/system; sed -i s,/bin/,/moved/, *
+            systemctl daemon-reload; systemctl restart logship-master || true""")
+        eventually(lambda: self.host.get(CONFIGMAPS))
+        self.host.get(f"{CONFIGMAPS}/first")
+
+
+class Upgrade(OneHost):
+    """Only root may enter the directories. The data directory has a link, and a folder that is not the master's."""
+    DATA = "/srv/closed/ship: 100%/data"
+    KEYS = "/srv/closed/pki"
+    AUDIT = "/home/admin/logs/audit"
+    BACKUPS = "/home/admin/backups"
+
+    def set_up_by_hand(self):
+        host, keys, folder = self.host, self.KEYS, self.network.dir
+        make_keys(folder, [host])
+        self.sh(f"""mkdir -p '{self.DATA}/bin' {keys}/archive /home/admin /srv/fast/keyframes
+            ln -s /srv/fast/keyframes '{self.DATA}'
+            cd {folder}; cp ca.crt seal.key accounts.key join-tokens {keys}; cp m1.crt m1.key {keys}/archive
+            ln -s archive/m1.crt archive/m1.key {keys}; echo secret,ann,1,system:masters >/home/admin/tokens""")
+        self.file("/home/admin/policy.yaml").write_text(POLICY)
+
+        def data(name):
+            return base64.b64encode((folder / name).read_bytes()).decode()
+        (host.config / "admin.conf").write_text(KUBECONFIG.format(
+            address=host.address, ca=data("ca.crt"), certificate=data("m1.crt"), key=data("m1.key")))
+        self.options = (
+            f"--dir '{self.DATA}' --id 1 --cluster 5b0c1a52-7d1e-4c63-9a55-0d4f6f0e2a11 --peer {host.address}:7000 "
+            f"--node-port-of {host.address}:7100 --api {host.address}:6443 --node {host.address}:7100 "
+            f"--ca {keys}/ca.crt --cert {keys}/m1.crt --key {keys}/m1.key --join-tokens {keys}/join-tokens "
+            f"--seal-key {keys}/seal.key --account-key {keys}/accounts.key --tokens /home/admin/tokens "
+            f"--audit-policy-file /home/admin/policy.yaml --audit-log-path {self.AUDIT} --audit-log-maxsize 1")
+        (host.config / "master").write_text(f'MASTER_OPTIONS="{self.options}"\n')
+        self.sh("systemctl enable logship-master")
+        self.restart()
+
+    def assert_works(self, name):
+        self.create(name)
+        self.names.add(name)
+        self.assertLessEqual(self.names, {item["metadata"]["name"] for item in self.host.get(CONFIGMAPS)["items"]})
+        eventually(lambda: name in self.file(self.AUDIT).read_text())
+
+    def served_certificate(self):
+        with hosts.inside(self.network.hosts.namespace(self.host.name)):
+            plain = socket.create_connection((self.host.address, 6443), 10)
+        with plain, ssl._create_unverified_context().wrap_socket(plain) as connection:
+            return connection.getpeercert(binary_form=True)
+
+    def replace_certificate(self):
+        folder, before = self.network.dir, self.served_certificate()
+        (folder / "names").write_text(f"subjectAltName=IP:{self.host.address}\n")
+        subprocess.run("openssl req -new -key m1.key -subj /O=system:masters/CN=logship-master-1 | openssl x509 -req "
+                       "-CA ca.crt -CAkey ca.key -days 3650 -out new.crt -extfile names",
+                       shell=True, cwd=folder, check=True, capture_output=True)
+        self.sh(f"cp {folder}/new.crt {self.KEYS}/archive; ln -sf archive/new.crt {self.KEYS}/m1.crt")
+        eventually(lambda: self.served_certificate() != before)
+
+    def add_webhook_that_names_a_file(self):
+        shutil.copy(self.network.dir / "ca.crt", self.file("/home/admin/receiver.crt"))
+        self.file("/home/admin/webhook.conf").write_text(json.dumps({
+            "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a"}}],
+            "clusters": [{"name": "a", "cluster": {"server": "https://127.0.0.1:9",
+                                                   "certificate-authority": "receiver.crt"}}]}))
+        (self.host.config / "master").write_text(
+            f'MASTER_OPTIONS="{self.options} --audit-webhook-config-file /home/admin/webhook.conf"\n')
+
+    def test_with_files_in_other_places(self):
+        self.names, earlier = set(), packages.earlier_release(self.network.dir)
+        self.host.install(earlier)
+        self.set_up_by_hand()
+        self.schedule_backups(self.BACKUPS)
+        self.assert_works("as-root")
+        self.assert_backups_work(self.BACKUPS)
+
+        self.host.install(packages.this_build())
+        self.restart()
+        self.assert_confined()
+        self.assert_works("upgraded")
+        self.assert_backups_work(self.BACKUPS)
+        self.replace_certificate()
+        for number in range(4):
+            self.create(f"large-{number}", 400_000)
+        eventually(lambda: self.sh(f"ls {self.AUDIT}-*"))
+        self.assertEqual(self.sh(f"find {self.KEYS} /home/admin '{self.DATA}/bin' ! -user root"), "")
+        self.assertIn("busy", self.as_master(f"cd '{self.DATA}'; mv bin old").stderr)
+        self.assertEqual(self.as_master(f"cd '{self.DATA}/keyframes' && touch x && rm x").returncode, 0)
+        self.assertEqual(self.sh("stat -c %a /srv/closed /home/admin").split(), ["700", "700"])
+        eventually(lambda: not self.concerns())
+
+        self.host.run("dpkg", "--install", "--no-triggers", "--force-depends", "--log=/dev/null", earlier)
+        self.restart()
+        self.assertEqual(self.status_of("logship-master")["Uid"][0], "0")
+        self.assert_works("rolled-back")
+
+        self.host.install(packages.this_build())
+        self.add_webhook_that_names_a_file()
+        self.restart()
+        self.assert_confined()
+        self.assert_works("upgraded-again")
