@@ -3,6 +3,7 @@
 #include "api/encoding/seal.h"
 #include "api/encoding/versions.h"
 #include "api/webhooks/subject.h"
+#include "api/write/pipeline.h"
 #include "base/mem.h"
 #include "kube/crd/served.h"
 #include "kube/defaults/defaults.h"
@@ -138,19 +139,17 @@ static void find_errors(const struct subject *s, struct mp doc, struct causes *e
     const struct review *r = s->review;
     struct mp old = mp_read_buf(&s->old);
     struct causes warnings = {0};
-    bool is_new_pod = r->kind == kind_pod && old.type == MP_END;
-    if (s->kind->custom) {
-        validate_custom(s->kind, doc, old, r->subresource, errors, &warnings);
-    } else if (r->is_own && old.type == MP_END) {
+    const struct pipeline pipeline = {.kind = s->kind,
+                                      .served = s->used,
+                                      .subresource = r->subresource,
+                                      .is_legacy = r->has_legacy_behavior};
+    if (r->is_own && old.type == MP_END && !s->kind->custom) {
         validate_inherited(s->kind, doc, errors);
-        if (is_new_pod) validate_support(s->kind, doc, errors);
-    } else if (is_new_pod) {
-        validate_new_pod(doc, false, errors);
+        if (r->kind == kind_pod) validate_support(s->kind, doc, errors);
+        version_rename_fields(s->used, errors);
     } else {
-        (r->has_legacy_behavior ? validate_legacy : validate_document)(s->kind, doc, old,
-                                                                       r->subresource, errors);
+        pipeline_validate(&pipeline, doc, old, errors, &warnings);
     }
-    version_rename_fields(s->used, errors);
     causes_free(&warnings);
 }
 

@@ -21,8 +21,6 @@
 #include "api/write/prepare.h"
 #include "api/write/signer.h"
 #include "base/mem.h"
-#include "kube/defaults/adjust.h"
-#include "kube/validation/validate.h"
 #include "proto/object/edit.h"
 #include "proto/scalar/names.h"
 
@@ -163,15 +161,13 @@ static void create_refuse(struct request *r, struct fetch *f)
         reply_invalid(r, create_name(c), &c->errors);
 }
 
-static bool create_check(struct request *r, struct mp doc)
+static bool create_check(struct request *r, const struct pipeline_created *created)
 {
     struct creation *c = r->state;
-    if (r->route.kind == kind_pod)
-        c->may_keep_spec &= validate_new_pod(doc, c->known.complete, &c->errors);
-    else
-        write_find_errors(r, doc, (struct mp){0}, &c->errors);
+    c->may_keep_spec &= created->is_spec_reusable;
+    write_warn_definition(r, &created->warnings);
     if (!c->errors.count) {
-        write_warn(r, doc, (struct mp){0});
+        write_warn(r, created->doc, (struct mp){0});
         return true;
     }
     if (r->route.ns.p)
@@ -182,37 +178,25 @@ static bool create_check(struct request *r, struct mp doc)
     return false;
 }
 
-static void create_put_defaulted(struct request *r, struct mp doc, struct buf *out)
-{
-    const struct creation *c = r->state;
-    buf_auto struct buf rest = BUF_INIT;
-    write_defaults(r, doc, (struct mp){0}, c->known.complete ? &rest : out);
-    if (!c->known.complete) return;
-    buf_reserve(out, rest.len + c->known.complete->len + sizeof "spec");
-    edit_put(out, create_read(&rest), "spec", doc_bytes(c->known.complete));
-}
-
 /* Appends the complete, validated document, with metadata, initial status, defaults and managedFields. Returns false if
  * it is invalid, in which case an error response is sent. */
 static bool create_document(struct request *r, struct buf *out)
 {
     struct creation *c = r->state;
-    buf_auto struct buf named = BUF_INIT, initial = BUF_INIT, whole = BUF_INIT;
-    buf_auto struct buf sent = BUF_INIT, user = BUF_INIT, adjusted = BUF_INIT;
-    struct mp doc = create_read(&c->doc);
-    struct str name = c->generates ? str_of(c->name) : (struct str){0};
-    prepare_metadata(r->route.kind, doc, name, r->route.ns, &named);
-    if (prepare_is_signing_request(r->route.kind)) {
-        user_info_put_requester(r, &user);
-        write_defaults(r, create_read(&named), (struct mp){0}, &sent);
-    }
-    prepare_new(r->route.kind, create_read(&named), create_read(&user),
-                gate_wall_s(r->api->options.gate), &initial);
-    create_put_defaulted(r, create_read(&initial), &whole);
-    bool is_adjusted = adjust_write(r->route.kind, create_read(&whole), (struct mp){0}, &adjusted);
-    struct mp complete = create_read(is_adjusted ? &adjusted : &whole);
-    if (!create_check(r, complete)) return false;
-    create_track(r, create_read(sent.len ? &sent : &whole), complete, out);
+    buf_auto struct buf user = BUF_INIT;
+    pipeline_created_auto struct pipeline_created created = {0};
+    if (prepare_is_signing_request(r->route.kind)) user_info_put_requester(r, &user);
+    const struct pipeline pipeline = write_pipeline(r);
+    const struct pipeline_creation creation = {
+        .doc = create_read(&c->doc),
+        .ns = r->route.ns,
+        .name = c->generates ? str_of(c->name) : (struct str){0},
+        .user = create_read(&user),
+        .now_s = gate_wall_s(r->api->options.gate),
+        .known_spec = c->known.complete ? doc_bytes(c->known.complete) : (struct str){0}};
+    pipeline_create(&pipeline, &creation, &created, &c->errors);
+    if (!create_check(r, &created)) return false;
+    create_track(r, created.sent, created.doc, out);
     return true;
 }
 
@@ -331,7 +315,8 @@ static void create_mutate(struct request *r)
     struct creation *c = r->state;
     buf_auto struct buf named = BUF_INIT, sent = BUF_INIT, owned = BUF_INIT, shown = BUF_INIT;
     prepare_metadata(r->route.kind, create_read(&c->doc), (struct str){0}, r->route.ns, &named);
-    write_defaults(r, create_read(&named), (struct mp){0}, &sent);
+    const struct pipeline pipeline = write_pipeline(r);
+    pipeline_default(&pipeline, create_read(&named), (struct mp){0}, &sent);
     create_track(r, create_read(&sent), create_read(&sent), &owned);
     struct mp doc = create_read(&owned), metadata = mp_get(doc, "metadata");
     buf_clear(&c->managed);

@@ -147,9 +147,13 @@ static bool mutate_scale(struct request *r, struct attempt *a, struct mp doc)
     else
         managed_track_scale(&o, mp_i64(mp_path(doc, "spec.replicas"), 0), &managed);
     ownership_put(mp_read_buf(&whole), &managed, &a->next_doc);
+    if (!r->route.kind->custom) return true;
     /* The schema of a custom resource may restrict the replica count. */
+    const struct pipeline pipeline = write_pipeline(r);
+    struct causes errors = {0}, warnings = {0};
     struct mp scaled = mp_read_buf(&a->next_doc);
-    return !r->route.kind->custom || write_validate(r, scaled, old);
+    pipeline_validate(&pipeline, scaled, old, &errors, &warnings);
+    return write_report(r, scaled, old, &errors, &warnings);
 }
 
 /* As in Kubernetes, a status update also changes these metadata fields, unless the kind resets them. */
@@ -308,11 +312,12 @@ static bool mutate_request_object(struct request *r, struct attempt *a, struct m
                                   struct mp next)
 {
     const struct mutation *m = r->state;
-    buf_auto struct buf stored = BUF_INIT, named = BUF_INIT;
+    buf_auto struct buf stored = BUF_INIT;
     struct mp doc = version_to_stored(r->route.served, next, &stored);
     if (!mutate_check_versions(r, a, doc) || !mutate_check_has_version(r, doc)) return false;
-    prepare_metadata(r->route.kind, doc, r->route.name, r->route.ns, &named);
-    write_defaults(r, mp_whole(named.data, named.len), mp_read_buf(&a->old_doc), &a->request);
+    const struct pipeline pipeline = write_pipeline(r);
+    pipeline_begin_update(&pipeline, doc, mp_read_buf(&a->old_doc), r->route.ns, r->route.name,
+                          &a->request);
     struct mp given = mp_path(next, "metadata.managedFields");
     if (m->how != MUTATE_APPLY && given.count) mp_put(&a->given_owners, given);
     mutate_track(r, a, shown, mp_whole(a->request.data, a->request.len), given);
@@ -340,9 +345,11 @@ bool mutate_document(struct request *r, struct attempt *a, struct mp admitted)
         doc = mp_whole(decided.data, decided.len);
     }
     mutate_restrict(r, m->target, doc, old, &whole);
-    write_adjust(r, &whole, old);
+    const struct pipeline pipeline = write_pipeline(r);
+    struct causes errors = {0}, warnings = {0};
+    pipeline_finish_update(&pipeline, &whole, old, &errors, &warnings);
     doc = mp_whole(whole.data, whole.len);
-    if (!write_validate(r, doc, old)) return false;
+    if (!write_report(r, doc, old, &errors, &warnings)) return false;
     mutate_keep_token_owners(r, a, old);
     mutate_put_owners(a, old, doc, mp_read_buf(&a->given_owners));
     return true;

@@ -9,57 +9,46 @@
 #include "base/mem.h"
 #include "kube/admission/webhook/exemptions.h"
 #include "kube/crd/definition.h"
-#include "kube/defaults/adjust.h"
-#include "kube/defaults/defaults.h"
 #include "kube/validation/validate.h"
 #include "kube/validation/without_effect.h"
 #include "net/tls/pki.h"
 #include "proto/codec/base64.h"
 
-/* Validates a custom resource against the schema and the CEL rules of its CRD. */
-static void write_find_custom_errors(struct request *r, struct mp doc, struct mp old,
-                                     const char *sub, struct causes *errors)
+struct pipeline write_pipeline(struct request *r)
 {
-    struct causes warnings = {0};
+    const struct subresource *part = r->route.sub;
+    return (struct pipeline){
+        .kind = r->route.kind,
+        .served = r->route.served,
+        .subresource = part && part->target != TARGET_SCALE ? part->name : NULL,
+        .is_legacy = legacy_setting_is_enabled(r->api),
+        .skips_crd_rules =
+            r->route.kind->custom && !gate_has_feature(r->api->options.gate, FEATURE_ENFORCEMENT)};
+}
+
+void write_warn_definition(struct request *r, const struct causes *warnings)
+{
+    if (!r->route.kind->custom) return;
     const struct definition_version *v = definition_of(r->route.kind);
     if (v->definition->webhook.type == MP_MAP && !request_converts(r))
         reply_warn(r,
                    STR("the conversion webhook of its definition is not called until all masters "
                        "have been upgraded"));
-    if (!gate_has_feature(r->api->options.gate, FEATURE_ENFORCEMENT)) {
-        validate_document(r->route.kind, doc, old, sub, errors);
+    if (write_pipeline(r).skips_crd_rules) {
         if (v->rules)
             reply_warn(r, STR("the rules of its definition (x-kubernetes-validations) are not "
                               "checked until all masters have been upgraded"));
         return;
     }
-    validate_custom(r->route.kind, doc, old, sub, errors, &warnings);
-    if (v->bad_rules)
-        causes_add(&warnings, "", "",
-                   "a rule of its definition is not checked, because it is invalid: %s",
-                   v->bad_rules);
-    for (size_t i = 0; i < warnings.count; i++) {
-        const struct cause *w = &warnings.items[i];
-        buf_auto struct buf text = BUF_INIT;
-        buf_printf(&text, "%s%s%s", w->field, w->field[0] ? ": " : "", w->message);
-        reply_warn(r, buf_str(&text));
+    for (size_t i = 0; i < warnings->count; i++) {
+        const struct cause *w = &warnings->items[i];
+        mem_auto char *text = mem_printf("%s%s%s", w->field, w->field[0] ? ": " : "", w->message);
+        reply_warn(r, str_of(text));
     }
-    causes_free(&warnings);
-}
-
-void write_find_errors(struct request *r, struct mp doc, struct mp old, struct causes *errors)
-{
-    const struct subresource *part = r->route.sub;
-    const char *sub = part && part->target != TARGET_SCALE ? part->name : NULL;
-    if (r->route.kind == kind_pod && old.type == MP_END)
-        validate_new_pod(doc, false, errors);
-    else if (r->route.kind->custom)
-        write_find_custom_errors(r, doc, old, sub, errors);
-    else if (legacy_setting_is_enabled(r->api))
-        validate_legacy(r->route.kind, doc, old, sub, errors);
-    else
-        validate_document(r->route.kind, doc, old, sub, errors);
-    version_rename_fields(r->route.served, errors);
+    if (!v->bad_rules) return;
+    mem_auto char *text = mem_printf(
+        "a rule of its definition is not checked, because it is invalid: %s", v->bad_rules);
+    reply_warn(r, str_of(text));
 }
 
 /* Warns if the pods of this template will be rejected, because that happens later, when the user is no longer
@@ -107,34 +96,18 @@ void write_warn(struct request *r, struct mp doc, struct mp old)
     causes_free(&causes);
 }
 
-bool write_validate(struct request *r, struct mp doc, struct mp old)
+bool write_report(struct request *r, struct mp doc, struct mp old, struct causes *errors,
+                  struct causes *warnings)
 {
-    struct causes causes = {0};
-    write_find_errors(r, doc, old, &causes);
-    bool good = causes.count == 0;
+    bool good = errors->count == 0;
+    write_warn_definition(r, warnings);
     if (good)
         write_warn(r, doc, old);
     else
-        reply_invalid(r, mp_str(mp_path(doc, "metadata.name")), &causes);
-    causes_free(&causes);
+        reply_invalid(r, mp_str(mp_path(doc, "metadata.name")), errors);
+    causes_free(errors);
+    causes_free(warnings);
     return good;
-}
-
-void write_defaults(struct request *r, struct mp doc, struct mp old, struct buf *out)
-{
-    if (legacy_setting_is_enabled(r->api))
-        defaults_apply_legacy(r->route.kind, doc, old, out);
-    else
-        defaults_apply(r->route.kind, doc, out);
-}
-
-void write_adjust(struct request *r, struct buf *doc, struct mp old)
-{
-    buf_auto struct buf changed = BUF_INIT;
-    if (!adjust_write(r->route.kind, mp_whole(doc->data, doc->len), old, &changed)) return;
-    struct buf given = *doc;
-    *doc = changed;
-    changed = given;
 }
 
 const char *write_api_version(const struct request *r)

@@ -5,22 +5,21 @@
 
 #include "api/server/body.h"
 #include "api/server/core_access.h"
-#include "proto/schema/causes.h"
+#include "api/write/pipeline.h"
 
-/* Appends the document with this cluster's defaults applied. `old` is the stored document, or MP_END. */
-void write_defaults(struct request *r, struct mp doc, struct mp old, struct buf *out);
-/* Applies the adjustments of kube/defaults/adjust.h to a defaulted document in place. For example, values that the
- * cluster has filled in are preserved. `old` is the stored document. */
-void write_adjust(struct request *r, struct buf *doc, struct mp old);
-/* Collects the validation errors, with the field names of the route's API version. A CRD rule that fails on a value
- * that the update does not change only produces a warning. */
-void write_find_errors(struct request *r, struct mp doc, struct mp old, struct causes *errors);
+/* Returns the pipeline for the request's route and this cluster's settings. */
+struct pipeline write_pipeline(struct request *r);
+/* For a custom resource, adds a Warning header for each of the pipeline's `warnings`, and for each part of its CRD that
+ * has no effect. */
+void write_warn_definition(struct request *r, const struct causes *warnings);
 /* Adds a Warning header for each problem in a valid document, such as a field that is stored but has no effect. It also
  * adds the audit annotations of Pod Security admission. It does nothing for subresources other than
  * ephemeralcontainers. */
 void write_warn(struct request *r, struct mp doc, struct mp old);
-/* Validates the document and adds warnings. If it is invalid, this responds with 422 and returns false. */
-bool write_validate(struct request *r, struct mp doc, struct mp old);
+/* Reports the pipeline's verdict on an update, and frees the two lists. If there are errors, this responds with 422 and
+ * returns false. */
+bool write_report(struct request *r, struct mp doc, struct mp old, struct causes *errors,
+                  struct causes *warnings);
 
 /* Returns the route's API version as a string that stays valid, for a command's `api_version`. */
 const char *write_api_version(const struct request *r);
