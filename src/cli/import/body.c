@@ -50,7 +50,6 @@ static void adapt_account(struct import_plan *p, const struct import_item *i, st
 static void adapt_pod(struct import_plan *p, const struct import_item *i, struct buf *body)
 {
     (void)p;
-    body_remove(body, "spec.ephemeralContainers");
     /* The scheduler is no field manager, so a node name with an owner was chosen by the user. */
     for (struct mp_iter it = mp_items(mp_path(i->source, "metadata.managedFields"));
          mp_iter_next(&it);)

@@ -21,6 +21,7 @@ static const struct given_field given[] = {
     {.key = "", .path = "metadata.selfLink"},
     {.key = "", .path = "metadata.managedFields"},
     {.key = "pods", .path = "spec.nodeName"},
+    {.key = "pods", .path = "spec.ephemeralContainers"},
     {.key = "persistentvolumeclaims", .path = "spec.volumeName"},
     /* These are token Secrets, which the cluster recreates. */
     {.key = "serviceaccounts", .path = "secrets"},

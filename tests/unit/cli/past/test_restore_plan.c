@@ -148,7 +148,8 @@ static void new_objects_lack_what_the_cluster_gives(void **state)
     check_new("pods",
               "{metadata: {name: a, uid: u, resourceVersion: '7', "
               "creationTimestamp: t, labels: {x: b}}, "
-              "spec: {nodeName: n1, containers: []}, status: {phase: Running}}",
+              "spec: {nodeName: n1, containers: [], ephemeralContainers: [{name: debug}]}, "
+              "status: {phase: Running}}",
               "{\"metadata\":{\"name\":\"a\",\"labels\":{\"x\":\"b\"}},\"spec\":{"
               "\"containers\":[]}}");
     check_new("configmaps",
