@@ -228,6 +228,7 @@ FOLDERS = {
         "past/compare",
         "past",
         "import",
+        "preflight",
         "clusterset",
         "mcp",
         "status",

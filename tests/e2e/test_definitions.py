@@ -180,7 +180,8 @@ class Definitions:
         self.apply(of_kind("Port", "old", {"number": 0, "name": "a"}))
         self.apply(ports(**{"x-kubernetes-validations": [{"rule": "self > 0"}]}))
         found = eventually(lambda: self.preflight(1))
-        self.assertIn(f"ports.{GROUP} default/old: spec.number: Invalid value: 0: failed rule: self > 0", found)
+        self.assertIn(f"Cannot be recreated: ports.{GROUP} default/old: spec.number: Invalid value: 0: "
+                      "failed rule: self > 0", found)
         self.assertIn("Warning: spec.number: ", self.apply(of_kind("Port", "old", {"number": 0, "name": "b"})).stderr)
         self.k("label", f"ports.{GROUP}", "old", "a=b")
         self.k("delete", "crd", f"ports.{GROUP}")

@@ -2,14 +2,20 @@
 
 scripts/build-earlier makes the old program, unless LOGSHIP_OLD names one. The soak also runs these tests with the
 oldest release. test_combined.py upgrades a cluster that has every feature turned on."""
+import base64
+import http.server
+import json
 import pathlib
 import re
 import signal
+import subprocess
+import threading
 import unittest
 
 import cluster
 import packages
 from cluster import Cluster, config_map, eventually, replica_set
+from test_kinds import KINDS
 from writers import Writers
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -196,6 +202,192 @@ class CompressedHistory(unittest.TestCase):
         self.assertFalse(history()["compressed"])
         self.assertLessEqual(format_of(c.dir / "m1"), old_format)
         check_with_old_version()
+
+
+def named(api_version, kind, name, **fields):
+    return {"apiVersion": api_version, "kind": kind, **fields, "metadata": {"name": name, **fields.get("metadata", {})}}
+
+
+def workload(kind, name, **pod_spec):
+    made = {**replica_set(name, 1, **pod_spec), "kind": kind}
+    if kind == "StatefulSet":
+        made["spec"].update(serviceName=name, volumeClaimTemplates=[{"metadata": {"name": "data"}, "spec": {
+            "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}}])
+    elif kind == "DaemonSet":
+        del made["spec"]["replicas"]
+    return made
+
+
+def findings(output):
+    return set(re.findall(r"(?m)^(Cannot [a-z ]+|Invalid status): (\S+) (\S+): ", output))
+
+
+class Preflight(unittest.TestCase):
+    """The new program checks a cluster of the earlier release."""
+    # Releases before 0.2.0 accept these.
+    OUTDATED = {
+        "deployments.apps": workload("Deployment", "dotted", volumes=[
+            {"name": "v", "configMap": {"name": "c", "items": [{"key": "k", "path": "..data"}]}}]),
+        "pods": pod("costly", "1m") | {"metadata": {"name": "costly", "annotations": {
+            "controller.kubernetes.io/pod-deletion-cost": "high"}}},
+        "poddisruptionbudgets.policy": named("policy/v1beta1", "PodDisruptionBudget", "odd", spec={
+            "minAvailable": 1, "selector": {"matchExpressions": [{"key": "a", "operator": "In", "values": ["b c"]}]}}),
+    }
+
+    def patch(self, path, change):
+        status, said = self.cluster.call("PATCH", path, change,
+                                         headers={"Content-Type": "application/merge-patch+json"})
+        self.assertEqual(status, 200, said)
+
+    def set_legacy_behavior(self, value):
+        self.patch("/api/v1/namespaces/kube-system", {"metadata": {"labels": {"logship.io/legacy-behavior": value}}})
+
+    def preflight(self, status):
+        done = self.cluster.logship("preflight", "--kubeconfig", self.cluster.kubeconfig, check=False)
+        self.assertEqual((done.returncode, done.stderr), (status, ""), done.stdout)
+        return done.stdout
+
+    def fill(self):
+        """Creates valid objects, of which many are stored in a form that a client could not create."""
+        c = self.cluster
+        job = {"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "a", "image": "i"}]}}}
+        for manifest in (
+                workload("Deployment", "web"), workload("DaemonSet", "agent", hostNetwork=True),
+                workload("StatefulSet", "db", containers=[
+                    {"name": "main", "image": "i", "volumeMounts": [{"name": "data", "mountPath": "/data"}]}]),
+                pod("debugged", "1m"),
+                named("batch/v1", "Job", "once", spec=job),
+                named("batch/v1beta1", "CronJob", "nightly", spec={
+                    "schedule": "0 0 * * *", "jobTemplate": {"spec": job}}),
+                named("v1", "Service", "web", spec={"type": "NodePort", "selector": {"app": "web"},
+                                                    "ports": [{"port": 80}]}),
+                named("v1", "Service", "agent", spec={"clusterIP": "None", "selector": {"app": "agent"}}),
+                named("v1", "ConfigMap", "leaving", metadata={"finalizers": ["example.com/keep"]})):
+            c.create(manifest)
+        c.call("DELETE", "/api/v1/namespaces/default/configmaps/leaving")
+        for k in range(510):  # more than a page
+            c.create(config_map(f"many{k}"))
+        debugger = {"spec": {"ephemeralContainers": [{"name": "debug", "image": "i"}]}}
+        status, said = c.call("PATCH", PODS + "/debugged/ephemeralcontainers", debugger,
+                              headers={"Content-Type": "application/merge-patch+json"})
+        if supported_format(c) >= 5:  # The oldest releases may lack ephemeral containers.
+            self.assertEqual((status, len(said["spec"]["ephemeralContainers"])), (200, 1))
+        eventually(lambda: c.get("/api/v1/namespaces/default/endpoints/agent")["subsets"])
+        eventually(lambda: c.get(PODS + "/db-0"))
+
+    def create_every_kind(self):
+        c = self.cluster
+        c.create_namespace("kinds")
+        for version, kind, _, body, _ in KINDS:
+            base = f"/api{'s' if '/' in version else ''}/{version}"
+            status, discovery = c.call("GET", base)
+            served = [r for r in discovery["resources"] if r["kind"] == kind] if status == 200 else []
+            if served and kind != "APIService":  # That one has no server, which is a finding.
+                path = f"{base}{'/namespaces/kinds' * served[0]['namespaced']}/{served[0]['name'].partition('/')[0]}"
+                status, said = c.call("POST", path, named(version, kind, body.get("metadata", {}).get("name", "x"),
+                                                          **body))
+                self.assertEqual(status, 201, said)
+
+    def check_removed_version(self):
+        """Only v1beta1 allows a webhook with unknown side effects."""
+        c, hooks = self.cluster, "admissionregistration.k8s.io"
+        c.create(named(f"{hooks}/v1beta1", "ValidatingWebhookConfiguration", "beta", webhooks=[
+            {"name": "a.example.com", "clientConfig": {"url": "https://127.0.0.1:1"}}]), None)
+        self.preflight(0)
+        self.set_legacy_behavior("disabled")
+        self.assertEqual(findings(self.preflight(1)),
+                         {("Cannot be recreated", f"validatingwebhookconfigurations.{hooks}", "beta")})
+        c.call("DELETE", f"/apis/{hooks}/v1/validatingwebhookconfigurations/beta")
+        self.preflight(0)
+        self.set_legacy_behavior("enabled")
+
+    def test_it_reports_what_the_new_server_rejects_and_nothing_else(self):
+        c = self.cluster = Cluster("--nodes", "0", "--sim-nodes", "2", "--runtime", "sim", masters=1,
+                                   program=packages.earlier_program())
+        self.addCleanup(c.close)
+        c.program = cluster.LOGSHIP
+        c.wait_for_nodes(2)
+        self.fill()
+        self.create_every_kind()
+        self.check_removed_version()
+
+        c.create(workload("Deployment", "cloned", volumes=[{"name": "v", "gitRepo": {"repository": "r"}}]))
+        long_name = "s" * 63  # It leaves no room for the ordinal in the host name of a pod.
+        c.create(workload("StatefulSet", long_name))
+        # Only a creation checks that the two ways to name a class agree.
+        ingress = named("networking.k8s.io/v1", "Ingress", "two-classes", spec={
+            "ingressClassName": "a", "defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}})
+        c.create(ingress)
+        ingress["metadata"]["annotations"] = {"kubernetes.io/ingress.class": "b"}
+        self.patch("/apis/networking.k8s.io/v1/namespaces/default/ingresses/two-classes", ingress)
+        rejected = {"ingresses.networking.k8s.io": ingress}
+        for key, manifest in self.OUTDATED.items():
+            try:
+                c.create(manifest)
+                rejected[key] = manifest
+            except AssertionError as refusal:
+                self.assertEqual(refusal.args[0][0], 422, refusal)
+        if supported_format(c) < 5:
+            self.assertEqual(len(rejected), 1 + len(self.OUTDATED))
+        output = self.preflight(1)
+        self.assertEqual(findings(output), {
+            ("Cannot create pods", "deployments.apps", "default/cloned"),
+            ("Cannot create pods", "statefulsets.apps", f"default/{long_name}"),
+            *(("Cannot be recreated", key, f"default/{m['metadata']['name']}") for key, m in rejected.items())}, output)
+        counts = re.search(r"(\d+) of (\d+) objects of built-in kinds fail validation", output)
+        self.assertEqual((int(counts[1]), int(counts[2]) > 600), (len(findings(output)), True))
+
+        # After the upgrade, the server gives the same reasons.
+        c.kill("m1", signal.SIGTERM)
+        c.up()
+        for manifest in rejected.values():
+            with self.assertRaises(AssertionError) as refusal:
+                c.create(manifest)
+            for cause in refusal.exception.args[0][1]["details"]["causes"]:
+                self.assertIn(f"default/{manifest['metadata']['name']}: {cause['field']}: {cause['message']}\n", output)
+        self.assertEqual(findings(self.preflight(1)), findings(output))
+
+    def test_unreadable_lists_are_errors_and_secrets_stay_hidden(self):
+        def page(*items, more=""):
+            return 200, json.dumps({"metadata": {"continue": more}, "items": items})
+        login = {"metadata": {"name": "login", "namespace": "a", "labels": {"a": "hunter2 hunter2"}},
+                 "type": "kubernetes.io/dockercfg", "data": {".dockercfg": base64.b64encode(b"hunter2").decode()}}
+        limits = {"metadata": {"name": "limits", "namespace": "a"}, "spec": {"hard": {"cpu": "plenty"}}}
+        answers = {"/api/v1": (200, json.dumps({"resources": [{"name": "services"}]})),
+                   "/api/v1/namespaces": page({"metadata": {"name": "kube-system"}})}
+
+        class Server(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                path = self.path.replace("?limit=500", "")
+                status, body = answers.get(path) or (page() if path == "/api/v1/services" else (404, "{}"))
+                self.send_response(status)
+                self.send_header("Content-Length", str(len(body)))
+                self.send_header("Connection", "close")
+                self.end_headers()
+                self.wfile.write(body.encode())
+
+            def log_message(self, *_):
+                pass
+        server = http.server.HTTPServer(("127.0.0.1", 0), Server)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+
+        def preflight(status):
+            done = subprocess.run([cluster.LOGSHIP, "preflight", "--server", f"http://127.0.0.1:{server.server_port}"],
+                                  capture_output=True, text=True, env={"HOME": "/nonexistent"}, timeout=60)
+            self.assertEqual(done.returncode, status, done)
+            self.assertNotIn("hunter2", done.stdout + done.stderr)
+            return done
+        preflight(0)
+        for answer in (403, "{}"), (404, "{}"), (200, '{"items": [hunter2'), (200, "{}"), page({}):
+            answers["/api/v1/services"] = answer
+            self.assertIn("cannot read /api/v1/services: ", preflight(1).stderr)
+        answers.update({"/api/v1/secrets": page(more="next"), "/api/v1/secrets&continue=next": page(login),
+                        "/api/v1/resourcequotas": page(limits)})
+        self.assertEqual(findings(preflight(1).stdout), {
+            ("Cannot be recreated", "secrets", "a/login"), ("Cannot be recreated", "resourcequotas", "a/limits"),
+            ("Cannot be updated", "resourcequotas", "a/limits")})
 
 
 if __name__ == "__main__":

@@ -1,3 +1,5 @@
+#include "actors/controllers/statefulset/stateful_pod.h"
+
 #include "actors/controllers/common/checked_create.h"
 #include "actors/controllers/common/commands.h"
 #include "actors/controllers/common/pod_template.h"
@@ -69,6 +71,16 @@ static void put_pod(struct buf *out, const struct object *set, const struct doc 
                                         OMIT_EMPTY(FIELD_TEXT(
                                             "subdomain", doc_path(set->body, "spec.serviceName"))),
                                         FIELD_LIST("volumes", &volumes))));
+}
+
+void stateful_pod_put_first(const struct object *set, struct buf *out)
+{
+    char name[STATEFUL_NAME];
+    istr node;
+    struct doc *template = pod_template_body(set, doc_path(set->body, "spec.template"), &node);
+    stateful_pod_name(set, 0, name);
+    put_pod(out, set, template, name, 0, (struct str){0});
+    doc_unref(template);
 }
 
 /* --- commands --- */
