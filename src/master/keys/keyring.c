@@ -15,7 +15,7 @@
 
 #define ADDRESSES_FILE "addresses"
 
-enum { RENEWAL_LOOK_MS = 60 * 1000, FILES_LOOK_MS = 2000 };
+enum { RENEWAL_LOOK_MS = 60 * 1000, FILES_LOOK_MS = 2000, KEY_LOOK_MS = 200 };
 static_assert((int)PEER_KEYS_MAX == (int)SEAL_KEYS_MAX && (int)PEER_KEYS_MAX == (int)KEY_LIST_KEYS,
               "facts name every key");
 
@@ -181,8 +181,6 @@ static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
     int rc = renewal_renew_master(k->options, &k->authority, renewed, err);
     if (!rc && kubeconfig)
         rc = renewal_renew_administrator(kubeconfig, &k->authority, &k->spare, &admin, err);
-    /* keyring_open must not start this thread, because the store forks a process while it opens. */
-    if (kubeconfig) spare_key_prepare(&k->spare);
     if (!rc && kubeconfig)
         rc = renewal_write_kubeconfig(kubeconfig, &k->authority, &admin, &k->places,
                                       (unsigned)k->core->members.self,
@@ -202,9 +200,13 @@ static int keyring_renew(struct keyring *k, bool *renewed, struct error *err)
 int keyring_reload(struct keyring *k, struct error *err)
 {
     bool renewed;
+    unsigned authorities = k->authority.signing.key_count;
     int rc = keyring_read(k, true, err);
     if (!rc) rc = keyring_renew(k, &renewed, err);
     if (rc) return rc;
+    /* An added CA that does not sign yet means that a rotation has begun, whose next step needs a key at once. */
+    if (k->options->admin_kubeconfig && k->authority.signing.key_count > authorities)
+        spare_key_prepare(&k->spare);
     keyring_announce(k);
     keyring_put_status(k, &k->core->members.own);
     members_changed(&k->core->members);
@@ -252,6 +254,15 @@ static void keyring_save_places(struct keyring *k)
     buf_append(&k->saved_places, text.data, text.len);
 }
 
+/* Returns whether the next renewal has to wait for the administrator's new key, which is then being generated. */
+static bool keyring_awaits_key(struct keyring *k)
+{
+    const char *kubeconfig = k->options->admin_kubeconfig;
+    if (!kubeconfig || !renewal_administrator_is_due(kubeconfig, &k->authority)) return false;
+    spare_key_prepare(&k->spare);
+    return !spare_key_is_idle(&k->spare);
+}
+
 void keyring_tick(struct keyring *k)
 {
     struct master_places now;
@@ -270,6 +281,10 @@ void keyring_tick(struct keyring *k)
     keyring_note_signers(k);
     keyring_check_files(k);
     if (!(moved && keyring_publish(k)) && core_now_ms(k->core) < k->due_ms) return;
+    if (keyring_awaits_key(k)) {
+        k->due_ms = core_now_ms(k->core) + KEY_LOOK_MS;
+        return;
+    }
     keyring_renew(k, &renewed, &err);
     if (!renewed) return;
     keyring_announce(k);

@@ -94,15 +94,28 @@ static void put_kubeconfig(struct buf *out, const struct authority *a, const str
     put_embedded(out, "client-key", admin, key_list_put_keys);
 }
 
+/* Returns whether the file holds a key and certificate that need no renewal. */
+static bool administrator_load(const char *file, const struct authority *a, struct key_list *admin)
+{
+    /* Earlier versions made an EC key, which some clients cannot load. */
+    return !key_list_load(admin, file, NULL) && key_list_is_rsa(admin) &&
+           !authority_needs_reissue(&a->trusted, admin, clock_wall_s());
+}
+
+bool renewal_administrator_is_due(const char *kubeconfig, const struct authority *a)
+{
+    key_list_auto struct key_list admin = {0};
+    mem_auto char *file = mem_printf("%s.pem", kubeconfig);
+    return !administrator_load(file, a, &admin);
+}
+
 int renewal_renew_administrator(const char *kubeconfig, const struct authority *a,
                                 struct spare_key *spare, struct key_list *admin, struct error *err)
 {
     static const char *const groups[] = {"system:masters", NULL};
     mem_auto char *file = mem_printf("%s.pem", kubeconfig);
     int rc = 0;
-    /* Earlier versions made an EC key, which some clients cannot load. */
-    if (key_list_load(admin, file, NULL) || !key_list_is_rsa(admin) ||
-        authority_needs_reissue(&a->trusted, admin, clock_wall_s())) {
+    if (!administrator_load(file, a, admin)) {
         key_list_auto struct key_list fresh = {0};
         spare_key_take(spare, &fresh);
         const struct pki_request request = {

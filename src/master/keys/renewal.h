@@ -17,6 +17,8 @@ extern const char *const master_usual_names[];
 /* Renews the CA's own certificate and the master's certificate if they are due. Sets *renewed if either was renewed. */
 int renewal_renew_master(const struct master_options *o, struct authority *a, bool *renewed,
                          struct error *err);
+/* Returns whether renewal_renew_administrator would need a new key now. */
+bool renewal_administrator_is_due(const char *kubeconfig, const struct authority *a);
 /* Loads the administrator's certificate and key from the file KUBECONFIG.pem into the empty list `admin`, and renews
  * them there if they are due. */
 int renewal_renew_administrator(const char *kubeconfig, const struct authority *a,

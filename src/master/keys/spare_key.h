@@ -1,4 +1,4 @@
-/* Keeps one RSA key ready. Generating it can take a second, for which the core thread must not stop. */
+/* Generates an RSA key in the background. That can take a second, for which the core thread must not stop. */
 #ifndef LOGSHIP_MASTER_KEYS_SPARE_KEY_H
 #define LOGSHIP_MASTER_KEYS_SPARE_KEY_H
 
@@ -13,9 +13,12 @@ struct spare_key {
     struct key_list made; /* It belongs to `thread` until that has been joined. */
 };
 
-/* Starts to generate the key in the background, unless that has been done already. */
+/* Starts to generate the key in the background, unless that has been done already. Do not call it before the store is
+ * open, because the store forks while it opens, and its child could inherit a lock that the thread holds. */
 void spare_key_prepare(struct spare_key *s);
-/* Moves the key into the empty list `out`, and waits for it if necessary. */
+/* Returns true if no thread is generating the key. */
+bool spare_key_is_idle(struct spare_key *s);
+/* Moves the key into the empty list `out`, and waits for it or generates it if necessary. */
 void spare_key_take(struct spare_key *s, struct key_list *out);
 void spare_key_free(struct spare_key *s);
 
