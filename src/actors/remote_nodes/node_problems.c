@@ -25,7 +25,8 @@ static bool is_shortage(struct mp type)
                                         "PIDPressure",           "NetworkUnavailable",
                                         "PodPacketsDropped",     "ServerCertificateExpiring",
                                         "CertificateNotRenewed", "NetworkObjectsNotServed",
-                                        "AgentConflict"};
+                                        "AgentConflict",         "PodFilesNotPublished",
+                                        "DiskUsageNotMeasured"};
     for (size_t i = 0; i < COUNT_OF(types); i++)
         if (mp_is(type, types[i])) return true;
     return false;

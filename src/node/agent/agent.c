@@ -165,6 +165,7 @@ static void agent_on_poll_timer(uv_timer_t *timer)
     agent_masters_save(a);
     agent_housekeeping(a);
     agent_measure_disks(a);
+    agent_report_failures(a);
     agent_certificate_check(a);
     agent_network_retry(a);
     agent_remove_orphans(a);
@@ -296,6 +297,8 @@ static void agent_free(struct agent *a)
     buf_free(&a->images);
     buf_free(&a->huge_pages);
     buf_free(&a->advice);
+    lasting_failure_free(&a->disks.failure);
+    mem_free(a->info.unpublished), mem_free(a->info.unmeasured);
     buf_free(&a->manifest_problems);
     mem_free(a);
 }

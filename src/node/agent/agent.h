@@ -24,6 +24,7 @@
  *   agent_usage.c         measures the CPU and memory usage of containers and of the machine
  *   agent_stats.c         makes the pages about resource usage on a worker thread
  *   agent_disks.c         measures the volumes, logs and writable layers of pods
+ *   agent_failures.c      reports lasting failures to publish files and to measure disks
  *   agent_access.c        authenticates and authorizes clients of the node's server through the masters
  *   agent_pod_stats.c     writes the metrics of pods' volumes and logs
  *   agent_certificate.c   renews the certificate of the node's server
@@ -36,6 +37,7 @@
 
 #include "base/histogram.h"
 #include "base/map.h"
+#include "node/agent/lasting_failure.h"
 #include "node/link/master_link.h"
 #include "node/link/masters_seen.h"
 #include "node/link/node_doc.h"
@@ -101,6 +103,8 @@ struct agent_disks {
     uint64_t pause_ms;   /* The earliest time of the next measurement. */
     uint64_t started_ms; /* The time at which a container last started. */
     struct image_disk images;
+    bool has_images;                /* `images` has been measured at least once. */
+    struct lasting_failure failure; /* The runtime does not report images and layers. */
 };
 
 struct agent_pod {
@@ -140,6 +144,7 @@ struct agent_pod {
     bool refresh;
     /* The Unix time at which the tokens in the pod's volumes must be renewed, or 0 for never. */
     int64_t renew_s;
+    struct lasting_failure publishing; /* The pod's files cannot be published (node_files.h). */
     uint64_t since_ms; /* The time at which this agent finished setting up the pod's sandbox. */
     /* The time at which the agent learned of the pod. It is 0 once the pod has run, or if it was loaded from disk. */
     uint64_t told_ms;
@@ -442,6 +447,8 @@ void agent_count_evictions(const char *signal, unsigned count);
 void agent_time_probe(struct agent_container *c, enum probe_kind kind, uint64_t took_us);
 /* Starts measuring the pods' disk usage if that is due (agent_disks.c). It is called periodically. */
 void agent_measure_disks(struct agent *a);
+/* Updates the Node's conditions about lasting failures (agent_failures.c). It is called periodically. */
+void agent_report_failures(struct agent *a);
 /* Returns a report of the CPU and memory usage since the previous call (agent_usage.c). The first report is empty. The
  * result is valid until the next call. */
 struct str agent_usage(struct agent *a);

@@ -29,9 +29,11 @@ struct disks_job {
     struct disks_pod *pods;
     size_t count;
     struct image_disk images;
-    bool
-        has_layers; /* The runtime has answered. Otherwise the previous figures of images and layers remain. */
-    uint64_t walks_ms; /* The time that the walks of directories took. */
+    /* The runtime has answered. Otherwise the previous figures of images and layers remain. */
+    bool has_layers;
+    bool had_layers;      /* An earlier job has got these figures. */
+    struct error failure; /* Why the runtime has not answered, if that is a problem. */
+    uint64_t walks_ms;    /* The time that the walks of directories took. */
 };
 
 static bool measure_layers(struct disks_job *j)
@@ -39,9 +41,14 @@ static bool measure_layers(struct disks_job *j)
     mem_auto struct container_disk *layers = NULL;
     size_t count = 0;
     struct map by_id = {0};
-    if (!runtime_image_disk(j->agent->runtime, &j->images) ||
-        (j->count && runtime_list_disk(j->agent->runtime, &layers, &count, NULL) < 0))
+    if (j->count && runtime_list_disk(j->agent->runtime, &layers, &count, &j->failure) < 0)
         return false;
+    if (!runtime_image_disk(j->agent->runtime, &j->images)) {
+        /* With some runtimes, the agent never gets these figures. Then none are shown, and none can be stale. */
+        if (j->had_layers)
+            (void)error_set(&j->failure, E_IO, "the file system of its images cannot be measured");
+        return false;
+    }
     for (size_t i = 0; i < count; i++)
         map_put(&by_id, layers[i].id, strlen(layers[i].id), &layers[i]);
     for (struct disks_pod *p = j->pods; p < j->pods + j->count; p++) {
@@ -90,6 +97,8 @@ static void disks_done(uv_work_t *work, int status)
     a->disks.pause_ms =
         agent_now_ms(a) + (pause_ms < DISKS_PAUSE_MAX_MS ? pause_ms : DISKS_PAUSE_MAX_MS);
     if (j->has_layers) a->disks.images = j->images;
+    a->disks.has_images |= j->has_layers;
+    lasting_failure_note(&a->disks.failure, j->failure.text, agent_now_ms(a));
     for (struct disks_pod *p = j->pods; p < j->pods + j->count; p++) {
         struct agent_pod *pod = map_get(&a->pods, p->uid.bytes, sizeof p->uid.bytes);
         if (pod && !j->has_layers) keep_layers(&pod->disks, &p->disks);
@@ -129,6 +138,7 @@ void agent_measure_disks(struct agent *a)
     struct disks_job *j = mem_new(struct disks_job);
     j->work.data = j;
     j->agent = a;
+    j->had_layers = a->disks.has_images;
     j->pods = mem_zalloc((a->pods.count + 1) * sizeof *j->pods);
     for (size_t i = 0; (p = map_next(&a->pods, &i));)
         if (p->worker.sandbox == SANDBOX_READY && !p->worker.stopping) disks_add_pod(j, p);

@@ -43,6 +43,7 @@ struct agent_job {
     struct resize_step *resize;
     bool refresh;
     int64_t renew_s;
+    struct error unpublished; /* Why the refresh could not publish the pod's files. */
     enum probe_kind probe;
     enum probe_result result;
     struct buf text;
@@ -228,7 +229,7 @@ static void step_run(struct agent_job *j)
     struct runtime_pod pod = job_pod(j);
     if (j->refresh) {
         struct error err = {0};
-        if (runtime_refresh(&pod, &j->renew_s, &err) < 0)
+        if (runtime_refresh(&pod, &j->renew_s, &j->unpublished, &err) < 0)
             job_event(j, NULL, true, "FailedMount", err.text);
     }
     switch (j->step.kind) {
@@ -334,6 +335,8 @@ static void step_done(struct agent_job *j, struct agent_pod *p)
 {
     uint64_t now_ms = agent_now_ms(p->agent);
     if (j->refresh) p->renew_s = j->renew_s;
+    if (j->refresh) lasting_failure_note(&p->publishing, j->unpublished.text, now_ms);
+    p->refresh |= j->made.lacks_log_link; /* The refresh tries again until it succeeds. */
     p->guarded = j->guarded;
     /* A step that was canceled, or has not begun for lack of the pod's Secrets, says nothing about the node. */
     if (j->rc != E_GONE && !j->awaits_masters)

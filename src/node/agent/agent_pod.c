@@ -257,6 +257,7 @@ static void pod_on_closed(uv_handle_t *handle)
     mem_free(p->containers);
     mem_free(p->stats.claims);
     mem_free(p->disks.items);
+    lasting_failure_free(&p->publishing);
     mem_free(p);
 }
 

@@ -73,6 +73,12 @@ static void list_conditions(const struct node_info *f, struct record_list *list)
     if (f->renewal && *f->renewal)
         add_condition(list, "CertificateNotRenewed", "True", "RenewalFailed", f->renewal,
                       f->ready_since_s);
+    if (f->unpublished)
+        add_condition(list, "PodFilesNotPublished", "True", "FailedPublishFiles", f->unpublished,
+                      f->ready_since_s);
+    if (f->unmeasured)
+        add_condition(list, "DiskUsageNotMeasured", "True", "RuntimeStatsFailed", f->unmeasured,
+                      f->ready_since_s);
     if (f->fingerprint[0]) {
         mem_auto char *message = mem_printf(TUNNEL_MESSAGE "%s", f->fingerprint);
         add_condition(list, TUNNEL_CONDITION, "True", "AgentOpensTunnels", message,

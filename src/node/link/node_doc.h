@@ -43,6 +43,8 @@ struct node_info {
     const char *certificate;
     /* The reason why the node's client certificate is not being renewed. It is NULL or empty if there is no problem. */
     const char *renewal;
+    /* Why the files of pods are not published, and why disk usage is not measured. Each is NULL if all is well. */
+    char *unpublished, *unmeasured;
     /* The array for status.volumesInUse, or MP_END if there is none. */
     struct mp volumes_in_use;
     struct mp images; /* The array for status.images, or MP_END if there is none. */

@@ -364,7 +364,8 @@ static int launch_start(struct launch *l, struct container_made *out, const char
     *reason = "StartError";
     int rc = cri_call(l->p->runtime->cri, CRI_START_CONTAINER, &request, NULL, NULL, err);
     read_image_id(l, out);
-    node_files_link_log(l->p, arena_text(l->arena, l->name), l->attempt, out->id);
+    out->lacks_log_link =
+        !node_files_link_log(l->p, arena_text(l->arena, l->name), l->attempt, out->id);
     if (rc < 0) return rc;
     launch_event(l, false, "Started", "Started container %.*s", STR_ARGS(l->name));
     run_post_start(l, out->id);

@@ -173,16 +173,17 @@ static int logs_link_all(const struct runtime_pod *p, const char *dir, struct er
     return rc;
 }
 
-void node_files_link_log(const struct runtime_pod *p, const char *container, unsigned attempt,
+bool node_files_link_log(const struct runtime_pod *p, const char *container, unsigned attempt,
                          const char *id)
 {
     mem_auto char *dir = record_read_logs(p->runtime->dir, p->brief->uid);
     const struct pod_logs_run run = {dir, p->brief->ns, p->brief->name, container, id, attempt};
     struct error err = {0};
-    if (!dir) return;
+    if (!dir) return true;
     pod_logs_unlink_earlier(LOG_LINKS, &run);
-    if (pod_logs_link(LOG_LINKS, &run, &err) < 0)
-        p->event(p->ctx, container, true, "FailedPublishFiles", err.text);
+    if (pod_logs_link(LOG_LINKS, &run, &err) >= 0) return true;
+    p->event(p->ctx, container, true, "FailedPublishFiles", err.text);
+    return false;
 }
 
 int node_files_prepare(const struct runtime_pod *p, struct error *err)
@@ -221,29 +222,31 @@ static int pod_dir_publish(const struct runtime_pod *p, struct error *err)
     return rc;
 }
 
-/* Reports a failure, and returns the seconds until the next attempt. */
+/* Reports a failure and stores it in *failure, and returns the seconds until the next attempt. */
 static int failure_report(const struct runtime_pod *p, int rc, const char *what,
-                          const struct error *err)
+                          const struct error *err, struct error *failure)
 {
     if (rc == 0) return 0;
     mem_auto char *text = mem_printf("%s: %s", what, err->text);
     trace_debug("node", "%s/%s: %s", p->brief->ns, p->brief->name, text);
+    (void)error_set(failure, rc, "%s", text);
     if (rc == E_BUSY) return RETRY_BUSY_S;
     p->event(p->ctx, NULL, true, "FailedPublishFiles", text);
     return RETRY_S;
 }
 
-int node_files_publish(const struct runtime_pod *p)
+int node_files_publish(const struct runtime_pod *p, struct error *failure)
 {
     mem_auto char *entry = pod_logs_entry(p), *logs = NULL;
     struct error err = {0};
     int rc = record_make(p, entry, &logs, &err);
-    if (rc < 0) return failure_report(p, rc, "The pod's files cannot be published", &err);
+    if (rc < 0) return failure_report(p, rc, "The pod's files cannot be published", &err, failure);
     if (logs) rc = logs_move(p, entry, logs, &err);
     if (logs && rc == 0) rc = logs_link_all(p, logs, &err);
-    int logs_s = failure_report(p, rc, "Log collectors cannot find the pod's logs", &err);
+    int logs_s = failure_report(p, rc, "Log collectors cannot find the pod's logs", &err, failure);
     rc = p->runtime->files.volumes ? pod_dir_publish(p, &err) : 0;
-    int volumes_s = failure_report(p, rc, "Backup agents cannot find the pod's files", &err);
+    int volumes_s =
+        failure_report(p, rc, "Backup agents cannot find the pod's files", &err, failure);
     return !logs_s || (volumes_s && volumes_s < logs_s) ? volumes_s : logs_s;
 }
 

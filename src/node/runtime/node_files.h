@@ -31,10 +31,11 @@ int node_files_open(struct runtime *r, const struct node_files_options *options,
 /* Creates the pod's directory for logs. If it cannot be published, the logs stay in DIR/logs. */
 int node_files_prepare(const struct runtime_pod *p, struct error *err);
 /* Publishes whatever is still missing of a pod that has a sandbox. A failure does not harm the pod. Returns the number
- * of seconds after which the call should be repeated, or 0 if everything is in place. */
-int node_files_publish(const struct runtime_pod *p);
-/* Creates the link in /var/log/containers for a container that has just been started. */
-void node_files_link_log(const struct runtime_pod *p, const char *container, unsigned attempt,
+ * of seconds after which the call should be repeated, or 0 if everything is in place. *failure is set only in the
+ * first case. */
+int node_files_publish(const struct runtime_pod *p, struct error *failure);
+/* Creates the link in /var/log/containers for a container that has just been started. Returns false if that fails. */
+bool node_files_link_log(const struct runtime_pod *p, const char *container, unsigned attempt,
                          const char *id);
 
 /* Removes the pod's directory in the ROOT of the node in `dir`, except for CSI volumes, which their drivers remove. */

@@ -100,6 +100,7 @@ struct container_made {
     char id[WORKER_ID], image_id[256];
     char image[256];        /* The image's name as written in the spec. */
     char user[WORKER_USER]; /* This is as in struct worker_container. */
+    bool lacks_log_link;    /* The link to its log could not be created (node_files.h). */
 };
 /* Creates and starts a container. `attempt` is the number of its earlier restarts. On failure, *reason is set to a
  * value for pod_worker_start_failed. If the container starts but its postStart hook fails, the container is stopped
@@ -135,8 +136,10 @@ int runtime_release(const struct runtime_pod *p, struct error *err);
 int runtime_teardown(const struct runtime_pod *p, struct error *err);
 
 /* Updates the contents of the pod's volumes, and publishes its files (node_files.h). *next_s is set to the Unix time at
- * which the next call is due, for example to renew a token, or to 0 if none is. */
-int runtime_refresh(const struct runtime_pod *p, int64_t *next_s, struct error *err);
+ * which the next call is due, for example to renew a token, or to 0 if none is. A failure to publish does not fail
+ * the call, and is stored in *unpublished. */
+int runtime_refresh(const struct runtime_pod *p, int64_t *next_s, struct error *unpublished,
+                    struct error *err);
 
 /* --- listing sandboxes and containers --- */
 

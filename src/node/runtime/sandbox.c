@@ -231,13 +231,14 @@ int runtime_setup(const struct runtime_pod *p, unsigned attempt, struct pod_sand
     return rc;
 }
 
-int runtime_refresh(const struct runtime_pod *p, int64_t *next_s, struct error *err)
+int runtime_refresh(const struct runtime_pod *p, int64_t *next_s, struct error *unpublished,
+                    struct error *err)
 {
     struct pod_environment v;
     pod_environment_open(p, &v);
     int rc = volumes_refresh(&v.volumes, next_s, err);
     pod_environment_close(&v);
-    int retry_s = node_files_publish(p);
+    int retry_s = node_files_publish(p, unpublished);
     int64_t due_s = clock_wall_s() + retry_s;
     if (retry_s && (!*next_s || due_s < *next_s)) *next_s = due_s;
     return rc;
