@@ -64,9 +64,10 @@ static const struct histogram_scale sli_scale = {
               1250000, 1500000,  2000000,  3000000,  4000000,  5000000,  6000000,
               8000000, 10000000, 15000000, 20000000, 30000000, 45000000, 60000000}};
 
-/* The rules for the error budget add up one term for each scope and one for errors, and have no result if a term has no
- * series. In Kubernetes, the controllers' requests create those series. Logship's controllers make no requests, so
- * these series exist from the start, with counts of 0. */
+/* kube-prometheus computes the API's error budget as a sum of several queries: one for the slow requests of each scope,
+ * and one for failed requests. If any of them matches no series, the whole sum has no value and its alert cannot fire.
+ * In Kubernetes, the controllers' requests soon create these series. Logship's controllers make no requests, so the
+ * series below are exported from the start, with counts of 0. */
 static const struct sort presets[] = {
     {.verb = "LIST", .scope = "cluster", .version = "v1", .resource = "pods"},
     {.verb = "LIST", .scope = "namespace", .version = "v1", .resource = "pods"},
