@@ -10,16 +10,17 @@ static struct str flow_name(const struct checker *c)
     return mp_str(mp_path(c->root, "metadata.name"));
 }
 
-/* The spec of the mandatory flow schemas and priority levels is immutable. */
+/* In the mandatory flow schemas and priority levels, the part that the cluster restores is immutable. */
 check_fn check_flow_mandatory;
 void check_flow_mandatory(struct checker *c, const struct check_scope *at)
 {
     for (unsigned i = 0; i < schema_bootstrap_object_count; i++) {
         const struct schema_bootstrap_object *o = &schema_bootstrap_objects[i];
         if (o->kind != c->kind || !o->restored_part || !str_is(flow_name(c), o->name)) continue;
-        if (mp_same(at->value, mp_get(mp_read(o->bytes, o->len), o->restored_part))) return;
+        struct mp part = mp_path(at->object, o->restored_part);
+        if (mp_same(part, mp_path(mp_read(o->bytes, o->len), o->restored_part))) return;
         mem_auto char *why = mem_printf("spec of '%s' must equal the fixed value", o->name);
-        check_invalid(c, o->restored_part, at->value, why);
+        check_invalid(c, o->restored_part, part, why);
     }
 }
 

@@ -122,6 +122,18 @@ static void each_kind_reports_its_causes(void **state)
         assert_cause(cases[i].kind, cases[i].doc, NULL, cases[i].want);
 }
 
+static void only_the_type_of_the_exempt_level_is_fixed(void **state)
+{
+    (void)state;
+    static const char kind[] = "prioritylevelconfigurations.flowcontrol.apiserver.k8s.io";
+    assert_causes(
+        kind,
+        "{'metadata':{'name':'exempt'},'spec':{'type':'Exempt','exempt':{'lendablePercent':5}}}",
+        NULL, "");
+    assert_cause(kind, "{'metadata':{'name':'exempt'},'spec':{'type':'Limited'}}", NULL,
+                 "spec of 'exempt' must equal the fixed value");
+}
+
 static void allocated_values_are_immutable(void **state)
 {
     (void)state;
@@ -244,6 +256,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(zero_values_count_as_missing),
         cmocka_unit_test(each_kind_reports_its_causes),
+        cmocka_unit_test(only_the_type_of_the_exempt_level_is_fixed),
         cmocka_unit_test(allocated_values_are_immutable),
         cmocka_unit_test(equivalent_values_are_no_change),
         cmocka_unit_test(signing_requests_are_pem_blocks),
